@@ -24,7 +24,7 @@ interface EmbeddedClusterOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** Path of the kubeconfig to write. */
   readonly kubeconfig?: string;
-  /** The default is `HUMAN_PACE`. */
+  /** How long simulated operations, such as a pod start, take. The default is `HUMAN_PACE`. */
   readonly pace?: Pace;
   /**
    * Which controllers run: only those inside kube-apiserver (`api-server`), or all of them
@@ -36,7 +36,7 @@ interface EmbeddedClusterOptions {
    * uncaught exceptions.
    */
   readonly onInternalError?: (error: unknown) => void;
-  /** Receives one sentence for each repair made at startup. */
+  /** Receives a log message for each repair of the state file at startup. */
   readonly report?: (message: string) => void;
 }
 

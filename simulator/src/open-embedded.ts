@@ -6,10 +6,10 @@ import { EmbeddedError } from "./base/embedded-error.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { startEmbeddedCluster } from "./embedded-cluster.ts";
 
-/** The embedded cluster of a work folder. */
+/** The embedded cluster of a work directory (`agent.workDir`), which this process or another one runs. */
 export interface EmbeddedClusterHandle {
   readonly kubeconfig: string;
-  /** Whether this process runs the cluster, as opposed to having joined it. */
+  /** Whether this process runs the cluster, as opposed to using the cluster of another process. */
   readonly isStartedHere: boolean;
   /** Stops the cluster if this process runs it. */
   close(): Promise<void>;
@@ -28,15 +28,18 @@ interface EmbeddedOptions {
 /** The shortest backoff, which keeps failures from being retried in a busy loop. */
 const BACK_OFF_MIN_MS = 200;
 
-/** How long to wait for another process that has locked the folder to accept connections. */
+/**
+ * If another process has locked the cluster's folder, how long to wait until its server accepts
+ * connections.
+ */
 const JOIN_MS_MAX = 10_000;
 const JOIN_POLL_MS = 100;
 
 /**
- * Starts the embedded cluster of a work folder, or joins the one that another process runs there,
- * so that an agent and CLI commands share one cluster. It waits briefly if that process is starting
- * or stopping.
- * @throws {EmbeddedError} If it can do neither.
+ * Starts the embedded cluster of a work directory. If another process already runs it, returns the
+ * kubeconfig of that cluster instead, so that an agent and CLI commands share one. It waits briefly if
+ * that process is starting or stopping.
+ * @throws {EmbeddedError} If the cluster can be neither started nor reached.
  */
 export async function startOrJoinCluster(options: EmbeddedOptions): Promise<EmbeddedClusterHandle> {
   const kubeconfig = join(options.workDir, "kubeconfig");
@@ -90,7 +93,9 @@ async function isListening(kubeconfig: string): Promise<boolean> {
   });
 }
 
-/** Scales all durations in proportion to the pod start time. */
+/**
+ * Scales the durations of all simulated operations in proportion to the time that a pod takes to start.
+ */
 function scalePace(podStartMs: number): Pace {
   const factor = podStartMs / HUMAN_PACE.podStartMs;
   return {

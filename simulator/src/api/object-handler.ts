@@ -47,7 +47,8 @@ export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsCo
   const { request, target, verb } = objectsRequest;
   const { cluster } = context;
   const { resource, namespace, subresource } = target;
-  // Custom kinds also accept a create at an object's path, and take the name from the body.
+  // A custom kind also accepts a POST to an object's path. The name in the path is then ignored, and the
+  // one in the body is used.
   const name = verb === "create" && subresource === "" ? "" : target.name;
   const { isCustom } = resource;
   const { query, userAgent } = request;
@@ -102,7 +103,10 @@ function buildReply(
   return warning.length === 0 ? reply : { ...reply, headers: { warning } };
 }
 
-/** The resource that formats the result, or `undefined` if the result is always sent as it is. */
+/**
+ * The kind and columns with which to render the result as a table or as metadata only. Returns
+ * `undefined` for subresources whose result is always sent unchanged.
+ */
 function resourceToFormat({ resource, subresource }: ObjectsTarget): FormattedResource | undefined {
   switch (subresource) {
     case "":
@@ -148,8 +152,8 @@ export function handleWatch(
     namespace,
     options,
     lineCache,
-    // Table lines cannot be shared: ages depend on the time, and only the first line has the
-    // columns.
+    // Watches that request tables cannot share serialized events: ages depend on the current time, and
+    // only the first event of each watch has the column definitions.
     formatKey: format.shape === "table" ? undefined : `${format.shape} ${format.version}`,
     onInternalError,
     matches: (object: JsonObject) =>
@@ -174,7 +178,7 @@ interface FormatOptions {
   readonly format: ResponseFormat;
   readonly resource: FormattedResource;
   readonly query: URLSearchParams;
-  /** Epoch milliseconds, for ages. */
+  /** The current time in epoch milliseconds, for the ages in tables. */
   readonly now: number;
 }
 
@@ -211,8 +215,9 @@ export function formatResult(body: JsonObject, formatOptions: FormatOptions): Js
 }
 
 /**
- * Formats one watch event's object, or returns `undefined` for a list shape. Only the first table
- * has column definitions.
+ * Converts the object of one watch event to the requested shape. Returns `undefined` if the client asked
+ * for a metadata list, which an event cannot be. In a watch of tables, only the first event has column
+ * definitions.
  */
 export function formatEvent(
   object: JsonObject,
@@ -226,7 +231,10 @@ export function formatEvent(
   return isFirst ? table : { ...table, columnDefinitions: null };
 }
 
-/** @throws {StatusError} 400. */
+/**
+ * Parses `includeObject`, which says how much of its object each table row carries.
+ * @throws {StatusError} 400 for an unknown value.
+ */
 function parseIncludeObject(query: URLSearchParams): IncludeObjectPolicy {
   const raw = query.get("includeObject") ?? "";
   const policy = INCLUDE_OBJECT_POLICIES.find((each) => each === raw);
@@ -262,7 +270,7 @@ function isList(body: JsonObject): boolean {
   return isJsonList(body["items"]) && textAt(body, "kind")?.endsWith("List") === true;
 }
 
-/** The list metadata for an object or a list. */
+/** The metadata of a Table or metadata list: the resourceVersion and pagination fields of `body`. */
 function listMetadata(body: JsonObject): JsonObject {
   const {
     resourceVersion,

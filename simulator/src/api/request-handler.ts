@@ -21,7 +21,7 @@ export interface RequestContext {
   readonly cluster: ClusterContext;
   readonly openApi: OpenApiCache;
   readonly protobuf: ProtobufDecoder;
-  /** `HOST:PORT`. */
+  /** The server's own address, as `HOST:PORT`. */
   readonly address: string;
   readonly isAuthorized: (authorization: string) => boolean;
   readonly onInternalError: (error: unknown) => void;
@@ -68,7 +68,7 @@ export async function handleRequest(
   }
 }
 
-/** The reply, or none when a watch has taken over the response. */
+/** Returns the reply to a request, or `undefined` for a watch, which streams its own response. */
 async function routeRequest(
   message: IncomingMessage,
   client: WatchClient,
@@ -90,8 +90,7 @@ function handleDocument(
 ): Reply {
   const resources = cluster.catalogue.resources();
   switch (target.kind) {
-    case "nothing":
-      // The path is unknown.
+    case "not-found":
       if (target.format === "text") return textReply(404, NOT_FOUND_BODY);
       throw noSuchResource();
     case "discovery":
@@ -112,15 +111,15 @@ interface RoutedRequest {
 async function handleTarget(
   message: IncomingMessage,
   client: WatchClient,
-  routed: RoutedRequest,
+  routedRequest: RoutedRequest,
 ): Promise<Reply | undefined> {
-  const { context, request, target } = routed;
+  const { context, request, target } = routedRequest;
   if (isConnectRequest(target)) throw connectRequestError(target, context.cluster);
   const verb = chooseVerb(request.method, target, request.query);
   if (verb === undefined) return textReply(404, NOT_FOUND_BODY);
   warnOfDeprecation(client.response, target);
   if (verb === "watch") {
-    serveWatch(client, routed);
+    serveWatch(client, routedRequest);
     return undefined;
   }
   const body = METHODS_WITHOUT_BODY.includes(request.method)
@@ -130,8 +129,8 @@ async function handleTarget(
 }
 
 /**
- * Sets the deprecation warning early, so that error responses have it too. A reply with more
- * warnings replaces the header.
+ * Sets the deprecation warning before the request is handled, so that error responses have it too. A
+ * reply with its own `Warning` headers replaces this one, and repeats the deprecation warning.
  */
 function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget): void {
   const deprecationWarning = deprecationWarningOf(resource);
@@ -140,10 +139,10 @@ function warnOfDeprecation(response: ServerResponse, { resource }: ObjectsTarget
   }
 }
 
-function serveWatch(client: WatchClient, routed: RoutedRequest): void {
-  const { watches } = routed.context;
+function serveWatch(client: WatchClient, routedRequest: RoutedRequest): void {
+  const { watches } = routedRequest.context;
   if (watches.size >= WATCHES_MAX) throw httpErrors.tooManyRequests();
-  const stopWatch = handleWatch(routed, client, routed.context);
+  const stopWatch = handleWatch(routedRequest, client, routedRequest.context);
   watches.add(stopWatch);
   client.response.on("close", () => {
     watches.delete(stopWatch);

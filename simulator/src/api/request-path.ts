@@ -2,10 +2,10 @@ import type { Catalogue, Resource } from "../kinds/model/resource.ts";
 import type { DiscoveryDocument, ObjectsTarget, RequestTarget } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
-// An unknown path has the kind `nothing`, and `format` is the form of its 404.
-const NOT_FOUND_TEXT: RequestTarget = { kind: "nothing", format: "text" };
+// `format` says whether the 404 of an unknown path is plain text or a `Status` object.
+const NOT_FOUND_TEXT: RequestTarget = { kind: "not-found", format: "text" };
 const VERSION_TARGET: RequestTarget = { kind: "server-info", document: { kind: "version" } };
-const NOT_FOUND_STATUS: RequestTarget = { kind: "nothing", format: "status" };
+const NOT_FOUND_STATUS: RequestTarget = { kind: "not-found", format: "status" };
 
 interface GroupVersionPath {
   readonly group: string;
@@ -99,8 +99,8 @@ type ObjectsPath = Omit<ObjectsTarget, "isWatch">;
 type FindResource = (plural: string) => Resource | undefined;
 
 /**
- * Parses the path after the API version. `namespaces/NS` is either a Namespace, or the prefix of a
- * namespaced path.
+ * Parses the path after the API version. `namespaces/NAME` is either a Namespace object, or the prefix
+ * of a namespaced object's path.
  */
 function parseObjects(
   parts: readonly string[],
@@ -133,8 +133,8 @@ function isNamespaceSubresource(findResource: FindResource, part: string): boole
 }
 
 /**
- * Whether the path fits the kind's scope. For a namespaced kind, only the list may omit the
- * namespace.
+ * Whether the path has a namespace exactly if the kind is namespaced. As an exception, a namespaced kind
+ * can be listed across all namespaces.
  */
 function isInScope(
   { resource, name }: Omit<ObjectsPath, "namespace">,

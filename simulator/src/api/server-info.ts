@@ -81,7 +81,7 @@ function documentReply(body: JsonObject): Reply {
 
 export const HEALTH_ENDPOINTS: readonly string[] = ["healthz", "livez", "readyz"];
 
-/** Each check also has its own path, such as `/readyz/ping`. */
+/** The names of the health checks. Each also has its own path, such as `/readyz/ping`. */
 export const HEALTH_CHECKS: readonly string[] = ["ping", "log", "etcd"];
 
 /**

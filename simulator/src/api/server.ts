@@ -32,9 +32,15 @@ const LIMITS = {
   connections: 1000,
   headerBytes: 64 * 1024,
   headersMs: 10_000,
-  /** The time to receive a request and its body. Responses, such as watches, have no limit. */
+  /**
+   * The time allowed for receiving a request and its body. Responses, such as watches, have no time
+   * limit.
+   */
   requestMs: 60_000,
-  /** Clients keep idle connections for 90 s, and the server must not close them first. */
+  /**
+   * How long an idle connection stays open. Clients keep theirs for 90 s, and would see errors if the
+   * server closed them first.
+   */
   idleMs: 120_000,
   /** How often Node checks the timeouts. */
   checkMs: 5000,
@@ -56,7 +62,7 @@ const NO_ADDRESS: ListenFailure = {
     "the address is not available on this machine: set cluster.embedded.listen to 127.0.0.1:<port>",
 };
 
-/** Advice by the error code of `listen`. */
+/** The error code and advice to report, by the system error code with which `listen` failed. */
 const LISTEN_FAILURES = new Map<string, ListenFailure>([
   [
     "EADDRINUSE",
@@ -146,7 +152,8 @@ async function listenOn(
       reject(failure === undefined ? error : new EmbeddedError(failure.code, message, error));
     });
     server.listen({ host, port, exclusive: true }, () => {
-      // Later server errors are unexpected. With no listener, they crash the process.
+      // Server errors after startup are unexpected. Remove the listener, so that they crash the process
+      // instead of being ignored.
       server.removeAllListeners("error");
       resolve();
     });

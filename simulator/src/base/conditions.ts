@@ -41,7 +41,7 @@ export function setCondition(
   return conditions.map((each) => (each === old ? next : each));
 }
 
-/** Keeps the old `lastTransitionTime`, unless the status changes. */
+/** Returns `condition` with the `lastTransitionTime` of `old`, if both have the same status. */
 export function keepTransitionTime(old: JsonObject | undefined, condition: JsonObject): JsonObject {
   const oldTransitionTime = old?.["lastTransitionTime"];
   if (oldTransitionTime === undefined || old?.["status"] !== condition["status"]) return condition;

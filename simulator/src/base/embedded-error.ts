@@ -17,8 +17,8 @@ export type EmbeddedErrorCode =
   | "no-such-address";
 
 /**
- * A failure of the embedded cluster's environment. `message` is one sentence with the user's next
- * step.
+ * An error that the user can fix, such as a port in use or an unwritable folder. `message` is one
+ * sentence that includes the user's next step.
  */
 export class EmbeddedError extends Error {
   override readonly name = "EmbeddedError";

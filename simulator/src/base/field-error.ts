@@ -20,7 +20,7 @@ export interface FieldError {
   readonly value?: Json;
   /** The explanation. It may be empty. */
   readonly detail: string;
-  /** For `not-supported`. */
+  /** The allowed values. Set only if `kind` is `not-supported`. */
   readonly supported?: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export function required(field: string, detail = ""): FieldError {
   return { kind: "required", field, detail };
 }
 
-/** @param detail The API server's wording. */
+/** @param detail The explanation, in the real API server's wording. */
 export function invalid(field: string, value: Json, detail: string): FieldError {
   return { kind: "invalid", field, value, detail };
 }
@@ -53,7 +53,7 @@ export function tooManyBytes(field: string, max: number): FieldError {
   return { kind: "too-long", field, detail: `may not be more than ${max} bytes` };
 }
 
-/** Like `invalid`, for a value that may be absent. The server prints that as `null`. */
+/** Like `invalid`, for a value that may be absent. The message shows an absent value as `null`. */
 export function invalidOrAbsent(
   field: string,
   value: Json | undefined,
@@ -111,8 +111,8 @@ const KINDS_HIDING_VALUE: ReadonlySet<FieldError["kind"]> = new Set([
 ]);
 
 /**
- * The 422 response for all errors of an object. A duplicate appears once in the message, but twice
- * in the causes.
+ * The 422 response for all errors of an object. As on the real server, an error that occurs twice
+ * appears once in the message, but twice in the causes.
  */
 export function invalidObject(object: InvalidObject, errors: readonly FieldError[]): StatusError {
   const messages = [

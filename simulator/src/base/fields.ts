@@ -1,5 +1,5 @@
 import { type Json, type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
-/** A copy with more fields in its metadata. */
+/** Returns a copy of the object with the fields of `extra` set in its metadata. */
 export function withMetadata(object: JsonObject, extra: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), ...extra } };
 }

@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 
-/** In bytes. */
-const SUBDOMAIN_MAX = 253;
+/** The maximum length of a DNS subdomain, in bytes. */
+const SUBDOMAIN_LENGTH_MAX = 253;
 
 const SUBDOMAIN = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 
@@ -15,7 +15,7 @@ function isSubdomain(text: string): boolean {
 /** Validates a DNS subdomain, which is the form of most object names and of label prefixes. */
 export function dnsSubdomainErrors(text: string): readonly string[] {
   return [
-    ...maxLengthErrors(text, SUBDOMAIN_MAX),
+    ...maxLengthErrors(text, SUBDOMAIN_LENGTH_MAX),
     ...(isSubdomain(text) ? [] : [SUBDOMAIN_MESSAGE]),
   ];
 }
@@ -78,12 +78,12 @@ const DNS_1035_LABEL = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const SEARCH_DOMAIN = /^_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\._?[a-z0-9]([-_a-z0-9]*[a-z0-9])?)*$/;
 const WILDCARD = /^\*\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const CONFIG_KEY = /^[-._a-zA-Z0-9]+$/;
-const HEADER = /^[-A-Za-z0-9]+$/;
+const HEADER_NAME = /^[-A-Za-z0-9]+$/;
 const ENVIRONMENT_NAME = /^[ -<>-~]+$/;
 const CIDR = /^(?<address>[^/]+)\/(?<bits>\d{1,3})$/;
 
 const DNS_LABEL_LENGTH_MAX = 63;
-const PORT_NAME_MAX = 15;
+const PORT_NAME_LENGTH_MAX = 15;
 
 const DNS_LABEL_MESSAGE =
   "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')";
@@ -129,7 +129,7 @@ export function pathSegmentErrors(text: string): readonly string[] {
 /** Validates a DNS search domain, which may contain underscores. */
 export function searchDomainErrors(text: string): readonly string[] {
   return [
-    ...maxLengthErrors(text, SUBDOMAIN_MAX),
+    ...maxLengthErrors(text, SUBDOMAIN_LENGTH_MAX),
     ...errorUnless(SEARCH_DOMAIN.test(text), SEARCH_DOMAIN_MESSAGE),
   ];
 }
@@ -137,14 +137,16 @@ export function searchDomainErrors(text: string): readonly string[] {
 /** Validates a wildcard host such as `*.example.com`. */
 export function wildcardDomainErrors(text: string): readonly string[] {
   return [
-    ...maxLengthErrors(text, SUBDOMAIN_MAX),
+    ...maxLengthErrors(text, SUBDOMAIN_LENGTH_MAX),
     ...errorUnless(WILDCARD.test(text), WILDCARD_MESSAGE),
   ];
 }
 
 export function portNameErrors(text: string): readonly string[] {
   return [
-    ...(text.length > PORT_NAME_MAX ? [`must be no more than ${PORT_NAME_MAX} characters`] : []),
+    ...(text.length > PORT_NAME_LENGTH_MAX
+      ? [`must be no more than ${PORT_NAME_LENGTH_MAX} characters`]
+      : []),
     ...errorUnless(
       /^[-A-Za-z0-9]*$/.test(text),
       "must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)",
@@ -158,7 +160,7 @@ export function portNameErrors(text: string): readonly string[] {
 /** Validates a key of a ConfigMap or Secret. */
 export function configMapKeyErrors(text: string): readonly string[] {
   return [
-    ...maxLengthErrors(text, SUBDOMAIN_MAX),
+    ...maxLengthErrors(text, SUBDOMAIN_LENGTH_MAX),
     ...errorUnless(CONFIG_KEY.test(text), CONFIG_KEY_MESSAGE),
     ...(text === "." || text === ".." ? [`must not be '${text}'`] : []),
     ...(text.startsWith("..") && text !== ".." ? ["must not start with '..'"] : []),
@@ -166,7 +168,7 @@ export function configMapKeyErrors(text: string): readonly string[] {
 }
 
 export function httpHeaderNameErrors(text: string): readonly string[] {
-  return errorUnless(HEADER.test(text), HEADER_MESSAGE);
+  return errorUnless(HEADER_NAME.test(text), HEADER_MESSAGE);
 }
 
 export function envVarNameErrors(text: string): readonly string[] {

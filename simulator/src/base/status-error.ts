@@ -6,7 +6,7 @@ interface StatusFields {
   /** Such as `NotFound`, `Conflict`, `Invalid`. */
   readonly reason: string;
   readonly message: string;
-  /** `name`, `group`, `kind`, `uid`, `causes`, `retryAfterSeconds`. */
+  /** May have the fields `name`, `group`, `kind`, `uid`, `causes` and `retryAfterSeconds`. */
   readonly details?: JsonObject;
   /** Holds the `continue` token of an expired list. */
   readonly metadata?: JsonObject;
@@ -69,12 +69,12 @@ interface NamedResource {
   readonly plural: string;
 }
 
-/** `deployments.apps`, or `pods` for the core group. */
+/** Formats a resource for error messages: `deployments.apps`, or `pods` for the core group. */
 export function groupResource({ group, plural }: NamedResource): string {
   return group === "" ? plural : `${plural}.${group}`;
 }
 
-/** `Deployment.apps`, or `Pod` for the core group. */
+/** Formats a kind with its group: `Deployment.apps`, or `Pod` for the core group. */
 export function groupKind({ group, kind }: { group: string; kind: string }): string {
   return group === "" ? kind : `${kind}.${group}`;
 }
@@ -140,7 +140,6 @@ export function methodNotAllowed(): StatusError {
   });
 }
 
-/** @param existing The existing object. */
 export function alreadyExists(resource: NamedResource, existing: JsonObject): StatusError {
   const name = textAt(existing, "metadata", "name") ?? "";
   const prefix = isTerminating(existing) ? "object is being deleted: " : "";

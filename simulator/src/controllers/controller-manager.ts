@@ -32,7 +32,7 @@ export interface ControllerOptions {
   readonly context: ClusterContext;
   readonly timers: Timers;
   readonly pace: Pace;
-  /** Called when a controller throws. The task is retried later. */
+  /** Called when a controller throws. The failed reconcile is retried later. */
   readonly onInternalError?: (error: unknown) => void;
   /** The API server's CA certificate as PEM, for `kube-root-ca.crt`. */
   readonly rootCa?: string;
@@ -44,8 +44,8 @@ export interface ControllerOptions {
 }
 
 /**
- * Starts the simulated controller manager, scheduler, kubelet and Elastic operator. They resume
- * from the stored objects.
+ * Starts the simulated controller manager, scheduler, kubelet and Elastic operator. They first reconcile
+ * every stored object, so work that a restart interrupted continues.
  */
 export function startControllers(options: ControllerOptions): { stop(): void } {
   const { context, timers, onInternalError } = options;

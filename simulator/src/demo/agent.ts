@@ -7,11 +7,11 @@ import type { StackStatus } from "../../../src/core/report/documents/status-docu
 import type { GraphDocument } from "../../../src/core/rollout/graph/document.ts";
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 
-/** The real agent, which the demo starts during the first act. */
+/** The real Lockstep agent, as the demo runs it. The first act (numbered part) of the demo starts it. */
 export interface DemoAgent {
   readonly clock: ClockPort;
   start(): void;
-  /** A stack that is running. */
+  /** Returns the reconciler of a running stack. Throws if the stack has not reported a status yet. */
   stackOf(name: string): Reconciler;
   /** The dependencies between the objects of all stacks. */
   readEdges(): GraphDocument["edges"];
@@ -25,7 +25,7 @@ export async function openDemoAgent(
   { feed, context }: { readonly feed: StatusFeed; readonly context: CommandContext },
 ): Promise<DemoAgent> {
   const stopController = new AbortController();
-  const running = new Map<string, Reconciler>();
+  const reconcilersByStack = new Map<string, Reconciler>();
   const ports = await context.openManagerPorts(config);
   const manager: StackManager = new StackManager({
     ...ports,
@@ -35,7 +35,7 @@ export async function openDemoAgent(
     open: async (stack, stacks) => context.openStack(config, stack, {}, stacks),
     refresh: async () => undefined,
     onStatus(stack) {
-      running.set(stack.setup.config.name, stack);
+      reconcilersByStack.set(stack.setup.config.name, stack);
       const [parent, ...children] = manager.view.read().stacks.map(({ status }) => status);
       if (parent !== undefined) feed.publish(mergeChildren(parent, children));
     },
@@ -44,28 +44,32 @@ export async function openDemoAgent(
     },
     onStopped: () => undefined,
   });
-  const run = manager.run();
-  // The agent may fail between two acts, while nothing waits for it.
-  const ended = Promise.allSettled([run]);
+  const managerRun = manager.run();
+  // Handle the promise now. If the agent failed between two acts, while nothing waits for it, the
+  // rejection would otherwise be unhandled.
+  const managerSettled = Promise.allSettled([managerRun]);
   return {
     clock: ports.clock,
     start: () => manager.setStacks(config.stacks),
     stackOf(name) {
-      const stack = running.get(name);
+      const stack = reconcilersByStack.get(name);
       invariant(stack, `the demo's stack ${name} is running`);
       return stack;
     },
     readEdges: () => manager.view.read().stacks.flatMap(({ edges }) => edges),
-    waitForFailure: async () => run.then(async () => new Promise<never>(() => undefined)),
+    waitForFailure: async () => managerRun.then(async () => new Promise<never>(() => undefined)),
     async stop() {
       stopController.abort();
-      await ended;
-      await run;
+      await managerSettled;
+      await managerRun;
     },
   };
 }
 
-/** The demo tells the story of a parent and its children as that of one stack. */
+/**
+ * Combines the statuses of the parent stack and its children into one, so that the demo can describe
+ * them as a single stack.
+ */
 function mergeChildren(parent: StackStatus, children: readonly StackStatus[]): StackStatus {
   return {
     ...parent,
@@ -77,7 +81,10 @@ function mergeChildren(parent: StackStatus, children: readonly StackStatus[]): S
 
 type Listener = (status: StackStatus) => void;
 
-/** A stream of the statuses of the parent and its children together. */
+/**
+ * Delivers the combined status of the demo's parent stack and its children each time that one of them
+ * reports.
+ */
 export interface StatusFeed {
   publish(status: StackStatus): void;
   /** The latest status. */

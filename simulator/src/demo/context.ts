@@ -4,10 +4,10 @@ import type { DemoAgent, StatusFeed } from "./agent.ts";
 import { findEvents } from "./events.ts";
 import type { Narrator } from "./narrator.ts";
 
-/** The child stack that fails, and whose objects are edited. */
+/** The child stack in which the demo causes a failed rollout and edits live objects. */
 export const SHOP_STACK = "shop";
 
-/** The dependencies of the demo's acts (its numbered parts). */
+/** What every act of the demo needs. An act is one numbered part of the demo. */
 export interface DemoContext {
   readonly environment: DemoEnvironment;
   /** The path of the example Git repository. */
@@ -25,8 +25,8 @@ export interface DemoContext {
 }
 
 /**
- * Prints events until a status matches.
- *
+ * Prints what changes from each stack status to the next, and returns the first status that matches
+ * `predicate`.
  * @param lastPrinted The last status that was printed. Changes since then are printed first.
  */
 export async function narrateUntil(

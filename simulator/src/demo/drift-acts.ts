@@ -56,7 +56,10 @@ export async function runManualEdit(demo: DemoContext): Promise<undefined> {
 
 const SCALER_MANAGER = "night-scaler";
 const WRITE_COUNT = 6;
-/** The pause between two writes, about as fast as a controller reacts to a revert. */
+/**
+ * The pause between two writes of the simulated controller. It is about the time that a real controller
+ * takes to react to a revert.
+ */
 const WRITE_INTERVAL_MS = 400;
 
 const FIGHT_INTRO = [
@@ -98,7 +101,10 @@ export async function runFight(demo: DemoContext): Promise<undefined> {
   return undefined;
 }
 
-/** How often to check for the revert. The printed time is too high by at most this much. */
+/**
+ * How often to check for the revert. The revert time that the demo prints is too high by at most this
+ * much.
+ */
 const POLL_MS = 5;
 
 /**
@@ -149,7 +155,10 @@ interface DriftReportFile {
   readonly text: string;
 }
 
-/** Waits until the report names a field manager. Only the act's time-out limits the wait. */
+/**
+ * Polls the report branch until the drift report names `manager`. It has no time limit of its own, and
+ * relies on the one that `runner.ts` sets for each act.
+ */
 async function readReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
   const { config, clusterName, ports } = demo.agent.stackOf(SHOP_STACK).setup;
   const { branch, path } = config.reports;

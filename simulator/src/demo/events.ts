@@ -31,8 +31,9 @@ interface StatusChange {
 }
 
 /**
- * Describes the changes between two statuses for a newcomer: causes before effects, objects that
- * changed together on one line, and each wait once, when it begins.
+ * Describes the changes between two stack statuses as lines of the demo's log. Finished rollouts come
+ * before the applies that they allow. Objects of one tier that changed together share a line, and a held
+ * object is reported only when it starts to wait.
  */
 export function findEvents(
   previous: StackStatus | undefined,
@@ -52,15 +53,15 @@ export function findEvents(
 
 /** One `running` event per tier, for the objects that have just finished rolling out. */
 function settledEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
-  return groupByTier(next.objects).flatMap(([, members]) => {
-    const settled = members.filter((object) => {
+  return groupByTier(next.objects).flatMap(([, tierObjects]) => {
+    const settledObjects = tierObjects.filter((object) => {
       const previousObject = before.get(object.id);
       return isSettled(object) && previousObject !== undefined && !isSettled(previousObject);
     });
     return combinedEvent(
       "running",
       "good",
-      settled.map(({ id, version }) => withVersion(displayName(id), version)),
+      settledObjects.map(({ id, version }) => withVersion(displayName(id), version)),
     );
   });
 }
@@ -70,14 +71,14 @@ function withVersion(name: string, { declared }: ObjectStatus["version"]): strin
 }
 
 function appliedEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
-  return groupByTier(next.objects).flatMap(([, members]) => {
-    const applied = members.filter(
+  return groupByTier(next.objects).flatMap(([, tierObjects]) => {
+    const appliedObjects = tierObjects.filter(
       ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
     );
     return combinedEvent(
       "applied",
       "strong",
-      applied.map((object) =>
+      appliedObjects.map((object) =>
         withVersionChange(displayName(object.id), object, before.get(object.id)),
       ),
     );
@@ -116,10 +117,10 @@ function waitEvents({ before, next, displayName }: StatusChange): readonly DemoE
 }
 
 function stallEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
-  const stalled = next.objects.filter(
+  const stalledObjects = next.objects.filter(
     ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
   );
-  return stalled.map(({ id, cause }) => ({
+  return stalledObjects.map(({ id, cause }) => ({
     label: "stalled",
     tone: "bad",
     text: `${displayName(id)} is not progressing${cause === undefined ? "" : `: ${cause.reason}`}`,

@@ -5,7 +5,7 @@ import type { DemoEvent } from "./events.ts";
 
 /** Prints the demo's text. */
 export interface Narrator {
-  /** Prints the heading of an act. */
+  /** Prints the heading of an act, which is one numbered part of the demo. */
   printTitle(text: string): void;
   /** Prints paragraphs, and pauses long enough to read them. */
   printParagraphs(paragraphs: readonly string[]): Promise<void>;
@@ -15,7 +15,7 @@ export interface Narrator {
   printCommand(text: string): void;
   /** Prints quoted text, and wraps its long lines. */
   printQuote(text: string): void;
-  /** Restarts the clock for the times of events. */
+  /** Sets the elapsed time that `printEvents` shows back to zero. */
   resetClock(): void;
   /** Prints events, each with the time since `resetClock`. */
   printEvents(events: readonly DemoEvent[]): void;
@@ -41,11 +41,11 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
     print(paintLines(lines, palette));
   }
 
-  function indented(text: string, indent: string): readonly Line[] {
+  function indentedLines(text: string, indent: string): readonly Line[] {
     return wrapText(text, columns - indent.length).map((line) => [`${indent}${line}`]);
   }
 
-  function quoted(text: string): readonly Line[] {
+  function quotedLines(text: string): readonly Line[] {
     const quotePrefix = "    │ ";
     const [first = "", ...otherLines] = wrapText(text, columns - quotePrefix.length - 2);
     return [[quotePrefix, first], ...otherLines.map((line): Line => [quotePrefix, "  ", line])];
@@ -68,7 +68,7 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
       write([[], [{ text, tone: "strong" }], []]);
     },
     async printParagraphs(paragraphs) {
-      write(paragraphs.flatMap((text) => [...indented(text, "  "), []]));
+      write(paragraphs.flatMap((text) => [...indentedLines(text, "  "), []]));
       await pause(paragraphs.join(" ").split(" ").length * WORD_MS);
     },
     printLines(lines) {
@@ -79,7 +79,7 @@ export function openNarrator({ print, palette, columns, now, pause }: NarratorOp
     },
     printQuote(text) {
       const lines = text.trimEnd().split("\n");
-      write([...lines.flatMap(quoted), []]);
+      write([...lines.flatMap(quotedLines), []]);
     },
     resetClock() {
       startedAtMs = now();

@@ -17,7 +17,7 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   const { agent, environment, feed, narrator, now, repository } = demo;
   const shop = agent.stackOf(SHOP_STACK);
   await narrator.printParagraphs(["The next upgrade names an image of web that does not exist."]);
-  const before = feed.current();
+  const statusBeforeCommit = feed.current();
   const { changes } = await environment.commitEdit({
     repository,
     message: COMMIT_MESSAGE,
@@ -26,9 +26,9 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   narrator.resetClock();
   narrator.printCommand(`git commit -am "${COMMIT_MESSAGE}"`);
   narrator.printLines(changedLines(changes));
-  const stalled = await narrateUntil(
+  const stalledStatus = await narrateUntil(
     demo,
-    before,
+    statusBeforeCommit,
     () => storedRollouts(demo)[0]?.outcome === "failed",
   );
 
@@ -47,29 +47,44 @@ export async function runFailedRollout(demo: DemoContext): Promise<string | unde
   narrator.resetClock();
   narrator.printCommand(`lockstep rollback ${SHOP_STACK}`);
   await requestRollback(shop, request, choice.rollback);
-  const rolledBack = await narrateUntil(demo, stalled, () => findHold(shop.status) === "rollback");
+  const rolledBackStatus = await narrateUntil(
+    demo,
+    stalledStatus,
+    () => findHold(shop.status) === "rollback",
+  );
 
   await narrator.printParagraphs([
     `The shop is ${describeState(shop.status).text}. It stays there until a commit changes it, such as a revert:`,
   ]);
-  const originals = new Map(changes.map((each) => [each.path, each.before]));
+  const originalTextByPath = new Map(changes.map((each) => [each.path, each.before]));
   const { commit } = await environment.commitEdit({
     repository,
     message: `Revert "${COMMIT_MESSAGE}"`,
-    edit: (path, text) => originals.get(path) ?? text,
+    edit: (path, text) => originalTextByPath.get(path) ?? text,
   });
   narrator.resetClock();
   narrator.printCommand("git revert HEAD");
-  await narrateUntil(demo, rolledBack, ({ inSync, revision }) => inSync && revision === commit);
+  await narrateUntil(
+    demo,
+    rolledBackStatus,
+    ({ inSync, revision }) => inSync && revision === commit,
+  );
   return undefined;
 }
 
-/** What a command would read. The agent itself may know an outcome a moment earlier. */
+/**
+ * The rollouts recorded in the shop's state ConfigMap, newest first. The demo waits for these, because
+ * `lockstep history` and `lockstep rollback` read them. The agent's in-memory status may show an outcome
+ * before it is stored.
+ */
 function storedRollouts({ agent }: DemoContext): readonly RolloutRecord[] {
   return parseRollouts(agent.stackOf(SHOP_STACK).state.current?.content.rollouts);
 }
 
-/** Upgrades the shop. The embedded cluster cannot pull a tag that starts with `broken-`. */
+/**
+ * Raises the versions in the shop's manifests, and gives `web` an image tag that starts with `broken-`,
+ * which the embedded cluster fails to pull.
+ */
 function breakUpgrade(path: string, text: string): string {
   if (!path.startsWith("shop/")) return text;
   return raiseVersions(path, text).replace("/shop-web:", "/shop-web:broken-");

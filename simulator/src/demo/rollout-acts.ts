@@ -116,8 +116,8 @@ function changedSuffix(before: string, newLine: string): string {
 }
 
 /**
- * The dependents behind a `lockstep` gate that run a higher version than their target's lowest. The
- * gate exists to prevent this.
+ * The ids of the objects that have a `lockstep` gate and run a higher version than the lowest that the
+ * gate's target runs. The gate exists to prevent this, so the demo fails if there are any.
  */
 export function findVersionSkew(
   { objects }: StackStatus,

@@ -13,7 +13,7 @@ import { openNarrator } from "./narrator.ts";
 import { runFailedRollout } from "./rollback-act.ts";
 import { runInstall, runUpgrade } from "./rollout-acts.ts";
 
-/** One part of the demo. */
+/** One numbered part of the demo. */
 interface Act {
   readonly title: string;
   /** Runs the act, and returns a message if it failed. */
@@ -36,7 +36,7 @@ const CLOSING_TEXT = [
   "The demo is complete. Next, “npm start” runs the same example until you stop it, with a status page and commands to try. See README.md for more.",
 ];
 
-/** The time-out of one act. */
+/** The time limit of one act. */
 const ACT_MS_MAX = 120_000;
 const POD_START_MS = 500;
 const POD_START_FAST_MS = 60;
@@ -77,14 +77,14 @@ export async function runDemoActs(
 }
 
 async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string | undefined> {
-  const stopped = whenAborted(signal);
-  await Promise.race([demo.narrator.printParagraphs(OPENING_TEXT), stopped]);
+  const whenStopped = whenAborted(signal);
+  await Promise.race([demo.narrator.printParagraphs(OPENING_TEXT), whenStopped]);
   for (const { title, run } of ACTS) {
     if (signal.aborted) return STOPPED_MESSAGE;
     demo.narrator.printTitle(title);
     const failure = await Promise.race([
       run(demo),
-      stopped,
+      whenStopped,
       demo.agent.waitForFailure(),
       actTimeout(demo),
     ]);
@@ -92,7 +92,7 @@ async function runActs(demo: DemoContext, signal: AbortSignal): Promise<string |
       return failure === STOPPED_MESSAGE ? failure : `${title}: ${failure}`;
     }
   }
-  await Promise.race([demo.narrator.printParagraphs(CLOSING_TEXT), stopped]);
+  await Promise.race([demo.narrator.printParagraphs(CLOSING_TEXT), whenStopped]);
   return undefined;
 }
 
@@ -151,14 +151,16 @@ export function demoConfig({
         name: "example",
         source: { url: `${folder}/repository` },
         children: { folders: ["elastic", "shop"] },
-        // Drift must reach the report before the next act.
+        // Update the report branch every second, because the acts wait for drift to appear in the
+        // report.
         reports: { every: "1s" },
-        // Shortens the first backoff, which is normally a minute.
+        // A shorter fight window also shortens the first backoff, which is normally a minute.
         fights: { window: "20s" },
       },
     ],
   };
-  // JSON is valid YAML, and escapes any characters in the path.
+  // Pass the configuration as JSON. It is valid YAML, and escapes any special characters in the folder's
+  // path.
   const parsed = parseConfig(JSON.stringify(rawConfig), "the demo's configuration");
   invariant(parsed.ok, "the demo's configuration is invalid");
   const { config } = parsed.value;

@@ -69,7 +69,10 @@ function parseResource(row: JsonObject, version: JsonObject): ApiResource {
   };
 }
 
-/** Parses a subresource. The table omits its kind and version if they are those of the object. */
+/**
+ * Parses a subresource entry of `resources.json`. An entry omits its kind, group and version if they are
+ * those of the parent resource, `owner`.
+ */
 function parseSubresource(
   entry: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },

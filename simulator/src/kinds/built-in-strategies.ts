@@ -30,7 +30,10 @@ import { updateValidatorOf } from "./update-checks.ts";
 
 type StrategyOverrides = Partial<Strategy>;
 
-/** The kinds with their own preparation or validation, by `Kind.group`. */
+/**
+ * The kinds that need their own preparation or validation, keyed by `Kind.group`. A strategy says how a
+ * kind is defaulted, prepared and validated, like a REST strategy in kube-apiserver.
+ */
 const STRATEGY_OVERRIDES: ReadonlyMap<string, StrategyOverrides> = new Map<
   string,
   StrategyOverrides
@@ -98,7 +101,10 @@ const withStorageClass = withDefaultClass({
   field: "storageClassName",
 });
 
-/** The strategy of a built-in kind: schema defaults, plus its overrides. */
+/**
+ * Builds the strategy of a built-in kind from its defaults, validators and warnings, and its entry in
+ * `STRATEGY_OVERRIDES`.
+ */
 export function builtInStrategy(apiResource: ApiResource, schema: Schema): Strategy {
   const key = groupKind(apiResource);
   return createStrategy({
@@ -138,7 +144,10 @@ function withFinalizer(name: string): Prepare {
   };
 }
 
-/** Sets the class to the one annotated as default. If there are several, the newest wins. */
+/**
+ * Returns a step that gives an object without a class, such as an Ingress or PersistentVolumeClaim, the
+ * class that is annotated as default. If several are, the newest wins.
+ */
 function withDefaultClass(classKind: {
   readonly group: string;
   readonly plural: string;
@@ -206,7 +215,10 @@ function prepareNode(object: JsonObject): JsonObject {
   return { ...object, spec: { ...objectAt(object, "spec"), taints: [...taints, NOT_READY_TAINT] } };
 }
 
-/** Sets the generation to 1, for a kind that never increments it. */
+/**
+ * Sets the generation to 1. It is for PriorityClass, which has a generation that the real server never
+ * increments.
+ */
 function withFirstGeneration(object: JsonObject): JsonObject {
   return withMetadata(object, { generation: 1 });
 }

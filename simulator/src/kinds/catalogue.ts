@@ -12,8 +12,8 @@ import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 
 /**
- * The served kinds: the built-in ones, and those of the CRDs in the store, which it watches.
- *
+ * Returns the registry of the API resources that the cluster serves: the built-in ones, and those of the
+ * CRDs in the store. It watches the store, so it follows changes to CRDs.
  * @throws {Error} if a data file cannot be read.
  */
 export function openCatalogue(store: ObjectStore): Catalogue {
@@ -56,8 +56,8 @@ function indexOf(resources: readonly Resource[]): ReadonlyMap<string, Resource> 
 }
 
 /**
- * Sorts custom resources for discovery. Their groups have equal priority, so the real server orders
- * them by the name of their first APIService.
+ * Sorts custom resources for discovery. Their groups have equal priority, so the real server orders the
+ * groups by the name of their first APIService, which is `VERSION.GROUP`.
  */
 function sortForDiscovery(resources: readonly Resource[]): readonly Resource[] {
   const firstApiServiceByGroup = new Map<string, string>();

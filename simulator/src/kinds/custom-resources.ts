@@ -77,8 +77,8 @@ function resourceOf(crd: JsonObject, version: JsonObject): Resource {
 }
 
 /**
- * The warning of a deprecated version. By default it recommends the newest later version that is
- * served and not deprecated.
+ * The warning that each request to a deprecated CRD version gets. Unless the CRD has its own text, it
+ * recommends the newest later version that is served and not deprecated.
  */
 function deprecationOf(crd: JsonObject, version: JsonObject): { readonly deprecation?: string } {
   if (version["deprecated"] !== true) return {};
@@ -101,7 +101,7 @@ function subresourcesOf(
   version: JsonObject,
   owner: { readonly group: string; readonly version: string; readonly kind: string },
 ): readonly Subresource[] {
-  const declared = objectAt(version, "subresources");
+  const declaredSubresources = objectAt(version, "subresources");
   const status: Subresource = { name: "status", ...owner, verbs: SUBRESOURCE_VERBS };
   const scale: Subresource = {
     name: "scale",
@@ -111,8 +111,8 @@ function subresourcesOf(
     verbs: SUBRESOURCE_VERBS,
   };
   return [
-    ...(objectAt(declared, "status") === undefined ? [] : [status]),
-    ...(objectAt(declared, "scale") === undefined ? [] : [scale]),
+    ...(objectAt(declaredSubresources, "status") === undefined ? [] : [status]),
+    ...(objectAt(declaredSubresources, "scale") === undefined ? [] : [scale]),
   ];
 }
 
@@ -141,9 +141,9 @@ interface CustomKind {
 }
 
 /**
- * The strategy for custom resources, with defaults and validation from the CRD's schema.
- * @param timeMsMax The time limit for defaulting, and again for validation. The request's shared
- * limit also applies.
+ * How custom resources are defaulted, prepared and validated, according to their CRD's schema.
+ * @param timeMsMax The time limit for defaulting, and separately for validation. The limit that all
+ * steps of a request share also applies.
  */
 export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
   return createStrategy({

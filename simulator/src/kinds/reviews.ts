@@ -5,7 +5,10 @@ import type { Resource } from "./model/resource.ts";
 
 type ReviewHandler = NonNullable<Resource["handleReview"]>;
 
-/** The result of every access review. The embedded cluster has no authorization. */
+/**
+ * The result of every access review. The embedded cluster has no authorization, so everything is
+ * allowed.
+ */
 const ALLOWED_STATUS: JsonObject = { allowed: true };
 
 const ALLOW_ALL_RULES: JsonObject = {
@@ -35,7 +38,11 @@ export function reviewHandlerOf(kind: string): ReviewHandler | undefined {
   return HANDLERS.get(kind);
 }
 
-/** @throws {StatusError} 422 unless exactly one kind of attributes is set. */
+/**
+ * Handles an access review, and allows the access.
+ * @throws {StatusError} 422 unless exactly one of `resourceAttributes` and `nonResourceAttributes` is
+ * set.
+ */
 function reviewAccess(object: JsonObject): JsonObject {
   const spec = objectAt(object, "spec") ?? {};
   const attributes = ["resourceAttributes", "nonResourceAttributes"].filter((each) => spec[each]);

@@ -85,7 +85,8 @@ export function updateValidatorOf(kind: string): Check {
 }
 
 /**
- * The real server validates the whole node again. `podCIDRs` and `providerID` may be set only once.
+ * Validates a Node update. Like the real server, it repeats the validation of the whole Node. `podCIDRs`
+ * and `providerID` cannot change once they are set.
  */
 function nodeUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
@@ -109,8 +110,8 @@ function nodeUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldErr
 }
 
 /**
- * The real server validates the whole Job again, and so reports its errors twice. It does the same
- * for roles.
+ * Validates a Job update. Like the real server, it repeats the validation of the Job's spec, so those
+ * errors are reported twice. The entries for roles and bindings in `CHECKS` do the same.
  */
 function revalidatedJobErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   return [...jobSpecAndSelectorErrors(next), ...jobUpdateErrors(next, live)];

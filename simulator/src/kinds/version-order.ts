@@ -6,7 +6,8 @@ const VERSION = /^v(?<major>[1-9]\d*)(?:(?<stage>alpha|beta)(?<minor>[1-9]\d*))?
 const STAGES = ["", "beta", "alpha"];
 
 /**
- * Order of the versions of a group, the preferred one first: stable before beta before alpha, the newer first, other names last.
+ * Compares API versions so that the preferred one sorts first: stable before beta before alpha, then the
+ * higher number first. Names that do not follow this pattern come last.
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#version-priority
  */
 export function compareVersions(a: string, b: string): number {

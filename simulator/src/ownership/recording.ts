@@ -43,7 +43,10 @@ interface ApplyResult {
   readonly object: JsonObject;
   /** The managers after conflicting fields were taken from their owners. */
   readonly managers: Managers;
-  /** Sorted by manager identity. If there are any, the apply needs `force`. */
+  /**
+   * The other managers' fields that this apply changes, sorted by manager identity. If there are any,
+   * the apply needs `force`.
+   */
   readonly conflicts: readonly Conflict[];
 }
 
@@ -62,8 +65,8 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
     ...managers,
     [identity, { ...writerIdentity, timeSeconds: previousEntry?.timeSeconds, fields }],
   ]);
-  const otherFieldSets = [...managers].flatMap(([other, each]) =>
-    other === identity ? [] : [each.fields],
+  const otherFieldSets = [...managers].flatMap(([otherIdentity, each]) =>
+    otherIdentity === identity ? [] : [each.fields],
   );
   const merged = mergeValues(live, config, resource.schema);
   const object = pruneDroppedFields(
@@ -73,7 +76,7 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
   );
   const comparison = compareValues(live, object, resource.schema);
   const changes = trackedChanges(comparison, apply);
-  const changed = unionSets(changes.added, changes.modified);
+  const changedFields = unionSets(changes.added, changes.modified);
   const remainingManagers = new Map(removeChangedFields(managersWithApplier, changes, identity));
   const ownableFields = withoutNeverOwned(fields);
   const timeSeconds = isJsonEqual(live, object)
@@ -84,7 +87,7 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
   return {
     object,
     managers: remainingManagers,
-    conflicts: findConflicts(managersWithApplier, { identity, changed }),
+    conflicts: findConflicts(managersWithApplier, { identity, changedFields }),
   };
 }
 
@@ -97,12 +100,12 @@ function requireReconciledManagers(managers: Managers, resource: TrackedResource
 
 function findConflicts(
   managers: Managers,
-  { identity, changed }: { readonly identity: string; readonly changed: FieldSet },
+  { identity, changedFields }: { readonly identity: string; readonly changedFields: FieldSet },
 ): readonly Conflict[] {
   return [...managers]
-    .filter(([other]) => other !== identity)
+    .filter(([otherIdentity]) => otherIdentity !== identity)
     .toSorted(([a], [b]) => compareText(a, b))
-    .map(([, manager]) => ({ manager, fields: intersectSets(manager.fields, changed) }))
+    .map(([, manager]) => ({ manager, fields: intersectSets(manager.fields, changedFields) }))
     .filter(({ fields }) => !isEmptySet(fields));
 }
 
@@ -113,17 +116,17 @@ interface UpdateInput extends Writer {
 }
 
 /**
- * Computes ownership after an update. The updater gains the fields that it added or changed, and
- * all other managers lose the fields that it touched. Its time changes only if it gained a field.
- *
- * All ownership is dropped if a custom resource has an entry of an unknown version.
+ * Computes field ownership after an update. The updating manager gains the fields that it added or
+ * changed, and all other managers lose the fields that it touched. The time of its entry changes only if
+ * it gained a field. All ownership is dropped if a custom resource has an entry of an unknown version.
  */
 export function recordUpdate(managers: Managers, update: UpdateInput): Managers {
   const { live, next, resource, now } = update;
   const reconciled = reconcileWithSchema(managers, resource);
   if (reconciled.kind === "unknown-version") return NO_MANAGERS;
   const changes = trackedChanges(compareValues(live, next, resource.schema), update);
-  // The empty identity exempts no manager, so the updater also loses the fields that it removed.
+  // The last argument names a manager that keeps its fields. Pass none, so that the updating manager
+  // also loses the fields that it removed.
   const remainingManagers = removeChangedFields(reconciled.managers, changes, "");
   const gainedFields = withoutNeverOwned(unionSets(changes.modified, changes.added));
   if (isEmptySet(gainedFields)) return capUpdateManagers(remainingManagers);
@@ -137,7 +140,10 @@ export function recordUpdate(managers: Managers, update: UpdateInput): Managers 
   );
 }
 
-/** Limits a comparison to the fields that this endpoint can write. */
+/**
+ * Limits a comparison to the fields that can be owned through this endpoint (the object itself or a
+ * subresource).
+ */
 function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
   return {
     added: ownableFieldsOf(changes.added, endpoint),
@@ -146,7 +152,10 @@ function trackedChanges(changes: Comparison, endpoint: Endpoint): Comparison {
   };
 }
 
-/** The managers under the current schema, or the unknown version that prevents computing them. */
+/**
+ * The managers after their fields were adapted to the current schema, or the unknown API version of an
+ * entry that made this impossible.
+ */
 type ReconciledManagers =
   | { readonly kind: "reconciled"; readonly managers: Managers }
   | { readonly kind: "unknown-version"; readonly apiVersion: string };
@@ -160,14 +169,17 @@ function reconcileWithSchema(managers: Managers, resource: TrackedResource): Rec
   for (const [identity, manager] of managers) {
     const { apiVersion, fields } = manager;
     if (isKnownVersion(apiVersion, resource)) {
-      const collapsed = collapseAtomicPaths(fields, resource.schema);
-      reconciled.set(identity, collapsed === fields ? manager : { ...manager, fields: collapsed });
+      const collapsedFields = collapseAtomicPaths(fields, resource.schema);
+      reconciled.set(
+        identity,
+        collapsedFields === fields ? manager : { ...manager, fields: collapsedFields },
+      );
     } else if (resource.isCustom) return { kind: "unknown-version", apiVersion };
   }
   return { kind: "reconciled", managers: reconciled };
 }
 
-/** Whether an entry may have this API version. */
+/** Whether a `managedFields` entry of this resource may have this API version. */
 export function isKnownVersion(
   apiVersion: string,
   { group, version, versions, isCustom }: TrackedResource,
@@ -195,7 +207,9 @@ const NEVER_OWNED = fieldSetOf([
   ...SYSTEM_METADATA_FIELDS.map((name) => fieldPathOf("metadata", name)),
 ]);
 
-/** Removes the paths that are never owned. Other children of `metadata` are kept. */
+/**
+ * Removes the paths in `NEVER_OWNED` from a set. Other paths below `metadata`, such as labels, are kept.
+ */
 function withoutNeverOwned(set: FieldSet): FieldSet {
   return differenceSets(set, NEVER_OWNED);
 }

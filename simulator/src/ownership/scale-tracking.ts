@@ -65,22 +65,23 @@ const SCALE: TrackedResource = {
 };
 
 /**
- * Sets the `managedFields` of `next` after an update of `scale`, which the server tracks on the
- * `Scale` object. Unowned replicas stay unowned, and a count of 0 cannot be owned.
+ * Sets the `managedFields` of `next` after an update through the `scale` subresource. Like the real
+ * server, it tracks ownership on the `Scale` object and maps the result back. If no manager owned the
+ * replica count before, none does afterwards. A count of 0 cannot be owned, because a `Scale` omits it.
  */
 export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
   const { live, next, resource } = update;
-  const { parent, owners } = ownersOf(update);
-  const scale =
-    owners.size === 0
+  const { objectManagers, replicaOwners } = ownersOf(update);
+  const scaleManagers =
+    replicaOwners.size === 0
       ? NO_MANAGERS
-      : recordUpdate(owners, {
+      : recordUpdate(replicaOwners, {
           ...update,
           resource: SCALE,
           live: scaleOf(live, resource),
           next: scaleOf(next, resource),
         });
-  return withManagers(next, ownersAfterScale({ parent, scale }, resource));
+  return withManagers(next, ownersAfterScale({ objectManagers, scaleManagers }, resource));
 }
 
 /**
@@ -91,13 +92,13 @@ export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
 export function trackScaleApply(apply: ScaleApply): JsonObject {
   const { live, config, resource, subresource, manager, now, force } = apply;
   const liveScale = scaleOf(live, resource);
-  const { parent, owners } = ownersOf(apply);
+  const { objectManagers, replicaOwners } = ownersOf(apply);
   const unknownWriter = { manager: UNKNOWN_MANAGER, resource: SCALE, subresource, now };
-  if (owners.size === 0) rejectCustomKind(resource, FIRST_APPLY_FAILURE);
+  if (replicaOwners.size === 0) rejectCustomKind(resource, FIRST_APPLY_FAILURE);
   const initialOwners =
-    owners.size === 0
-      ? recordUpdate(owners, { ...unknownWriter, live: {}, next: liveScale })
-      : owners;
+    replicaOwners.size === 0
+      ? recordUpdate(replicaOwners, { ...unknownWriter, live: {}, next: liveScale })
+      : replicaOwners;
   const replicas = replicasOf(config, resource);
   const scaleConfig: JsonObject = replicas === undefined ? {} : { spec: { replicas } };
   const applyResult = recordApply(initialOwners, {
@@ -113,17 +114,17 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
     rejectCustomKind(resource, conversionFailure(config));
   }
   const next = withReplicas(live, resource, valueAt(applyResult.object, "spec", "replicas") ?? 0);
-  const scale = applyResult.managers;
-  return withManagers(next, ownersAfterScale({ parent, scale }, resource));
+  const scaleManagers = applyResult.managers;
+  return withManagers(next, ownersAfterScale({ objectManagers, scaleManagers }, resource));
 }
 
-/** The managers of the scaled object (`parent`), and those of its replica count (`owners`). */
+/** All managers of the scaled object, and those among them that own its replica count. */
 function ownersOf({ live, resource }: ScaleWrite): {
-  readonly parent: Managers;
-  readonly owners: Managers;
+  readonly objectManagers: Managers;
+  readonly replicaOwners: Managers;
 } {
-  const parent = managersOf(live);
-  return { parent, owners: scaleOwners(parent, resource) };
+  const objectManagers = managersOf(live);
+  return { objectManagers, replicaOwners: scaleOwners(objectManagers, resource) };
 }
 
 /** The part of a `Scale` that can be owned. Zero replicas are omitted, as in Go. */
@@ -155,37 +156,41 @@ const SCALE_VERSION = "autoscaling/v1";
 const SCALE_REPLICAS_PATH = fieldPathOf("spec", "replicas");
 
 /** The owners of an object's replica count, as managers of its `Scale`. */
-function scaleOwners(parent: Managers, resource: TrackedResource): Managers {
+function scaleOwners(objectManagers: Managers, resource: TrackedResource): Managers {
   const path = replicasPath(resource);
-  const owners = managersOfKnownVersions(parent, resource)
+  const replicaOwners = managersOfKnownVersions(objectManagers, resource)
     .filter(({ fields }) => hasPath(fields, path))
     .map((manager): Manager => {
       return { ...manager, apiVersion: SCALE_VERSION, fields: fieldSetOf([SCALE_REPLICAS_PATH]) };
     });
-  return new Map(owners.map((manager) => [managerIdentity(manager), manager]));
+  return new Map(replicaOwners.map((manager) => [managerIdentity(manager), manager]));
 }
 
 /**
- * Maps the managers of a `Scale` (`scale`) back to those of the scaled object (`parent`). Those
- * that lost the replicas lose that field, and new owners get a subresource entry. As on the real
- * server, such entries have no time, and an Update entry that keeps the replicas is split in two.
+ * Maps the managers of a `Scale` back to `managedFields` entries of the scaled object. A manager that
+ * lost the replica count loses that field, and a new owner gets an entry for the `scale` subresource. As
+ * on the real server, new entries have no time, and an Update entry that keeps the replica count is
+ * split in two.
  */
 function ownersAfterScale(
-  { parent, scale }: { readonly parent: Managers; readonly scale: Managers },
+  {
+    objectManagers,
+    scaleManagers,
+  }: { readonly objectManagers: Managers; readonly scaleManagers: Managers },
   resource: TrackedResource,
 ): readonly Manager[] {
   const path = replicasPath(resource);
   const replicas = fieldSetOf([path]);
-  const scaleManagers = new Map(scale);
-  const existingManagers = managersOfKnownVersions(parent, resource).flatMap((manager) => {
+  const unmatchedScaleManagers = new Map(scaleManagers);
+  const existingManagers = managersOfKnownVersions(objectManagers, resource).flatMap((manager) => {
     if (!hasPath(manager.fields, path)) return [manager];
-    // An Update's identity includes its API version, which differs for `Scale`, so only Apply
-    // entries match.
-    if (scaleManagers.delete(managerIdentity(manager))) return [manager];
+    // The identity of an Update entry includes its API version, which differs for a `Scale`. So only
+    // Apply entries are found here, and stay unchanged.
+    if (unmatchedScaleManagers.delete(managerIdentity(manager))) return [manager];
     const fields = differenceSets(manager.fields, replicas);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];
   });
-  const newManagers = [...scaleManagers.values()]
+  const newManagers = [...unmatchedScaleManagers.values()]
     .filter(({ fields }) => hasPath(fields, SCALE_REPLICAS_PATH))
     .map((manager): Manager => {
       const apiVersion = apiVersionOf(resource);

@@ -17,15 +17,16 @@ export interface TrackedResource {
   readonly isCustom: boolean;
   readonly subresources: readonly { readonly name: string }[];
   /**
-   * The versions that entries may have: the served ones of a built-in kind, or those that a CRD
-   * lists. The default is only `version` for a built-in kind, and any version for a custom one.
+   * The API versions that `managedFields` entries may have: the served ones of a built-in kind, or those
+   * that a CRD lists. If unset, a built-in kind allows only `version`, and a custom kind allows any
+   * version.
    */
   readonly versions?: readonly string[];
   /** The path of the replica count, if the kind has a scale subresource. */
   readonly scale?: { readonly specReplicas: readonly string[] } | undefined;
 }
 
-/** Which endpoint of a kind a request came through. */
+/** The API endpoint that a request came through: the object itself, or one of its subresources. */
 export interface Endpoint {
   readonly resource: TrackedResource;
   /** Empty for the object itself. */
@@ -36,8 +37,8 @@ const STATUS = fieldSetOf([fieldPathOf("status")]);
 const SPEC = fieldSetOf([fieldPathOf("spec")]);
 
 /**
- * The fields that a status write cannot change, for kinds where that is more than `spec`. Keyed by
- * `group/kind`. The core group is empty.
+ * The fields that a write to the `status` subresource cannot own, for kinds where that is more than
+ * `spec`. Keyed by `group/kind`, where the core group is empty.
  */
 const UNOWNABLE_THROUGH_STATUS: ReadonlyMap<string, FieldSet> = new Map([
   ["apps/Deployment", fieldSetOf([fieldPathOf("spec"), fieldPathOf("metadata", "labels")])],

@@ -43,12 +43,11 @@ interface ApplyRequest extends Writer {
 }
 
 /**
- * Performs a server-side apply, and returns the merged object with its `managedFields`. Defaults
- * are not filled in, and an emptied list or map becomes null. For `scale`, `live` is the scaled
- * object and `config` has only its replica count.
- * @throws {StatusError} 409 for conflicts, unless forced. 400 if the configuration has
- * `managedFields` or another API version. 500, like the real server, if it does not match the
- * schema.
+ * Performs a server-side apply, and returns the merged object with its `managedFields`. Defaults are not
+ * filled in, and a list or map that loses its last entry becomes null. For the `scale` subresource,
+ * `live` is the scaled object and `config` has only its replica count.
+ * @throws {StatusError} 409 for conflicts, unless forced. 400 if the configuration has `managedFields`
+ * or another API version. 500, like the real server, if it does not match the schema.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/
  */
 export function trackApply(apply: ApplyRequest): JsonObject {
@@ -118,8 +117,8 @@ function initialManagers(
 }
 
 /**
- * The conflicts that fail an unforced apply. `kubectl` may take over the fields of its own
- * client-side applies.
+ * The conflicts that fail an apply without `force`. The manager `kubectl` may take over the fields of an
+ * earlier client-side `kubectl apply`, so those conflicts are left out.
  */
 function blockingConflicts(
   { live, manager, resource }: ApplyRequest,
@@ -144,9 +143,9 @@ interface UpdateRequest extends Writer {
 }
 
 /**
- * Sets the `managedFields` of `next` after a create, an update or a patch other than apply. An
- * object whose ownership was reset stays untracked until its next apply. For `scale`, `live` and
- * `next` are the scaled object.
+ * Sets the `managedFields` of `next` after a create, an update or a patch other than apply. An object
+ * whose `managedFields` were cleared gets no entries until its next apply. For the `scale` subresource,
+ * `live` and `next` are the scaled object, not its `Scale`.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function trackUpdate(update: UpdateRequest): JsonObject {
@@ -161,8 +160,8 @@ export function trackUpdate(update: UpdateRequest): JsonObject {
 }
 
 /**
- * Uses the request's `managedFields`, unless they are missing or invalid, or the request is for a
- * subresource.
+ * The managers to which an update is applied: those in the request's own `managedFields`, or those of
+ * the live object if the request has no valid ones or is for a subresource.
  */
 function chooseManagers({ live, next, subresource, resource }: UpdateRequest): Managers {
   const requestedFields = valueAt(next, "metadata", "managedFields");
@@ -187,8 +186,9 @@ function isReset(requestedFields: Json | undefined, { isCustom }: TrackedResourc
 }
 
 /**
- * The baseline for a create. A built-in kind is a Go struct, whose nested structs always exist. A
- * custom resource starts empty.
+ * The object that a newly created one is compared with to find the creator's fields. For a built-in kind
+ * it is the empty Go struct, whose nested structs always exist and so are not owned. For a custom
+ * resource it is empty.
  */
 function zeroObject({ isCustom, schema }: TrackedResource): JsonObject {
   const zero = isCustom ? {} : zeroOf(schema);
@@ -200,8 +200,8 @@ const LAST_APPLIED_ANNOTATION = "kubectl.kubernetes.io/last-applied-configuratio
 const ANNOTATIONS_MAX_BYTES = 256 * 1024;
 
 /**
- * The field manager of `kubectl apply --server-side`, for which the server keeps the annotation
- * current.
+ * The field manager of `kubectl apply --server-side`. On its applies, the server also updates the
+ * last-applied annotation.
  */
 const KUBECTL_APPLIER = "kubectl";
 

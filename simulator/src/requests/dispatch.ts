@@ -13,15 +13,15 @@ import { createObject } from "./write/creation.ts";
 import { finalizeNamespace, updateObject } from "./write/update.ts";
 
 /**
- * Handles one object request as kube-apiserver 1.34 does. It is synchronous, so a write is in the
- * store when it returns.
- *
+ * Handles any request about objects except a watch, as kube-apiserver 1.34 does. It is synchronous, so a
+ * write is in the store when it returns.
  * @throws {StatusError}
  */
 export function handleCall(call: ObjectCall, context: ClusterContext): CallResult {
   const deprecationWarning = deprecationWarningOf(call.resource);
   return withWarnings(deprecationWarning === undefined ? [] : [deprecationWarning], () =>
-    // All steps of a write share one time limit. A list needs a separate limit for each object.
+    // All expensive steps of a write share one time limit. Other requests do not, because a long list
+    // needs a separate limit for each object.
     WRITE_VERBS.has(call.verb)
       ? withSharedTimeLimit(() => dispatch(call, context))
       : dispatch(call, context),
@@ -70,7 +70,10 @@ const SUBRESOURCE_HANDLERS: Readonly<Record<Subresource["name"], Handler>> = {
   log: readLog,
 };
 
-/** @throws {StatusError} */
+/**
+ * Handles a request to a subresource.
+ * @throws {StatusError} 404 if the kind lacks the subresource, 405 if the subresource lacks the verb.
+ */
 function handleSubresource(call: ObjectCall, context: ClusterContext): CallResult {
   const { resource } = call;
   const subresource = resource.subresources.find(({ name }) => name === call.subresource);

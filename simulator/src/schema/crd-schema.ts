@@ -13,7 +13,10 @@ const OBJECT_META = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
 const EXTENSION_PREFIX = "x-kubernetes-";
 const CEL_RULES_KEYWORD = `${EXTENSION_PREFIX}validations`;
 
-/** The keywords that are not validation rules, or that have their own field in `Schema`. */
+/**
+ * The OpenAPI keywords that are left out of `Schema.rules`, because they validate nothing or have their
+ * own field in `Schema`.
+ */
 const NON_RULE_KEYWORDS: ReadonlySet<string> = new Set(
   (
     "type format properties additionalProperties items required default nullable " +
@@ -22,8 +25,8 @@ const NON_RULE_KEYWORDS: ReadonlySet<string> = new Set(
 );
 
 /**
- * The schema of map values under `additionalProperties: true`. Any value is allowed, but all fields
- * of an object count as unknown.
+ * The schema of map values under `additionalProperties: true`. Any value is allowed, but if the value is
+ * an object, all its fields count as unknown and are pruned.
  */
 const ANY_VALUE = createSchema({ type: "any" });
 

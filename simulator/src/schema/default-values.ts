@@ -39,18 +39,21 @@ function fillValue(value: Json, schema: Schema): Json {
   return value.map((item) => fillField(item, items));
 }
 
-/** A field's default. A zero default has no effect on an `omitempty` field. */
+/**
+ * A field's default. In a built-in kind, a default of "" or 0 is ignored if the field has `omitempty`
+ * (`zero: "dropped"`), because Go would not serialize it.
+ */
 function defaultOf({ defaultValue, go }: Schema): Json | undefined {
   const isDropped = go?.zero === "dropped" && (defaultValue === "" || defaultValue === 0);
   return isDropped ? undefined : defaultValue;
 }
 
 /**
- * Whether a null in a custom kind counts as a missing field. A free-form map keeps its nulls. For
- * built-in kinds, the decoder has already handled them.
- *
+ * Whether a null in a custom kind counts as a missing field. A map with `additionalProperties: true`
+ * keeps its nulls. For built-in kinds this is always false, because their decoder has already handled
+ * nulls.
  * @see
- * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
+https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#defaulting-and-nullable
  */
 export function isPrunableNull(
   value: Json,

@@ -92,7 +92,8 @@ function buildTypes(table: JsonObject): KubernetesTypes {
 
 function schemaOfType(row: Json, base: Pick<Schema, "typeName" | "properties">): Schema {
   const customEncoding = CUSTOM_ENCODED_TYPES.get(base.typeName);
-  // `zero` is how a zero value is serialized (see `GoField`). "shown" means always present.
+  // `zero: "shown"` means that Go serializes the value even if it is zero. A field of this type may
+  // override that.
   const go: GoField = { type: goNameOf(base.typeName), zero: "shown" };
   if (customEncoding !== undefined) return createSchema({ ...customEncoding, ...base, go });
   return createSchema({

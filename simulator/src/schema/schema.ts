@@ -1,11 +1,10 @@
 import type { Json, JsonObject } from "../../../src/core/model/object/json.ts";
 
 /**
- * The type of a value, from the OpenAPI document of the built-in kinds or from a CRD. It determines
- * how values are validated, defaulted, merged and owned.
- *
- * The graph may be cyclic (a CRD's schema describes schemas), so a walk follows a value, never the
- * schema alone.
+ * The type of a value, from the OpenAPI document of the built-in kinds or from a CRD. It determines how
+ * values are validated, defaulted, merged and owned. Schemas can be cyclic: the type of a CRD's
+ * `openAPIV3Schema` contains itself. Recursive code must therefore follow a value, and never the schema
+ * alone.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#merge-strategy
  */
 export interface Schema {
@@ -18,7 +17,7 @@ export interface Schema {
     | "boolean"
     /** An integer or a string, such as a port. */
     | "int-or-string"
-    /** Anything: `RawExtension`, `x-kubernetes-preserve-unknown-fields` without a type. */
+    /** Any JSON value, as in `RawExtension`, or `x-kubernetes-preserve-unknown-fields` without a type. */
     | "any";
   /** OpenAPI's `format` (`int32`, `date-time`, `byte`, `quantity` …), empty for none. */
   readonly format: string;
@@ -35,22 +34,31 @@ export interface Schema {
   /** Type of the items of a list. */
   readonly items: Schema | undefined;
   readonly listType: "atomic" | "set" | "map";
-  /** Keys of the items of a list of type `map`. */
+  /** If `listType` is `map`: the names of the fields that identify an item. */
   readonly mapKeys: readonly string[];
-  /** A map or struct that is owned as a whole (`x-kubernetes-map-type: atomic`). */
+  /** Whether one manager owns this map or struct as a whole (`x-kubernetes-map-type: atomic`). */
   readonly isAtomic: boolean;
-  /** For strategic merge patches: `merge`, `replace`, `retainKeys`; empty for none. */
+  /**
+   * How a strategic merge patch treats the field: `merge`, `replace` or `retainKeys`. Empty if none is
+   * declared.
+   */
   readonly patchStrategies: readonly string[];
   readonly patchMergeKey: string | undefined;
   readonly defaultValue: Json | undefined;
-  /** Unknown fields are kept (`x-kubernetes-preserve-unknown-fields`). */
+  /** Whether unknown fields are kept (`x-kubernetes-preserve-unknown-fields`). */
   readonly preservesUnknownFields: boolean;
-  /** A whole object with apiVersion, kind and metadata (`x-kubernetes-embedded-resource`). */
+  /**
+   * Whether the value is a whole object with apiVersion, kind and metadata
+   * (`x-kubernetes-embedded-resource`).
+   */
   readonly isEmbeddedObject: boolean;
   readonly isNullable: boolean;
   /** Keywords of a CRD's schema that check values (`enum`, `minimum`, `pattern`, `oneOf` …) as they are written; empty for built-in kinds. */
   readonly rules: JsonObject;
-  /** Set only for fields of built-in kinds, which pass through a Go struct. */
+  /**
+   * How the real server's Go struct treats the field. It is set only for built-in types, so code also
+   * uses it to tell them from a CRD's types.
+   */
   readonly go?: GoField;
 }
 
@@ -59,8 +67,9 @@ export interface GoField {
   /** Go's name of the type without the pointer, for error texts: `int32`, `[]v1.Container`. */
   readonly type: string;
   /**
-   * How a zero value is serialized. `dropped`: omitted. `kept`: present if it was sent. `shown`:
-   * always present. `null`: like `kept`, but null if it was not sent.
+   * How a zero value ("", 0, false, or an empty list or map) is serialized. `dropped`: it is omitted.
+   * `kept`: it is present if it was sent. `shown`: it is always present. `null`: like `kept`, but a
+   * missing field or an empty list or map becomes null.
    */
   readonly zero: "dropped" | "kept" | "shown" | "null";
 }
@@ -87,7 +96,7 @@ const EMPTY_SCHEMA: Schema = {
   rules: {},
 };
 
-/** Fills in neutral values for the fields that are not given. */
+/** Builds a schema. Each field that is not given is empty, false or `undefined`, and a list is atomic. */
 export function createSchema(fields: Partial<Schema> & Pick<Schema, "type">): Schema {
   return { ...EMPTY_SCHEMA, ...fields };
 }

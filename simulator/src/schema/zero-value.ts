@@ -7,14 +7,15 @@ import type { GoField, Schema } from "./schema.ts";
  * @param value `undefined` for null or a missing field.
  */
 export function serializeField(value: Json | undefined, field: Schema): Json | undefined {
-  // `kept` writes a zero value only if it was sent, `dropped` never, and `shown` always.
+  // `zero` says whether Go serializes a zero value: `kept` only if it was sent, `dropped` never, and
+  // `shown` always. `null` turns a missing or empty list or map into null.
   const zero = field.go?.zero ?? "kept";
   if (value === undefined) return WHEN_ABSENT[zero](field);
   if (zero === "dropped" && isZero(value, field)) return undefined;
   return zero === "null" && isEmpty(value, field) ? null : value;
 }
 
-/** What Go writes for a missing field. The keys are its zero-value modes: see `GoField.zero`. */
+/** What Go serializes for a missing field, for each value of `GoField.zero`. */
 const WHEN_ABSENT: Readonly<Record<GoField["zero"], (field: Schema) => Json | undefined>> = {
   kept: () => undefined,
   dropped: () => undefined,

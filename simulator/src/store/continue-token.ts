@@ -13,11 +13,14 @@ const LATEST_REVISION = -1;
 /** Where the next page of a list begins. */
 export interface ListPosition {
   /**
-   * The revision of the first page, which later pages share. `undefined` continues from the latest
-   * state.
+   * The resourceVersion at which the first page was listed. Later pages are listed at the same one.
+   * `undefined` continues from the latest state.
    */
   readonly revision: number | undefined;
-  /** The lowest key of the page. It is relative to the list's namespace, and starts with `/`. */
+  /**
+   * The lowest `/name` or `/namespace/name` key that the page may contain. The namespace is included
+   * only in a list across namespaces.
+   */
   readonly start: string;
 }
 
@@ -67,8 +70,8 @@ export function decodeContinueToken(token: string): ListPosition {
 }
 
 /**
- * The 410 for a token whose revision was compacted. It includes a token for continuing
- * inconsistently.
+ * The 410 for a token whose revision is no longer in the store's history. It includes a new token with
+ * which the client can continue from the latest state.
  */
 export function expiredTokenError({ start }: ListPosition): StatusError {
   return new StatusError(410, {
@@ -93,7 +96,8 @@ function parseToken(token: string): Json {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
     return JSON.parse(bytes.toString("utf8")) as Json;
   } catch {
-    // Imitate Go's JSON decoder for the common case of text that is not JSON at all.
+    // The token does not contain JSON. Imitate Go's error message for the common case of text that is
+    // not JSON at all.
     const first = bytes.toString("latin1").trimStart().slice(0, 1);
     if (first === "" || first === "{") throw invalidTokenError("unexpected end of JSON input");
     throw invalidTokenError(
@@ -102,7 +106,7 @@ function parseToken(token: string): Json {
   }
 }
 
-/** A character as Go quotes it. */
+/** Escapes an unprintable character as Go's error messages do. */
 function goEscape(character: string): string {
   const code = character.charCodeAt(0);
   const isPrintable = (code >= 0x20 && code < 0x7f) || code > 0xa0;

@@ -54,7 +54,7 @@ const NOT_WRITABLE_CODES = [
 /**
  * Converts a system error about an unwritable path to an `EmbeddedError`, and returns other errors
  * unchanged.
- * @param targetPhrase Such as `into its folder /x`.
+ * @param targetPhrase The words after "cannot write" in the message, such as `into its folder /x`.
  */
 export function toNotWritableError(error: unknown, targetPhrase: string): unknown {
   const code = systemCode(error);

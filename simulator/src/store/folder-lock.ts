@@ -6,19 +6,26 @@ import { isJsonObject, numberAt, parseJson, textAt } from "../../../src/core/mod
 import { EmbeddedError } from "../base/embedded-error.ts";
 import { notRegularFileError, readRegularFile, systemCode } from "./file-access.ts";
 
-/** The number of attempts to take a lock that keeps changing. */
+/**
+ * The number of attempts to take the lock. An attempt fails if it finds a stale lock, or if another
+ * process takes the lock first.
+ */
 const TRIES_MAX = 5;
 
 /**
- * How long an empty lock file counts as being written. After that, its writer is assumed to have
- * been killed. The limit also applies to a timestamp in the future, because the clock may have been
- * set back.
+ * A lock file that is empty or incomplete counts as held for this long after its modification time,
+ * because its writer may still be writing. After that, the writer is assumed to have been killed. A
+ * modification time further than this in the future also counts as expired, because the clock may have
+ * been set back.
  */
-const WRITING_MS_MAX = 5000;
+const INCOMPLETE_LOCK_MS_MAX = 5000;
 
 const LOCK_BYTES_MAX = 64 * 1024;
 
-/** The process that holds a lock. `birth`, a key of the lock file, is its start time. */
+/**
+ * The process that holds a lock, as the lock file records it. `birth` is the process's start time, which
+ * tells it from a later process with the same pid.
+ */
 interface Holder {
   readonly pid: number;
   readonly birth: string;
@@ -67,15 +74,15 @@ function clearStaleLock(path: string, token: string): void {
   const holder = parseHolder(lock.text);
   const isHeld =
     holder === undefined
-      ? Math.abs(Date.now() - lock.modifiedMs) < WRITING_MS_MAX
+      ? Math.abs(Date.now() - lock.modifiedMs) < INCOMPLETE_LOCK_MS_MAX
       : processStartTime(holder.pid) === holder.birth;
   if (isHeld) throw inUseError(path, holder);
   removeStaleLock(path, { movedPath: `${path}.${token}`, text: lock.text });
 }
 
 /**
- * Removes a stale lock by renaming it first. If another process has just replaced it, that live
- * lock is put back.
+ * Removes a stale lock by renaming it first, and then checking its content. If another process had just
+ * replaced the stale lock with its own, that lock is renamed back.
  */
 function removeStaleLock(path: string, staleLock: { movedPath: string; text: string }): void {
   try {
@@ -89,7 +96,10 @@ function removeStaleLock(path: string, staleLock: { movedPath: string; text: str
   } else renameSync(staleLock.movedPath, path);
 }
 
-/** @throws {EmbeddedError} If the path is not a small regular file. */
+/**
+ * Reads the lock file, or returns `undefined` if there is none.
+ * @throws {EmbeddedError} If the path is not a small regular file.
+ */
 function readLock(path: string): { text: string; modifiedMs: number } | undefined {
   const lock = readRegularFile(path, LOCK_BYTES_MAX);
   if (lock.kind === "unusable") throw notRegularFileError(path);
@@ -148,7 +158,8 @@ function isAlive(pid: number): boolean {
 function linuxStartTime(pid: number): string | undefined {
   const stat = tryReadFile(`/proc/${String(pid)}/stat`);
   if (stat === undefined) return undefined;
-  // The program name is in parentheses, and may itself contain spaces and parentheses.
+  // Parse from the last `)`. The program name before it is in parentheses, and may itself contain spaces
+  // and parentheses.
   const [state, ...fields] = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
   if (state === "Z" || state === "X") return undefined;
   const boot = tryReadFile("/proc/sys/kernel/random/boot_id") ?? "";

@@ -13,7 +13,8 @@ import { encodeChange, encodeHeader, encodeSnapshotObject } from "./state-format
 import { type HistoryLimits, StoredCollection } from "./stored-collection.ts";
 
 /**
- * The revision of an empty store. It is not 0, because resourceVersion 0 means "any" in requests.
+ * The revision (resourceVersion counter) of an empty store. It is not 0, because resourceVersion 0 means
+ * "any" in requests.
  */
 const FIRST_REVISION = 1;
 
@@ -25,7 +26,9 @@ const LIMITS: StoreLimits = {
 };
 
 export interface StoreOptions {
-  /** The folder is created if missing. `undefined` keeps everything in memory. */
+  /**
+   * The folder for the state file, which is created if missing. `undefined` keeps everything in memory.
+   */
   readonly folder: string | undefined;
   /** The number of changes kept per collection, for watches and paginated lists. */
   readonly historyMax: number;
@@ -196,13 +199,17 @@ function ignore(): void {}
 
 interface StoreLimits extends Omit<HistoryLimits, "historyMax"> {
   readonly objectsMax: number;
-  /** The size of one object in the state file. */
+  /** The maximum size of one object's line in the state file. */
   readonly objectBytesMax: number;
-  /** The size of all objects in the state file. */
+  /** The maximum total size of all objects' lines in the state file. */
   readonly bytesMax: number;
 }
 
-/** @throws {StatusError} 500 for an object that is too large, with etcd's text; 507 when the store would be too full. */
+/**
+ * Checks the totals that the store would have after a write against its limits.
+ * @throws {StatusError} 500 with etcd's message if the object is too large, 507 if the store would be
+ * too full.
+ */
 function checkLimits(
   limits: StoreLimits,
   next: { objects: number; objectBytes: number; bytes: number },
@@ -248,7 +255,8 @@ class ChangeFeed {
    * queued are delivered by the next call.
    */
   publish(change: Change): void {
-    // Copy the watchers, because one that subscribes later already sees this change in the store.
+    // Deliver the change only to the current watchers. One that subscribes later already sees this
+    // change in the store.
     this.#queue.push({ change, watchers: [...this.#watchers] });
     if (this.#isPublishing) return;
     this.#isPublishing = true;

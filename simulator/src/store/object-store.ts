@@ -22,7 +22,7 @@ export interface Change {
   readonly object: JsonObject;
   /** The previous state, or `undefined` for a new object. */
   readonly before: JsonObject | undefined;
-  /** The store's revision after the change. */
+  /** The store's revision after the change, which is also the object's new resourceVersion. */
   readonly revision: number;
 }
 
@@ -40,26 +40,33 @@ export interface Listing {
  * `metadata.resourceVersion`.
  */
 export interface ObjectStore {
-  /** The revision of the last change. */
+  /**
+   * The revision of the last change. As in etcd, it is one counter for the whole store, and it provides
+   * the resourceVersions.
+   */
   readonly revision: number;
   get(location: ObjectLocation): JsonObject | undefined;
   /** Ordered by namespace and name. An empty namespace means all. */
   list(collection: Collection, namespace?: string): Listing;
   /**
-   * The objects at an earlier revision, for the next page of a list. Returns `undefined` if that
-   * revision was compacted.
+   * The objects at an earlier revision, for the next page of a list. Returns `undefined` if the changes
+   * since that revision are no longer kept.
    */
   listAt(
     collection: Collection,
     query: { namespace: string; revision: number },
   ): Listing | undefined;
-  /** Creates or replaces. @returns the object with its new resourceVersion. @throws {StatusError} 507 when a limit is reached. */
+  /**
+   * Creates or replaces an object.
+   * @returns the object with its new resourceVersion.
+   * @throws {StatusError} 507 when a limit is reached.
+   */
   put(location: ObjectLocation, object: JsonObject): JsonObject;
   /** @returns the object that was removed, with the resourceVersion of its deletion. */
   remove(location: ObjectLocation): JsonObject | undefined;
   /**
-   * The changes to a collection after `revision`, oldest first. Returns `undefined` if they were
-   * compacted (410).
+   * The changes to a collection after `revision`, oldest first. Returns `undefined` if some of them are
+   * no longer kept, which a watch reports as 410 Gone.
    */
   changesSince(collection: Collection, revision: number): readonly Change[] | undefined;
   /**

@@ -47,7 +47,7 @@ export class StateFile {
   readonly #path: string;
   readonly #logBytesMin: number;
   readonly #unlock: () => void;
-  /** `undefined` when it is closed. */
+  /** The descriptor of the open state file, or `undefined` after `close`. */
   #descriptor: number | undefined;
   #snapshotBytes: number;
   /**
@@ -55,8 +55,11 @@ export class StateFile {
    * overwrites them.
    */
   #sizeBytes: number;
-  /** The extra log size allowed after a failed compaction. */
-  #graceBytes = 0;
+  /**
+   * How far the log may exceed its normal limit before compaction is tried again. It grows with each
+   * failed compaction.
+   */
+  #extraLogBytes = 0;
   readonly initialState: ParsedState;
 
   /** @throws {EmbeddedError} */
@@ -76,7 +79,7 @@ export class StateFile {
 
   /** Whether a new snapshot should be written before the next change. */
   get needsCompaction(): boolean {
-    return this.#logBytes > Math.max(this.#logBytesMin, this.#snapshotBytes) + this.#graceBytes;
+    return this.#logBytes > Math.max(this.#logBytesMin, this.#snapshotBytes) + this.#extraLogBytes;
   }
 
   get #logBytes(): number {
@@ -94,24 +97,25 @@ export class StateFile {
   }
 
   /**
-   * Replaces the file with a new snapshot. If that fails, changes are still appended to the old
-   * file for a while, so that deletions can succeed on a full disk.
-   * @throws {StatusError} Once the log has outgrown that allowance.
+   * Replaces the file with a new snapshot. If that fails, changes are still appended to the old file, so
+   * that deletions can succeed on a full disk.
+   * @throws {StatusError} If it fails and the log exceeds `LOG_GROWTH_FACTOR_MAX` times its normal
+   * limit.
    */
   replace(lines: Iterable<Buffer>): void {
-    const old = this.#requireDescriptor();
+    const oldDescriptor = this.#requireDescriptor();
     try {
       const next = writeSnapshot(this.#path, lines);
       this.#descriptor = next.file;
       this.#snapshotBytes = next.sizeBytes;
       this.#sizeBytes = next.sizeBytes;
-      this.#graceBytes = 0;
-      closeSync(old);
+      this.#extraLogBytes = 0;
+      closeSync(oldDescriptor);
     } catch (error) {
       const statusError = asStatusError(error, this.#path);
       const logBytesMax = LOG_GROWTH_FACTOR_MAX * Math.max(this.#logBytesMin, this.#snapshotBytes);
       if (!(statusError instanceof StatusError) || this.#logBytes > logBytesMax) throw statusError;
-      this.#graceBytes += this.#logBytesMin;
+      this.#extraLogBytes += this.#logBytesMin;
     }
   }
 

@@ -25,7 +25,10 @@ export function encodeHeader(state: { revision: number; objects: number }): Buff
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
 }
 
-/** Encodes one object of the snapshot. `place` is the stored key for the object's location. */
+/**
+ * Encodes one object of the snapshot. In the file, the field `place` holds the object's group, plural,
+ * namespace and name.
+ */
 export function encodeSnapshotObject(location: ObjectLocation, object: JsonObject): Buffer {
   return encodeStateLine({ place: locationRecord(location), object });
 }
@@ -69,11 +72,11 @@ function checksumOf(text: string | Buffer): string {
   return crc32(text).toString(16).padStart(8, "0");
 }
 
-/** A put, or a removal when `object` is `undefined`. */
+/** An object that was written or, if `object` is `undefined`, deleted. */
 interface StoredChange {
   readonly location: ObjectLocation;
   readonly object: JsonObject | undefined;
-  /** The size of its line. */
+  /** The size of this change's line in the state file. */
   readonly sizeBytes: number;
 }
 
@@ -172,7 +175,10 @@ function readHeader(line: Line | undefined, path: string): Header {
   return { revision, objects };
 }
 
-/** Returns `undefined` for a corrupt line. Only log entries have a `revision`. */
+/**
+ * Parses one line of the snapshot or of the change log. Returns `undefined` for a corrupt line. Only
+ * lines of the change log have a `revision`.
+ */
 function readRecord(
   line: Line,
 ): { change: StoredChange; revision: number | undefined } | undefined {

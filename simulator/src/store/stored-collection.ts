@@ -13,8 +13,8 @@ export class StoredCollection {
   }
 
   /**
-   * Reconstructs an earlier revision by undoing later changes. Returns `undefined` if those were
-   * compacted.
+   * The objects at an earlier revision, reconstructed by undoing later changes. Returns `undefined` if
+   * those changes are no longer kept.
    */
   itemsAt(query: { namespace: string; revision: number }): readonly JsonObject[] | undefined {
     const changes = this.history.since(query.revision);
@@ -67,7 +67,7 @@ class ObjectTable {
     if (this.#entries.delete(key)) this.#keys.splice(this.#lowerBound(key), 1);
   }
 
-  /** In order of namespace and name; an empty namespace means all. */
+  /** The entries of one namespace, or of all if `namespace` is empty, in order of namespace and name. */
   entries(namespace: string): readonly Entry[] {
     const keys = namespace === "" ? this.#keys : this.#keysOf(namespace);
     return keys.flatMap((key) => this.#entries.get(key) ?? []);
@@ -137,7 +137,7 @@ class ChangeHistory {
     }
   }
 
-  /** Oldest first. Returns `undefined` if some of them were dropped. */
+  /** The changes after `revision`, oldest first. Returns `undefined` if some of them were dropped. */
   since(revision: number): readonly Change[] | undefined {
     if (revision < this.#compactedRevision) return undefined;
     return this.#entries.slice(this.#firstAfter(revision)).map(({ change }) => change);

@@ -33,7 +33,7 @@ const COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
   ...CONFIG_COLUMNS,
 ]);
 
-/** All columns of `kubectl get` for a built-in kind, in order, also those of `-o wide`. */
+/** All columns of `kubectl get` for a built-in kind, in order, including those of `-o wide`. */
 export function builtInColumns(kind: { group: string; kind: string }): readonly Column[] {
   return COLUMNS.get(groupKind(kind)) ?? DEFAULT_COLUMNS;
 }

@@ -68,7 +68,10 @@ function keysAt(object: JsonObject, ...path: readonly string[]): readonly string
   return Object.keys(objectAt(object, ...path) ?? {});
 }
 
-/** A quota's usage: of its `limits.*` resources if `limits` is set, otherwise of all others. */
+/**
+ * A cell that shows a ResourceQuota's `used/hard` amounts: of its `limits.*` resources if `limits` is
+ * true, and otherwise of all others.
+ */
 function quotaCell({ limits }: { limits: boolean }): Column["cell"] {
   return (quota) =>
     keysAt(quota, "status", "hard")

@@ -215,9 +215,9 @@ function unescapeText(text: string): string {
 
 /** All values that a JSON path matches, in order. */
 function findByPath(value: Json, pathSteps: readonly PathStep[]): readonly Json[] {
-  let match: readonly Json[] = [value];
-  for (const step of pathSteps) match = match.flatMap((each) => applyStep(each, step));
-  return match;
+  let matches: readonly Json[] = [value];
+  for (const step of pathSteps) matches = matches.flatMap((each) => applyStep(each, step));
+  return matches;
 }
 
 function applyStep(value: Json, step: PathStep): readonly Json[] {

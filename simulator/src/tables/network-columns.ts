@@ -153,7 +153,7 @@ function hostsCell(ingress: JsonObject): string {
   const hosts = listAt(ingress, "spec", "rules").map((rule) => textAt(rule, "host") ?? "");
   const namedHosts = hosts.filter((host) => host !== "");
   if (namedHosts.length <= SHOWN_MAX) return namedHosts.length === 0 ? "*" : namedHosts.join(",");
-  // The real server includes rules without a host in the count.
+  // The real server's `+ N more` also counts the rules without a host.
   return `${namedHosts.slice(0, SHOWN_MAX).join(",")} + ${String(hosts.length - SHOWN_MAX)} more...`;
 }
 

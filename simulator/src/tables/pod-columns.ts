@@ -54,7 +54,7 @@ interface PodSummary {
   /** Such as `Running`, `Init:0/1`, `ImagePullBackOff`, `Terminating`. */
   readonly status: string;
   readonly restarts: number;
-  /** When the most recently restarted container terminated, if any did. */
+  /** When a container last terminated before a restart, if any did. */
   readonly restartedAt: string | undefined;
 }
 
@@ -86,13 +86,13 @@ function podSummary(pod: JsonObject): PodSummary {
     return { ...init.all, containers, status: withTerminating(pod, init.status) };
   }
   const statuses = listAt(pod, "status", "containerStatuses");
-  const running = statuses.filter(isRunning);
+  const runningStatuses = statuses.filter(isRunning);
   const totals = {
     ...addRestarts(init.sidecars, statuses),
-    ready: init.sidecars.ready + running.length,
+    ready: init.sidecars.ready + runningStatuses.length,
   };
   const reason = firstReason(statuses) ?? init.status ?? podReason(pod);
-  const status = reason === "Completed" && running.length > 0 ? runningStatus(pod) : reason;
+  const status = reason === "Completed" && runningStatuses.length > 0 ? runningStatus(pod) : reason;
   return { ...totals, containers, status: withTerminating(pod, status) };
 }
 
@@ -125,7 +125,7 @@ function initReason(status: Json): string | undefined {
   return waiting === "PodInitializing" ? undefined : waiting;
 }
 
-/** The reason of the first container that has one. */
+/** The waiting or termination reason of the first container that has one. */
 function firstReason(statuses: readonly Json[]): string | undefined {
   return statuses
     .map((status) => waitingReason(status) ?? terminationReason(status))
@@ -175,12 +175,12 @@ function isSidecar(container: Json): boolean {
 }
 
 function podReason(pod: JsonObject): string {
-  const gated = listAt(pod, "status", "conditions").some(
+  const hasSchedulingGates = listAt(pod, "status", "conditions").some(
     (condition) =>
       textAt(condition, "type") === "PodScheduled" &&
       textAt(condition, "reason") === "SchedulingGated",
   );
-  if (gated) return "SchedulingGated";
+  if (hasSchedulingGates) return "SchedulingGated";
   const reason = textAt(pod, "status", "reason") ?? "";
   return reason === "" ? (textAt(pod, "status", "phase") ?? "") : reason;
 }

@@ -17,10 +17,10 @@ interface TableInput {
   readonly items: readonly JsonObject[];
   /**
    * The list's `resourceVersion`, `continue` and `remainingItemCount`. Omit it for a single object,
-   * whose own version is used.
+   * whose own resourceVersion is then used.
    */
   readonly listMetadata?: JsonObject;
-  /** What a row carries besides its cells. */
+  /** How much of its object each row carries besides its cells. */
   readonly includeObject: "None" | "Metadata" | "Object";
   /** Epoch milliseconds. */
   readonly now: number;
@@ -70,8 +70,8 @@ export function renderTable(input: TableInput): JsonObject {
 }
 
 /**
- * Whether these are the default columns, for which the real server sends `null` instead of empty
- * rows.
+ * Whether these are the default columns of a built-in kind (Name and Created At). For such a kind, the
+ * real server sends `rows: null` instead of an empty list.
  */
 function areDefaultColumns(columns: readonly Column[]): boolean {
   return columns[1]?.name === "Created At";

@@ -235,7 +235,7 @@ function containersCell(path: readonly string[], field: "name" | "image"): Colum
 
 const METRICS_MAX = 2;
 
-/** The spec field for each metric type. */
+/** For each autoscaler metric type, the field of the metric that holds its settings. */
 const METRIC_FIELDS: ReadonlyMap<string, string> = new Map([
   ["External", "external"],
   ["Pods", "pods"],

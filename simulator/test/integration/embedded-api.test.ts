@@ -88,7 +88,7 @@ test.each([
   [`${CONFIG_MAPS_PATH}/__proto__`, '404 application/json configmaps "__proto__" not found'],
   ["/api/v1/__proto__", "404 application/json the server could not find the requested resource"],
   ["/readyz", "200 text/plain ok"],
-])("GET %s", async (path, expected) => {
+])("GET %s responds with %s", async (path, expected) => {
   expect(await summarizeResponse({ path })).toBe(expected);
 });
 
@@ -201,7 +201,7 @@ test("a client that does not read its watch is disconnected", async () => {
   await server.close();
 });
 
-/** Writes more data than the server buffers for an unread watch. */
+/** Writes more data than the server buffers for a watch whose client does not read. */
 async function flood(server: EmbeddedCluster): Promise<void> {
   const data = { a: "x".repeat(900_000) };
   for (let index = 0; index < 30; index += 1) {
@@ -260,7 +260,7 @@ test("a restart keeps the objects, the certificate and the token", async () => {
   rmSync(folder, { recursive: true });
 });
 
-test("none of these requests caused an internal error", () => {
+test("none of the requests in this file caused an internal error", () => {
   expect(internalErrors).toEqual([]);
 });
 

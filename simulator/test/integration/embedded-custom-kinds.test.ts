@@ -89,7 +89,7 @@ test("a watch ends when the CRD's schema changes, but not when its labels change
   await removeWidgets();
 });
 
-test("a watch that accepts only a list type ends at its first object", async () => {
+test("a watch that accepts only PartialObjectMetadataList ends without sending an event", async () => {
   const accept = "application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io";
   const path = "/api/v1/namespaces?watch=true";
   const { status, body } = await requestCluster(cluster, { path, headers: { accept } });

@@ -7,8 +7,8 @@ import { type EmbeddedCluster, startEmbeddedCluster } from "../../src/embedded-c
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/default/configmaps";
 
 /**
- * The number of watches. With 200, copying each event per watch would exceed the server's limit for
- * unread responses.
+ * The number of watches. The full soak run uses 200, at which a separate copy of each event for each
+ * watch would exceed the server's memory budget.
  */
 const WATCHERS = suiteSize({ sample: 10, soak: 200 });
 

@@ -4,7 +4,8 @@ import { compareScenarios } from "./harness/compare-servers.ts";
 import { scenario } from "./harness/scenario.ts";
 import { configMap, container, deployment, deploymentWithContainer } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/$ns/deployments";

@@ -12,7 +12,8 @@ import {
   service,
 } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 

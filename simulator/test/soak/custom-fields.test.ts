@@ -4,7 +4,8 @@ import { serveWidgets } from "./harness/serve-widgets.ts";
 import { container, identityOf, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 // In RICH_SPEC, `keyed`, `set`, `atomic` and `plain` are lists of type map, set, atomic and unset.
 // `whole` is an atomic map, `open` has no schema, and `nothing` is nullable.

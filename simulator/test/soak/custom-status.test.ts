@@ -7,7 +7,8 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const CONDITIONS = {
   type: "array",

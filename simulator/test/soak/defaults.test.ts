@@ -10,7 +10,8 @@ import {
   template,
 } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace.
 
 compareScenarios("defaults", [
   defaultsScenario("a ConfigMap", configMap({ a: "1" })),

@@ -22,10 +22,13 @@ const ACCEPT_AGGREGATED = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGro
 const NOT_SERVED =
   /^(componentstatuses|ipaddresses|servicecidrs|volumeattributesclasses)|\/(attach|ephemeralcontainers|exec|log|portforward|proxy|resize)$/;
 
-/** All types of the core and apps groups, except lists and the kinds above. */
+/**
+ * Matches the OpenAPI types that are compared: those of the core and apps groups, except lists and
+ * ComponentStatus, which the embedded cluster does not serve.
+ */
 const COMPARED_TYPES = /^io\.k8s\.api\.(apps|core)\.v1\.(?!Component)(?!\w+List$)/;
 
-/** Keeps the wanted items of a list, sorted by a field. */
+/** Keeps the items whose `field` is in `wanted` (all of them by default), sorted by that field. */
 function selectSorted(list: readonly Json[], field: string, wanted?: readonly string[]): Json[] {
   return list
     .filter((each) => wanted === undefined || wanted.includes(nameOf(each, field)))
@@ -37,13 +40,14 @@ function nameOf(item: Json, field: string): string {
 }
 
 /**
- * The entries of a resource list, without the storage version hash that only the real server has.
+ * The entries of a resource list that both servers serve, without `storageVersionHash`, which is not
+ * compared.
  */
 function comparableResources(document: Json): Json {
   const resources = selectSorted(listAt(document, "resources"), "name");
   return resources.filter(isServed).map((each) => {
     const { storageVersionHash: _, ...comparedFields } = objectAt(each) ?? {};
-    return { ...comparedFields, verbs: sorted(listAt(each, "verbs")) };
+    return { ...comparedFields, verbs: sortStringLists(listAt(each, "verbs")) };
   });
 }
 
@@ -59,7 +63,7 @@ function servedResources(version: Json | undefined): Json {
     const subresources = listAt(each, "subresources").filter(
       (part) => !NOT_SERVED.test(`${name}/${textAt(part, "subresource") ?? ""}`),
     );
-    return NOT_SERVED.test(name) ? [] : [sorted({ ...objectAt(each), subresources })];
+    return NOT_SERVED.test(name) ? [] : [sortStringLists({ ...objectAt(each), subresources })];
   });
 }
 
@@ -68,12 +72,16 @@ function keysOf(value: Json): Json {
 }
 
 /** Sorts all lists of strings, whose order is irrelevant here. */
-function sorted(value: Json): Json {
+function sortStringLists(value: Json): Json {
   if (isJsonObject(value)) {
-    return Object.fromEntries(Object.entries(value).map(([key, item]) => [key, sorted(item)]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, item]) => [key, sortStringLists(item)]),
+    );
   }
   if (!isJsonList(value)) return value;
-  return value.every((each) => typeof each === "string") ? value.toSorted() : value.map(sorted);
+  return value.every((each) => typeof each === "string")
+    ? value.toSorted()
+    : value.map(sortStringLists);
 }
 
 compareScenarios("discovery", [

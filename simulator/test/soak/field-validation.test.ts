@@ -14,7 +14,8 @@ import {
 } from "./objects/objects.ts";
 import { RICH_SPEC } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const WITH_UNKNOWN_FIELD = configMap({ a: "1" }, { notAField: 1, labels: { a: "1" } });

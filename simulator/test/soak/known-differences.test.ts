@@ -16,7 +16,7 @@ import {
 } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const DOCS_PAGE = join(import.meta.dirname, "../../../docs/development/embedded-cluster.md");
 const EVENT = {
@@ -27,8 +27,9 @@ const EVENT = {
 const WITH_STATUS_SUBRESOURCE = { subresources: { status: {} } };
 
 /**
- * One example for each documented difference. If an example fails, the difference is gone: remove
- * it here and in the docs.
+ * One scenario for each difference that docs/development/embedded-cluster.md lists. Each test expects
+ * the two servers to respond differently. If one fails, that difference is gone: remove it here and in
+ * the docs.
  */
 const KNOWN_DIFFERENCES: readonly Scenario[] = [
   scenario("admission: limit ranges are not applied to pods", async (actor) => {
@@ -155,11 +156,14 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
 ];
 
 describeBoth("known differences", (servers) => {
-  test.concurrent.each(KNOWN_DIFFERENCES)("$title", async ({ title, run }) => {
-    const { real, embedded } = await runOnBoth({ title: `known: ${title}`, run }, servers());
-    expect(embedded).not.toEqual(real);
-    // The prefix of the title names a row in the table of differences.
-    const [rowName = ""] = title.split(":");
-    expect(await readFile(DOCS_PAGE, "utf8")).toMatch(new RegExp(`^\\| ${rowName} +\\|`, "m"));
-  });
+  test.concurrent.each(KNOWN_DIFFERENCES)(
+    "still differs from the real server: $title",
+    async ({ title, run }) => {
+      const { real, embedded } = await runOnBoth({ title: `known: ${title}`, run }, servers());
+      expect(embedded).not.toEqual(real);
+      // The part of the title before the colon must name a row in the docs' table of differences.
+      const [rowName = ""] = title.split(":");
+      expect(await readFile(DOCS_PAGE, "utf8")).toMatch(new RegExp(`^\\| ${rowName} +\\|`, "m"));
+    },
+  );
 });

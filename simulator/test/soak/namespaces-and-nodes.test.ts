@@ -11,8 +11,9 @@ import {
   pod,
 } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object. The
+// option `as` is the field manager of a write.
 
 const NODE = clusterScopedObject("v1", "Node", {});
 const NAMESPACE = clusterScopedObject("v1", "Namespace", {});

@@ -10,8 +10,9 @@ import {
   pod,
 } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object. The
+// option `as` is the field manager of a write.
 
 const SCHEDULING_API_VERSION = "scheduling.k8s.io/v1";
 

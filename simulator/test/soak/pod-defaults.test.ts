@@ -4,7 +4,8 @@ import { scenario } from "./harness/scenario.ts";
 import { defaultsScenario } from "./objects/defaults-scenario.ts";
 import { container, deployment, job, namespacedObject, pod, workload } from "./objects/objects.ts";
 
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. The option `as` is the field manager of a write.
 
 const HTTP_GET = { httpGet: { port: 80 } };
 
@@ -141,7 +142,7 @@ compareScenarios("defaults of pods and workloads", [
       "a",
       "a:latest",
       "a:1",
-      // A digest of 64 zeros.
+      // An image with a digest of 64 zeros.
       "a@sha256:".padEnd(73, "0"),
       "host:5000/a",
     ].entries()) {

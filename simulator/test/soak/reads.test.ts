@@ -5,7 +5,8 @@ import { scenario } from "./harness/scenario.ts";
 import { forEachInOrder } from "./harness/sequential.ts";
 import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const ACCEPT_TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";

@@ -14,7 +14,8 @@ import {
   workload,
 } from "./objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
 
 const DUPLICATE_ENV = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
 

@@ -6,13 +6,15 @@ import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { configMap, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const CONFIG_MAP = configMap({});
 /**
- * The number of changes that the embedded cluster keeps per kind. The real server has none from
- * before the kind was defined.
+ * The number of changes that the embedded cluster keeps per kind. After more changes than this,
+ * resourceVersion 1 has expired on both servers: the real one has no history from before the CRD was
+ * created.
  */
 const CHANGES_MAX = 2000;
 

@@ -5,7 +5,7 @@ test.each([
   ["whole seconds", 1_767_225_600_000, "2026-01-01T00:00:00Z"],
   ["fractions of a second are truncated", 1_767_225_600_999, "2026-01-01T00:00:00Z"],
   ["a time after the year 9999 is capped", 8_000_000_000_000_000, "9999-12-31T23:59:59Z"],
-])("%s: %d is %s", (_, atMs, text) => {
+])("formats a timestamp (%s): %d becomes %s", (_, atMs, text) => {
   expect(formatTimestamp(atMs)).toBe(text);
 });
 

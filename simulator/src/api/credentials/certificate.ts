@@ -20,8 +20,8 @@ const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
  * @see https://www.rfc-editor.org/rfc/rfc5280
  */
 export async function createCertificate(now: number): Promise<Certificate> {
-  // These libraries are slow to load, and rarely needed after the first start. `@peculiar/x509`
-  // requires the polyfill.
+  // Import these libraries only here, because they are slow to load and rarely needed after the first
+  // start. `@peculiar/x509` requires the `reflect-metadata` polyfill.
   await import("reflect-metadata");
   const x509 = await import("@peculiar/x509");
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
@@ -37,8 +37,8 @@ export async function createCertificate(now: number): Promise<Certificate> {
       new x509.KeyUsagesExtension(digitalSignature | keyCertSign, true),
       new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-      // All these certificates have the same subject, so a client that trusts several needs the key
-      // id.
+      // Every embedded cluster's certificate has the same subject, so a client that trusts several of
+      // them needs the key id to tell them apart.
       await x509.AuthorityKeyIdentifierExtension.create(keys.publicKey),
       new x509.SubjectAlternativeNameExtension([
         { type: "dns", value: "localhost" },

@@ -41,10 +41,7 @@ async function loadOrCreateCertificate(folder: string, now: number): Promise<Cer
   return created;
 }
 
-/**
- * Whether the key and certificate parse, match, and do not expire soon. Otherwise they are silently
- * replaced.
- */
+/** Whether the key and certificate parse, belong together, and do not expire soon. */
 function isUsable({ key, cert }: Certificate, now: number): boolean {
   try {
     const certificate = new X509Certificate(cert);

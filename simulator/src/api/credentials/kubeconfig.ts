@@ -9,7 +9,7 @@ const ENTRY_NAME = "lockstep";
 export interface ClusterAddress {
   readonly url: string;
   readonly token: string;
-  /** PEM. */
+  /** The CA certificate, in PEM format. */
   readonly ca: string;
 }
 

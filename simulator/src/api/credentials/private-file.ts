@@ -10,7 +10,10 @@ import {
 const FILE_MODE = 0o600;
 
 const BYTES_MAX = 1024 * 1024;
-/** The suffix of a temporary file. Earlier versions included the process id. */
+/**
+ * Matches what follows a file's name in the name of its temporary copy: `.new`, or `.<pid>.new` as
+ * earlier releases wrote it.
+ */
 const TEMPORARY_SUFFIX = /^(?:\.\d+)?\.new$/;
 
 /**
@@ -34,8 +37,8 @@ function readFileOrThrow(path: string): ReadFileResult {
 }
 
 /**
- * Removes temporary files left by killed processes. Call it only while holding the folder's lock.
- *
+ * Removes the temporary copies of `path` that killed processes left. Call it only while holding the lock
+ * on the cluster's folder, or it could remove a file that another process is writing.
  * @throws {EmbeddedError}
  */
 export function removeTemporaryFiles(path: string): void {
@@ -63,7 +66,8 @@ function findTemporaryFiles(path: string): readonly string[] {
  */
 export function writePrivateFile(path: string, text: string): void {
   const temporary = `${path}.new`;
-  // Writing into a leftover file would keep its permissions, which may be too wide.
+  // Remove a leftover temporary file first. Writing into it would keep its permissions, which may be too
+  // wide.
   removeTemporaryFiles(path);
   try {
     writeFileSync(temporary, text, { mode: FILE_MODE, flag: "wx", flush: true });

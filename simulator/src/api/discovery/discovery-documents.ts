@@ -10,7 +10,7 @@ import type { DiscoveryDocument } from "../http/target.ts";
 
 interface DiscoveryInput {
   readonly resources: readonly Resource[];
-  /** `HOST:PORT`. */
+  /** The server's own address, as `HOST:PORT`. */
   readonly address: string;
 }
 
@@ -205,7 +205,8 @@ function describeAggregatedResource(resource: Resource): JsonObject {
 }
 
 /**
- * The GVK of a response. Built-in kinds omit a group and version that equal those of the resource.
+ * The group, version and kind that a resource or subresource responds with. For built-in kinds, the real
+ * server leaves the group and version empty if they equal those of `parentResource`.
  */
 function responseKind(
   { group, version, kind }: Pick<Resource, "group" | "version" | "kind">,

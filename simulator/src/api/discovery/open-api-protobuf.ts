@@ -18,7 +18,7 @@ import {
 const DOCUMENT = { swagger: 1, info: 2, paths: 8, definitions: 9 } as const;
 const INFO = { title: 1, version: 2 } as const;
 const NAMED_VALUE = { name: 1, value: 2 } as const;
-const PATHS_PATH = 2;
+const PATHS_ENTRY_FIELD = 2;
 const PATH_ITEM = { get: 2, put: 3, post: 4, delete: 5, patch: 8 } as const;
 const OPERATION = { parameters: 8, responses: 9, extension: 13 } as const;
 const QUERY_PARAMETER = { in: 2, name: 4, type: 6 } as const;
@@ -29,14 +29,14 @@ const SCHEMA = {
   description: 4,
   default: 5,
   required: 19,
-  /** `additionalProperties`. */
+  /** The field number of `additionalProperties`, which describes the values of a map. */
   values: 21,
   type: 22,
   items: 23,
   properties: 25,
   extension: 31,
 } as const;
-const ANY_YAML = 2;
+const ANY_YAML_FIELD = 2;
 
 /**
  * Encodes the OpenAPI v2 document as Protocol Buffers, which kubectl before 1.28 requires. It
@@ -54,7 +54,9 @@ export function encodeOpenApi(document: JsonObject): Buffer {
     ),
     proto.message(
       DOCUMENT.paths,
-      ...paths.map(([name, item]) => encodeNamedValue(PATHS_PATH, name, encodePathItem(item))),
+      ...paths.map(([name, item]) =>
+        encodeNamedValue(PATHS_ENTRY_FIELD, name, encodePathItem(item)),
+      ),
     ),
     proto.message(
       DOCUMENT.definitions,
@@ -158,7 +160,7 @@ function encodeType(schema: Json): readonly Buffer[] {
 
 /** Encodes an `Any` message. It holds its value as YAML, and JSON is valid YAML. */
 function encodeAny(value: Json): Buffer {
-  return proto.string(ANY_YAML, `${JSON.stringify(value)}\n`);
+  return proto.string(ANY_YAML_FIELD, `${JSON.stringify(value)}\n`);
 }
 
 function encodeExtensions(parent: Json, field: number): readonly Buffer[] {

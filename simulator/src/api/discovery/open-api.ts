@@ -19,7 +19,6 @@ import type { OpenApiDocument } from "../http/target.ts";
 import { encodeOpenApi } from "./open-api-protobuf.ts";
 import { type OpenApiVersion, SchemaDocument } from "./schema-document.ts";
 
-/** A serialized document. */
 interface SerializedDocument {
   readonly text: string;
   /** The SHA-512 of the text, in upper-case hexadecimal. */
@@ -35,7 +34,7 @@ const OBJECT_META_TYPE = "io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta";
  */
 export class OpenApiCache {
   readonly #context: ClusterContext;
-  readonly #groupCache = new Map<
+  readonly #v3CacheByPath = new Map<
     string,
     { versionResources: readonly Resource[]; document: SerializedDocument }
   >();
@@ -60,11 +59,11 @@ export class OpenApiCache {
 
   /** `/openapi/v3`. */
   v3Index(): string {
-    const served = groupPaths(this.#context.catalogue.resources());
-    for (const path of this.#groupCache.keys()) {
-      if (!served.includes(path)) this.#groupCache.delete(path);
+    const servedPaths = groupPaths(this.#context.catalogue.resources());
+    for (const path of this.#v3CacheByPath.keys()) {
+      if (!servedPaths.includes(path)) this.#v3CacheByPath.delete(path);
     }
-    const paths = served.map((path): [string, JsonObject] => {
+    const paths = servedPaths.map((path): [string, JsonObject] => {
       const hash = this.v3Document(path)?.hash ?? "";
       return [path, { serverRelativeURL: `/openapi/v3/${path}?hash=${hash}` }];
     });
@@ -78,12 +77,12 @@ export class OpenApiCache {
       .resources()
       .filter((each) => groupVersionPath(each) === path);
     if (versionResources.length === 0) return undefined;
-    const cached = this.#groupCache.get(path);
+    const cached = this.#v3CacheByPath.get(path);
     if (cached !== undefined && haveSameItems(cached.versionResources, versionResources)) {
       return cached.document;
     }
     const document = serializeWithHash(buildV3Document(versionResources, this.#context));
-    this.#groupCache.set(path, { versionResources, document });
+    this.#v3CacheByPath.set(path, { versionResources, document });
     return document;
   }
 }
@@ -156,7 +155,10 @@ function customTypeName({ group, version, kind }: Resource): string {
   return [...group.split(".").toReversed(), version, kind].join(".");
 }
 
-/** The schema as it is written in the CRD, with its descriptions. */
+/**
+ * The OpenAPI schema of a custom kind as its CRD declares it, including descriptions, plus `apiVersion`,
+ * `kind` and `metadata`.
+ */
 function customResourceSchema(
   resource: Resource,
   { store }: ClusterContext,
@@ -180,7 +182,9 @@ function customResourceSchema(
   };
 }
 
-/** The content type of the response. Clients may also request it under a second spelling. */
+/**
+ * The content type of a protobuf response. A client may also request it with `@v1.0` instead of `.v1.0`.
+ */
 const PROTOBUF_CONTENT_TYPE = "application/com.github.proto-openapi.spec.v2.v1.0+protobuf";
 const PROTOBUF_MEDIA_TYPES = [
   PROTOBUF_CONTENT_TYPE,
@@ -247,7 +251,7 @@ function documentReply(
 
 interface OperationContext {
   readonly version: OpenApiVersion;
-  /** A reference to the body's type. */
+  /** A `$ref` to the schema of the kind that the operation returns. */
   readonly reference: JsonObject;
 }
 
@@ -275,8 +279,8 @@ const OBJECT_OPERATIONS: readonly Operation[] = [
 ];
 
 /**
- * The paths of one kind. kubectl reads them to map a path to its kind, and checks the parameters of
- * `patch` for support of field validation and dry runs.
+ * The OpenAPI `paths` entries of one kind. kubectl reads them to map a path to its kind, and checks the
+ * parameters of `patch` for support of field validation and dry runs.
  */
 function operationPaths(resource: Resource, operationContext: OperationContext): JsonObject {
   const { group, version, plural } = resource;
@@ -299,9 +303,9 @@ function describeOperations(
   resource: Resource,
   operationContext: OperationContext,
 ): JsonObject {
-  const served = candidates.filter(({ verb }) => resource.verbs.includes(verb));
+  const servedOperations = candidates.filter(({ verb }) => resource.verbs.includes(verb));
   return Object.fromEntries(
-    served.map((operation) => [
+    servedOperations.map((operation) => [
       operation.method,
       describeOperation(operation, resource, operationContext),
     ]),

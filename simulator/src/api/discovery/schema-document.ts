@@ -7,8 +7,8 @@ export type OpenApiVersion = "v2" | "v3";
 const REF_PREFIXES = { v2: "#/definitions/", v3: "#/components/schemas/" } as const;
 
 /**
- * Converts built-in schemas to OpenAPI, and collects each named type that they reference. The real
- * document's descriptions are not included.
+ * Converts built-in schemas to OpenAPI, and collects each named type that they reference. Unlike the
+ * real server's document, the result has no descriptions.
  */
 export class SchemaDocument {
   readonly #version: OpenApiVersion;
@@ -18,7 +18,7 @@ export class SchemaDocument {
     this.#version = version;
   }
 
-  /** All types written so far, by name. */
+  /** All types that have been added so far, by name. */
   types(): JsonObject {
     return Object.fromEntries([...this.#types].toSorted(([a], [b]) => (a < b ? -1 : 1)));
   }

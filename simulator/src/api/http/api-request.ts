@@ -5,11 +5,11 @@ import type { MemoryBudget } from "./response-writer.ts";
 /** The parts of a request that handlers use. */
 export interface ApiRequest {
   readonly method: string;
-  /** URL-decoded. */
+  /** The URL-decoded path, without the query. */
   readonly path: string;
   readonly query: URLSearchParams;
   readonly accept: string;
-  /** In lower case, without parameters. Empty if the header is missing. */
+  /** The media type in lower case, without parameters. Empty if the header is missing. */
   readonly contentType: string;
   readonly userAgent: string;
   readonly ifNoneMatch: string;
@@ -50,9 +50,8 @@ function decodePath(raw: string): string | undefined {
 const BODY_BYTES_MAX = 3 * 1024 * 1024;
 
 /**
- * Reads the body, and stops as soon as it exceeds the limit.
- *
- * @throws {StatusError} 413 if it is too large, 429 if all buffered bodies together are.
+ * Reads the request body, and stops as soon as it exceeds `BODY_BYTES_MAX`.
+ * @throws {StatusError} 413 if this body is too large, 429 if the server's memory budget is exhausted.
  */
 export async function readBody(
   message: IncomingMessage,
@@ -75,7 +74,7 @@ export async function readBody(
   return Buffer.concat(chunks);
 }
 
-/** Whether `Content-Length` already exceeds the limit. */
+/** Whether the `Content-Length` header declares a body above `BODY_BYTES_MAX`. */
 export function isContentLengthTooLarge(message: IncomingMessage): boolean {
   return Number(message.headers["content-length"] ?? "0") > BODY_BYTES_MAX;
 }

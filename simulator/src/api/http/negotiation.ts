@@ -17,13 +17,19 @@ export const JSON_MEDIA_RANGES = ["*/*", "application/*", "application/json"];
 export interface ResponseFormat {
   readonly syntax: "json" | "yaml";
   readonly shape: "object" | "table" | "metadata" | "metadata-list";
-  /** The `meta.k8s.io` version, for every shape except `object`. */
+  /**
+   * The `meta.k8s.io` version of the Table or PartialObjectMetadata wrapper. Unused if `shape` is
+   * `object`.
+   */
   readonly version: "v1" | "v1beta1";
 }
 
 export interface NegotiationInput {
   readonly isCustom: boolean;
-  /** True for a document such as discovery, which has only the `object` shape. */
+  /**
+   * True for a response that is not an API object, such as discovery. It cannot be requested as a table
+   * or as metadata only.
+   */
   readonly isDocument?: boolean;
   readonly verb: string;
 }
@@ -34,7 +40,7 @@ interface AcceptEntry {
   readonly weight: number;
 }
 
-/** Further entries of an `Accept` header are ignored. */
+/** Entries of an `Accept` header beyond this number are ignored. */
 const ACCEPT_ENTRIES_MAX = 50;
 
 /**
@@ -72,7 +78,9 @@ export function negotiateFormat(accept: string, input: NegotiationInput): Respon
   });
 }
 
-/** The syntax for an error response, which falls back to JSON. */
+/**
+ * Chooses JSON or YAML for an error response. If the client accepts neither, the error is sent as JSON.
+ */
 export function chooseSyntax(accept: string): ResponseFormat["syntax"] {
   const syntaxes = parseAccept(accept).map((entry) => syntaxOf(entry, { verb: "get" }));
   return syntaxes.find((each) => each !== undefined) ?? "json";
@@ -104,7 +112,10 @@ function syntaxOf(
   return type === "application/yaml" && verb !== "watch" ? "yaml" : undefined;
 }
 
-/** Returns `undefined` for an unsupported shape. */
+/**
+ * The response format that one `Accept` entry asks for with its `as`, `g` and `v` parameters, or
+ * `undefined` if that format is not supported.
+ */
 function formatOf(
   { params }: AcceptEntry,
   syntax: ResponseFormat["syntax"],
@@ -122,8 +133,8 @@ function formatOf(
 }
 
 /**
- * The entries of an `Accept` header, most preferred first. Weight 0 does not exclude an entry. An
- * empty header accepts anything.
+ * The entries of an `Accept` header, most preferred first. Unlike in the HTTP standard, `q=0` does not
+ * exclude an entry. An empty header accepts anything.
  */
 export function parseAccept(accept: string): readonly AcceptEntry[] {
   const raw = accept.trim() === "" ? "*/*" : accept;
@@ -152,7 +163,7 @@ function parseEntry(text: string): AcceptEntry {
 interface RequestBody {
   readonly verb: Verb;
   readonly isCustom: boolean;
-  /** Without parameters, lower case. */
+  /** The media type in lower case, without parameters. */
   readonly contentType: string;
   readonly hasBody: boolean;
 }

@@ -49,8 +49,8 @@ export function objectReply(
 }
 
 /**
- * One line of JSON, or indented JSON without a final newline. HTML characters are escaped, as in
- * Go.
+ * Serializes a response as one line of JSON or, for `?pretty` and interactive clients, as indented JSON
+ * without a final newline. HTML characters are escaped, as in Go.
  */
 export function serializeJson(value: JsonObject, request: ApiRequest): string {
   return isPretty(request)
@@ -109,8 +109,8 @@ function isPretty({ query, userAgent }: ApiRequest): boolean {
 }
 
 /**
- * The maximum total length of a response's warnings. Beyond it, each is truncated, as in the real
- * server.
+ * The maximum total length of a response's warnings. If they are longer, each is cut to
+ * `TRUNCATED_WARNING_LENGTH`, as on the real server.
  */
 const WARNINGS_LENGTH_MAX = 4096;
 const TRUNCATED_WARNING_LENGTH = 256;
@@ -119,12 +119,12 @@ const TRUNCATED_WARNING_LENGTH = 256;
 export function warningHeaders(warnings: readonly string[]): readonly string[] {
   const uniqueWarnings = [...new Set(warnings.map(encodeHeaderValue))];
   const total = uniqueWarnings.reduce((sum, text) => sum + text.length, 0);
-  const truncated =
+  const truncatedWarnings =
     total > WARNINGS_LENGTH_MAX
       ? uniqueWarnings.map((text) => text.slice(0, TRUNCATED_WARNING_LENGTH))
       : uniqueWarnings;
   let remainingLength = WARNINGS_LENGTH_MAX;
-  return truncated.flatMap((text) => {
+  return truncatedWarnings.flatMap((text) => {
     remainingLength -= text.length;
     return remainingLength < 0 ? [] : [`299 - "${text.replaceAll(/["\\]/g, String.raw`\$&`)}"`];
   });

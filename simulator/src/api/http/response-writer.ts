@@ -1,6 +1,6 @@
 /**
- * The most bytes written to a connection at once. Queued buffers are shared between clients, but
- * TLS copies written ones.
+ * The most bytes written to a connection at once. Queued buffers are shared between clients, but TLS
+ * copies whatever is written, so a large write would cost that much memory for each client.
  */
 const CHUNK_BYTES = 64 * 1024;
 /** A client that has read nothing for this long may be disconnected when memory is needed. */
@@ -22,36 +22,36 @@ interface Connection {
 
 /** Writes one response in chunks, respecting backpressure. */
 export class ResponseWriter implements SlowResponse {
-  readonly #response: Connection;
+  readonly #connection: Connection;
   readonly #memoryBudget: MemoryBudget;
   readonly #queue: Buffer[] = [];
   #queuedBytes = 0;
   /** How much of the first queued buffer has been written. */
   #writtenOffset = 0;
-  #isBlocked = false;
+  #isWaitingForDrain = false;
   #isEnding = false;
   #isClosed = false;
   #isWatch = false;
   #progressAtMs = performance.now();
-  /** When the client last had nothing to read. The average rate is measured from here. */
+  /** When the client last had nothing left to read. Its average read rate is measured from this time. */
   #startedAtMs = this.#progressAtMs;
   #writtenBytes = 0;
 
-  constructor(response: Connection, memoryBudget: MemoryBudget) {
-    this.#response = response;
+  constructor(connection: Connection, memoryBudget: MemoryBudget) {
+    this.#connection = connection;
     this.#memoryBudget = memoryBudget;
     memoryBudget.add(this);
-    response.on("drain", () => {
-      this.#isBlocked = false;
+    connection.on("drain", () => {
+      this.#isWaitingForDrain = false;
       this.#flushQueue();
     });
-    response.on("close", () => {
+    connection.on("close", () => {
       this.#release();
     });
   }
 
   get bufferedBytes(): number {
-    return this.#response.writableLength;
+    return this.#connection.writableLength;
   }
 
   get unreadBytes(): number {
@@ -59,8 +59,8 @@ export class ResponseWriter implements SlowResponse {
   }
 
   /**
-   * A watch can resume, so it may always be evicted. Another response is evicted only if its client
-   * has stalled.
+   * A watch with unread bytes may always be disconnected, because its client can resume it. Any other
+   * response is disconnected only if its client has stalled.
    */
   get isEvictable(): boolean {
     if (this.unreadBytes === 0) return false;
@@ -97,7 +97,7 @@ export class ResponseWriter implements SlowResponse {
 
   disconnect(): void {
     this.#release();
-    this.#response.destroy();
+    this.#connection.destroy();
   }
 
   #resetReadRate(): void {
@@ -106,26 +106,26 @@ export class ResponseWriter implements SlowResponse {
   }
 
   #flushQueue(): void {
-    for (let [first] = this.#queue; first !== undefined; [first] = this.#queue) {
-      if (this.#isClosed || this.#isBlocked) return;
-      const chunk = first.subarray(this.#writtenOffset, this.#writtenOffset + CHUNK_BYTES);
+    for (let [firstBuffer] = this.#queue; firstBuffer !== undefined; [firstBuffer] = this.#queue) {
+      if (this.#isClosed || this.#isWaitingForDrain) return;
+      const chunk = firstBuffer.subarray(this.#writtenOffset, this.#writtenOffset + CHUNK_BYTES);
       this.#writtenOffset += chunk.length;
       this.#writtenBytes += chunk.length;
       this.#progressAtMs = performance.now();
-      this.#isBlocked = !this.#response.write(chunk);
-      if (this.#writtenOffset === first.length) this.#dequeue(first);
+      this.#isWaitingForDrain = !this.#connection.write(chunk);
+      if (this.#writtenOffset === firstBuffer.length) this.#dequeue(firstBuffer);
     }
     if (this.#isEnding && !this.#isClosed) {
       this.#isClosed = true;
-      this.#response.end();
+      this.#connection.end();
     }
   }
 
-  #dequeue(first: Buffer): void {
+  #dequeue(firstBuffer: Buffer): void {
     this.#queue.shift();
-    this.#queuedBytes -= first.length;
+    this.#queuedBytes -= firstBuffer.length;
     this.#writtenOffset = 0;
-    this.#memoryBudget.release(first);
+    this.#memoryBudget.release(firstBuffer);
   }
 
   #release(): void {
@@ -143,7 +143,7 @@ export interface SlowResponse {
   readonly bufferedBytes: number;
   /** All unread bytes, including those shared with other responses. */
   readonly unreadBytes: number;
-  /** Whether it may be disconnected to free memory. */
+  /** Whether the client may be disconnected to free memory. */
   readonly isEvictable: boolean;
   /** Disconnects the client, and frees the response's share of the memory budget at once. */
   disconnect(): void;
@@ -154,7 +154,10 @@ export interface MemoryBudget {
   /** Starts counting a response's own buffered bytes. */
   add(response: SlowResponse): void;
   remove(response: SlowResponse): void;
-  /** Counts a queued buffer once, however many responses share it. Returns whether it is new. */
+  /**
+   * Counts a queued buffer once, however many responses share it. Returns `true` if no other response
+   * had queued the buffer.
+   */
   retain(bytes: Buffer): boolean;
   /** Undoes one `retain`. */
   release(bytes: Buffer): void;
@@ -162,12 +165,15 @@ export interface MemoryBudget {
   countRequestBytes(bytes: number): void;
   /**
    * Disconnects the largest evictable responses until memory use is within the limit.
-   * @returns whether there is room. If not, new requests should be rejected.
+   * @returns whether memory use is now within the limit. If not, the caller should reject new requests.
    */
   evictToFit(): boolean;
 }
 
-/** The memory budget. A single response may exceed it, if there was room when it started. */
+/**
+ * The size of the memory budget. A single response may exceed it, if the budget was not full when its
+ * request arrived.
+ */
 const BYTES_MAX = 128 * 1024 * 1024;
 
 export function createMemoryBudget(): MemoryBudget {

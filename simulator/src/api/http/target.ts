@@ -7,7 +7,7 @@ export type RequestTarget =
   | { readonly kind: "openapi"; readonly document: OpenApiDocument }
   | { readonly kind: "server-info"; readonly document: ServerInfo }
   /** An unknown path. Its 404 is plain text for an unknown group, or a `Status` for a known one. */
-  | { readonly kind: "nothing"; readonly format: "text" | "status" };
+  | { readonly kind: "not-found"; readonly format: "text" | "status" };
 
 /** A collection, object or subresource. The fields are those of `ObjectCall`. */
 export interface ObjectsTarget {
@@ -36,7 +36,7 @@ export type OpenApiDocument =
   | { readonly kind: "index" }
   | { readonly kind: "group"; readonly path: string };
 
-/** The path list, the version and the health endpoints. */
+/** A request for the list of paths at `/`, for `/version`, or for a health endpoint. */
 export type ServerInfo =
   | { readonly kind: "paths" }
   | { readonly kind: "version" }

@@ -10,7 +10,7 @@ import type { ClusterContext, Resource } from "../../kinds/model/resource.ts";
 import { parseBooleanParameter } from "../../requests/call/options.ts";
 import type { ObjectsTarget } from "./target.ts";
 
-/** All verbs except `watch` are handled by `handleCall`. */
+/** The Kubernetes API verb of a request. `handleWatch` serves `watch`, and `handleCall` all others. */
 export type Verb =
   | "get"
   | "list"
@@ -40,7 +40,7 @@ const CUSTOM_COLLECTION_VERBS = new Map([...OBJECT_VERBS, ...COLLECTION_VERBS]);
 const VERBS_NEEDING_NAME: readonly Verb[] = ["update", "patch"];
 
 /**
- * The verb for a method and target, or `undefined` for a plain 404.
+ * The API verb for an HTTP method and path, or `undefined` if the response is a plain-text 404.
  * @throws {StatusError} 404 or 405 if the kind does not support the method.
  */
 export function chooseVerb(
@@ -122,7 +122,10 @@ function methodNotSupported(verb: string, resource: Resource): StatusError {
   });
 }
 
-/** Whether the request starts a watch. A single object can be watched only through `/watch/`. */
+/**
+ * Whether the request starts a watch. `?watch=true` works only on a collection; a single object can be
+ * watched only through the legacy `/watch/` path.
+ */
 function isWatchRequest(target: ObjectsTarget, verb: Verb, query: URLSearchParams): boolean {
   if (target.isWatch) return true;
   return verb === "list" && target.subresource === "" && parseBooleanParameter(query.get("watch"));

@@ -17,21 +17,21 @@ const MAGIC_PREFIX = Buffer.from([0x6b, 0x38, 0x73, 0x00]);
 const DEPTH_MAX = 100;
 
 /**
- * Field names by number, for each type. The file has rows such as `1:key 2:value`. A name that
- * starts with `>` is the type of an inlined struct.
+ * Maps each type name to its field names by protobuf field number. In `wire-fields.json`, each type has
+ * a string such as `1:key 2:value`. A name that starts with `>` is the type of an inlined struct.
  * @see test/support/real/make-wire-table.ts
  */
-type WireTable = ReadonlyMap<string, ReadonlyMap<number, string>>;
+type FieldNamesByType = ReadonlyMap<string, ReadonlyMap<number, string>>;
 
 /** Reads objects that typed clients, such as `kubectl create`, send as Protocol Buffers. */
 export class ProtobufDecoder {
   readonly #types: KubernetesTypes;
-  readonly #table: WireTable;
+  readonly #fieldNamesByType: FieldNamesByType;
 
   /** @throws {Error} when the table beside this file cannot be read. */
   constructor(types: KubernetesTypes) {
     this.#types = types;
-    this.#table = readTable();
+    this.#fieldNamesByType = readTable();
   }
 
   /**
@@ -70,7 +70,7 @@ export class ProtobufDecoder {
     { schema, depth, wireTypeName = schema.typeName }: MessageContext,
   ): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
-    const names = this.#table.get(wireTypeName) ?? new Map<number, string>();
+    const names = this.#fieldNamesByType.get(wireTypeName) ?? new Map<number, string>();
     const groups = groupBy(readFields(message), (field) => field.number);
     const entries = [...groups].flatMap(([number, fields]): [string, Json][] => {
       const name = names.get(number);
@@ -118,7 +118,7 @@ export class ProtobufDecoder {
       kind: "bytes",
       value: Buffer.alloc(0),
     };
-    // A list cannot be the value of a map: it is wrapped in a message.
+    // Protocol Buffers do not allow a list as a map's value, so Kubernetes wraps it in a message.
     const valueFields = schema.type === "array" ? readFields(bytesOf(valueField)) : [valueField];
     const value = this.#decodeField(valueFields, { schema, depth: depth + 1 });
     return value === undefined ? [] : [[key, value]];
@@ -127,9 +127,10 @@ export class ProtobufDecoder {
 
 interface MessageContext {
   readonly schema: Schema;
-  /** The nesting depth. */
   readonly depth: number;
-  /** The type whose field numbers apply, for a struct that is inlined in `schema`. */
+  /**
+   * For a struct that is inlined in `schema`: the name of that struct's type, whose field numbers apply.
+   */
   readonly wireTypeName?: string;
 }
 
@@ -206,7 +207,7 @@ function numberOf(field: WireField | undefined): number {
   return field === undefined || field.kind === "bytes" ? 0 : Number(field.value);
 }
 
-function readTable(): WireTable {
+function readTable(): FieldNamesByType {
   const rows: unknown = JSON.parse(readFileSync(WIRE_FIELDS_URL, "utf8"));
   const entries = isJsonObject(rows) ? Object.entries(rows) : [];
   return new Map(

@@ -15,7 +15,7 @@ export interface WatchFilter {
 }
 
 /**
- * The event that a change causes in one watch, if any. An object that leaves the selection is
+ * The event that a change causes in one watch, if any. An object that stops matching the selectors is
  * reported as DELETED, with its previous content and the new resource version.
  */
 export function toWatchEvent(
@@ -30,14 +30,20 @@ export function toWatchEvent(
   return { type: "DELETED", object: withRevision(change.before, change.revision) };
 }
 
-/** The cache key of a watch line, apart from the change. */
+/** Identifies one serialized form of a change. A line is one event of a watch response, as JSON. */
 interface LineKey {
-  /** Compared by identity, which implies the same version and schema. */
+  /**
+   * The watched API resource. It is compared by identity, so equal keys imply the same version and
+   * schema.
+   */
   readonly resource: object;
   readonly formatKey: string;
 }
 
-/** Serializes the current change once for all watches that use the same format. */
+/**
+ * Caches the serialized events of the latest change, so that all watches with the same resource and
+ * format share one buffer.
+ */
 export class WatchLineCache {
   #change: Change | undefined;
   readonly #lines = new Map<object, Map<string, Buffer>>();

@@ -8,7 +8,7 @@ export interface WatchOptions {
   /** Start with an ADDED event for each existing object. */
   readonly sendsInitialEvents: boolean;
   /** Send a bookmark after the initial events. */
-  readonly marksInitialEnd: boolean;
+  readonly sendsInitialEndBookmark: boolean;
   readonly sendsBookmarks: boolean;
   /** `undefined` leaves the timeout to the server. */
   readonly timeoutSeconds: number | undefined;
@@ -25,7 +25,7 @@ const NOT_OLDER_THAN = "NotOlderThan";
  */
 export function readWatchOptions(query: URLSearchParams): WatchOptions {
   const timeout = readInteger(query.get("timeoutSeconds"));
-  // A watch ignores `limit`, but rejects an invalid value.
+  // A watch ignores `limit`. It is parsed only to reject an invalid value, as the real server does.
   readInteger(query.get("limit"));
   const raw = query.get("resourceVersion") ?? "";
   const initialEvents = initialEventsMode(query);
@@ -36,7 +36,7 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
     afterRevision,
     sendsInitialEvents:
       initialEvents === "enabled" || (initialEvents !== "disabled" && afterRevision === 0),
-    marksInitialEnd: initialEvents === "enabled" && sendsBookmarks,
+    sendsInitialEndBookmark: initialEvents === "enabled" && sendsBookmarks,
     sendsBookmarks,
     timeoutSeconds: timeout === 0 ? undefined : timeout,
   };

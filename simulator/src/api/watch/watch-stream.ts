@@ -24,8 +24,8 @@ interface WatchRequest extends WatchFilter {
    */
   readonly formatObject: (object: JsonObject, isFirst: boolean) => JsonObject | undefined;
   /**
-   * Identifies the output format. Watches with the same key share serialized lines, and `undefined`
-   * turns sharing off.
+   * Identifies the output format. Watches with the same key share their serialized events, and
+   * `undefined` turns sharing off.
    */
   readonly formatKey: string | undefined;
   readonly lineCache: WatchLineCache;
@@ -39,12 +39,12 @@ export interface WatchClient {
 }
 
 const LIMITS = {
-  /** A client with more unread bytes is disconnected. */
+  /** A client with more unread bytes than this is disconnected. */
   unreadBytes: 16 * 1024 * 1024,
   bookmarkMs: 60_000,
   /** The last bookmark is sent this long before the timeout. */
   lastBookmarkMs: 2000,
-  /** A watch without `timeoutSeconds` lasts between this long and twice as long. */
+  /** A watch without `timeoutSeconds` lasts a random time between this long and twice as long. */
   timeoutMs: 30 * 60_000,
 } as const;
 
@@ -129,7 +129,7 @@ class Watch {
     const { resource, namespace, matches, options } = this.#request;
     const { items, revision } = this.#context.store.list(resource, namespace);
     for (const object of items) if (matches(object)) this.#send({ type: "ADDED", object });
-    if (options.marksInitialEnd) this.#send(this.#bookmark(revision, INITIAL_EVENTS_END));
+    if (options.sendsInitialEndBookmark) this.#send(this.#bookmark(revision, INITIAL_EVENTS_END));
   }
 
   #subscribe(): void {

@@ -21,8 +21,8 @@ import {
 import { normalEvent, omitZero, type Write, writeStatus } from "../runtime/writes.ts";
 
 /**
- * Keeps the targets of HorizontalPodAutoscalers within their bounds. The simulator has no metrics,
- * so the status always reports `FailedGetResourceMetric`.
+ * Keeps the replica count of each HorizontalPodAutoscaler's target between `minReplicas` and
+ * `maxReplicas`. The simulator has no metrics, so the status always reports `FailedGetResourceMetric`.
  * @see https://kubernetes.io/docs/tasks/run-application/horizontal-pod-autoscale/
  */
 export function autoscalerController(): Controller {

@@ -122,8 +122,8 @@ function stateOf(daemonSet: JsonObject, hash: string, view: ClusterView): Daemon
 }
 
 /**
- * Creates a pod for each node without one. Deletes failed and duplicate pods, and those on other
- * nodes.
+ * Creates a pod for each eligible node that has none. Deletes failed pods, duplicate pods, and pods on
+ * nodes that should not have one.
  */
 function manageNodePods(state: DaemonSetState): readonly Write[] {
   const { daemonSet, nodes, pods, hash, view } = state;
@@ -225,7 +225,10 @@ const TOLERATED_TAINTS: readonly (readonly [key: string, effect: string])[] = [
   ["node.kubernetes.io/unschedulable", "NoSchedule"],
 ];
 
-/** The pod of a DaemonSet for one node, pinned to it by node affinity. */
+/**
+ * Builds the pod of a DaemonSet for one node. A required node affinity makes the scheduler place it
+ * there.
+ */
 function daemonPod(
   daemonSet: JsonObject,
   { name, node, hash }: { readonly name: string; readonly node: string; readonly hash: string },

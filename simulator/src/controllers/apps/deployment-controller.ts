@@ -77,8 +77,8 @@ export function deploymentController(clusterStartMs: number): Controller {
 const DEPLOYMENT_OWNER = { collection: DEPLOYMENTS, kind: "Deployment" };
 
 /**
- * A Deployment is reconciled when its ReplicaSets change, and when a pod is deleted, because
- * `Recreate` waits for the last one.
+ * A Deployment is reconciled when it or one of its ReplicaSets changes. It is also reconciled when one
+ * of its pods is deleted, because the `Recreate` strategy waits until all old pods are gone.
  */
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   if (!isInCollection(change.location, PODS)) return selfOrController(change, DEPLOYMENT_OWNER);
@@ -156,11 +156,11 @@ function stateOf(
 ): DeploymentState | undefined {
   const deployment = view.get(location);
   if (deployment === undefined) return undefined;
-  const owned = controlledObjects(deployment, "ReplicaSet", view);
+  const ownedReplicaSets = controlledObjects(deployment, "ReplicaSet", view);
   return {
     deployment,
     spec: deploymentSpecOf(deployment),
-    replicaSets: splitReplicaSets(deployment, owned),
+    replicaSets: splitReplicaSets(deployment, ownedReplicaSets),
     now: view.now,
     clusterStartMs,
   };
@@ -221,20 +221,21 @@ function syncCurrentReplicaSet({
 }
 
 /**
- * Handles a change of `replicas`. A single active ReplicaSet is scaled at once. During a rollout,
- * only the size annotations are updated, and the rollout continues with the new count.
+ * Handles a change of `spec.replicas`. If only one ReplicaSet has replicas, it is scaled at once. During
+ * a rollout, only the `desired-replicas` and `max-replicas` annotations are updated, and the rollout
+ * continues with the new count.
  */
 function handleScalingEvent({ deployment, spec, replicaSets }: DeploymentState): readonly Write[] {
-  const active = allReplicaSets(replicaSets).filter((each) => replicasOf(each) > 0);
-  if (active.every((each) => isSizedFor(each, spec.replicas))) return [];
-  const [soleReplicaSet] = active;
-  if (active.length === 1 && soleReplicaSet !== undefined) {
+  const activeReplicaSets = allReplicaSets(replicaSets).filter((each) => replicasOf(each) > 0);
+  if (activeReplicaSets.every((each) => isSizedFor(each, spec.replicas))) return [];
+  const [soleReplicaSet] = activeReplicaSets;
+  if (activeReplicaSets.length === 1 && soleReplicaSet !== undefined) {
     return scaleReplicaSet(deployment, replicasAnnotations(spec), {
       replicaSet: soleReplicaSet,
       replicas: spec.replicas,
     });
   }
-  return active
+  return activeReplicaSets
     .filter((each) => !isSizedFor(each, spec.replicas))
     .map((each) => replace(withAnnotations(each, replicasAnnotations(spec))));
 }

@@ -18,18 +18,18 @@ import { templateHash } from "../pods/revision-history.ts";
 import { newControllerRef } from "../runtime/ownership.ts";
 
 export const REVISION_ANNOTATION = "deployment.kubernetes.io/revision";
-const REVISION_HISTORY = "deployment.kubernetes.io/revision-history";
-const DESIRED_REPLICAS = "deployment.kubernetes.io/desired-replicas";
-const MAX_REPLICAS = "deployment.kubernetes.io/max-replicas";
+const REVISION_HISTORY_ANNOTATION = "deployment.kubernetes.io/revision-history";
+const DESIRED_REPLICAS_ANNOTATION = "deployment.kubernetes.io/desired-replicas";
+const MAX_REPLICAS_ANNOTATION = "deployment.kubernetes.io/max-replicas";
 const TEMPLATE_HASH_LABEL = "pod-template-hash";
 
 /** The annotations that are not copied from a Deployment to its ReplicaSets. */
 const ANNOTATIONS_TO_SKIP: ReadonlySet<string> = new Set([
   "kubectl.kubernetes.io/last-applied-configuration",
   REVISION_ANNOTATION,
-  REVISION_HISTORY,
-  DESIRED_REPLICAS,
-  MAX_REPLICAS,
+  REVISION_HISTORY_ANNOTATION,
+  DESIRED_REPLICAS_ANNOTATION,
+  MAX_REPLICAS_ANNOTATION,
   "deprecated.deployment.rollback.to",
 ]);
 
@@ -37,7 +37,7 @@ const ANNOTATIONS_TO_SKIP: ReadonlySet<string> = new Set([
 export interface ReplicaSets {
   /** The ReplicaSet of the current template, or `undefined` if it does not exist yet. */
   readonly current: JsonObject | undefined;
-  /** The others, oldest first. */
+  /** All other ReplicaSets, oldest first. */
   readonly old: readonly JsonObject[];
 }
 
@@ -47,9 +47,9 @@ export interface ReplicaSets {
  */
 export function splitReplicaSets(
   deployment: JsonObject,
-  owned: readonly JsonObject[],
+  ownedReplicaSets: readonly JsonObject[],
 ): ReplicaSets {
-  const oldestFirst = owned.toSorted(compareByCreation);
+  const oldestFirst = ownedReplicaSets.toSorted(compareByCreation);
   const template = withoutHash(podTemplateOf(deployment));
   const current = oldestFirst.find((each) =>
     isJsonEqual(withoutHash(podTemplateOf(each)), template),
@@ -61,7 +61,10 @@ export function revisionOf(object: JsonObject): number {
   return Number.parseInt(annotationOf(object, REVISION_ANNOTATION) ?? "0", 10) || 0;
 }
 
-/** The revision for the current ReplicaSet, which is higher than all others. */
+/**
+ * The revision number that the current ReplicaSet should have, which is higher than that of every old
+ * ReplicaSet.
+ */
 export function nextRevision({ current, old }: ReplicaSets): number {
   const highest = Math.max(0, ...old.map(revisionOf));
   return Math.max(highest + 1, current === undefined ? 0 : revisionOf(current));
@@ -113,28 +116,36 @@ export function currentAnnotations(
   revision: number,
 ): JsonObject {
   const existingAnnotations = objectAt(replicaSet, "metadata", "annotations") ?? {};
-  const copied = { ...existingAnnotations, ...copiedAnnotations(deployment) };
+  const mergedAnnotations = { ...existingAnnotations, ...copiedAnnotations(deployment) };
   const oldRevision = revisionOf(replicaSet);
-  if (oldRevision >= revision) return copied;
-  const history = textAt(existingAnnotations, REVISION_HISTORY);
+  if (oldRevision >= revision) return mergedAnnotations;
+  const history = textAt(existingAnnotations, REVISION_HISTORY_ANNOTATION);
   const pastRevisions = [history ?? "", oldRevision === 0 ? "" : `${oldRevision}`].filter(
     (each) => each !== "",
   );
   return {
-    ...copied,
+    ...mergedAnnotations,
     [REVISION_ANNOTATION]: `${revision}`,
-    ...(pastRevisions.length === 0 ? {} : { [REVISION_HISTORY]: pastRevisions.join(",") }),
+    ...(pastRevisions.length === 0
+      ? {}
+      : { [REVISION_HISTORY_ANNOTATION]: pastRevisions.join(",") }),
   };
 }
 
-/** The desired and maximum replica annotations, by which the next reconcile detects scaling. */
+/**
+ * The `desired-replicas` and `max-replicas` annotations of a ReplicaSet. A later reconcile compares them
+ * with the Deployment's spec to detect that it was scaled.
+ */
 export function replicasAnnotations({ replicas, maxSurge }: DeploymentSpec): JsonObject {
-  return { [DESIRED_REPLICAS]: `${replicas}`, [MAX_REPLICAS]: `${replicas + maxSurge}` };
+  return {
+    [DESIRED_REPLICAS_ANNOTATION]: `${replicas}`,
+    [MAX_REPLICAS_ANNOTATION]: `${replicas + maxSurge}`,
+  };
 }
 
 /** Whether the ReplicaSet was last sized for this number of Deployment replicas. */
 export function isSizedFor(replicaSet: JsonObject, replicas: number): boolean {
-  return annotationOf(replicaSet, DESIRED_REPLICAS) === `${replicas}`;
+  return annotationOf(replicaSet, DESIRED_REPLICAS_ANNOTATION) === `${replicas}`;
 }
 
 function copiedAnnotations(deployment: JsonObject): JsonObject {
@@ -210,19 +221,25 @@ export function scaleDownOldReplicaSets(
 
 function desiredOldSizes(spec: DeploymentSpec, replicaSets: ReplicaSets): readonly number[] {
   const sizes = replicaSets.old.map(replicasOf);
-  const current = replicaSets.current === undefined ? 0 : replicasOf(replicaSets.current);
+  const currentSize = replicaSets.current === undefined ? 0 : replicasOf(replicaSets.current);
   const minAvailable = spec.replicas - spec.maxUnavailable;
-  const currentUnavailable = current - statusCount(replicaSets.current, "availableReplicas");
-  const maxScaledDown = current + sum(sizes) - minAvailable - currentUnavailable;
+  const currentUnavailable = currentSize - statusCount(replicaSets.current, "availableReplicas");
+  const maxScaledDown = currentSize + sum(sizes) - minAvailable - currentUnavailable;
   if (maxScaledDown <= 0) return sizes;
-  const unavailable = replicaSets.old.map((each) =>
+  const unavailableCounts = replicaSets.old.map((each) =>
     Math.max(0, replicasOf(each) - statusCount(each, "availableReplicas")),
   );
-  const remaining = subtractInOrder(sizes, { limits: unavailable, count: maxScaledDown });
+  const remainingSizes = subtractInOrder(sizes, {
+    limits: unavailableCounts,
+    count: maxScaledDown,
+  });
   const available =
     statusCount(replicaSets.current, "availableReplicas") +
     sum(replicaSets.old.map((each) => statusCount(each, "availableReplicas")));
-  return subtractInOrder(remaining, { limits: remaining, count: available - minAvailable });
+  return subtractInOrder(remainingSizes, {
+    limits: remainingSizes,
+    count: available - minAvailable,
+  });
 }
 
 /** Subtracts a total of `count` from the sizes in order, and at most `limits[i]` from each. */
@@ -286,7 +303,8 @@ function resolveRollingLimits(
     replicas,
     "down",
   );
-  // If both round to zero, the rollout could never progress.
+  // If `maxSurge` and `maxUnavailable` both round to zero, the rollout could never progress, so allow
+  // one unavailable pod.
   const maxUnavailable = maxSurge + unavailable === 0 ? 1 : unavailable;
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }

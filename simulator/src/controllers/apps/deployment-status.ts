@@ -57,13 +57,13 @@ export function deploymentStatus(state: DeploymentState): JsonObject {
 
 /** Whether all replicas run the current template and are available. */
 export function isComplete({ deployment, spec, replicaSets }: DeploymentState): boolean {
-  const all = allReplicaSets(replicaSets);
+  const replicaSetList = allReplicaSets(replicaSets);
   return (
     numberAt(deployment, "status", "observedGeneration") ===
       numberAt(deployment, "metadata", "generation") &&
     statusCount(replicaSets.current, "replicas") === spec.replicas &&
-    sum(all.map((each) => statusCount(each, "replicas"))) === spec.replicas &&
-    sum(all.map((each) => statusCount(each, "availableReplicas"))) === spec.replicas
+    sum(replicaSetList.map((each) => statusCount(each, "replicas"))) === spec.replicas &&
+    sum(replicaSetList.map((each) => statusCount(each, "availableReplicas"))) === spec.replicas
   );
 }
 
@@ -81,8 +81,8 @@ export function withCreatedCondition(state: DeploymentState, name: string): Cond
 }
 
 /**
- * The milliseconds until the progress deadline. Returns `undefined` if the rollout is complete,
- * paused, already late, or has no deadline.
+ * The milliseconds until the progress deadline. Returns `undefined` if the rollout is complete, paused,
+ * already past its deadline, or has no deadline.
  */
 export function msUntilDeadline(state: DeploymentState): number | undefined {
   const { deployment, spec, now } = state;
@@ -100,14 +100,14 @@ export function msUntilDeadline(state: DeploymentState): number | undefined {
 }
 
 function replicaCounts({ deployment, replicaSets }: DeploymentState): JsonObject {
-  const all = allReplicaSets(replicaSets);
-  const available = sum(all.map((each) => statusCount(each, "availableReplicas")));
-  const desired = sum(all.map(replicasOf));
+  const replicaSetList = allReplicaSets(replicaSets);
+  const available = sum(replicaSetList.map((each) => statusCount(each, "availableReplicas")));
+  const desired = sum(replicaSetList.map(replicasOf));
   return omitUndefined({
     observedGeneration: numberAt(deployment, "metadata", "generation"),
-    replicas: omitZero(sum(all.map((each) => statusCount(each, "replicas")))),
+    replicas: omitZero(sum(replicaSetList.map((each) => statusCount(each, "replicas")))),
     updatedReplicas: omitZero(statusCount(replicaSets.current, "replicas")),
-    readyReplicas: omitZero(sum(all.map((each) => statusCount(each, "readyReplicas")))),
+    readyReplicas: omitZero(sum(replicaSetList.map((each) => statusCount(each, "readyReplicas")))),
     availableReplicas: omitZero(available),
     unavailableReplicas: omitZero(Math.max(0, desired - available)),
     collisionCount: numberAt(deployment, "status", "collisionCount"),
@@ -213,7 +213,10 @@ function updateFailureCondition(
   return setDeploymentCondition(conditions, { ...failure, lastUpdateTime: formatTimestamp(now) });
 }
 
-/** If a condition's status or reason changed, replaces it and moves it to the end. */
+/**
+ * If a condition's status or reason changed, replaces it and moves it to the end of the list, as the
+ * real Deployment controller does.
+ */
 function setDeploymentCondition(conditions: Conditions, condition: JsonObject): Conditions {
   const old = findCondition(conditions, textAt(condition, "type") ?? "");
   if (old?.["status"] === condition["status"] && old?.["reason"] === condition["reason"]) {

@@ -66,9 +66,9 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   const pods = view
     .list(PODS, location.namespace)
     .filter((pod) => isSelected(pod, selector) && !isFinished(pod));
-  const { expected, desired } = expectedPodCounts(budget, pods, view);
-  const healthy = pods.filter((pod) => isReady(pod) && !isTerminating(pod)).length;
-  const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, healthy - desired);
+  const { expectedPods, desiredHealthy } = expectedPodCounts(budget, pods, view);
+  const currentHealthy = pods.filter((pod) => isReady(pod) && !isTerminating(pod)).length;
+  const disruptionsAllowed = expectedPods === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
   const generation = numberAt(budget, "metadata", "generation") ?? 1;
   const condition = {
     type: "DisruptionAllowed",
@@ -81,10 +81,10 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   return {
     writes: writeStatus(budget, {
       conditions: setCondition(conditionsOf(budget), condition),
-      currentHealthy: healthy,
-      desiredHealthy: desired,
+      currentHealthy,
+      desiredHealthy,
       disruptionsAllowed,
-      expectedPods: expected,
+      expectedPods,
       observedGeneration: generation,
     }),
   };
@@ -94,28 +94,33 @@ function expectedPodCounts(
   budget: JsonObject,
   pods: readonly JsonObject[],
   view: ClusterView,
-): { readonly expected: number; readonly desired: number } {
+): { readonly expectedPods: number; readonly desiredHealthy: number } {
   const minAvailable = valueAt(budget, "spec", "minAvailable");
   const maxUnavailable = valueAt(budget, "spec", "maxUnavailable");
-  if (typeof minAvailable === "number") return { expected: pods.length, desired: minAvailable };
-  const expected = expectedScale(pods, view);
+  if (typeof minAvailable === "number") {
+    return { expectedPods: pods.length, desiredHealthy: minAvailable };
+  }
+  const expectedPods = expectedScale(pods, view);
   if (minAvailable !== undefined) {
-    return { expected, desired: resolveIntOrPercent(minAvailable, expected, "up") };
+    return { expectedPods, desiredHealthy: resolveIntOrPercent(minAvailable, expectedPods, "up") };
   }
   return {
-    expected,
-    desired: Math.max(0, expected - resolveIntOrPercent(maxUnavailable, expected, "up")),
+    expectedPods,
+    desiredHealthy: Math.max(
+      0,
+      expectedPods - resolveIntOrPercent(maxUnavailable, expectedPods, "up"),
+    ),
   };
 }
 
-/** The replicas of all workloads that the pods belong to. */
+/** The sum of `spec.replicas` over the workloads that own these pods. */
 function expectedScale(pods: readonly JsonObject[], view: ClusterView): number {
-  const scales = new Map<string, number>();
+  const replicasByWorkload = new Map<string, number>();
   for (const pod of pods) {
     const { key, replicas } = workloadOf(controllerOf(pod), idOf(pod).namespace, view);
-    scales.set(key, replicas);
+    replicasByWorkload.set(key, replicas);
   }
-  return [...scales.values()].reduce((sum, each) => sum + each, 0);
+  return [...replicasByWorkload.values()].reduce((sum, each) => sum + each, 0);
 }
 
 function workloadOf(

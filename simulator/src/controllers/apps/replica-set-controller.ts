@@ -48,7 +48,10 @@ export function replicaSetController(): Controller {
   };
 }
 
-/** The same controller for ReplicationControllers, whose selector is a plain label map. */
+/**
+ * Runs the ReplicaSet controller's logic for ReplicationControllers, whose selector is a plain label
+ * map.
+ */
 export function replicationController(): Controller {
   return {
     ...replicaSetController(),

@@ -90,19 +90,19 @@ function statusOf(state: StatefulSetState): JsonObject {
   const { statefulSet, replicas, isOnDelete, currentRevision, updateRevision, minReadySeconds } =
     state;
   const pods = [...state.pods.values()];
-  const notTerminating = pods.filter((pod) => !isTerminating(pod));
-  const updated = notTerminating.filter((pod) => podRevision(pod) === updateRevision).length;
-  const current = notTerminating.filter((pod) => podRevision(pod) === currentRevision).length;
-  const ready = pods.filter(isReady).length;
-  const isComplete = [pods.length, updated, ready].every((count) => count === replicas);
+  const livePods = pods.filter((pod) => !isTerminating(pod));
+  const updatedCount = livePods.filter((pod) => podRevision(pod) === updateRevision).length;
+  const currentCount = livePods.filter((pod) => podRevision(pod) === currentRevision).length;
+  const readyCount = pods.filter(isReady).length;
+  const isComplete = [pods.length, updatedCount, readyCount].every((count) => count === replicas);
   const advancesRevision = isComplete && !isOnDelete;
   const conditions = conditionsOf(statefulSet);
   const counts = omitUndefined({
     observedGeneration: numberAt(statefulSet, "metadata", "generation") ?? 1,
     replicas: pods.length,
-    readyReplicas: omitZero(ready),
-    currentReplicas: omitZero(advancesRevision ? updated : current),
-    updatedReplicas: omitZero(updated),
+    readyReplicas: omitZero(readyCount),
+    currentReplicas: omitZero(advancesRevision ? updatedCount : currentCount),
+    updatedReplicas: omitZero(updatedCount),
     availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, state.now)).length,
     currentRevision: advancesRevision ? updateRevision : currentRevision,
     updateRevision,
@@ -188,11 +188,14 @@ function podsByOrdinal(
   view: ClusterView,
 ): ReadonlyMap<number, JsonObject> {
   const prefix = `${idOf(statefulSet).name}-`;
-  const owned = controlledObjects(statefulSet, "Pod", view);
-  return new Map(owned.map((pod) => [Number(idOf(pod).name.slice(prefix.length)), pod]));
+  const ownedPods = controlledObjects(statefulSet, "Pod", view);
+  return new Map(ownedPods.map((pod) => [Number(idOf(pod).name.slice(prefix.length)), pod]));
 }
 
-/** The most pods of a `Parallel` set created or deleted in one reconcile. */
+/**
+ * The most pods that one reconcile creates or deletes for a StatefulSet with
+ * `podManagementPolicy: Parallel`.
+ */
 const BURST_MAX = 50;
 
 /**
@@ -205,7 +208,8 @@ function nextPodWrites(state: StatefulSetState, view: ClusterView): readonly Wri
   const scaleUpResult = scaleUp(state, view);
   if (!scaleUpResult.mayContinue) return scaleUpResult.writes;
   const scaleDownResult = scaleDown(state);
-  // The limit allows four writes per pod: the pod, a claim, and an Event for each.
+  // `BURST_MAX` counts pods, and each pod takes up to four writes: the pod, a PersistentVolumeClaim, and
+  // an Event for each.
   const writes = [...scaleUpResult.writes, ...scaleDownResult.writes].slice(0, BURST_MAX * 4);
   if (!scaleDownResult.mayContinue || writes.length > 0 || state.isOnDelete) return writes;
   return rollingUpdate(state);
@@ -213,7 +217,10 @@ function nextPodWrites(state: StatefulSetState, view: ClusterView): readonly Wri
 
 interface PhaseResult {
   readonly writes: readonly Write[];
-  /** Whether the next phase may run in this reconcile. */
+  /**
+   * Whether the next phase may run in this reconcile. The phases are scale up, scale down and rolling
+   * update.
+   */
   readonly mayContinue: boolean;
 }
 
@@ -295,7 +302,10 @@ function deleteStatefulPod(statefulSet: JsonObject, pod: JsonObject): readonly W
   return [remove(pod), normalEvent(statefulSet, "SuccessfulDelete", message)];
 }
 
-/** Creates one pod of a StatefulSet, after any of its claims that are missing. */
+/**
+ * Creates one pod of a StatefulSet, preceded by those of its PersistentVolumeClaims that do not exist
+ * yet.
+ */
 function createStatefulPod(
   state: StatefulSetState,
   ordinal: number,

@@ -171,15 +171,17 @@ function referenceTo(job: JsonObject): JsonObject {
 }
 
 function removeOldJobs(cronJob: JsonObject, jobs: readonly JsonObject[]): readonly Write[] {
-  const succeeded = jobs.filter((each) => isConditionTrue(each, "Complete"));
-  const failed = jobs.filter((each) => isConditionTrue(each, "Failed"));
+  const succeededJobs = jobs.filter((each) => isConditionTrue(each, "Complete"));
+  const failedJobs = jobs.filter((each) => isConditionTrue(each, "Failed"));
   const successesMax = numberAt(cronJob, "spec", "successfulJobsHistoryLimit") ?? 3;
   const failuresMax = numberAt(cronJob, "spec", "failedJobsHistoryLimit") ?? 1;
-  const excess = [
-    ...succeeded.slice(0, Math.max(0, succeeded.length - successesMax)),
-    ...failed.slice(0, Math.max(0, failed.length - failuresMax)),
+  const excessJobs = [
+    ...succeededJobs.slice(0, Math.max(0, succeededJobs.length - successesMax)),
+    ...failedJobs.slice(0, Math.max(0, failedJobs.length - failuresMax)),
   ];
-  return excess.filter((each) => !isTerminating(each)).flatMap((each) => deleteJob(cronJob, each));
+  return excessJobs
+    .filter((each) => !isTerminating(each))
+    .flatMap((each) => deleteJob(cronJob, each));
 }
 
 function deleteJob(cronJob: JsonObject, job: JsonObject): readonly Write[] {
@@ -277,7 +279,10 @@ function parsePart(
   return Array.from({ length: Math.floor((last - first) / step) + 1 }, (_, i) => first + i * step);
 }
 
-/** The first and last value of a span. A single value with a step runs to the end of the range. */
+/**
+ * The first and last value of `*`, `5` or `1-5` in a cron field. A single value with a step, as in
+ * `5/20`, runs to the field's highest value.
+ */
 function parseSpan(
   span: string,
   [lowest, highest]: readonly [number, number],

@@ -73,7 +73,9 @@ export function jobController(pace: Pace): Controller {
   };
 }
 
-/** Removes the tracking finalizer from the pods of a deleted Job. */
+/**
+ * Removes the tracking finalizer from the pods of a deleted Job. Otherwise they could never be deleted.
+ */
 function removeOrphanFinalizers(location: ObjectLocation, view: ClusterView): readonly Write[] {
   return view
     .list(PODS, location.namespace)
@@ -123,8 +125,8 @@ function syncJob(state: JobState, view: ClusterView, pace: Pace): ReconcileResul
 }
 
 /**
- * The Job's outcome, or `undefined` while it runs. An outcome that the conditions already record is
- * final.
+ * The Job's outcome, or `undefined` while it runs. Once a `SuccessCriteriaMet` or `FailureTarget`
+ * condition records an outcome, it is not computed again.
  */
 function recordedOrNewOutcome(state: JobState): JobOutcome | undefined {
   const interimCondition = conditionsOf(state.job).find((each) =>
@@ -194,8 +196,8 @@ function managePods(
   const { job, active, now } = state;
   const missingCount = desiredActivePods(state) - active.length;
   if (missingCount <= 0) {
-    const excess = active.slice(0, Math.min(BURST_MAX, -missingCount));
-    return { writes: excess.flatMap((pod) => deletePod(job, pod)), requeueAfterMs: undefined };
+    const excessPods = active.slice(0, Math.min(BURST_MAX, -missingCount));
+    return { writes: excessPods.flatMap((pod) => deletePod(job, pod)), requeueAfterMs: undefined };
   }
   const delayMs = backoffEndMs(state, pace) - now;
   if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
@@ -219,15 +221,17 @@ function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => bool
     !uncounted.succeeded.includes(textAt(pod, "metadata", "uid") ?? "");
 }
 
-/** When the backoff after the last failed pod ends. */
+/**
+ * When the backoff after the last failed pod ends, in epoch milliseconds. It is 0 if no pod has failed.
+ */
 function backoffEndMs(state: JobState, pace: Pace): number {
   const failures = state.pods.filter((pod) => phaseOf(pod) === "Failed");
   if (failures.length === 0) return 0;
-  const lastFailureMs = Math.max(...failures.map(finishedAt));
+  const lastFailureMs = Math.max(...failures.map(finishedAtMs));
   return lastFailureMs + backoffDelayMs(Math.max(1, failuresOf(state)), pace.backOffMs);
 }
 
-function finishedAt(pod: JsonObject): number {
+function finishedAtMs(pod: JsonObject): number {
   const times = listAt(pod, "status", "containerStatuses").map(
     (each) => parseTimestamp(textAt(each, "state", "terminated", "finishedAt")) ?? 0,
   );

@@ -23,9 +23,7 @@ export interface JobState {
   readonly job: JsonObject;
   readonly pods: readonly JsonObject[];
   readonly active: readonly JsonObject[];
-  /**
-   * The required number of successful pods. If it is `undefined`, the first one completes the Job.
-   */
+  /** The required number of successful pods. If it is `undefined`, one successful pod is enough. */
   readonly completions: number | undefined;
   readonly parallelism: number;
   readonly backoffLimit: number;
@@ -34,7 +32,7 @@ export interface JobState {
   readonly failed: number;
   /** The uids in `status.uncountedTerminatedPods`. */
   readonly uncounted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
-  readonly startedAt: number | undefined;
+  readonly startedAtMs: number | undefined;
   readonly now: number;
 }
 
@@ -51,7 +49,7 @@ export function jobState(job: JsonObject, view: ClusterView): JobState {
     succeeded: numberAt(job, "status", "succeeded") ?? 0,
     failed: numberAt(job, "status", "failed") ?? 0,
     uncounted: { succeeded: uncountedOf(job, "succeeded"), failed: uncountedOf(job, "failed") },
-    startedAt: parseTimestamp(textAt(job, "status", "startTime")),
+    startedAtMs: parseTimestamp(textAt(job, "status", "startTime")),
     now: view.now,
   };
 }
@@ -98,14 +96,18 @@ export function phaseOf(pod: JsonObject): string {
 /** The pod counts of a Job's status. */
 export interface JobCounts {
   readonly status: JsonObject;
-  /** The pods whose uid is recorded, so that their finalizer can be removed. */
+  /**
+   * The finished pods whose uid is in `status.uncountedTerminatedPods`. Their tracking finalizer can be
+   * removed once that status is written.
+   */
   readonly recordedPods: readonly JsonObject[];
   readonly uncountedCount: number;
 }
 
 /**
- * Counts each finished pod exactly once, in three steps: record its uid, remove its finalizer, then
- * add it to the totals.
+ * Counts each finished pod exactly once, over successive reconciles: first its uid goes into
+ * `status.uncountedTerminatedPods`, then its finalizer is removed, and then it is added to
+ * `status.succeeded` or `status.failed`.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#job-tracking-with-finalizers
  */
 export function countPods(state: JobState): JobCounts {
@@ -148,10 +150,10 @@ function finishedUids({ pods }: JobState, phase: string): readonly string[] {
 function advanceUncounted(
   recordedUids: readonly string[],
   trackedUids: ReadonlySet<string>,
-  finished: readonly string[],
+  finishedPodUids: readonly string[],
 ): { readonly uncountedUids: readonly string[]; readonly newlyCounted: number } {
   const uncountedUids = recordedUids.filter((uid) => trackedUids.has(uid));
-  const newUids = finished.filter((uid) => !recordedUids.includes(uid));
+  const newUids = finishedPodUids.filter((uid) => !recordedUids.includes(uid));
   return {
     uncountedUids: [...uncountedUids, ...newUids],
     newlyCounted: recordedUids.length - uncountedUids.length,
@@ -199,12 +201,17 @@ export function jobOutcome(state: JobState): JobOutcome | undefined {
 }
 
 /** The end of `activeDeadlineSeconds`, in epoch milliseconds. */
-export function deadlineOf({ job, startedAt }: JobState): number | undefined {
+export function deadlineOf({ job, startedAtMs }: JobState): number | undefined {
   const seconds = numberAt(job, "spec", "activeDeadlineSeconds");
-  return seconds === undefined || startedAt === undefined ? undefined : startedAt + seconds * 1000;
+  return seconds === undefined || startedAtMs === undefined
+    ? undefined
+    : startedAtMs + seconds * 1000;
 }
 
-/** The conditions of a finishing Job: the interim one, and the final one once no pod is left. */
+/**
+ * The conditions of a finishing Job: `SuccessCriteriaMet` or `FailureTarget` at once, plus `Complete` or
+ * `Failed` once all its pods have stopped and been counted.
+ */
 export function outcomeConditions(
   { isComplete, reason, message }: JobOutcome,
   { now, arePodsDone }: { readonly now: number; readonly arePodsDone: boolean },

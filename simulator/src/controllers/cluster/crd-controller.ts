@@ -59,7 +59,10 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   return { writes: isTerminating(crd) ? cleanUp(crd, view) : establish(crd, view) };
 }
 
-/** Accepts the names first, and sets `Established` in a second write. */
+/**
+ * Writes a CRD's `acceptedNames` and conditions. As on the real server, `Established` is first False
+ * with the reason `Installing`, and becomes True in the next reconcile.
+ */
 function establish(crd: JsonObject, view: ClusterView): readonly Write[] {
   const { acceptedNames, conflict } = acceptNames(crd, view.list(CRDS));
   const time = formatTimestamp(view.now);
@@ -160,8 +163,8 @@ interface AcceptedNames {
 }
 
 /**
- * Accepts the names that no other CRD in the group has. On a conflict, the previously accepted name
- * is kept.
+ * Accepts each requested name that no other CRD in the group uses. For a name that is in use, the
+ * previously accepted name is kept.
  */
 function acceptNames(crd: JsonObject, crds: readonly JsonObject[]): AcceptedNames {
   const otherCrds = crds.filter(
@@ -200,7 +203,7 @@ function acceptNames(crd: JsonObject, crds: readonly JsonObject[]): AcceptedName
   };
 }
 
-/** The requested name, or the previously accepted one if it is taken. */
+/** The requested name, or the previously accepted name if another CRD uses the requested one. */
 function acceptedName(
   names: {
     readonly requestedNames: JsonObject;
@@ -229,7 +232,10 @@ function findNameConflict(
   return [{ reason, message: `"${name}" is already in use` }];
 }
 
-/** Reports only the last conflict, because each one overwrites the condition. */
+/**
+ * The conflict to report in the `NamesAccepted` condition. It is the last one, because on the real
+ * server each conflict overwrites that condition.
+ */
 function conflictOf(conflicts: readonly NameConflict[]): AcceptedNames["conflict"] {
   const last = conflicts.at(-1);
   if (last === undefined) return undefined;

@@ -52,14 +52,14 @@ export function garbageCollector(): Controller {
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { location, kind, object, before } = change;
   const isDeleted = kind === "deleted";
-  const self =
+  const changedObject =
     !isDeleted && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
   const deletionStartedOrFinished =
     isDeleted || (isTerminating(object) && !(before && isTerminating(before)));
   const dependents = deletionStartedOrFinished ? view.ownedBy(uidOf(object)) : [];
   const owners = isDeleted ? ownersOf(before ?? object) : removedOwners(change);
   return [
-    ...self,
+    ...changedObject,
     ...dependents.flatMap((each) => locationOf(each, view)),
     ...owners.flatMap((each) => ownerLocation(each, location.namespace, view) ?? []),
   ];
@@ -99,7 +99,10 @@ function blocksOwnerDeletion(dependent: JsonObject, owner: JsonObject): boolean 
   );
 }
 
-/** Deletes an object once none of its owners remains. */
+/**
+ * Deletes an object once none of its owners remains. If some remain, it only removes the references to
+ * the others.
+ */
 function collectDependent(object: JsonObject, view: ClusterView): readonly Write[] {
   const owners = ownersOf(object).map((reference) => ({
     reference,
@@ -124,11 +127,12 @@ function collectDependent(object: JsonObject, view: ClusterView): readonly Write
 }
 
 /**
- * Breaks a possible ownership cycle in a foreground deletion, in which each object would wait for
- * the next forever. If one of the object's dependents is also waiting, its owners stop waiting for
- * it. Like the real collector, this does not detect an object that owns itself.
+ * Breaks a possible ownership cycle in a foreground deletion, in which each object would wait for the
+ * next forever. If one of the object's dependents is itself being deleted in the foreground, this clears
+ * `blockOwnerDeletion` in the object's owner references. Like the real collector, it does not detect an
+ * object that owns itself.
  * @see
- * https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
+https://github.com/kubernetes/kubernetes/blob/v1.34.0/pkg/controller/garbagecollector/garbagecollector.go
  */
 function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] {
   if (!view.ownedBy(uidOf(object)).some(waitsForDependents)) return [];
@@ -161,7 +165,11 @@ function propagationPolicyFor(
   return finalizers.includes(FOREGROUND_FINALIZER) ? "Foreground" : "Background";
 }
 
-/** `waiting`: the owner is being deleted in the foreground. `unknown`: its kind is not served. */
+/**
+ * The state of the owner that an owner reference names. `waiting`: it is being deleted in the
+ * foreground. `unknown`: its kind is not served. `other-namespace`: it is namespaced, but its dependent
+ * is cluster-scoped.
+ */
 type OwnerState = "exists" | "gone" | "waiting" | "unknown" | "other-namespace";
 
 function stateOfOwner(reference: Json, object: JsonObject, view: ClusterView): OwnerState {
@@ -209,8 +217,10 @@ function locationOf(object: JsonObject, view: ClusterView): readonly ObjectLocat
 }
 
 function removeOwnerReferences(object: JsonObject, uids: ReadonlySet<string>): Write {
-  const remaining = ownersOf(object).filter((each) => !uids.has(textAt(each, "uid") ?? ""));
-  return patchMetadata(object, { ownerReferences: remaining.length === 0 ? null : remaining });
+  const remainingOwners = ownersOf(object).filter((each) => !uids.has(textAt(each, "uid") ?? ""));
+  return patchMetadata(object, {
+    ownerReferences: remainingOwners.length === 0 ? null : remainingOwners,
+  });
 }
 
 function removeFinalizer(object: JsonObject, finalizer: string): Write {

@@ -17,12 +17,15 @@ import {
 } from "../runtime/controller.ts";
 import { create, remove, type Write, writeStatus } from "../runtime/writes.ts";
 
-const ROOT_CA = "kube-root-ca.crt";
-/** The most objects deleted in one reconcile. Their deletion triggers the next one. */
+const ROOT_CA_CONFIG_MAP = "kube-root-ca.crt";
+/**
+ * The most objects deleted in one reconcile. Their deletion triggers another reconcile, which continues.
+ */
 const BURST_MAX = 200;
 
 /**
- * Gives each namespace its default ServiceAccount and `kube-root-ca.crt`, and empties those that are being deleted.
+ * Gives each namespace its default ServiceAccount and `kube-root-ca.crt`, and deletes all objects in a
+ * terminating namespace.
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/namespaces/
  */
 export function namespaceController(rootCa: string): Controller {
@@ -54,7 +57,7 @@ function affectedObjects({ location, kind }: Change, view: ClusterView): readonl
 
 function isDefaultObject(location: ObjectLocation): boolean {
   return (
-    (isInCollection(location, CONFIG_MAPS) && location.name === ROOT_CA) ||
+    (isInCollection(location, CONFIG_MAPS) && location.name === ROOT_CA_CONFIG_MAP) ||
     (isInCollection(location, SERVICE_ACCOUNTS) && location.name === "default")
   );
 }
@@ -75,7 +78,7 @@ function createDefaultObjects(
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
-      name: ROOT_CA,
+      name: ROOT_CA_CONFIG_MAP,
       namespace,
       annotations: { "kubernetes.io/description": description },
     },
@@ -83,13 +86,13 @@ function createDefaultObjects(
   };
   return [
     ...(view.get({ ...SERVICE_ACCOUNTS, namespace, name: "default" }) ? [] : [create(account)]),
-    ...(view.get({ ...CONFIG_MAPS, namespace, name: ROOT_CA }) ? [] : [create(bundle)]),
+    ...(view.get({ ...CONFIG_MAPS, namespace, name: ROOT_CA_CONFIG_MAP }) ? [] : [create(bundle)]),
   ];
 }
 
 function deleteContent(namespace: JsonObject, view: ClusterView): ReconcileResult {
-  const remaining = contentOf(idOf(namespace).name, view);
-  const objects = remaining.flatMap((each) => each.objects);
+  const remainingContent = contentOf(idOf(namespace).name, view);
+  const objects = remainingContent.flatMap((each) => each.objects);
   const objectsToDelete = objects.filter((each) => !isTerminating(each)).slice(0, BURST_MAX);
   if (objectsToDelete.length > 0) {
     return {
@@ -97,7 +100,7 @@ function deleteContent(namespace: JsonObject, view: ClusterView): ReconcileResul
     };
   }
   if (objects.length > 0) {
-    const conditions = contentConditions(namespace, remaining, view.now);
+    const conditions = contentConditions(namespace, remainingContent, view.now);
     return { writes: writeStatus(namespace, { ...objectAt(namespace, "status"), conditions }) };
   }
   const finalizers = listAt(namespace, "spec", "finalizers").filter(
@@ -129,15 +132,15 @@ interface RemainingContent {
 /** The conditions that report what a terminating namespace still contains. */
 function contentConditions(
   namespace: JsonObject,
-  remaining: readonly RemainingContent[],
+  remainingContent: readonly RemainingContent[],
   now: number,
 ): readonly JsonObject[] {
   const updates = [
     HEALTHY_CONDITIONS.discovery,
     HEALTHY_CONDITIONS.versions,
     HEALTHY_CONDITIONS.deletion,
-    contentRemainingCondition(remaining),
-    finalizerCondition(remaining),
+    contentRemainingCondition(remainingContent),
+    finalizerCondition(remainingContent),
   ];
   return applyConditionUpdates(namespace, updates, now);
 }
@@ -168,8 +171,8 @@ function healthyCondition(
   return { type, status: "False", ...reasonAndMessage };
 }
 
-function contentRemainingCondition(remaining: readonly RemainingContent[]): ConditionUpdate {
-  const counts = remaining
+function contentRemainingCondition(remainingContent: readonly RemainingContent[]): ConditionUpdate {
+  const counts = remainingContent
     .map((each) => `${each.plural}.${each.group} has ${each.objects.length} resource instances`)
     .toSorted();
   return {
@@ -180,9 +183,9 @@ function contentRemainingCondition(remaining: readonly RemainingContent[]): Cond
   };
 }
 
-function finalizerCondition(remaining: readonly RemainingContent[]): ConditionUpdate {
+function finalizerCondition(remainingContent: readonly RemainingContent[]): ConditionUpdate {
   const counts = new Map<string, number>();
-  for (const object of remaining.flatMap((each) => each.objects)) {
+  for (const object of remainingContent.flatMap((each) => each.objects)) {
     for (const finalizer of listAt(object, "metadata", "finalizers")) {
       if (typeof finalizer === "string") counts.set(finalizer, (counts.get(finalizer) ?? 0) + 1);
     }

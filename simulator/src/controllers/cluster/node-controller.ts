@@ -43,9 +43,13 @@ export function nodeController(): Controller {
       const node = view.get(location);
       if (node === undefined) return NO_WRITES;
       const taints = listAt(node, "spec", "taints");
-      const next = desiredTaints(node, formatTimestamp(view.now));
-      if (isJsonEqual(taints, next)) return NO_WRITES;
-      return { writes: [mergePatch(node, { spec: { taints: next.length === 0 ? null : next } })] };
+      const nextTaints = desiredTaints(node, formatTimestamp(view.now));
+      if (isJsonEqual(taints, nextTaints)) return NO_WRITES;
+      return {
+        writes: [
+          mergePatch(node, { spec: { taints: nextTaints.length === 0 ? null : nextTaints } }),
+        ],
+      };
     },
   };
 }
@@ -53,16 +57,16 @@ export function nodeController(): Controller {
 function desiredTaints(node: JsonObject, time: string): readonly Json[] {
   const taints = listAt(node, "spec", "taints");
   const isCordoned = valueAt(node, "spec", "unschedulable") === true;
-  const remaining = taints.filter((each) => {
+  const remainingTaints = taints.filter((each) => {
     const key = textAt(each, "key");
     if (key === NOT_READY_TAINT) return !isConditionTrue(node, "Ready");
     return key !== UNSCHEDULABLE_TAINT || isCordoned;
   });
-  const hasUnschedulableTaint = remaining.some(
+  const hasUnschedulableTaint = remainingTaints.some(
     (each) => textAt(each, "key") === UNSCHEDULABLE_TAINT,
   );
-  if (!isCordoned || hasUnschedulableTaint) return remaining;
-  return [...remaining, { key: UNSCHEDULABLE_TAINT, effect: "NoSchedule", timeAdded: time }];
+  if (!isCordoned || hasUnschedulableTaint) return remainingTaints;
+  return [...remainingTaints, { key: UNSCHEDULABLE_TAINT, effect: "NoSchedule", timeAdded: time }];
 }
 
 const PRESSURE_CONDITIONS: readonly (readonly [type: string, reason: string, message: string])[] = [

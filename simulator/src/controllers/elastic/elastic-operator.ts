@@ -47,7 +47,7 @@ import {
   podSetsOf,
 } from "./elastic-products.ts";
 
-/** A small stand-in for Elastic's operator, with one controller for each supported kind. */
+/** A small simulation of Elastic's operator (ECK), with one controller for each supported kind. */
 export function elasticOperator(): readonly Controller[] {
   return ELASTIC_PRODUCTS.map((product) => ({
     name: `${product.type}-controller`,
@@ -63,8 +63,8 @@ export function elasticOperator(): readonly Controller[] {
 }
 
 /**
- * A resource is reconciled when it, its children, its pods or an Elasticsearch in its namespace
- * change.
+ * An Elastic resource is reconciled when it, an object that it owns, one of its pods, or an
+ * Elasticsearch in its namespace changes.
  */
 function affectedObjects(
   change: Change,
@@ -93,7 +93,9 @@ function reconcile(
   const { namespace } = idOf(object);
   const collection = product.workload === "StatefulSet" ? STATEFUL_SETS : DEPLOYMENTS;
   const podSets = podSetsOf(object, product);
-  const workloads = podSets.map((set) => view.get({ ...collection, namespace, name: set.name }));
+  const workloads = podSets.map((podSet) =>
+    view.get({ ...collection, namespace, name: podSet.name }),
+  );
   const isNew = workloads.every((each) => each === undefined);
   const association = associationOf(object, view);
   const labels = elasticLabels(object, product);
@@ -102,10 +104,10 @@ function reconcile(
   if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
   const workloadWrites = [
     ...createMissingServices(object, product, view),
-    ...podSets.flatMap((set, index) =>
-      ensureWorkload(workloads[index], elasticWorkload(object, product, set)),
+    ...podSets.flatMap((podSet, index) =>
+      ensureWorkload(workloads[index], elasticWorkload(object, product, podSet)),
     ),
-    ...deleteRemovedNodeSets(object, new Set(podSets.map((set) => set.name)), view),
+    ...deleteRemovedNodeSets(object, new Set(podSets.map((podSet) => podSet.name)), view),
   ];
   const events = isNew
     ? [normalEvent(object, "Created", `Created the pods of ${idOf(object).name}`)]
@@ -158,12 +160,12 @@ function imageOf(workload: JsonObject): string {
   return textAt(workload, "spec", "template", "spec", "containers", 0, "image") ?? "";
 }
 
-/** The workload that runs one set of pods. */
-function elasticWorkload(object: JsonObject, product: ElasticProduct, set: PodSet): JsonObject {
+/** Builds the StatefulSet or Deployment for one pod set of an Elastic resource. */
+function elasticWorkload(object: JsonObject, product: ElasticProduct, podSet: PodSet): JsonObject {
   const labels = {
     ...elasticLabels(object, product),
     ...(product.workload === "StatefulSet"
-      ? { [`${product.group}/statefulset-name`]: set.name }
+      ? { [`${product.group}/statefulset-name`]: podSet.name }
       : {}),
   };
   const version = textAt(object, "spec", "version") ?? "";
@@ -176,15 +178,15 @@ function elasticWorkload(object: JsonObject, product: ElasticProduct, set: PodSe
     apiVersion: "apps/v1",
     kind: product.workload,
     metadata: {
-      name: set.name,
+      name: podSet.name,
       namespace: idOf(object).namespace,
       labels,
       ownerReferences: [newControllerRef(object)],
     },
     spec: {
-      replicas: set.count,
+      replicas: podSet.count,
       ...(product.workload === "StatefulSet"
-        ? { serviceName: set.name, podManagementPolicy: "Parallel" }
+        ? { serviceName: podSet.name, podManagementPolicy: "Parallel" }
         : {}),
       selector: { matchLabels: labels },
       template: {
@@ -203,14 +205,14 @@ function elasticServices(
 ): readonly JsonObject[] {
   const { namespace, name } = idOf(object);
   const selector = elasticLabels(object, product);
-  const headlessSets = product.workload === "StatefulSet" ? podSets : [];
+  const headlessPodSets = product.workload === "StatefulSet" ? podSets : [];
   const desired = [
     { name: `${name}-${product.suffix}-http`, spec: { selector } },
-    ...headlessSets.map((set) => ({
-      name: set.name,
+    ...headlessPodSets.map((podSet) => ({
+      name: podSet.name,
       spec: {
         clusterIP: "None",
-        selector: { ...selector, [`${product.group}/statefulset-name`]: set.name },
+        selector: { ...selector, [`${product.group}/statefulset-name`]: podSet.name },
       },
     })),
   ];
@@ -227,7 +229,10 @@ function elasticServices(
   }));
 }
 
-/** The status of an object's `elasticsearchRef`, or `undefined` if it has none. */
+/**
+ * The status of an Elastic resource's connection to the Elasticsearch in its `elasticsearchRef`, or
+ * `undefined` if it has no such reference.
+ */
 type Association = "Pending" | "Established" | undefined;
 
 /** The inputs for computing the status of an Elastic resource. */
@@ -235,9 +240,12 @@ interface ElasticState {
   readonly object: JsonObject;
   readonly product: ElasticProduct;
   readonly podSets: readonly PodSet[];
-  /** The workload of each set, or `undefined` where it does not exist yet. */
+  /**
+   * The live StatefulSet or Deployment of each entry in `podSets`, or `undefined` where it does not
+   * exist yet.
+   */
   readonly workloads: readonly (JsonObject | undefined)[];
-  /** Includes terminating pods. */
+  /** The resource's pods, including terminating ones. */
   readonly pods: readonly JsonObject[];
   readonly association: Association;
 }
@@ -264,7 +272,7 @@ function associationOf(object: JsonObject, view: ClusterView): Association {
  */
 function elasticStatus(state: ElasticState): JsonObject {
   const { object, product, podSets, pods, association } = state;
-  const desired = podSets.reduce((sum, set) => sum + set.count, 0);
+  const desired = podSets.reduce((sum, podSet) => sum + podSet.count, 0);
   const ready = pods.filter(isReady).length;
   const isRolloutComplete = isRolledOut(state, desired);
   const isElasticsearch = product.workload === "StatefulSet";

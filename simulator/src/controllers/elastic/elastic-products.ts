@@ -11,7 +11,10 @@ import type { Collection } from "../../store/object-store.ts";
 /** An Elastic product that the operator supports. */
 export interface ElasticProduct extends Collection {
   readonly kind: string;
-  /** Used in the names of child objects, such as `es` in `main-es-http`. */
+  /**
+   * The product's abbreviation in the names of the objects that the operator creates, such as `es` in
+   * `main-es-http`.
+   */
   readonly suffix: string;
   /** Value of the label `common.k8s.elastic.co/type`, and name of the container. */
   readonly type: string;
@@ -58,7 +61,7 @@ export const ELASTIC_PRODUCTS: readonly ElasticProduct[] = [
   },
 ];
 
-/** One workload of an Elastic resource. */
+/** The name and replica count of one StatefulSet or Deployment of an Elastic resource. */
 export interface PodSet {
   readonly name: string;
   readonly count: number;
@@ -79,7 +82,7 @@ export function podSetsOf(object: JsonObject, product: ElasticProduct): readonly
   }));
 }
 
-/** The labels that all pods of an object have. */
+/** The labels that all pods of an Elastic resource have. */
 export function elasticLabels(object: JsonObject, product: ElasticProduct): JsonObject {
   return {
     "common.k8s.elastic.co/type": product.type,

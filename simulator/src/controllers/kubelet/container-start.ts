@@ -23,7 +23,7 @@ import {
 export interface StartResult {
   readonly status: JsonObject;
   readonly events: readonly Write[];
-  /** The start failed and must be retried. */
+  /** Whether the start failed and must be retried. */
   readonly needsRetry: boolean;
 }
 
@@ -37,7 +37,10 @@ export interface StartAttempt {
   readonly pulledImages: ReadonlySet<string>;
 }
 
-/** Starts a container. The tag of its image decides the result; see `imageBehaviour`. */
+/**
+ * Simulates an attempt to start a container. Its image tag decides the result: a tag that starts with
+ * `broken-` cannot be pulled, and one that starts with `crash-` or `fail-` exits with an error.
+ */
 export function startContainer(container: Container, attempt: StartAttempt): StartResult {
   const { pod, now } = attempt;
   switch (imageBehaviour(container.image)) {
@@ -65,7 +68,10 @@ export function startContainer(container: Container, attempt: StartAttempt): Sta
   }
 }
 
-/** Alternates between `ErrImagePull` and `ImagePullBackOff`. */
+/**
+ * Simulates a failed image pull. Successive attempts alternate between `ErrImagePull` and
+ * `ImagePullBackOff`.
+ */
 function simulatePullFailure(container: Container, { pod, failures }: StartAttempt): StartResult {
   const { image } = container;
   const cause = `failed to pull and unpack image "${image}": failed to resolve reference "${image}": ${image}: not found`;
@@ -153,9 +159,12 @@ function tagOf(image: string): string {
 
 /** A ConfigMap, Secret or key that a pod needs and that does not exist. */
 export interface MissingReference {
-  /** A missing environment source blocks one container. A missing volume blocks the whole pod. */
+  /**
+   * How the pod uses the missing object. As a source of environment variables it blocks one container,
+   * and as a volume it blocks the whole pod.
+   */
   readonly kind: "environment" | "volume";
-  /** Name of the container or the volume. */
+  /** The name of the container or volume that has the reference. */
   readonly consumerName: string;
   readonly message: string;
 }

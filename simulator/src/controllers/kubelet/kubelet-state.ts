@@ -10,7 +10,7 @@ export interface PodSync {
   readonly view: ClusterView;
   readonly pace: Pace;
   readonly syncState: PodSyncState;
-  /** Images that the node has. */
+  /** The images that the node has already pulled. */
   readonly pulledImages: Set<string>;
   readonly hostIp: string;
 }
@@ -22,12 +22,15 @@ interface PodSyncState {
   nextAttemptMs: number;
   /** The number of consecutive failed attempts. */
   failures: number;
-  /** When a terminating pod's containers stop. */
-  stopAt?: number;
-  /** When the containers of a Job's pod exit. */
-  finishAt?: number;
-  /** The last Event message, so that it is not repeated. */
-  lastMessage?: string;
+  /** When a terminating pod's containers stop, in epoch milliseconds. */
+  stopAtMs?: number;
+  /** When the containers of a Job's pod exit, in epoch milliseconds. */
+  finishAtMs?: number;
+  /**
+   * The message of the last Event about a missing ConfigMap or Secret, kept so that the Event is not
+   * repeated.
+   */
+  lastEventMessage?: string;
 }
 
 /** The kubelet's state for all pods. */
@@ -37,7 +40,10 @@ interface PodSyncStates {
   forget(location: { readonly namespace: string; readonly name: string }): void;
 }
 
-/** Creates the per-pod state. Pods of one owner get start times that are `podStartMs` apart. */
+/**
+ * Creates the kubelet's per-pod state. Pods with the same owner get start times that are `podStartMs`
+ * apart, so that they become ready one after another.
+ */
 export function createPodSyncStates(podStartMs: number): PodSyncStates {
   const states = new Map<string, PodSyncState>();
   const lastStartByOwner = new Map<string, number>();

@@ -44,7 +44,10 @@ export function isStarted(pod: JsonObject): boolean {
   );
 }
 
-/** Starts the init containers and then the others, once the pod is due and its references exist. */
+/**
+ * Starts the init containers and then the main containers, once the time for the next attempt has come
+ * and the ConfigMaps and Secrets that the pod references exist.
+ */
 export function startPod(sync: PodSync): ReconcileResult {
   const { pod, view, syncState } = sync;
   if (containersOf(pod, "containers").some(hasImageChanged)) {
@@ -67,30 +70,30 @@ export function startPod(sync: PodSync): ReconcileResult {
 
 function startMainContainers(sync: PodSync): ReconcileResult {
   const { pod } = sync;
-  const started = containersOf(pod, "containers").map((each) =>
+  const startResults = containersOf(pod, "containers").map((each) =>
     isWaiting(each) ? startContainer(each, attemptOf(sync)) : unchangedResult(each),
   );
   const initContainers = lastStatuses(containersOf(pod, "initContainers"));
-  return recordAttempt(sync, started, {
-    containers: started.map((each) => each.status),
+  return recordAttempt(sync, startResults, {
+    containers: startResults.map((each) => each.status),
     initContainers,
   });
 }
 
-/** Starts init containers in order. One that fails blocks the rest. */
+/** Starts the init containers in order. If one fails, the later ones keep waiting. */
 function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): ReconcileResult {
   const { pod, view, syncState, pace } = sync;
-  const started: StartResult[] = [];
+  const startResults: StartResult[] = [];
   for (const each of initSpecs) {
-    const isBlocked = started.some(({ status }) => !isInitialized(status));
-    started.push(isBlocked ? stillWaitingResult(each) : startInitContainer(each, sync));
+    const isBlocked = startResults.some(({ status }) => !isInitialized(status));
+    startResults.push(isBlocked ? stillWaitingResult(each) : startInitContainer(each, sync));
   }
-  const areAllInitialized = started.every(({ status }) => isInitialized(status));
+  const areAllInitialized = startResults.every(({ status }) => isInitialized(status));
   const containers = containersOf(pod, "containers").map((each) =>
     waitingStatus(each, "PodInitializing"),
   );
-  const initContainers = started.map((each) => each.status);
-  const reconcileResult = recordAttempt(sync, started, { containers, initContainers });
+  const initContainers = startResults.map((each) => each.status);
+  const reconcileResult = recordAttempt(sync, startResults, { containers, initContainers });
   if (!areAllInitialized) return reconcileResult;
   syncState.nextAttemptMs = view.now + pace.podStartMs / 2;
   return { ...reconcileResult, requeueAfterMs: pace.podStartMs / 2 };
@@ -100,29 +103,31 @@ function startInitContainer(container: Container, sync: PodSync): StartResult {
   if (container.lastStatus !== undefined && isInitialized(container.lastStatus)) {
     return unchangedResult(container);
   }
-  const started = startContainer(container, attemptOf(sync));
+  const startResult = startContainer(container, attemptOf(sync));
   const isSidecar = textAt(container.spec, "restartPolicy") === "Always";
-  if (valueAt(started.status, "state", "running") === undefined || isSidecar) return started;
+  if (valueAt(startResult.status, "state", "running") === undefined || isSidecar) {
+    return startResult;
+  }
   const status = { ...terminatedStatus(container, 0, sync.view.now), ready: true };
-  return { ...started, status };
+  return { ...startResult, status };
 }
 
 /** Writes the result of a start attempt, and schedules a retry if it failed. */
 function recordAttempt(
   sync: PodSync,
-  started: readonly StartResult[],
+  startResults: readonly StartResult[],
   statuses: ContainerStatuses,
 ): ReconcileResult {
   const { pod, view, syncState, pace, pulledImages, hostIp } = sync;
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
   const status = podStatus(pod, { ...statuses, podIp }, { now: view.now, hostIp });
-  for (const { status: each } of started) {
+  for (const { status: each } of startResults) {
     if (valueAt(each, "state", "running") !== undefined) {
       pulledImages.add(textAt(each, "image") ?? "");
     }
   }
-  const writes = [...writeStatus(pod, status), ...started.flatMap((each) => each.events)];
-  const failedResult = started.find((each) => each.needsRetry);
+  const writes = [...writeStatus(pod, status), ...startResults.flatMap((each) => each.events)];
+  const failedResult = startResults.find((each) => each.needsRetry);
   if (failedResult === undefined) {
     syncState.failures = 0;
     return { writes };
@@ -144,8 +149,8 @@ function reportMissingReference(
   { kind, consumerName, message }: MissingReference,
 ): ReconcileResult {
   const { pod, view, syncState, hostIp } = sync;
-  const isNewMessage = syncState.lastMessage !== message;
-  syncState.lastMessage = message;
+  const isNewMessage = syncState.lastEventMessage !== message;
+  syncState.lastEventMessage = message;
   if (kind === "volume") {
     const text = `MountVolume.SetUp failed for volume "${consumerName}" : ${message}`;
     return isNewMessage ? { writes: [warningEvent(pod, "FailedMount", text)] } : NO_WRITES;
@@ -232,7 +237,9 @@ function hasImageChanged({ image, lastStatus }: Container): boolean {
   return lastStatus !== undefined && textAt(lastStatus, "image") !== image;
 }
 
-/** Sets the changed containers back to waiting. The next sync starts them. */
+/**
+ * Sets the containers whose image changed back to waiting. The next sync of the pod starts them again.
+ */
 function restartChangedContainers(
   sync: PodSync,
   containers: readonly Container[],
@@ -240,13 +247,13 @@ function restartChangedContainers(
   const { pod, view, syncState } = sync;
   syncState.failures = 0;
   syncState.nextAttemptMs = view.now;
-  const changed = containers.filter(hasImageChanged);
+  const changedContainers = containers.filter(hasImageChanged);
   const statuses = containers.map((each) =>
     hasImageChanged(each)
       ? { ...waitingStatus(each, "ContainerCreating"), restartCount: restartCount(each) + 1 }
       : (each.lastStatus ?? waitingStatus(each, "ContainerCreating")),
   );
-  const events = changed.map(({ name }) =>
+  const events = changedContainers.map(({ name }) =>
     normalEvent(pod, "Killing", `Container ${name} definition changed, will be restarted`),
   );
   return { writes: [...writeContainers(sync, statuses), ...events], requeueAfterMs: 0 };
@@ -254,15 +261,17 @@ function restartChangedContainers(
 
 function completeJobContainers(sync: PodSync, containers: readonly Container[]): ReconcileResult {
   const { view, syncState, pace } = sync;
-  const started = Math.max(
+  const startedAtMs = Math.max(
     ...containers.map(
       ({ lastStatus }) => parseTimestamp(textAt(lastStatus, "state", "running", "startedAt")) ?? 0,
     ),
   );
-  // `startedAt` is rounded down to whole seconds, so the start is taken as at most a second ago.
-  const finishAt = syncState.finishAt ?? Math.max(started, view.now - 1_000) + pace.jobRunMs;
-  syncState.finishAt = finishAt;
-  if (view.now < finishAt) return { writes: [], requeueAfterMs: finishAt - view.now };
+  // `startedAt` is rounded down to whole seconds, which would shorten the run. Count from at most one
+  // second ago instead.
+  const finishAtMs =
+    syncState.finishAtMs ?? Math.max(startedAtMs, view.now - 1_000) + pace.jobRunMs;
+  syncState.finishAtMs = finishAtMs;
+  if (view.now < finishAtMs) return { writes: [], requeueAfterMs: finishAtMs - view.now };
   const statuses = containers.map((each) =>
     valueAt(each.lastStatus, "state", "terminated") === undefined
       ? terminatedStatus(each, 0, view.now)
@@ -293,10 +302,10 @@ const KILLED_EXIT_CODE = 137;
 export function stopPod(sync: PodSync): ReconcileResult {
   const { pod, view, syncState } = sync;
   const isNotRunning = isFinished(pod) || nodeNameOf(pod) === "";
-  const events = syncState.stopAt === undefined && !isNotRunning ? killingEvents(sync) : [];
-  syncState.stopAt ??= view.now + (isNotRunning ? 0 : stopTimeMs(sync));
-  if (view.now < syncState.stopAt) {
-    return { writes: events, requeueAfterMs: syncState.stopAt - view.now };
+  const events = syncState.stopAtMs === undefined && !isNotRunning ? killingEvents(sync) : [];
+  syncState.stopAtMs ??= view.now + (isNotRunning ? 0 : stopTimeMs(sync));
+  if (view.now < syncState.stopAtMs) {
+    return { writes: events, requeueAfterMs: syncState.stopAtMs - view.now };
   }
   const hasFinalizers = listAt(pod, "metadata", "finalizers").length > 0;
   if (!hasFinalizers) return { writes: [...events, remove(pod, { gracePeriodSeconds: 0 })] };

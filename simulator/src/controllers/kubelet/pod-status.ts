@@ -14,7 +14,10 @@ import { conditionsOf, findCondition, keepTransitionTime } from "../../base/cond
 import { omitUndefined } from "../../base/fields.ts";
 import { formatTimestamp } from "../../base/timestamps.ts";
 
-/** The containers of a pod, each with its last status. */
+/**
+ * The containers or init containers of a pod, each with the status that the pod currently reports for
+ * it.
+ */
 export function containersOf(
   pod: JsonObject,
   field: "containers" | "initContainers",
@@ -113,14 +116,16 @@ export function isInitialized(status: JsonObject): boolean {
 
 function conditionsFor(
   pod: JsonObject,
-  observed: PodObservation,
+  observation: PodObservation,
   now: number,
 ): readonly JsonObject[] {
-  const unreadyNames = namesOf(observed.containers.filter((each) => each["ready"] !== true));
-  const incompleteNames = namesOf(observed.initContainers.filter((each) => !isInitialized(each)));
-  const ready = readiness(observed.phase, unreadyNames);
-  const desired: readonly JsonObject[] = [
-    { type: "PodReadyToStartContainers", status: observed.hasIp ? "True" : "False" },
+  const unreadyNames = namesOf(observation.containers.filter((each) => each["ready"] !== true));
+  const incompleteNames = namesOf(
+    observation.initContainers.filter((each) => !isInitialized(each)),
+  );
+  const ready = readiness(observation.phase, unreadyNames);
+  const desiredConditions: readonly JsonObject[] = [
+    { type: "PodReadyToStartContainers", status: observation.hasIp ? "True" : "False" },
     incompleteNames === ""
       ? { type: "Initialized", status: "True" }
       : {
@@ -135,11 +140,11 @@ function conditionsFor(
   ];
   const oldConditions = conditionsOf(pod);
   const otherConditions = oldConditions.filter(
-    (each) => findCondition(desired, textAt(each, "type") ?? "") === undefined,
+    (each) => findCondition(desiredConditions, textAt(each, "type") ?? "") === undefined,
   );
   return [
     ...otherConditions,
-    ...desired.map((each) => completeCondition(each, { pod, oldConditions, now })),
+    ...desiredConditions.map((each) => completeCondition(each, { pod, oldConditions, now })),
   ];
 }
 
@@ -163,7 +168,7 @@ function completeCondition(
     readonly now: number;
   },
 ): JsonObject {
-  const completed = {
+  const completedCondition = {
     ...condition,
     observedGeneration: generationOf(pod) ?? 1,
     lastProbeTime: null,
@@ -171,7 +176,7 @@ function completeCondition(
   };
   return keepTransitionTime(
     findCondition(oldConditions, textAt(condition, "type") ?? ""),
-    completed,
+    completedCondition,
   );
 }
 
@@ -183,7 +188,7 @@ function statusField(field: "containers" | "initContainers"): string {
   return field === "containers" ? "containerStatuses" : "initContainerStatuses";
 }
 
-/** One container of a pod, with its last status. */
+/** One container of a pod, with the status that the pod currently reports for it. */
 export interface Container {
   readonly name: string;
   readonly image: string;

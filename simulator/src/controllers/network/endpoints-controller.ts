@@ -38,7 +38,7 @@ import {
 import { newControllerRef, selfOrController } from "../runtime/ownership.ts";
 import { create, remove, replace, type Write } from "../runtime/writes.ts";
 
-const MANAGED_BY = "endpoints.kubernetes.io/managed-by";
+const MANAGED_BY_LABEL = "endpoints.kubernetes.io/managed-by";
 
 /**
  * Maintains the Endpoints of Services.
@@ -95,7 +95,7 @@ function reconcileEndpoints(location: ObjectLocation, view: ClusterView): Reconc
   const live = view.get({ ...location, ...ENDPOINTS });
   if (service === undefined) {
     const isManagedByController =
-      live !== undefined && labelOf(live, MANAGED_BY) === "endpoint-controller";
+      live !== undefined && labelOf(live, MANAGED_BY_LABEL) === "endpoint-controller";
     return isManagedByController ? { writes: [remove(live)] } : NO_WRITES;
   }
   if (!hasSelector(service) || isTerminating(service)) return NO_WRITES;
@@ -157,7 +157,10 @@ interface ServicePod {
   readonly ports: readonly JsonObject[];
 }
 
-/** Whether the cluster manages the endpoints of a Service. */
+/**
+ * Whether the Service selects pods, so that the controllers maintain its endpoints. An ExternalName
+ * Service never does.
+ */
 function hasSelector(service: JsonObject): boolean {
   return (
     textAt(service, "spec", "type") !== "ExternalName" &&

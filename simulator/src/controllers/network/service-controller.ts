@@ -17,8 +17,8 @@ import type { Pace } from "../runtime/pace.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";
 
 /**
- * Gives LoadBalancer Services an address, and removes it when their type changes. The address is
- * from the documentation range, and is not routable.
+ * Gives LoadBalancer Services an address, and removes it when their type changes. The address is from
+ * 203.0.113.0/24, which is reserved for documentation and is not routable.
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
 export function serviceController(pace: Pace): Controller {

@@ -49,7 +49,7 @@ export function podFromTemplate(
   };
 }
 
-/** Returns `undefined` for an empty object, like Go's `omitempty`. */
+/** Returns `undefined` for an empty object, so that the field is omitted as with Go's `omitempty`. */
 export function omitEmpty(object: JsonObject): JsonObject | undefined {
   return Object.keys(object).length === 0 ? undefined : object;
 }
@@ -76,8 +76,9 @@ export function createPod(
 }
 
 /**
- * Adopts matching objects that have no controller, such as after an orphaning delete. It also
- * releases owned objects that no longer match the selector.
+ * Makes `owner` the controller of the objects that match its selector and have no controller, such as
+ * those left by a delete with the Orphan policy. It also removes its owner reference from objects that
+ * no longer match.
  */
 export function claimObjects(
   owner: JsonObject,
@@ -86,9 +87,9 @@ export function claimObjects(
 ): readonly Write[] {
   const selector = selectorOf(owner);
   if (isTerminating(owner) || selector === undefined) return [];
-  const owned = view.ownedBy(uidOf(owner)).filter((each) => idOf(each).kind === kind);
-  const unowned = view.withoutController(kind, idOf(owner).namespace);
-  return [...unowned, ...owned]
+  const ownedObjects = view.ownedBy(uidOf(owner)).filter((each) => idOf(each).kind === kind);
+  const unownedObjects = view.withoutController(kind, idOf(owner).namespace);
+  return [...unownedObjects, ...ownedObjects]
     .filter((each) => !isTerminating(each))
     .flatMap((each) => {
       const matchesSelector = isSelected(each, selector);
@@ -96,8 +97,10 @@ export function claimObjects(
         return [patchOwnerReferences(each, [...ownersOf(each), newControllerRef(owner)])];
       }
       if (!matchesSelector && isControlledBy(each, owner)) {
-        const remaining = ownersOf(each).filter((other) => textAt(other, "uid") !== uidOf(owner));
-        return [patchOwnerReferences(each, remaining)];
+        const remainingOwners = ownersOf(each).filter(
+          (other) => textAt(other, "uid") !== uidOf(owner),
+        );
+        return [patchOwnerReferences(each, remainingOwners)];
       }
       return [];
     });

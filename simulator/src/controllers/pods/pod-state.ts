@@ -66,7 +66,7 @@ export function nodeNameOf(pod: JsonObject): string {
   return textAt(pod, "spec", "nodeName") ?? "";
 }
 
-/** Whether the object has all the wanted labels. */
+/** Whether the object has every one of these labels, with the same value. */
 export function hasLabels(object: JsonObject, labels: JsonObject): boolean {
   return Object.entries(labels).every(
     ([key, value]) => valueAt(object, "metadata", "labels", key) === value,

@@ -31,8 +31,9 @@ interface RevisionMetadata {
 }
 
 /**
- * Finds the revision of the current template. After a rollback, an earlier revision is renumbered.
- * If none matches, a new one is created.
+ * Finds the ControllerRevision of the owner's current pod template. If an older revision has that
+ * template, as after a rollback, the returned writes give it the highest number. If none has it, they
+ * create a new revision.
  */
 export function syncRevisionHistory(
   owner: JsonObject,
@@ -63,15 +64,20 @@ export function syncRevisionHistory(
   };
 }
 
-/** Removes the oldest revisions beyond the limit, but none that is in use. */
+/**
+ * Deletes the oldest ControllerRevisions beyond `revisionHistoryLimit`. Those in `namesInUse` are kept,
+ * and do not count towards the limit.
+ */
 export function trimHistory(
   owner: JsonObject,
   { revisions }: RevisionHistory,
   namesInUse: ReadonlySet<string>,
 ): readonly Write[] {
   const limit = numberAt(owner, "spec", "revisionHistoryLimit") ?? 10;
-  const unused = revisions.filter((each) => !namesInUse.has(idOf(each).name));
-  return unused.slice(0, Math.max(0, unused.length - limit)).map((each) => remove(each));
+  const unusedRevisions = revisions.filter((each) => !namesInUse.has(idOf(each).name));
+  return unusedRevisions
+    .slice(0, Math.max(0, unusedRevisions.length - limit))
+    .map((each) => remove(each));
 }
 
 /** The pod template stored in a revision. */

@@ -40,7 +40,10 @@ export function scheduler(): Controller {
   return { name: "default-scheduler", userAgent: "kube-scheduler", affectedObjects, reconcile };
 }
 
-/** A changed node or claim, or a deleted pod, requeues the unscheduled pods. */
+/**
+ * Queues a new unscheduled pod. A changed Node or PersistentVolumeClaim, or a deleted pod, requeues the
+ * other unscheduled pods, which may fit now.
+ */
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { location, kind } = change;
   if (isInCollection(location, PODS) && kind !== "deleted") {
@@ -100,7 +103,10 @@ type ScheduleResult =
   | { readonly kind: "scheduled"; readonly name: string }
   | { readonly kind: "unschedulable"; readonly message: string };
 
-/** Checks pod capacity, selectors, taints and volumes, but not CPU or memory. */
+/**
+ * Returns the first node on which the pod fits. It checks the number of pods, selectors, taints and
+ * volumes, but not CPU or memory.
+ */
 function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
   const nodes = view.list(NODES);
   if (nodes.length === 0) return unschedulable("no nodes available to schedule pods");
@@ -142,7 +148,8 @@ function nodeFailure(pod: JsonObject, node: JsonObject, view: ClusterView): stri
   const taint = listAt(node, "spec", "taints").find((each) => !isTolerated(each, pod));
   if (taint !== undefined) return `node(s) had untolerated taint {${formatTaint(taint)}}`;
   const { name } = idOf(node);
-  // The quantity may have the suffix `k`. 110 is the kubelet's default `maxPods`.
+  // The number of pods that the node allows. The quantity may have the suffix `k`, and 110 is the
+  // kubelet's default `maxPods`.
   const capacity = Number(
     textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110,
   );

@@ -13,7 +13,7 @@ interface LoopOptions {
   readonly api: Api;
   readonly timers: Timers;
   readonly controllers: readonly Controller[];
-  /** Called when a controller throws. The task is retried later. */
+  /** Called when a controller throws. The failed reconcile is retried later. */
   readonly onInternalError: (error: unknown) => void;
 }
 
@@ -62,9 +62,9 @@ export function runControllers(options: LoopOptions): { stop(): void } {
 
 function enqueueAll(loop: LoopContext): void {
   const { store, catalogue } = loop.api.context;
-  const existing = objectsOf(store, catalogue.resources());
-  for (const { object } of existing) loop.index.add(object);
-  for (const { collection, object } of existing) {
+  const existingObjects = objectsOf(store, catalogue.resources());
+  for (const { object } of existingObjects) loop.index.add(object);
+  for (const { collection, object } of existingObjects) {
     const location = locationIn(collection, object);
     enqueueAffected({ kind: "added", location, object, before: undefined, revision: 0 }, loop);
   }
@@ -154,12 +154,12 @@ function viewOf({ api, index, timers }: LoopContext): ClusterView {
 
 /** One object for one controller to reconcile. */
 interface Task {
-  /** Index of the controller. */
+  /** The controller's index in `LoopOptions.controllers`. */
   readonly controllerIndex: number;
   readonly location: ObjectLocation;
 }
 
-/** A FIFO queue without duplicates. Its size is at most objects times controllers. */
+/** A FIFO queue of tasks without duplicates, so it holds at most one task per object and controller. */
 interface WorkQueue {
   readonly size: number;
   add(task: Task): void;
@@ -169,8 +169,8 @@ interface WorkQueue {
   addRateLimited(task: Task): void;
   forget(task: Task): void;
   /**
-   * Removes and returns the next task. A task that exceeds `RUNS_PER_SECOND_MAX` is deferred by a
-   * second.
+   * Removes and returns the next task. A task that has already run `RUNS_PER_SECOND_MAX` times in this
+   * second is deferred by a second, which stops a busy loop.
    */
   take(): Task | undefined;
   stop(): void;
@@ -183,7 +183,7 @@ const RUNS_PER_SECOND_MAX = 200;
 function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
   const readyTasks = new Map<string, Task>();
   const timerCancelByTask = new Map<string, () => void>();
-  const failures = new Map<string, number>();
+  const failureCountByTask = new Map<string, number>();
   const runCounter = createRunCounter(timers);
 
   function add(task: Task): void {
@@ -208,11 +208,11 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
     add,
     addAfter,
     addRateLimited: (task) => {
-      const count = (failures.get(keyOf(task)) ?? 0) + 1;
-      failures.set(keyOf(task), count);
+      const count = (failureCountByTask.get(keyOf(task)) ?? 0) + 1;
+      failureCountByTask.set(keyOf(task), count);
       addAfter(task, backoffDelayMs(count, FIRST_RETRY_MS));
     },
-    forget: (task) => void failures.delete(keyOf(task)),
+    forget: (task) => void failureCountByTask.delete(keyOf(task)),
     take: () => {
       for (const [key, task] of readyTasks) {
         readyTasks.delete(key);

@@ -4,7 +4,7 @@ import type { Resource } from "../../kinds/model/resource.ts";
 import type { Change, Collection, ObjectLocation } from "../../store/object-store.ts";
 import type { Write } from "./writes.ts";
 
-/** The kinds that can be adopted when they have no controller. */
+/** The kinds whose objects a workload adopts if they match its selector and have no controller. */
 export type AdoptableKind = "Pod" | "ReplicaSet";
 
 /** A read-only view of the cluster's current state. */
@@ -25,13 +25,13 @@ export interface ClusterView {
   }): Resource | undefined;
   /** All kinds that are served, in all versions. */
   resources(): readonly Resource[];
-  /** Lower-case letters and digits, as in generated names. */
+  /** Returns random lower-case letters and digits, as in generated names. */
   randomString(length: number): string;
 }
 
 /** The result of one reconcile. */
 export interface ReconcileResult {
-  /** Executed in order, until one fails. */
+  /** The writes are executed in order. The first one that fails stops the rest. */
   readonly writes: readonly Write[];
   /** Requeues the object after this delay, even if nothing changes. */
   readonly requeueAfterMs?: number;
@@ -45,9 +45,9 @@ export const NO_WRITES: ReconcileResult = { writes: [] };
  * @see https://kubernetes.io/docs/concepts/architecture/controller/
  */
 export interface Controller {
-  /** Source of its events, such as `deployment-controller`. */
+  /** The name that its Events show as their source, such as `deployment-controller`. */
   readonly name: string;
-  /** The field manager of its writes, which matches the real controller's. */
+  /** The user agent, and therefore the field manager, of its writes. It matches the real controller's. */
   readonly userAgent: string;
   /** The objects to reconcile after a change to any object. */
   readonly affectedObjects: (change: Change, view: ClusterView) => readonly ObjectLocation[];

@@ -10,7 +10,7 @@ import type { EventFields } from "./writes.ts";
 
 /** The component that records an Event. */
 interface EventSource {
-  /** Such as `deployment-controller`. */
+  /** The controller's name, such as `deployment-controller`. */
   readonly component: string;
   readonly userAgent: string;
 }
@@ -31,7 +31,7 @@ const EVENTS_PER_CLEANUP = 50;
 
 /** Records, deduplicates and expires Events. The deduplication state does not survive a restart. */
 export function createEventRecorder(api: Api): EventRecorder {
-  const recordedEvents = new Map<string, ObjectLocation>();
+  const locationsByEventKey = new Map<string, ObjectLocation>();
   let recordedCount = 0;
   return {
     record: (involvedObject, event, source) => {
@@ -42,7 +42,7 @@ export function createEventRecorder(api: Api): EventRecorder {
         event.reason,
         event.message,
       ];
-      const location = recordedEvents.get(eventKey.join("\n"));
+      const location = locationsByEventKey.get(eventKey.join("\n"));
       const live = location === undefined ? undefined : api.context.store.get(location);
       const now = api.context.now();
       const object =
@@ -58,10 +58,10 @@ export function createEventRecorder(api: Api): EventRecorder {
           ? { kind: "create", object }
           : { kind: "update", object, subresource: "" };
       if (tryWrite(write, source.userAgent, api)) {
-        recordedEvents.set(eventKey.join("\n"), locationIn(EVENTS, object));
+        locationsByEventKey.set(eventKey.join("\n"), locationIn(EVENTS, object));
       }
       recordedCount += 1;
-      if (recordedCount % EVENTS_PER_CLEANUP === 0) deleteExpiredEvents(recordedEvents, api);
+      if (recordedCount % EVENTS_PER_CLEANUP === 0) deleteExpiredEvents(locationsByEventKey, api);
     },
   };
 }
@@ -77,8 +77,8 @@ function newEvent(
   { now, sequence }: { readonly now: number; readonly sequence: number },
 ): JsonObject {
   const id = idOf(involvedObject);
-  // The real recorder's suffix is the time in nanoseconds. A counter fills in the digits below a
-  // millisecond.
+  // The real recorder ends an Event's name with the time in nanoseconds. Our clock has only
+  // milliseconds, so a counter fills the remaining digits to keep names unique.
   const suffix = (BigInt(now) * 1_000_000n + BigInt(sequence % 1_000_000)).toString(16);
   return {
     apiVersion: "v1",
@@ -118,7 +118,7 @@ function tryWrite(write: ObjectWrite, userAgent: string, api: Api): boolean {
   }
 }
 
-function deleteExpiredEvents(recordedEvents: Map<string, ObjectLocation>, api: Api): void {
+function deleteExpiredEvents(locationsByEventKey: Map<string, ObjectLocation>, api: Api): void {
   const events = api.context.store
     .list(EVENTS)
     .items.map((object) => ({ object, timeMs: parseTimestamp(lastTimeOf(object)) ?? 0 }))
@@ -129,8 +129,8 @@ function deleteExpiredEvents(recordedEvents: Map<string, ObjectLocation>, api: A
     if (index >= excessCount && timeMs >= cutoffMs) break;
     tryWrite({ kind: "delete", target: object, options: {} }, "kube-apiserver", api);
   }
-  for (const [eventKey, location] of recordedEvents) {
-    if (api.context.store.get(location) === undefined) recordedEvents.delete(eventKey);
+  for (const [eventKey, location] of locationsByEventKey) {
+    if (api.context.store.get(location) === undefined) locationsByEventKey.delete(eventKey);
   }
 }
 

@@ -44,8 +44,8 @@ interface OwnerKind {
 }
 
 /**
- * Maps a change to objects of one kind: the changed object itself, or its current and previous
- * controller.
+ * The objects of kind `owner` to reconcile after a change: the changed object itself if it is of that
+ * kind, or else its current and previous controller of that kind.
  */
 export function selfOrController(change: Change, owner: OwnerKind): readonly ObjectLocation[] {
   if (isInCollection(change.location, owner.collection)) return [change.location];

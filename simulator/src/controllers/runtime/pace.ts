@@ -1,4 +1,4 @@
-/** The durations that the simulator uses, in milliseconds. */
+/** How long the simulated operations take, in milliseconds. */
 export interface Pace {
   /** The time from scheduled to ready. The pods of one owner start one after another. */
   readonly podStartMs: number;
@@ -15,7 +15,7 @@ export interface Pace {
   readonly provisionMs: number;
 }
 
-/** Durations that are slow enough to follow on screen. */
+/** The default durations, which are slow enough for a person to follow on screen. */
 export const HUMAN_PACE: Pace = {
   podStartMs: 1_600,
   podStopMs: 1_000,

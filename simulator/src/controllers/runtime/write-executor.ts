@@ -26,7 +26,8 @@ export type ObjectWrite = Exclude<Write, { readonly kind: "event" }>;
 type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" | "body">;
 
 /**
- * Sends a write as the request that the real controller would send.
+ * Executes a write through the same request handlers as an HTTP request, so that it is defaulted,
+ * validated and recorded in `managedFields`.
  * @returns The response body.
  * @throws {StatusError} If the API rejects it.
  */
@@ -113,8 +114,8 @@ function bindingOf(pod: JsonObject, node: string): JsonObject {
 }
 
 /**
- * The API resource of a kind, or `undefined` if it is unknown. It falls back to any served version,
- * because an object may be stored in one that its CRD no longer serves.
+ * The API resource of a kind, or `undefined` if the kind is unknown. If `apiVersion` is not served, any
+ * served version is used, because an object may be stored in a version that its CRD no longer serves.
  */
 export function resourceOf(
   catalogue: Catalogue,

@@ -20,7 +20,7 @@ export interface EventFields {
  */
 export type Write =
   | { readonly kind: "create"; readonly object: JsonObject }
-  /** Replaces the object. It fails if the resourceVersion is stale. */
+  /** Replaces the object. The write fails if the object's resourceVersion is stale. */
   | {
       readonly kind: "update";
       readonly object: JsonObject;
@@ -72,7 +72,7 @@ export function warningEvent(involvedObject: JsonObject, reason: string, message
   return eventWrite(involvedObject, { type: "Warning", reason, message });
 }
 
-/** Omits a zero count, like Go's `omitempty`. */
+/** Returns `undefined` for 0, so that the field is omitted as with Go's `omitempty`. */
 export function omitZero(count: number): number | undefined {
   return count === 0 ? undefined : count;
 }

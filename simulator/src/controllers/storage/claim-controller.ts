@@ -134,7 +134,8 @@ function provision(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileR
 }
 
 /**
- * Binds in three steps: the volume's `claimRef`, the claim's `volumeName`, then the claim's status.
+ * The next write that binds a claim to a volume. Successive reconciles set the volume's `claimRef`, then
+ * the claim's `volumeName`, and then the claim's status.
  */
 function bindTo(claim: JsonObject, volume: JsonObject): readonly Write[] {
   if (textAt(volume, "spec", "claimRef", "uid") !== uidOf(claim)) {

@@ -12,7 +12,7 @@ import { podWarnings } from "./pod-warnings.ts";
 
 type WarningsFunction = NonNullable<Strategy["warnings"]>;
 
-/** `quantityNanos` counts in billionths, so this is one whole byte. */
+/** `quantityNanos` returns billionths, so this many make one byte. */
 const NANOS_PER_UNIT = 1_000_000_000n;
 /** An Indexed Job that exceeds both of these limits gets a warning. */
 const TRACKED_COMPLETIONS_MAX = 100_000;
@@ -46,7 +46,7 @@ export function warningsOf(kind: string): WarningsFunction {
   return WARNINGS.get(kind) ?? (() => []);
 }
 
-/** The pod template's warnings, if the spec has changed. */
+/** The warnings for a workload's pod template. An update that leaves the spec unchanged gets none. */
 function templateWarnings(
   next: JsonObject,
   live: JsonObject | undefined,
@@ -70,8 +70,8 @@ function nameAndTemplateWarnings(
 }
 
 /**
- * A Deployment's warnings. Changed annotations count as a template change, because they are copied
- * to the ReplicaSets.
+ * A Deployment's warnings. An update that changes only annotations also gets the pod template's
+ * warnings, because the annotations are copied to the ReplicaSets.
  */
 function deploymentWarnings(next: JsonObject, live: JsonObject | undefined): readonly string[] {
   const areAnnotationsUnchanged =

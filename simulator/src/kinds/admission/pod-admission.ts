@@ -14,7 +14,7 @@ import { PODS } from "../model/collections.ts";
 import { quantityNanos } from "../model/quantity.ts";
 import type { ClusterContext } from "../model/resource.ts";
 
-const GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
+const SCHEDULING_GATED_MESSAGE = "Scheduling is blocked due to non-empty scheduling gates";
 
 /**
  * Admits a new pod, in the order of the real server's admission plugins.
@@ -39,12 +39,15 @@ export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
   };
 }
 
-/** Restores fields that admission set, if an update omits them. */
+/**
+ * Restores the priority, preemption policy and default tolerations that admission set on create, if an
+ * update omits them.
+ */
 export function admitPodUpdate(next: JsonObject, live: JsonObject): JsonObject {
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   const restoredFields = ["priority", "preemptionPolicy"].flatMap((field): [string, Json][] => {
-    const value = previous[field];
+    const value = liveSpec[field];
     return value === undefined || spec[field] !== undefined ? [] : [[field, value]];
   });
   return { ...next, spec: addTolerations({ ...spec, ...Object.fromEntries(restoredFields) }) };
@@ -80,7 +83,7 @@ function gatedCondition(now: number): JsonObject {
     lastProbeTime: null,
     lastTransitionTime: formatTimestamp(now),
     reason: "SchedulingGated",
-    message: GATED_MESSAGE,
+    message: SCHEDULING_GATED_MESSAGE,
   };
 }
 
@@ -92,17 +95,17 @@ const DEFAULT_TOLERATED_TAINTS = ["node.kubernetes.io/not-ready", "node.kubernet
 /** Like the DefaultTolerationSeconds admission plugin, adds the tolerations that the pod lacks. */
 function addTolerations(spec: JsonObject): JsonObject {
   const tolerations = listAt(spec, "tolerations").filter(isJsonObject);
-  const missing = DEFAULT_TOLERATED_TAINTS.filter(
+  const missingTaintKeys = DEFAULT_TOLERATED_TAINTS.filter(
     (key) => !tolerations.some((each) => toleratesNoExecute(each, key)),
   );
-  if (missing.length === 0) return spec;
-  const added = missing.map((key) => ({
+  if (missingTaintKeys.length === 0) return spec;
+  const addedTolerations = missingTaintKeys.map((key) => ({
     key,
     operator: "Exists",
     effect: "NoExecute",
     tolerationSeconds: TOLERATION_SECONDS,
   }));
-  return { ...spec, tolerations: [...tolerations, ...added] };
+  return { ...spec, tolerations: [...tolerations, ...addedTolerations] };
 }
 
 function toleratesNoExecute(toleration: JsonObject, key: string): boolean {
@@ -134,11 +137,11 @@ interface Priority {
  */
 function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
   const { className, value, preemptionPolicy } = priorityOf(pod, context);
-  const declared = numberAt(pod, "spec", "priority");
-  if (declared !== undefined && declared !== value) {
+  const declaredPriority = numberAt(pod, "spec", "priority");
+  if (declaredPriority !== undefined && declaredPriority !== value) {
     throw admissionError(
       pod,
-      `the integer value of priority (${declared}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
+      `the integer value of priority (${declaredPriority}) must not be provided in pod spec; priority admission controller computed ${value} from the given PriorityClass name`,
     );
   }
   const policy = textAt(pod, "spec", "preemptionPolicy");
@@ -158,8 +161,8 @@ function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
 function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   const name = textAt(pod, "spec", "priorityClassName") ?? "";
   if (name === "") return globalDefault(context);
-  const stored = context.store.get({ ...PRIORITY_CLASSES, namespace: "", name });
-  if (stored !== undefined) return priorityOfClass(stored);
+  const storedClass = context.store.get({ ...PRIORITY_CLASSES, namespace: "", name });
+  if (storedClass !== undefined) return priorityOfClass(storedClass);
   const value = SYSTEM_CLASSES.get(name);
   if (value === undefined) {
     throw admissionError(pod, `no PriorityClass with name ${name} was found`);
@@ -167,7 +170,10 @@ function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   return { className: name, value, preemptionPolicy: "PreemptLowerPriority" };
 }
 
-/** The default priority class. If there are several, the lowest wins. */
+/**
+ * The priority of a pod without a class: that of the PriorityClass with `globalDefault`, or 0. If
+ * several classes have that flag, the lowest value wins.
+ */
 function globalDefault(context: ClusterContext): Priority {
   const classes = context.store
     .list(PRIORITY_CLASSES)

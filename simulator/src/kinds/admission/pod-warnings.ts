@@ -123,11 +123,11 @@ function volumeWarnings(spec: JsonObject, fieldPath: string): readonly string[] 
 }
 
 function hostAliasWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
-  const seen = new Set<string>();
+  const seenIps = new Set<string>();
   return objectsAt(spec, "hostAliases").flatMap((alias, index) => {
     const ip = textAt(alias, "ip") ?? "";
-    const isDuplicate = seen.has(ip);
-    seen.add(ip);
+    const isDuplicate = seenIps.has(ip);
+    seenIps.add(ip);
     return isDuplicate
       ? [`${fieldPath}.hostAliases[${index}].ip: duplicate ip ${JSON.stringify(ip)}`]
       : [];
@@ -152,7 +152,7 @@ function podAffinityWarnings(spec: JsonObject, fieldPath: string): readonly stri
   });
 }
 
-/** `quantityNanos` counts in billionths, so this is one whole byte. */
+/** `quantityNanos` returns billionths, so this many make one byte. */
 const NANOS_PER_UNIT = 1_000_000_000n;
 /** Resources that are counted in bytes. */
 const BYTE_RESOURCES = ["memory", "ephemeral-storage"];
@@ -185,11 +185,11 @@ function fractionalByteWarnings(container: JsonObject, fieldPath: string): reado
 }
 
 function environmentWarnings(container: JsonObject, fieldPath: string): readonly string[] {
-  const seen = new Set<string>();
+  const seenNames = new Set<string>();
   return listAt(container, "env").flatMap((variable, index) => {
     const name = textAt(variable, "name") ?? "";
-    const isDuplicate = seen.has(name);
-    seen.add(name);
+    const isDuplicate = seenNames.has(name);
+    seenNames.add(name);
     return isDuplicate
       ? [
           `${fieldPath}.env[${index}]: hides previous definition of ${JSON.stringify(name)}, which may be dropped when using apply`,

@@ -142,7 +142,10 @@ function resourceNameErrors(
   ];
 }
 
-/** Additional validation of the target, by metric source. */
+/**
+ * Extra validation of a metric's `target`, by the metric's source field. Resource metrics use
+ * `utilizationErrors`.
+ */
 const TARGET_CHECKS: ReadonlyMap<
   string,
   (target: JsonObject, fieldPath: string) => readonly FieldError[]

@@ -186,7 +186,8 @@ function withClaimVolumes(spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const claimVolumes = listAt(spec, "volumeClaimTemplates").map((each) => {
     const name = textAt(each, "metadata", "name") ?? "";
-    // The placeholder keeps an unnamed claim template from also causing a `claimName` error.
+    // The placeholder `x` keeps an unnamed claim template from also causing an error about an empty
+    // `claimName`.
     return { name, persistentVolumeClaim: { claimName: name || "x" } };
   });
   if (claimVolumes.length === 0) return template;

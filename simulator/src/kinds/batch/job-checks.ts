@@ -35,7 +35,7 @@ const PARALLELISM_MAX = 100_000;
  * The maximum length of a CronJob's name: 63 characters, minus 11 for the timestamp suffix of its
  * Jobs' names.
  */
-const CRON_NAME_MAX = 52;
+const CRON_JOB_NAME_LENGTH_MAX = 52;
 
 const UID_LABEL = "batch.kubernetes.io/controller-uid";
 
@@ -68,8 +68,14 @@ export function cronJobErrors(object: JsonObject): readonly FieldError[] {
     ...jobTemplateErrors(objectAt(spec, "jobTemplate", "spec") ?? {}, "spec.jobTemplate.spec"),
     ...negativeErrors(spec, "spec.successfulJobsHistoryLimit"),
     ...negativeErrors(spec, "spec.failedJobsHistoryLimit"),
-    ...(name.length > CRON_NAME_MAX
-      ? [invalid("metadata.name", name, `must be no more than ${CRON_NAME_MAX} characters`)]
+    ...(name.length > CRON_JOB_NAME_LENGTH_MAX
+      ? [
+          invalid(
+            "metadata.name",
+            name,
+            `must be no more than ${CRON_JOB_NAME_LENGTH_MAX} characters`,
+          ),
+        ]
       : []),
   ];
 }
@@ -106,7 +112,10 @@ function isTimeZone(zone: string): boolean {
   );
 }
 
-/** Whether `Intl` accepts the time zone, which includes aliases and former names. */
+/**
+ * Whether `Intl` accepts the time zone. Unlike `Intl.supportedValuesOf`, this also covers aliases and
+ * former names.
+ */
 function isAcceptedByIntl(zone: string): boolean {
   try {
     return new Intl.DateTimeFormat("en", { timeZone: zone }).resolvedOptions().timeZone !== "";
@@ -137,14 +146,14 @@ function generatedSelectorErrors(object: JsonObject): readonly FieldError[] {
   const uid = textAt(object, "metadata", "uid") ?? "";
   const name = textAt(object, "metadata", "name") ?? "";
   const labels = objectAt(spec, "template", "metadata", "labels") ?? {};
-  const expected: readonly (readonly [string, string])[] = [
+  const expectedLabels: readonly (readonly [string, string])[] = [
     ["controller-uid", uid],
     ["job-name", name],
     [UID_LABEL, uid],
     ["batch.kubernetes.io/job-name", name],
   ];
   return [
-    ...expected
+    ...expectedLabels
       .filter(([key, value]) => labels[key] !== value)
       .map(([key, value]) =>
         invalid(`spec.template.metadata.labels[${key}]`, labels, `must be '${value}'`),
@@ -285,22 +294,22 @@ function immutableFieldErrors(
   field: string,
 ): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
-  const isElastic =
+  const isElasticIndexedJob =
     field === "completions" &&
     textAt(spec, "completionMode") === "Indexed" &&
     isJsonEqual(spec["completions"], spec["parallelism"]);
-  return isElastic ? [] : immutableField(`spec.${field}`)(next, live);
+  return isElasticIndexedJob ? [] : immutableField(`spec.${field}`)(next, live);
 }
 
 function templateUpdateErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const template = objectAt(next, "spec", "template") ?? {};
-  const previous = objectAt(live, "spec", "template") ?? {};
+  const liveTemplate = objectAt(live, "spec", "template") ?? {};
   const isSuspendedBeforeStart =
     objectAt(live, "spec")?.["suspend"] === true &&
     textAt(live, "status", "startTime") === undefined;
   const isUnchanged = isSuspendedBeforeStart
-    ? isJsonEqual(withoutSchedulingFields(template), withoutSchedulingFields(previous))
-    : isJsonEqual(template, previous);
+    ? isJsonEqual(withoutSchedulingFields(template), withoutSchedulingFields(liveTemplate))
+    : isJsonEqual(template, liveTemplate);
   return isUnchanged ? [] : [invalid("spec.template", template, "field is immutable")];
 }
 

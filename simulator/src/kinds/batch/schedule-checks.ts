@@ -89,7 +89,10 @@ function rangeError(expression: string, field: CronField): string | undefined {
   );
 }
 
-/** The bounds of a range, or an error message. An empty message means too many hyphens. */
+/**
+ * The bounds of a range, or an error message. An empty string means that the range has too many hyphens;
+ * the caller builds that message.
+ */
 function parseBounds(
   range: string,
   field: CronField,

@@ -3,7 +3,7 @@ import { type FieldError, invalid, required, tooManyBytes } from "../../base/fie
 import { configMapKeyErrors } from "../../base/name-syntax.ts";
 
 /** The maximum total size of a ConfigMap's or Secret's values, in bytes. */
-const SIZE_MAX = 1_048_576;
+const DATA_BYTES_MAX = 1_048_576;
 
 const ACCOUNT_NAME_ANNOTATION = "kubernetes.io/service-account.name";
 
@@ -104,7 +104,7 @@ function sizeOf(data: JsonObject, encoding: "utf8" | "base64"): number {
 }
 
 function sizeErrors(size: number, field: string): readonly FieldError[] {
-  return size <= SIZE_MAX ? [] : [tooManyBytes(field, SIZE_MAX)];
+  return size <= DATA_BYTES_MAX ? [] : [tooManyBytes(field, DATA_BYTES_MAX)];
 }
 
 function sortedKeys(data: JsonObject): readonly string[] {

@@ -108,15 +108,16 @@ export function resourceQuotaErrors(object: JsonObject): readonly FieldError[] {
 }
 
 export function nodeErrors(object: JsonObject): readonly FieldError[] {
-  const seen = new Set<string>();
+  const seenTaints = new Set<string>();
   const spec = objectAt(object, "spec") ?? {};
   return [
-    // This reads `spec.taints`, whose errors the real server reports under `metadata.taints`.
+    // `itemErrors` reads the field named by the path's last segment, so this validates `spec.taints`.
+    // The real server reports those errors under `metadata.taints`.
     ...itemErrors(spec, "metadata.taints", (taint, path) => {
       const key = textAt(taint, "key") ?? "";
       const effect = textAt(taint, "effect") ?? "";
-      const isDuplicate = seen.has(`${key} ${effect}`);
-      seen.add(`${key} ${effect}`);
+      const isDuplicate = seenTaints.has(`${key} ${effect}`);
+      seenTaints.add(`${key} ${effect}`);
       return [
         ...labelKeyErrors(key).map((each) => invalid(`${path}.key`, key, each)),
         ...(effect === ""

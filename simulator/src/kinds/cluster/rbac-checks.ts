@@ -50,7 +50,7 @@ function ruleErrors(
     ? []
     : [required(`${fieldPath}.verbs`, "verbs must contain at least one value")];
   if (nonResourceUrls.length > 0) {
-    const isMixed = groups.length + resources.length + names.length > 0;
+    const alsoHasResources = groups.length + resources.length + names.length > 0;
     return [
       ...verbErrors,
       ...(isNamespaced
@@ -62,7 +62,7 @@ function ruleErrors(
             ),
           ]
         : []),
-      ...(isMixed
+      ...(alsoHasResources
         ? [
             invalid(
               `${fieldPath}.nonResourceURLs`,

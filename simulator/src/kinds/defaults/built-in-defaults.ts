@@ -54,7 +54,8 @@ function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
   const type = schema.typeName.split(".").slice(-3).join(".");
   const fixedDefaults = fixedDefaultsOf(type);
   const setFields = Object.entries(object).filter(([field, value]) => {
-    // Go cannot distinguish "" from unset in a field that it always serializes.
+    // In a field without `omitempty` (`zero: "shown"`), Go cannot tell "" from unset. An empty string
+    // there gets the default.
     const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
     return value !== null && !(isEmpty && Object.hasOwn(fixedDefaults, field));
   });
@@ -72,7 +73,8 @@ function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
 function zeroValueFields(schema: Schema, object: JsonObject): [string, Json][] {
   return [...schema.properties].flatMap(([field, type]): [string, Json][] => {
     if (Object.hasOwn(object, field)) return [];
-    // `zero` is how Go serializes the unset field: as null, as its zero value, or not at all.
+    // `go.zero` says how Go serializes the unset field: as null (`null`), as its zero value (`shown`),
+    // or not at all.
     if (type.go?.zero === "null") return [[field, null]];
     return type.go?.zero === "shown" ? [[field, zeroValue(type)]] : [];
   });
@@ -119,7 +121,7 @@ function roundUpToMilli(amounts: JsonObject): JsonObject {
 
 type Defaulter = (value: JsonObject) => JsonObject;
 
-/** Defaults that depend on other fields, by short type name. */
+/** Defaults that depend on other fields, keyed by the last three parts of the type's name. */
 const DEPENDENT_DEFAULTS: ReadonlyMap<string, Defaulter> = new Map<string, Defaulter>([
   ["apiextensions.v1.CustomResourceDefinition", crdDefaults],
   ["apiextensions.v1.CustomResourceConversion", crdConversionDefaults],
@@ -160,9 +162,9 @@ function unchanged(value: JsonObject): JsonObject {
 }
 
 /**
- * Fixed defaults, by the last three parts of the type's name. An empty object gets the defaults of
- * its own type. Measured by sending each type empty to kube-apiserver 1.34 and reading its audit
- * log.
+ * Fixed defaults, keyed by the last three parts of the type's name. A default of `{}` is then filled
+ * with the defaults of its own type. The values come from sending each type empty to kube-apiserver 1.34
+ * and reading its audit log.
  */
 const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObject>([
   [

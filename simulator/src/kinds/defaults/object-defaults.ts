@@ -14,7 +14,7 @@ const RBAC_GROUP = "rbac.authorization.k8s.io";
 
 export const TEMPLATE_GENERATION_ANNOTATION = "deprecated.daemonset.template.generation";
 
-/** With `backoffLimitPerIndex`, the overall limit defaults to the largest int32. */
+/** With `backoffLimitPerIndex`, a Job's `backoffLimit` defaults to the largest int32. */
 const NO_BACKOFF_LIMIT = 2_147_483_647;
 
 /** `rollingUpdate` gets defaults only for the RollingUpdate type. */
@@ -36,7 +36,7 @@ export function daemonSetDefaults(object: JsonObject): JsonObject {
   return withMetadata(object, { annotations });
 }
 
-/** A Job without labels takes those of its pod template. */
+/** Fills in a Job's spec. A Job without labels also gets those of its pod template. */
 export function jobDefaults(job: JsonObject): JsonObject {
   const spec = objectAt(job, "spec") ?? {};
   const isSingleCompletion = spec["completions"] === undefined && spec["parallelism"] === undefined;
@@ -84,7 +84,7 @@ export function claimDefaults(claim: JsonObject): JsonObject {
   return { ...claim, apiVersion: "v1", kind: "PersistentVolumeClaim" };
 }
 
-/** Keeps `podCIDR` and `podCIDRs` consistent. `podCIDR` wins. */
+/** Keeps `podCIDR` and `podCIDRs` consistent. If they disagree, `podCIDRs` is replaced. */
 export function nodeSpecDefaults(spec: JsonObject): JsonObject {
   const [firstCidr = ""] = listAt(spec, "podCIDRs");
   const cidr = spec["podCIDR"] ?? firstCidr;
@@ -252,7 +252,7 @@ export function autoscalerSpecDefaults(spec: JsonObject): JsonObject {
   return listAt(spec, "metrics").length > 0 ? spec : { ...spec, metrics: [CPU_METRIC] };
 }
 
-/** Completes a partial `behavior`. */
+/** Fills in the scale-up and scale-down rules that an autoscaler's `behavior` omits. */
 export function autoscalerBehaviorDefaults(behavior: JsonObject): JsonObject {
   const scaleUp = { stabilizationWindowSeconds: 0, ...objectAt(behavior, "scaleUp") };
   return {

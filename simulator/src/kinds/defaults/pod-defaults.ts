@@ -38,7 +38,7 @@ export function podDefaults(pod: JsonObject): JsonObject {
   return { ...pod, spec: { ...defaultedSpec, ...podRequestDefaults(defaultedSpec) } };
 }
 
-/** Keeps `podIP` and `podIPs` consistent. `podIP` wins. */
+/** Keeps `podIP` and `podIPs` consistent. If they disagree, `podIPs` is replaced. */
 export function podStatusDefaults(status: JsonObject): JsonObject {
   const addresses = listAt(status, "podIPs");
   const firstAddress = textAt(addresses, 0, "ip") ?? "";
@@ -125,10 +125,13 @@ function podRequestDefaults(spec: JsonObject): JsonObject {
   return { resources: { ...resources, requests } };
 }
 
-/** The sum over the containers, or the largest init container's request if that is higher. */
+/**
+ * The pod's effective request for one resource: the sum over its containers, or the largest init
+ * container's request if that is higher.
+ */
 function requestOfContainers(spec: JsonObject, name: string): string | undefined {
-  const mainRequests = containerRequests(spec, { containers: "containers", name });
-  const initRequests = containerRequests(spec, { containers: "initContainers", name });
+  const mainRequests = containerRequests(spec, { listField: "containers", name });
+  const initRequests = containerRequests(spec, { listField: "initContainers", name });
   if (mainRequests.length + initRequests.length === 0) return undefined;
   const sum = mainRequests.map(quantityNanos).reduce((a, b) => a + b, 0n);
   const effectiveRequest = initRequests.map(quantityNanos).reduce((a, b) => (a > b ? a : b), sum);
@@ -138,9 +141,9 @@ function requestOfContainers(spec: JsonObject, name: string): string | undefined
 
 function containerRequests(
   spec: JsonObject,
-  { containers, name }: { readonly containers: string; readonly name: string },
+  { listField, name }: { readonly listField: string; readonly name: string },
 ): string[] {
-  return listAt(spec, containers).flatMap(
+  return listAt(spec, listField).flatMap(
     (each) => textAt(each, "resources", "requests", name) ?? [],
   );
 }

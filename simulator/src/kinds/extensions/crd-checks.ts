@@ -52,7 +52,10 @@ export function crdErrors(object: JsonObject): readonly FieldError[] {
   ];
 }
 
-/** Checks that the name is `PLURAL.GROUP`. It runs only on create, because both are immutable. */
+/**
+ * Checks that the CRD's name is `PLURAL.GROUP`. It runs only on create, because the plural and the group
+ * are immutable.
+ */
 export function crdNameErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const name = textAt(object, "metadata", "name") ?? "";
@@ -106,13 +109,13 @@ function versionErrors(version: JsonObject, fieldPath: string): readonly FieldEr
 
 function versionListErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   const names = versions.map((each) => textAt(each, "name") ?? "");
-  const stored = versions.filter((each) => each["storage"] === true);
+  const storageVersions = versions.filter((each) => each["storage"] === true);
   const goVersions = versions.map(goVersion);
   return [
     ...(new Set(names).size < names.length
       ? [invalid("spec.versions", goVersions, "must contain unique version names")]
       : []),
-    ...(stored.length === 1
+    ...(storageVersions.length === 1
       ? []
       : [
           invalid(
@@ -124,7 +127,10 @@ function versionListErrors(versions: readonly JsonObject[]): readonly FieldError
   ];
 }
 
-/** The real server reports the first version's name again under the legacy `spec.version`. */
+/**
+ * Validates the first version's name a second time, because the real server also reports its errors
+ * under the legacy field `spec.version`.
+ */
 function versionNameErrors(first: JsonObject | undefined): readonly FieldError[] {
   const name = textAt(first, "name") ?? "";
   return name === ""
@@ -200,20 +206,20 @@ function storedVersionsErrors(
   object: JsonObject,
   versions: readonly JsonObject[],
 ): readonly FieldError[] {
-  const stored = listAt(object, "status", "storedVersions");
+  const storedVersions = listAt(object, "status", "storedVersions");
   const field = "status.storedVersions";
-  if (stored.length === 0) {
+  if (storedVersions.length === 0) {
     return [{ kind: "invalid", field, detail: "must have at least one stored version" }];
   }
   const storageVersion = versions.findLast((each) => each["storage"] === true);
   const name = textAt(storageVersion, "name");
-  if (name === undefined || stored.includes(name)) return [];
-  return [invalid(field, stored, `must have the storage version ${name}`)];
+  if (name === undefined || storedVersions.includes(name)) return [];
+  return [invalid(field, storedVersions, `must have the storage version ${name}`)];
 }
 
 /**
- * A CRD version as the Go struct that the real server prints in errors. The fields that all
- * versions share are null there.
+ * A CRD version as the Go struct that the real server prints in errors. The schema, subresources,
+ * columns and selectable fields are null, as they are there when all versions share them.
  */
 function goVersion(version: JsonObject): JsonObject {
   return {

@@ -223,7 +223,8 @@ function extensionErrors(schema: JsonObject, fieldPath: string): readonly FieldE
 }
 
 /**
- * Reports only an unclosed parenthesis. Other patterns that JavaScript rejects may be valid in Go.
+ * Validates a `pattern`, but reports only an unclosed parenthesis. Other patterns that JavaScript
+ * rejects may be valid in Go.
  */
 function patternErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const pattern = textAt(schema, "pattern") ?? "";

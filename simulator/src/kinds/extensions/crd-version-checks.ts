@@ -32,7 +32,7 @@ const COLUMN_FORMATS = [
 
 const SELECTABLE_TYPES = ["string", "boolean", "integer"];
 
-/** Dotted field names, with optional indices. */
+/** Matches a JSON path of dotted field names with optional indices, such as `.spec.items[0].count`. */
 const SIMPLE_PATH = /^(?:\.[^.[\]]+(?:\[[^\]]*\])*)+$/;
 
 /**
@@ -67,13 +67,13 @@ export function selectableFieldErrors(
   fieldPath: string,
 ): readonly FieldError[] {
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
-  const seen = new Set<string>();
+  const seenPaths = new Set<string>();
   return listAt(version, "selectableFields").flatMap((each, index) => {
     const path = textAt(each, "jsonPath") ?? "";
     const field = `${fieldPath}[${index}].jsonPath`;
     if (path === "") return [required(field)];
-    if (seen.has(path)) return [duplicate(field, path)];
-    seen.add(path);
+    if (seenPaths.has(path)) return [duplicate(field, path)];
+    seenPaths.add(path);
     return selectablePathErrors(path, field, schema);
   });
 }

@@ -69,7 +69,10 @@ function listErrors(
   }
 }
 
-/** The items of a set must be atomic. */
+/**
+ * Validates the items of a list with `x-kubernetes-list-type: set`. They must be scalars, or atomic
+ * lists or maps.
+ */
 function setErrors(items: JsonObject | undefined, fieldPath: string): readonly FieldError[] {
   if (items === undefined) return [];
   const type = textAt(items, "type") ?? "";

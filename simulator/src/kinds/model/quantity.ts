@@ -12,7 +12,8 @@ export function quantityNanos(quantity: string): bigint {
 }
 
 /**
- * Formats a quantity canonically, rounded up to a multiple of `unit`. Both are in units of 10⁻⁹.
+ * Formats a quantity canonically, rounded up to a multiple of `unit`. Both arguments are in units of
+ * 10⁻⁹.
  */
 export function formatNanos(nanos: bigint, unit: bigint): string {
   const units = nanos > 0n ? (nanos + unit - 1n) / unit : nanos / unit;

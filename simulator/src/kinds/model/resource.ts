@@ -10,7 +10,7 @@ export interface ClusterContext {
   readonly catalogue: Catalogue;
   /** Epoch milliseconds. */
   readonly now: () => number;
-  /** Lower-case letters and digits, as in generated names. */
+  /** Returns random lower-case letters and digits, as in generated names. */
   readonly randomString: (length: number) => string;
   readonly newUid: () => string;
 }
@@ -27,11 +27,14 @@ export interface Strategy {
   /** Fills in omitted fields. Idempotent. */
   readonly setDefaults: (object: JsonObject) => JsonObject;
   /**
-   * Admission and allocation, such as a service account, clusterIP or finalizers. No field manager
-   * owns these.
+   * Adds what admission and allocation set on a new object, such as a service account, clusterIP or
+   * finalizers. No field manager owns these fields.
    */
   readonly prepareCreate: (object: JsonObject, context: ClusterContext) => JsonObject;
-  /** Preserves allocated values. It does not handle `status` or `generation`. */
+  /**
+   * Carries allocated values, such as a clusterIP, over from `live` to `next`. The caller handles
+   * `status` and `generation`.
+   */
   readonly prepareUpdate: (
     next: JsonObject,
     live: JsonObject,
@@ -43,7 +46,7 @@ export interface Strategy {
   readonly validateCreate?: (object: JsonObject) => readonly FieldError[];
   /** Returns the warnings for an accepted write. `live` is `undefined` for a create. */
   readonly warnings?: (next: JsonObject, live: JsonObject | undefined) => readonly string[];
-  /** Checks what depends on both objects, such as immutable fields. */
+  /** Validates what depends on both the new and the live object, such as immutable fields. */
   readonly validateUpdate: (next: JsonObject, live: JsonObject) => readonly FieldError[];
   /**
    * What increments `metadata.generation`. `spec` means any change outside metadata and status.
@@ -99,24 +102,30 @@ export interface Resource extends ApiResource {
   /** The schema of the whole object. */
   readonly schema: Schema;
   /**
-   * Whether a CRD defines the kind. Its schema then prunes unknown fields, and strategic merge
+   * Whether a CRD defines the kind. If so, the CRD's schema prunes unknown fields, and strategic merge
    * patches are not supported.
    */
   readonly isCustom: boolean;
-  /** All versions in its CRD, served or not, because managedFields may refer to any of them. */
+  /**
+   * For a custom kind, all versions in its CRD, served or not, because managedFields may refer to any of
+   * them.
+   */
   readonly versions?: readonly string[];
   /** JSON paths of a CRD's `selectableFields`, such as `.spec.color`; left out for built-in kinds. */
   readonly selectableFields?: readonly string[];
   /** The columns of `kubectl get`, in order, including name and age. */
   readonly columns: readonly Column[];
   readonly strategy: Strategy;
-  /** The warning for each request, if the version is deprecated. */
+  /** The warning that each request gets, if this version is deprecated. */
   readonly deprecation?: string;
   /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
   readonly handleReview?: (object: JsonObject, context: ClusterContext) => JsonObject;
 }
 
-/** The kinds that are currently served: built-in ones, and those of established CRDs. */
+/**
+ * The API resources that the cluster currently serves: built-in ones, and those of established CRDs.
+ * This is unrelated to Lockstep's catalogue of rules for operators.
+ */
 export interface Catalogue {
   /** In the order of discovery: groups by priority, versions newest first. */
   resources(): readonly Resource[];
@@ -128,7 +137,7 @@ export interface Catalogue {
   ofKind(groupVersionKind: { group: string; version: string; kind: string }): Resource | undefined;
 }
 
-/** Fills in no-ops for the parts that are not given. */
+/** Builds a strategy in which every step that `parts` omits does nothing. */
 export function createStrategy(parts: Partial<Strategy>): Strategy {
   return {
     setDefaults: (object) => object,

@@ -14,11 +14,11 @@ interface SandboxGlobals {
 }
 
 let sandbox: { readonly globals: SandboxGlobals; readonly context: Context } | undefined;
-/** The current request's remaining time. `undefined` outside `withSharedTimeLimit`. */
+/** The time that the current request has left. It is `undefined` outside `withSharedTimeLimit`. */
 let sharedBudget: { remainingMs: number } | undefined;
 let isInsideTimeLimit = false;
 
-/** All `withTimeLimit` calls inside `compute` share one time limit. */
+/** Runs `compute`. All `withTimeLimit` calls inside it together get at most `timeMsMax`. */
 export function withSharedTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   const outerBudget = sharedBudget;
   sharedBudget = { remainingMs: timeMsMax };
@@ -48,7 +48,10 @@ export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
   }
 }
 
-/** @see https://nodejs.org/docs/latest-v20.x/api/vm.html#scriptrunincontextcontextifiedobject-options */
+/**
+ * Runs `compute` through `node:vm`, whose timeout is able to interrupt synchronous code.
+ * @see https://nodejs.org/docs/latest-v20.x/api/vm.html#scriptrunincontextcontextifiedobject-options
+ */
 function runWithin<T>(compute: () => T, timeMsMax: number): T {
   if (timeMsMax < 1) throw timeoutError();
   let result: { readonly value: T } | undefined;

@@ -13,7 +13,7 @@ import { StatusError, unclassifiedError } from "../../base/status-error.ts";
 import { SERVICES } from "../model/collections.ts";
 import type { ClusterContext } from "../model/resource.ts";
 import { itemErrors } from "../syntax/field-checks.ts";
-import { clusterAddressErrors, familyErrors, serviceErrors } from "./service-checks.ts";
+import { clusterAddressErrors, ipFamilyErrors, serviceErrors } from "./service-checks.ts";
 import {
   allocatesNodePorts,
   isHeadless,
@@ -52,19 +52,19 @@ export function reallocateService(
 }
 
 /**
- * @throws {StatusError} 500 for a duplicate node port, which the real server reports as an internal
- * error.
+ * Rejects an update in which two ports have the same protocol and node port.
+ * @throws {StatusError} 500, because the real server reports this as an internal error.
  */
 function checkDuplicateNodePorts(service: JsonObject): void {
   if (!allocatesNodePorts(service)) return;
-  const seen = new Set<string>();
+  const seenNodePortKeys = new Set<string>();
   for (const port of servicePorts(service)) {
     const key = `${textAt(port, "protocol") ?? ""} ${numberAt(port, "nodePort") ?? 0}`;
-    // Node port 0 means that none is set.
-    if (seen.has(key) && !key.endsWith(" 0")) {
+    // A key that ends in " 0" belongs to a port without a node port, and may repeat.
+    if (seenNodePortKeys.has(key) && !key.endsWith(" 0")) {
       throw unclassifiedError(`duplicate nodePort: {${key}}`);
     }
-    seen.add(key);
+    seenNodePortKeys.add(key);
   }
 }
 
@@ -131,9 +131,9 @@ function withNodePorts(
 /** Keeps `clusterIP` and `clusterIPs` consistent when an update changes only one of them. */
 function syncClusterIps(next: JsonObject, live: JsonObject): JsonObject {
   const { clusterIP, clusterIPs, ...spec } = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
-  const areClusterIpsUnchanged = isJsonEqual(clusterIPs, previous["clusterIPs"]);
-  const isClusterIpUnchanged = isJsonEqual(clusterIP, previous["clusterIP"]);
+  const liveSpec = objectAt(live, "spec") ?? {};
+  const areClusterIpsUnchanged = isJsonEqual(clusterIPs, liveSpec["clusterIPs"]);
+  const isClusterIpUnchanged = isJsonEqual(clusterIP, liveSpec["clusterIP"]);
   if (areClusterIpsUnchanged && !isClusterIpUnchanged) {
     return {
       ...next,
@@ -146,11 +146,11 @@ function syncClusterIps(next: JsonObject, live: JsonObject): JsonObject {
 function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
   if (!needsClusterIp(next) || !needsClusterIp(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   const isClusterIpRequested = spec["clusterIP"] !== undefined || spec["clusterIPs"] !== undefined;
   const address = isClusterIpRequested
     ? {}
-    : { clusterIP: previous["clusterIP"], clusterIPs: previous["clusterIPs"] };
+    : { clusterIP: liveSpec["clusterIP"], clusterIPs: liveSpec["clusterIPs"] };
   return {
     ...next,
     spec: { ...spec, ...omitUndefined(address), ...preservedNodePorts(next, live) },
@@ -159,14 +159,15 @@ function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
 
 function preservedNodePorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!allocatesNodePorts(next) || !allocatesNodePorts(live)) return {};
-  const previous = servicePorts(live);
-  const desired = servicePorts(next);
-  const requested = new Set(desired.map((port) => port["nodePort"]));
-  const ports = desired.map((port) => {
-    // Ports are matched by name, whatever else changes.
-    const livePort = previous.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
+  const livePorts = servicePorts(live);
+  const nextPorts = servicePorts(next);
+  const requestedNodePorts = new Set(nextPorts.map((port) => port["nodePort"]));
+  const ports = nextPorts.map((port) => {
+    // A port keeps the node port of the live port with the same name, even if its number or protocol
+    // changed.
+    const livePort = livePorts.findLast((each) => (each["name"] ?? "") === (port["name"] ?? ""));
     const nodePort = livePort?.["nodePort"];
-    const isFree = nodePort !== undefined && !requested.has(nodePort);
+    const isFree = nodePort !== undefined && !requestedNodePorts.has(nodePort);
     return isFree && port["nodePort"] === undefined ? { ...port, nodePort } : port;
   });
   const healthCheckPort = objectAt(live, "spec")?.["healthCheckNodePort"];
@@ -178,16 +179,19 @@ function preservedNodePorts(next: JsonObject, live: JsonObject): JsonObject {
   };
 }
 
-/** When the type changes, drops the unchanged fields that only the old type uses. */
+/**
+ * When a Service's type changes, drops the fields that only the old type uses, unless the update also
+ * changed their value.
+ */
 function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   if (serviceType(next) === serviceType(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
-  const previous = objectAt(live, "spec") ?? {};
+  const liveSpec = objectAt(live, "spec") ?? {};
   const unusedFields = FIELDS_BY_TYPE.filter(
     ([usesFields]) => usesFields(live) && !usesFields(next),
   ).flatMap(([, fields]) => fields);
   const remainingEntries = Object.entries(spec).filter(
-    ([field, value]) => !(unusedFields.includes(field) && isJsonEqual(value, previous[field])),
+    ([field, value]) => !(unusedFields.includes(field) && isJsonEqual(value, liveSpec[field])),
   );
   return {
     ...next,
@@ -195,7 +199,10 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   };
 }
 
-/** Fields that exist only for certain Service types. */
+/**
+ * The spec fields that only some Services have, each with the predicate that says whether a Service has
+ * them.
+ */
 const FIELDS_BY_TYPE: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] =
   [
     [
@@ -213,15 +220,16 @@ function isLoadBalancer(service: JsonObject): boolean {
 
 function dropUnusedPorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!mayHaveNodePorts(live) || mayHaveNodePorts(next)) return {};
-  const previous = new Set(servicePorts(live).map((each) => each["nodePort"]));
+  const liveNodePorts = new Set(servicePorts(live).map((each) => each["nodePort"]));
   const ports = servicePorts(next).map(({ nodePort, ...port }) =>
-    nodePort === undefined || previous.has(nodePort) ? port : { ...port, nodePort },
+    nodePort === undefined || liveNodePorts.has(nodePort) ? port : { ...port, nodePort },
   );
   return ports.length === 0 ? {} : { ports };
 }
 
 /**
- * Validates a Service. As on the real server, requested addresses and node ports are checked first.
+ * Validates a Service. As on the real server, the requested cluster IPs, IP families and node ports are
+ * checked first, and an error in them hides all other errors.
  */
 export function allocationErrors(
   service: JsonObject,
@@ -230,7 +238,7 @@ export function allocationErrors(
   const spec = objectAt(service, "spec") ?? {};
   const checks = [
     () => clusterAddressErrors(spec),
-    () => familyErrors(service),
+    () => ipFamilyErrors(service),
     () => alreadyAllocatedErrors(service, spec, context),
   ];
   for (const check of checks) {
@@ -286,12 +294,12 @@ function keyOf(service: JsonObject): string {
 const SERVICE_NETWORK_PREFIX = "10.0.0.";
 
 /**
- * The lowest host number that is allocated automatically. Lower ones are reserved for explicit
- * requests; the real server allocates them last.
+ * The lowest last octet of an automatically allocated cluster IP. Lower addresses are reserved for
+ * explicit requests; the real server allocates them last.
  */
-const FIRST_ADDRESS = 17;
+const FIRST_HOST_NUMBER = 17;
 
-const LAST_ADDRESS = 254;
+const LAST_HOST_NUMBER = 254;
 
 /**
  * An unused address in 10.0.0.0/24.
@@ -300,10 +308,10 @@ const LAST_ADDRESS = 254;
  */
 function freeAddress(context: ClusterContext): string {
   const used = usedAddresses(context.store.list(SERVICES).items);
-  const size = LAST_ADDRESS - FIRST_ADDRESS + 1;
+  const size = LAST_HOST_NUMBER - FIRST_HOST_NUMBER + 1;
   const start = randomNumber(context, size);
   for (let attempt = 0; attempt < size; attempt += 1) {
-    const address = `${SERVICE_NETWORK_PREFIX}${FIRST_ADDRESS + ((start + attempt) % size)}`;
+    const address = `${SERVICE_NETWORK_PREFIX}${FIRST_HOST_NUMBER + ((start + attempt) % size)}`;
     if (!used.has(address)) return address;
   }
   throw new StatusError(500, {
@@ -343,7 +351,7 @@ const LAST_PORT = 32_767;
  * How many of the lowest ports are reserved for explicit requests. The real server allocates them
  * last.
  */
-const STATIC_PORTS = 86;
+const RESERVED_PORT_COUNT = 86;
 
 /**
  * An unused node port.
@@ -353,10 +361,10 @@ const STATIC_PORTS = 86;
  */
 function freeNodePort(context: ClusterContext, allocatedPorts: readonly number[]): number {
   const used = new Set([...usedNodePorts(context.store.list(SERVICES).items), ...allocatedPorts]);
-  const size = LAST_PORT - FIRST_PORT - STATIC_PORTS + 1;
+  const size = LAST_PORT - FIRST_PORT - RESERVED_PORT_COUNT + 1;
   const start = randomNumber(context, size);
   for (let attempt = 0; attempt < size; attempt += 1) {
-    const port = FIRST_PORT + STATIC_PORTS + ((start + attempt) % size);
+    const port = FIRST_PORT + RESERVED_PORT_COUNT + ((start + attempt) % size);
     if (!used.has(port)) return port;
   }
   throw new StatusError(500, {
@@ -388,7 +396,10 @@ function usedNodePorts(services: readonly JsonObject[]): ReadonlySet<number> {
   );
 }
 
-/** This many base-36 digits cover every range here. */
+/**
+ * A random string of this length, read as a base-36 number, is larger than the number of cluster IPs or
+ * node ports.
+ */
 const RANDOM_DIGITS = 6;
 
 /** A number from 0 up to, not including, `size`. */

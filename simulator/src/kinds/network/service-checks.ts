@@ -72,7 +72,7 @@ export function serviceErrors(service: JsonObject): readonly FieldError[] {
 }
 
 /** Validates the requested IP families against this IPv4-only cluster. */
-export function familyErrors(service: JsonObject): readonly FieldError[] {
+export function ipFamilyErrors(service: JsonObject): readonly FieldError[] {
   const spec = objectAt(service, "spec") ?? {};
   const policy = textAt(spec, "ipFamilyPolicy");
   const isHeadlessWithoutSelector =
@@ -167,8 +167,8 @@ function nodePortErrors(service: JsonObject, spec: JsonObject): readonly FieldEr
 }
 
 /**
- * A port as the Go struct that the real server prints in errors. Its name and target port are blank
- * there.
+ * A port as the Go struct that the real server prints in the error for a duplicate port. The name,
+ * target port and node port are blank in that error.
  */
 function goPort(port: JsonObject): JsonObject {
   return {

@@ -32,7 +32,10 @@ const PULL_POLICIES = ["Always", "IfNotPresent", "Never"];
 
 const MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
 
-/** Fields that an init container may have only if it is a sidecar. */
+/**
+ * Fields that an init container may have only if it is a sidecar, which means that it has
+ * `restartPolicy: Always`.
+ */
 const LONG_RUNNING_FIELDS = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
 
 const SIDECARS_ONLY_MESSAGE = "may not be set for init containers without restartPolicy=Always";
@@ -192,7 +195,10 @@ function mountErrors(
   ];
 }
 
-/** @param usedPaths The container's earlier mount paths. Updated in place. */
+/**
+ * Validates that a mount has a path that no earlier mount of the container uses.
+ * @param usedPaths The container's earlier mount paths. This mount's path is added to the set.
+ */
 function mountPathErrors(
   mount: JsonObject,
   fieldPath: string,

@@ -98,7 +98,8 @@ function handlerErrors(
   fieldPath: string,
   handlers: readonly (readonly [string, ObjectCheck])[],
 ): readonly FieldError[] {
-  // `sleep` counts as a handler type. `lifecycleErrors` validates its value.
+  // `sleep` counts as a handler type, but has an empty check here because `lifecycleErrors` validates
+  // its value.
   return oneOfErrors(parent, fieldPath, [...handlers, ["sleep", () => []]], "handler type");
 }
 

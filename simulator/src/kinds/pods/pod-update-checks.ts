@@ -30,8 +30,8 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
     ...imageErrors(spec, "initContainers"),
   ];
   const deadlineChangeErrors = deadlineErrors(spec, liveSpec);
-  // If the deadline was increased, the real server skips the remaining checks. Only that error has
-  // a value.
+  // If `activeDeadlineSeconds` was increased, the real server skips the remaining checks. That is the
+  // only error of `deadlineErrors` that has a `value`.
   if (deadlineChangeErrors.some((error) => error.value !== undefined)) {
     return [...missingImageErrors, ...deadlineChangeErrors];
   }
@@ -50,7 +50,8 @@ export function podUpdateErrors(next: JsonObject, live: JsonObject): readonly Fi
 }
 
 /**
- * Requires each image. The real server checks this again on update, and so reports the error twice.
+ * Requires each container to have an image. The real server checks this in its update validation as well
+ * as in its normal validation, and so reports the error twice.
  */
 function imageErrors(spec: JsonObject, listName: string): readonly FieldError[] {
   return listAt(spec, listName).flatMap((container, index) =>

@@ -87,7 +87,10 @@ export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly 
   ];
 }
 
-/** The immutable part of the spec. `volumeName` and `storageClassName` may each be set once. */
+/**
+ * The part of a claim's spec that an update must not change. `volumeName` and `storageClassName` are
+ * left out while the live claim lacks them, because each may be set once.
+ */
 function immutablePart(spec: JsonObject, liveSpec: JsonObject, isBound: boolean): JsonObject {
   const resources = objectAt(spec, "resources") ?? {};
   const { requests: _, ...otherResources } = resources;

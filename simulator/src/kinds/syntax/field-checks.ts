@@ -19,7 +19,7 @@ import {
 import { portNameErrors } from "../../base/name-syntax.ts";
 import type { Strategy } from "../model/resource.ts";
 
-/** Returns the real server's error messages for a string. Empty if it is valid. */
+/** Returns the real server's error messages for a string, or an empty list if it is valid. */
 type StringValidator = (value: string) => readonly string[];
 
 export type ObjectCheck = (object: JsonObject, fieldPath: string) => readonly FieldError[];
@@ -33,8 +33,8 @@ function syntaxErrors(
 }
 
 /**
- * Validates a required string. Here and below, the last segment of `path` names the field in
- * `parent`.
+ * Validates a required string. In this and the following functions, `path` is the field path for error
+ * messages, and its last segment names the field to read from `parent`.
  */
 export function requiredStringErrors(
   parent: JsonObject,
@@ -109,7 +109,9 @@ export function lastFieldName(path: string): string {
   return path.slice(path.lastIndexOf(".") + 1);
 }
 
-/** The update check for an immutable field, such as `spec.selector`. */
+/**
+ * Returns an update validator that rejects any change to the field at `path`, such as `spec.selector`.
+ */
 export function immutableField(path: string): Strategy["validateUpdate"] {
   const segments = path.split(".");
   return (next, live) => {
@@ -162,7 +164,7 @@ export function over100PercentErrors(field: string, intOrPercent: Json): readonl
   return exceedsMax ? [invalid(field, intOrPercent, "must not be greater than 100%")] : [];
 }
 
-/** Whether an integer or percentage is zero. An invalid string counts as zero. */
+/** Whether an integer or percentage is zero. An invalid string counts as zero, as on the real server. */
 export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
   if (typeof intOrPercent === "string") {
     return !PERCENT.test(intOrPercent) || Number.parseInt(intOrPercent, 10) === 0;
@@ -171,7 +173,8 @@ export function isZeroOrInvalid(intOrPercent: Json | undefined): boolean {
 }
 
 /**
- * Validates the first of the `choices` that `parent` has, and forbids the others.
+ * Validates a group of mutually exclusive fields. One of the `choices` must be set in `parent`. The
+ * first that is set is validated, and any others are errors.
  * @param description Names the choice in messages, such as `volume type`.
  */
 export function oneOfErrors(

@@ -16,7 +16,7 @@ import { formatFieldPath } from "../values/field-sets.ts";
 export interface Manager {
   readonly name: string;
   readonly operation: "Apply" | "Update";
-  /** Empty for the main resource. */
+  /** The subresource through which the manager wrote. Empty for the object itself. */
   readonly subresource: string;
   readonly apiVersion: string;
   /** Seconds since 1970; `undefined` for an entry without a time. */
@@ -32,8 +32,8 @@ export const NO_MANAGERS: Managers = new Map();
 export type ManagerIdentity = Pick<Manager, "name" | "operation" | "subresource" | "apiVersion">;
 
 /**
- * The key of an entry. For Apply it excludes the API version. The server also sorts by this key
- * when times are equal.
+ * The key that distinguishes one `managedFields` entry from another. For an Apply entry it excludes the
+ * API version. The real server also sorts entries with equal times by this key.
  */
 export function managerIdentity({
   name,
@@ -74,54 +74,61 @@ export function removeChangedFields(
   return remainingManagers;
 }
 
-const UPDATERS_MAX = 10;
-const BUCKET_NAME = "ancient-changes";
+const UPDATE_ENTRIES_MAX = 10;
+const ANCIENT_CHANGES_MANAGER = "ancient-changes";
 
 /**
- * Keeps at most ten Update entries, by merging the oldest of each API version into one "bucket"
- * entry named `ancient-changes`. Merging starts at the second-oldest entry of a version, because a
- * single entry would only be renamed.
+ * Keeps at most ten Update entries in `managedFields`, by merging the oldest entries of each API version
+ * into one entry named `ancient-changes`. Merging starts at the second-oldest entry of a version,
+ * because merging a single entry would only rename it.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export function capUpdateManagers(managers: Managers): Managers {
-  const updaters = [...managers]
+  const updateEntries = [...managers]
     .filter(([, manager]) => manager.operation === "Update")
     .toSorted(compareAge);
-  if (updaters.length <= UPDATERS_MAX) return managers;
-  const result = new Map(managers);
+  if (updateEntries.length <= UPDATE_ENTRIES_MAX) return managers;
+  const cappedManagers = new Map(managers);
   const oldestByVersion = new Map<string, string>();
-  let count = updaters.length;
-  for (const [identity, manager] of updaters) {
-    if (count <= UPDATERS_MAX) break;
-    const first = oldestByVersion.get(manager.apiVersion);
-    if (first === undefined) {
+  let count = updateEntries.length;
+  for (const [identity, manager] of updateEntries) {
+    if (count <= UPDATE_ENTRIES_MAX) break;
+    const oldestIdentity = oldestByVersion.get(manager.apiVersion);
+    if (oldestIdentity === undefined) {
       oldestByVersion.set(manager.apiVersion, identity);
       continue;
     }
-    moveToBucket(result, { first, identity, manager });
+    moveToBucket(cappedManagers, { oldestIdentity, identity, manager });
     count -= 1;
   }
-  return result;
+  return cappedManagers;
 }
 
-/** Merges an entry into its bucket. A new bucket also absorbs `first`, the oldest entry. */
+/**
+ * Merges one entry into the `ancient-changes` entry of its API version (the bucket). If the bucket does
+ * not exist yet, the entry `oldestIdentity` is merged into it too.
+ */
 function moveToBucket(
-  result: Map<string, Manager>,
-  { first, identity, manager }: { first: string; identity: string; manager: Manager },
+  managers: Map<string, Manager>,
+  {
+    oldestIdentity,
+    identity,
+    manager,
+  }: { oldestIdentity: string; identity: string; manager: Manager },
 ): void {
   const bucketIdentity: ManagerIdentity = {
-    name: BUCKET_NAME,
+    name: ANCIENT_CHANGES_MANAGER,
     operation: "Update",
     apiVersion: manager.apiVersion,
     subresource: "",
   };
   const bucketKey = managerIdentity(bucketIdentity);
-  const baseEntry = result.get(bucketKey) ?? result.get(first);
-  if (!result.has(bucketKey)) result.delete(first);
-  result.delete(identity);
+  const baseEntry = managers.get(bucketKey) ?? managers.get(oldestIdentity);
+  if (!managers.has(bucketKey)) managers.delete(oldestIdentity);
+  managers.delete(identity);
   const fields =
     baseEntry === undefined ? manager.fields : unionSets(manager.fields, baseEntry.fields);
-  result.set(bucketKey, { ...manager, ...bucketIdentity, fields });
+  managers.set(bucketKey, { ...manager, ...bucketIdentity, fields });
 }
 
 function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {

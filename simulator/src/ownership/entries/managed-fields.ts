@@ -80,7 +80,10 @@ export function withManagers(object: JsonObject, managers: readonly Manager[]): 
     : { ...object, metadata };
 }
 
-/** `metadata.managedFields` in the server's order: appliers first, then by time, name, version and subresource. */
+/**
+ * `metadata.managedFields` in the real server's order: Apply entries first, then by time, name, version
+ * and subresource.
+ */
 function encodeManagedFields(managers: readonly Manager[]): readonly JsonObject[] {
   return managers.toSorted(compareManagers).map(formatManager);
 }
@@ -109,8 +112,8 @@ function formatManager(manager: Manager): JsonObject {
 }
 
 /**
- * Caches both directions of the conversion. Sets and their JSON are immutable, and most entries
- * survive many writes.
+ * Caches the conversion between `fieldsV1` JSON and field sets in both directions. Both forms are
+ * immutable, and most entries stay unchanged over many writes.
  */
 const SET_BY_JSON = new WeakMap<JsonObject, FieldSet>();
 const JSON_BY_SET = new WeakMap<FieldSet, JsonObject>();

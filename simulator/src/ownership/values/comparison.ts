@@ -38,7 +38,7 @@ const NO_FIELDS: JsonObject = {};
 const UNCHANGED: Difference = { ...NO_CHANGES, selfChanges: [] };
 const MODIFIED: Difference = { ...NO_CHANGES, selfChanges: ["modified"] };
 
-/** Compares two objects of one type. Duplicate list items count as one atomic value. */
+/** Compares two objects of one type. List items that share a key count together as one atomic value. */
 export function compareValues(live: JsonObject, next: JsonObject, schema: Schema): Comparison {
   const { added, modified, removed } = diffValues(live, next, schema);
   return { added, modified, removed };
@@ -61,7 +61,10 @@ function diffValues(
   return before.kind === after.kind ? children : { ...children, selfChanges: ["modified"] };
 }
 
-/** A value without children is compared directly, so null differs from empty. */
+/**
+ * Whether a value is a leaf, or an empty or null list or map. Two such values are compared as plain
+ * JSON, so null differs from empty.
+ */
 function hasNoChildren(typedValue: TypedValue): boolean {
   if (typedValue.kind === "leaf") return true;
   return typedValue.kind === "list"
@@ -147,7 +150,8 @@ function groupItems(
 function diffItemGroup({ live, next }: ItemGroup, itemSchema: Schema | undefined): Difference {
   if (live.length < 2 && next.length < 2) return diffValues(live[0], next[0], itemSchema);
   if (live.length > 1 && next.length > 1) return isJsonEqual(live, next) ? UNCHANGED : MODIFIED;
-  // An item became duplicated or stopped being so. That counts as a removal plus an addition.
+  // The key appears several times in one list, and at most once in the other. That counts as a removal
+  // plus an addition.
   const singleItemDifference =
     live.length > 1
       ? diffValues(undefined, next[0], itemSchema)
@@ -194,7 +198,7 @@ export function allPaths(value: Json, schema: Schema | undefined): FieldSet {
   for (const item of typedValue.items) {
     const itemIdentity = itemElement(item, typedValue.schema);
     if (itemIdentity.kind === "invalid") continue;
-    // Duplicate items are ambiguous, so they have no child paths.
+    // Items that share a key cannot be told apart, so no paths below them are recorded.
     const children = nodes.has(itemIdentity.key)
       ? EMPTY_SET
       : allPaths(item, typedValue.schema.items);

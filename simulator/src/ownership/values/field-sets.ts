@@ -18,8 +18,8 @@ import type { Schema } from "../../schema/schema.ts";
 import { classifyValue, fieldTypeOf, isUntyped, itemElement } from "./typed-value.ts";
 
 /**
- * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or
- * nulls. For a duplicate list item, it owns only the item itself.
+ * The paths that an applied configuration owns: leaves, list items, map keys, and empty maps or nulls.
+ * If several list items share a key, it owns the item's path but none below it.
  */
 export function toFieldSet(value: Json, schema: Schema | undefined): FieldSet {
   const typedValue = classifyValue(value, schema);
@@ -40,7 +40,7 @@ function fieldSetOfMap(fields: JsonObject, schema: Schema): FieldSet {
     const isLeaf = classifyValue(value, type.schema).kind === "leaf";
     const isMember = isLeaf || !type.isDeclared || isNullOrEmpty(value);
     const children = isLeaf ? EMPTY_SET : toFieldSet(value, type.schema);
-    // An empty list has no owner.
+    // Skip a field that is not owned itself and has nothing owned below it, such as an empty list.
     if (!isMember && isEmptySet(children)) continue;
     // `f:<name>` is the key of a named field, as in `fieldsV1`.
     nodes.set(`f:${name}`, { element: { kind: "field", name }, isMember, children });
@@ -64,8 +64,8 @@ function isNullOrEmpty(value: Json): boolean {
 }
 
 /**
- * Collapses paths inside an atomic list or map to that list or map. A CRD may have made it atomic
- * after managers took fields in it.
+ * Replaces the paths inside an atomic list or map by the path of that list or map. Such paths exist if a
+ * CRD made the value atomic after managers already owned fields in it.
  */
 export function collapseAtomicPaths(set: FieldSet, schema: Schema): FieldSet {
   let isChanged = false;
@@ -95,7 +95,7 @@ function childSchema(schema: Schema, { element }: FieldNode): Schema | undefined
   return element.kind === "field" ? fieldTypeOf(schema, element.name).schema : schema.items;
 }
 
-/** Removes the members of `excluded`, and everything below them. */
+/** Removes from `set` each path that is in `excluded`, and all paths below it. */
 export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
   if (isEmptySet(excluded)) return set;
   const nodes = new Map<string, FieldNode>();

@@ -68,17 +68,20 @@ interface MergeOptions {
  * skipped until their turn. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
-  const before = groupBy(live, (item) => itemKey(item, options.listSchema));
+  const liveItemsByKey = groupBy(live, (item) => itemKey(item, options.listSchema));
   const configItems = config.map((item) => ({ item, key: itemKey(item, options.listSchema) }));
   const configKeys = new Set(configItems.map(({ key }) => key));
-  const sharedIndices = configItems.flatMap(({ key }, index) => (before.has(key) ? [index] : []));
+  const sharedIndices = configItems.flatMap(({ key }, index) =>
+    liveItemsByKey.has(key) ? [index] : [],
+  );
   const merged: Json[] = [];
   let emittedCount = 0;
   function emitConfigUntil(end: number): void {
     for (const { item, key } of configItems.slice(emittedCount, end)) {
-      const liveItems = before.get(key) ?? [];
+      const liveItems = liveItemsByKey.get(key) ?? [];
       const [liveItem] = liveItems;
-      // Duplicate live items are ambiguous, so they are replaced instead of merged.
+      // Live items that share a key cannot be told apart, so the applied item replaces them instead of
+      // being merged.
       merged.push(
         liveItem !== undefined && liveItems.length === 1 ? options.mergeItem(liveItem, item) : item,
       );
@@ -89,8 +92,8 @@ function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Js
     const key = itemKey(item, options.listSchema);
     const nextSharedIndex = sharedIndices[0];
     if (!configKeys.has(key)) merged.push(item);
-    // All shared items are merged, so this live item is a duplicate. The next configured item
-    // replaces it.
+    // Every item that is in both lists has been merged, so this live item repeats the key of an earlier
+    // one. Emit the next item of the configuration in its place.
     else if (nextSharedIndex === undefined) {
       emitConfigUntil(Math.min(emittedCount + 1, configItems.length));
     } else if (configItems[nextSharedIndex]?.key === key) {

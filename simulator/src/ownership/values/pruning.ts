@@ -27,10 +27,10 @@ interface Ownership {
 }
 
 /**
- * Removes the fields that the applier no longer sets and that no other manager owns. A list item or
- * map key is removed whole, even with others' fields in it, unless another manager owns the item
- * itself. A declared struct field remains if others own something inside it. Fields that no manager
- * owned before this apply are kept.
+ * Removes the fields that the applying manager no longer sets and that no other manager owns. A list
+ * item or map key is removed whole, even if other managers own fields in it, unless another manager owns
+ * the item itself. A declared struct field remains if another manager owns something inside it. Fields
+ * that no manager owned before this apply are kept.
  */
 export function pruneDroppedFields(
   merged: JsonObject,
@@ -39,23 +39,23 @@ export function pruneDroppedFields(
 ): JsonObject {
   if (isEmptySet(differenceSets(previousFields, applierFields))) return merged;
   const keptFields = otherFieldSets.reduce(unionSets, applierFields);
-  const allMembers = membersOf(merged, schema);
-  const previousMembers = ensureNamedFieldsAreMembers(previousFields, schema);
-  const membersAfterRemoval = membersOf(removePaths(merged, previousMembers, schema), schema);
-  const candidateMembers = differenceSets(
-    allMembers,
-    unionSets(membersAfterRemoval, ensureNamedFieldsAreMembers(keptFields, schema)),
+  const allPaths = pathsOf(merged, schema);
+  const previouslyOwnedPaths = withAncestorStructFields(previousFields, schema);
+  const pathsAfterRemoval = pathsOf(removePaths(merged, previouslyOwnedPaths, schema), schema);
+  const removablePaths = differenceSets(
+    allPaths,
+    unionSets(pathsAfterRemoval, withAncestorStructFields(keptFields, schema)),
   );
-  const survivingMembers = membersOf(removePaths(merged, candidateMembers, schema), schema);
+  const survivingPaths = pathsOf(removePaths(merged, removablePaths, schema), schema);
   return removePaths(
     merged,
-    intersectSets(differenceSets(allMembers, survivingMembers), previousMembers),
+    intersectSets(differenceSets(allPaths, survivingPaths), previouslyOwnedPaths),
     schema,
   );
 }
 
-function membersOf(object: JsonObject, schema: Schema): FieldSet {
-  return ensureNamedFieldsAreMembers(toFieldSet(object, schema), schema);
+function pathsOf(object: JsonObject, schema: Schema): FieldSet {
+  return withAncestorStructFields(toFieldSet(object, schema), schema);
 }
 
 /**
@@ -63,7 +63,7 @@ function membersOf(object: JsonObject, schema: Schema): FieldSet {
  * pruned with its last field, while map keys and list items are pruned only if they are owned
  * themselves.
  */
-function ensureNamedFieldsAreMembers(set: FieldSet, schema: Schema | undefined): FieldSet {
+function withAncestorStructFields(set: FieldSet, schema: Schema | undefined): FieldSet {
   if (set.nodes.size === 0) return EMPTY_SET;
   const nodes = new Map<string, FieldNode>();
   for (const [key, node] of set.nodes) {
@@ -72,7 +72,7 @@ function ensureNamedFieldsAreMembers(set: FieldSet, schema: Schema | undefined):
     nodes.set(key, {
       element: node.element,
       isMember: node.isMember || isDeclared,
-      children: ensureNamedFieldsAreMembers(node.children, childSchema(schema, node.element)),
+      children: withAncestorStructFields(node.children, childSchema(schema, node.element)),
     });
   }
   return { nodes };

@@ -13,8 +13,8 @@ import { fieldTypeOf, itemElement } from "./typed-value.ts";
 
 interface CheckOptions {
   /**
-   * Tolerates duplicates and unknown fields, which a live object may have from an update or an
-   * older schema.
+   * Whether the object is a stored one. Duplicate list keys and unknown fields are then tolerated,
+   * because an update or an older schema may have allowed them.
    */
   readonly isLive: boolean;
 }

@@ -9,8 +9,9 @@ import {
 import { createSchema, type Schema } from "../../schema/schema.ts";
 
 /**
- * A value classified for ownership. A leaf is owned whole: a scalar, an atomic value, or a value of
- * the wrong type. A null list or map counts as empty.
+ * A value together with how it is owned. A `list` is owned by item and a `map` by field. A `leaf` is
+ * owned whole: a scalar, an atomic list or map, or a value of the wrong type. A null list or map counts
+ * as empty.
  */
 export type TypedValue =
   | { readonly kind: "leaf"; readonly value: Json }
@@ -21,7 +22,7 @@ export type TypedValue =
 interface FieldType {
   /** `undefined` if the field is not allowed. */
   readonly schema: Schema | undefined;
-  /** A field of the struct, as opposed to a key of a map. */
+  /** Whether the schema declares this field by name, as opposed to it being a key of a map. */
   readonly isDeclared: boolean;
 }
 
@@ -56,8 +57,8 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
 
 /** Whether the schema allows any type, so that the structure is deduced from the value. */
 export function isUntyped(schema: Schema): boolean {
-  // Untyped content is owned field by field in a CRD. In a built-in kind it has a type name, such
-  // as `RawExtension`, and is owned as a whole.
+  // Content of type `any` is owned field by field in a CRD. In a built-in kind it has a type name, such
+  // as `RawExtension`, and is owned as a whole, so it does not count here.
   return schema.type === "any" && schema.typeName === "";
 }
 
@@ -65,7 +66,10 @@ function isGranularMap(schema: Schema): boolean {
   return schema.type === "object" ? !schema.isAtomic : isUntyped(schema);
 }
 
-/** An object without declared properties accepts any key. */
+/**
+ * Whether the schema accepts any key: it preserves unknown fields, or it declares neither properties nor
+ * a value type.
+ */
 function isOpenMap(schema: Schema): boolean {
   return (
     schema.preservesUnknownFields || (schema.properties.size === 0 && schema.values === undefined)
@@ -79,8 +83,8 @@ type ItemElement =
   | { readonly kind: "invalid"; readonly message: string };
 
 /**
- * Identifies an item of a set or keyed list. An omitted key takes its default, and an item needs at
- * least one key.
+ * Identifies an item of a set or keyed list. A key field that the item omits takes its default, and the
+ * item needs at least one key field.
  */
 export function itemElement(item: Json, listSchema: Schema): ItemElement {
   return listSchema.listType === "map" ? keyedElement(item, listSchema) : setElement(item);

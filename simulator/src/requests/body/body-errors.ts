@@ -56,12 +56,13 @@ export function typeMismatchError(
   if (resource === undefined || resource.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
-  // The real server decodes it as its declared type before it notices the mismatch.
+  // The real server first decodes the body as the type that it declares, so a decoding error takes
+  // precedence over the mismatch.
   const { decodeError: error } = decodeObject(sentValue, resource.schema);
   return error ?? unknown;
 }
 
-/** Whether it is `List`, or the list kind of a built-in kind. */
+/** Whether the kind is `List`, or the list kind of a built-in kind, such as `PodList`. */
 function isListKind(
   { group, version, kind }: { group: string; version: string; kind: string },
   catalogue: Catalogue,
@@ -83,7 +84,7 @@ export function missingKindMessage(text: string): string {
   return `Object 'Kind' is missing in '${text}'`;
 }
 
-/** The error for a custom object of another kind. */
+/** The error for a custom object whose `kind` is not the one that the request's path expects. */
 export function wrongKindError(
   object: JsonObject,
   { type, kind }: { type: Pick<BodyType, "group" | "kind">; kind: string },
@@ -102,15 +103,24 @@ function internalName({ group, kind }: BodyType): string {
 
 /** The unknown and duplicate fields of a body. */
 interface StrictViolations {
-  /** The JSON body, for ordering the errors. Empty for YAML. */
+  /**
+   * The text of a JSON body, in which the errors' positions are looked up to sort them. Empty for a YAML
+   * body.
+   */
   readonly body: string;
   readonly unknownFields: readonly string[];
   readonly duplicates: ReadonlyMap<string, number>;
-  /** Custom resources are pruned only after decoding, which changes the order of errors. */
+  /**
+   * Whether the body is a custom resource. Its unknown fields are found only after decoding, so they are
+   * reported after all duplicate fields.
+   */
   readonly isCustom: boolean;
 }
 
-/** `unknown field …` and `duplicate field …`, in the order in which the server finds them. */
+/**
+ * The messages `unknown field …` and `duplicate field …`, in the order in which the real server finds
+ * them.
+ */
 export function strictErrors(violations: StrictViolations): readonly string[] {
   const { unknownFields } = violations;
   const duplicates = violations.isCustom
@@ -125,7 +135,7 @@ export function strictErrors(violations: StrictViolations): readonly string[] {
     : sortByPosition({ ...violations, duplicates });
 }
 
-/** `duplicate field …` for each repeated key. */
+/** The message `duplicate field …` for each repeated key. */
 export function duplicateErrors(duplicates: ReadonlyMap<string, number>): readonly string[] {
   return [...duplicates.keys()].map((field) => `duplicate field "${field}"`);
 }

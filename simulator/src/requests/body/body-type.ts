@@ -10,7 +10,10 @@ export interface BodyType {
   readonly isCustom: boolean;
 }
 
-/** The type of a built-in kind that is sent but not stored, such as `Scale`. @throws {Error} when the table has none. */
+/**
+ * The type of a built-in kind that is sent but not stored, such as `Scale`.
+ * @throws {Error} if `kubernetes-types.json` lacks the kind.
+ */
 export function bodyTypeOf(groupVersionKind: {
   group: string;
   version: string;

@@ -24,7 +24,10 @@ const SPACE = /[ \t\n\r]*/y;
 // oxlint-disable-next-line no-control-regex -- JSON forbids exactly these characters in a string
 const UNESCAPED_CHARACTERS = /[^"\\\u0000-\u001f]*/y;
 const DIGITS = /[0-9]*/y;
-/** Matches the error locations that are inside a token. */
+/**
+ * Matches the `errorContext` phrases that describe a position inside a number, literal or escape
+ * sequence.
+ */
 const INSIDE_TOKEN = /numeric literal|in literal|escape/;
 const LITERALS: ReadonlyMap<string, string> = new Map([
   ["t", "true"],
@@ -57,7 +60,7 @@ export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }
   return { error: scan.error, duplicates, offsets: offsets ?? new Map() };
 }
 
-/** Returns whether a valid value follows. If not, `scan.error` is set. */
+/** Scans one JSON value, and returns whether it is valid. If not, `scan.error` is set. */
 function scanValue(scan: Scan): boolean {
   skip(scan, SPACE);
   const first = scan.text[scan.offset] ?? "";
@@ -184,8 +187,8 @@ function isTooDeep(scan: Scan): boolean {
 }
 
 function fail(scan: Scan, errorContext: string): false {
-  // At the end of the input, Go's decoder feeds itself a space, which is invalid only inside a
-  // token.
+  // At the end of the input, Go's decoder acts as if it had read a space. Inside a token it reports that
+  // space as an invalid character, and elsewhere it reports the unexpected end.
   const isInsideToken = INSIDE_TOKEN.test(errorContext);
   const character = scan.text.codePointAt(scan.offset) ?? (isInsideToken ? 0x20 : undefined);
   scan.error =

@@ -57,17 +57,20 @@ function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): Decod
   if (!parsed.ok) throw unrecognizedError(call, { type, reason: parsed.error });
   const typeError = typeMetaDecodeError(parsed.value);
   if (typeError !== undefined) throw unrecognizedError(call, { type, reason: typeError });
-  const declared = type.isCustom
+  const declaredObject = type.isCustom
     ? customObject(parsed.value, { call, type })
     : builtInObject(parsed.value, decodeOptions);
-  const { object, unknownFields, decodeError: error } = decodeFields(declared, type.schema);
-  if (error !== undefined) throw cannotBeHandledError(type, { declared, reason: error });
+  const { object, unknownFields, decodeError: error } = decodeFields(declaredObject, type.schema);
+  if (error !== undefined) throw cannotBeHandledError(type, { declaredObject, reason: error });
   const { duplicates, duplicateKeyErrors } = parsed;
   const body = call.contentType === "application/yaml" ? "" : call.body;
   const strictMessages = strictErrors({ body, unknownFields, duplicates, isCustom: type.isCustom });
   if (validation === "Strict" && strictMessages.length + duplicateKeyErrors.length > 0) {
     const reason = [...yamlErrors(duplicateKeyErrors), ...strictMessages].join(", ");
-    throw cannotBeHandledError(type, { declared, reason: `strict decoding error: ${reason}` });
+    throw cannotBeHandledError(type, {
+      declaredObject,
+      reason: `strict decoding error: ${reason}`,
+    });
   }
   return {
     object,
@@ -81,17 +84,17 @@ function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): Decod
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
 export function decodeFields(
-  declared: JsonObject,
+  declaredObject: JsonObject,
   schema: Schema,
 ): ReturnType<typeof decodeObject> {
-  const decoded = decodeObject(declared, schema);
-  const isReset = isJsonEqual(valueAt(declared, "metadata", "managedFields"), []);
+  const decoded = decodeObject(declaredObject, schema);
+  const isReset = isJsonEqual(valueAt(declaredObject, "metadata", "managedFields"), []);
   if (!isReset || decoded.decodeError !== undefined) return decoded;
   const metadata = { ...objectAt(decoded.object, "metadata"), managedFields: [] };
   return { ...decoded, object: { ...decoded.object, metadata } };
 }
 
-/** Repeated keys as the YAML decoder lists them in one error. */
+/** Combines the messages about repeated keys into the one error that Go's YAML decoder reports. */
 function yamlErrors(duplicateKeyMessages: readonly string[]): readonly string[] {
   if (duplicateKeyMessages.length === 0) return [];
   return [`yaml: unmarshal errors:\n${duplicateKeyMessages.map((each) => `  ${each}`).join("\n")}`];
@@ -139,10 +142,10 @@ function builtInObject(value: Json, { type, catalogue }: DecodeOptions): JsonObj
   const { kind: _kind, apiVersion: _version, ...otherFields } = objectOrEmpty(value);
   const kind = nonEmptyStringAt(value, "kind") ?? type.kind;
   const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? apiVersionOf(type);
-  const declared = { kind, apiVersion, ...otherFields };
-  const reason = typeMismatchError(declared, { type, catalogue });
-  if (reason !== undefined) throw cannotBeHandledError(type, { declared, reason });
-  return declared;
+  const declaredObject = { kind, apiVersion, ...otherFields };
+  const reason = typeMismatchError(declaredObject, { type, catalogue });
+  if (reason !== undefined) throw cannotBeHandledError(type, { declaredObject, reason });
+  return declaredObject;
 }
 
 /** A custom object must declare its own apiVersion and kind. */
@@ -174,11 +177,11 @@ function nonEmptyStringAt(value: Json, field: string): string | undefined {
 
 function cannotBeHandledError(
   type: BodyType,
-  { declared, reason }: { declared: JsonObject; reason: string },
+  { declaredObject, reason }: { declaredObject: JsonObject; reason: string },
 ): StatusError {
-  const [version = ""] = (textAt(declared, "apiVersion") ?? "").split("/").slice(-1);
+  const [version = ""] = (textAt(declaredObject, "apiVersion") ?? "").split("/").slice(-1);
   return badRequest(
-    `${textAt(declared, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
+    `${textAt(declaredObject, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
   );
 }
 

@@ -25,7 +25,10 @@ export type ParsedBody =
 
 /** The token limit for a YAML body. Parsing this many takes up to a second. */
 const YAML_TOKENS_MAX = 400_000;
-/** An integer this long may not fit a double, which the YAML parser rejects. */
+/**
+ * Matches an integer that may be too long for a double. `JSON.parse` would round it silently, so such a
+ * body goes to the YAML parser, which rejects it.
+ */
 const LONG_NUMBER = /[0-9]{16}/;
 
 /** Parses JSON, with the error messages of Go's decoder. Integers beyond 2^53 lose precision. */
@@ -38,8 +41,7 @@ export function parseJsonBody(text: string): ParsedBody {
 
 /**
  * Parses the first YAML document. Empty input is null. Errors start with `yaml: `, as in Go.
- *
- * @throws {StatusError} 500 if aliases make it too large.
+ * @throws {StatusError} 500 if the document is too large once its aliases are expanded.
  */
 export function parseYamlBody(text: string): ParsedBody {
   const json = parseAsJson(text);
@@ -70,8 +72,8 @@ function parseAsJson(text: string): ParsedBody | undefined {
 }
 
 /**
- * Go's name for a JSON value that is not an object. `undefined` for an object, and for null, which
- * counts as an empty one.
+ * Go's name for the type of a JSON value that is not an object. Returns `undefined` for an object, and
+ * for null, which Go decodes as an empty object.
  */
 export function nonObjectType(value: Json): string | undefined {
   if (value === null || isJsonObject(value)) return undefined;
@@ -79,28 +81,27 @@ export function nonObjectType(value: Json): string | undefined {
   return typeof value === "boolean" ? "bool" : typeof value;
 }
 
-/** An object, or an empty one for null. */
+/** Returns the value if it is an object, and otherwise an empty object. */
 export function objectOrEmpty(value: Json): JsonObject {
   return isJsonObject(value) ? value : {};
 }
 
 /**
- * The size limit of a request body in bytes, twice that of a stored object. It only avoids work on
- * huge objects, so it need not be exact.
+ * The size above which `checkSize` rejects an object. It is the limit of a request body, and twice the
+ * limit of a stored object. The check only avoids work on huge objects, so it need not be exact.
  */
-const SIZE_MAX = 3 * 1024 * 1024;
+const OBJECT_BYTES_MAX = 3 * 1024 * 1024;
 
 /**
- * Rejects an object early if defaults, copies or aliases have made it far too large.
- *
- * @throws {StatusError} 500, like the store.
+ * Rejects an object early if defaults, JSON patch copies or YAML aliases have made it far too large.
+ * @throws {StatusError} 500, the same error that the store gives for an oversized object.
  */
 export function checkSize(value: Json): void {
   let size = 0;
   const stack: Json[] = [value];
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     size += shallowSize(next);
-    if (size > SIZE_MAX) throw tooLargeToStore();
+    if (size > OBJECT_BYTES_MAX) throw tooLargeToStore();
     if (isJsonList(next)) for (const item of next) stack.push(item);
     else if (isJsonObject(next)) for (const member of Object.values(next)) stack.push(member);
   }

@@ -81,7 +81,7 @@ export function ensureIdentityMatches(object: JsonObject, call: ObjectCall): Jso
   );
 }
 
-/** The etcd prefixes that differ from the resource's name. */
+/** The real server's etcd key prefixes, for the resources whose prefix is not their plural name. */
 const ETCD_PREFIXES: ReadonlyMap<string, string> = new Map([
   ["services", "services/specs"],
   ["endpoints", "services/endpoints"],

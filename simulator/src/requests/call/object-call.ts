@@ -6,15 +6,18 @@ import type { Resource } from "../../kinds/model/resource.ts";
 export interface ObjectCall {
   readonly verb: "get" | "list" | "create" | "update" | "patch" | "delete" | "deletecollection";
   readonly resource: Resource;
-  /** Empty for cluster-scoped kinds and for all namespaces. */
+  /** Empty for a cluster-scoped kind, and for a request across all namespaces. */
   readonly namespace: string;
   /** Empty for collections. */
   readonly name: string;
   /** Empty for the object itself. */
   readonly subresource: string;
-  /** `fieldManager`, `force`, `dryRun`, `fieldValidation`, `labelSelector`, `limit` … */
+  /** The query parameters, such as `fieldManager`, `force`, `dryRun`, `labelSelector` and `limit`. */
   readonly query: URLSearchParams;
-  /** Without parameters, lower case: `application/apply-patch+yaml`. Empty without a body. */
+  /**
+   * The media type in lower case and without parameters, such as `application/apply-patch+yaml`. Empty
+   * if the request has no body.
+   */
   readonly contentType: string;
   readonly body: string;
   /** The `User-Agent` header. Its part before the first `/` is the default field manager. */
@@ -23,7 +26,7 @@ export interface ObjectCall {
 
 /** The result of a successful request. A failed one throws `StatusError`. */
 export interface CallResult {
-  /** 200, 201 or 202. */
+  /** The HTTP status code: 200, 201 or 202. */
   readonly code: number;
   readonly body: JsonObject;
   /** Sent as `text/plain` instead of `body`, for `pods/log`. */
@@ -33,7 +36,8 @@ export interface CallResult {
 }
 
 /**
- * Runs the rest of a request, and prepends the warnings so far to its result or its `StatusError`.
+ * Calls `run`, and puts `warnings` before the warnings of its result, or of the `StatusError` that it
+ * throws.
  */
 export function withWarnings<T extends { readonly warnings: readonly string[] }>(
   warnings: readonly string[],

@@ -24,7 +24,7 @@ export interface WriteOptions {
 type OptionsKind = "CreateOptions" | "UpdateOptions" | "PatchOptions";
 
 /** The maximum length of a field manager's name, in bytes. */
-const MANAGER_SIZE_MAX = 128;
+const MANAGER_BYTES_MAX = 128;
 const FIELD_VALIDATION_VALUES = ["", "Ignore", "Strict", "Warn"];
 const APPLY_TYPES: ReadonlySet<string> = new Set([APPLY_PATCH, "application/apply-patch+cbor"]);
 
@@ -51,7 +51,7 @@ export function parseWriteOptions(call: ObjectCall, kind: OptionsKind): WriteOpt
   };
 }
 
-/** Validates `dryRun`, which deletes also accept. */
+/** Validates the `dryRun` option of a create, update, patch or delete. */
 export function dryRunErrors(values: readonly string[]): readonly FieldError[] {
   if (values.every((value) => value === "All")) return [];
   return [notSupported("dryRun", values, ["All"])];
@@ -68,7 +68,9 @@ function patchOptionErrors({ query, contentType }: ObjectCall): readonly FieldEr
 }
 
 function fieldManagerErrors(manager: string): readonly FieldError[] {
-  if (utf8Size(manager) > MANAGER_SIZE_MAX) return [tooManyBytes("fieldManager", MANAGER_SIZE_MAX)];
+  if (utf8Size(manager) > MANAGER_BYTES_MAX) {
+    return [tooManyBytes("fieldManager", MANAGER_BYTES_MAX)];
+  }
   let position = 0;
   for (const character of manager) {
     if (!isPrintable(character)) return [unprintableError(manager, { character, position })];
@@ -103,7 +105,7 @@ function managerOf({ query, userAgent }: ObjectCall): string {
   const explicitName = query.get("fieldManager") ?? "";
   if (explicitName !== "") return explicitName;
   const clientName = userAgent.split("/", 1)[0] ?? "";
-  return Array.from(clientName).filter(isPrintable).join("").slice(0, MANAGER_SIZE_MAX);
+  return Array.from(clientName).filter(isPrintable).join("").slice(0, MANAGER_BYTES_MAX);
 }
 
 /** Parses a boolean query parameter. Only `0` and `false` are false. */

@@ -2,7 +2,7 @@ import { goQuote } from "../../base/go-quote.ts";
 import { StatusError, unclassifiedError } from "../../base/status-error.ts";
 import type { ClusterContext } from "../../kinds/model/resource.ts";
 
-/** Digits of a 64-bit number. */
+/** Matches a resourceVersion, which is an unsigned 64-bit number. */
 const VERSION = /^[0-9]{1,20}$/;
 
 /** Go's error message for an invalid resourceVersion. `undefined` if it is valid or empty. */

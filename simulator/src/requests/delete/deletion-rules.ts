@@ -26,8 +26,8 @@ export interface DeleteOptions {
   /** `undefined` selects the kind's default. */
   readonly propagation: Propagation | undefined;
   /**
-   * Whether the request has `orphanDependents: false`. This deprecated way to request `Background`
-   * changes the response's status code.
+   * Whether the request has `orphanDependents: false`, a deprecated way to request `Background`. With
+   * it, a delete that does not remove the object at once responds with 202 instead of 200.
    */
   readonly hasOrphanDependentsFalse: boolean;
 }
@@ -44,7 +44,7 @@ const FINALIZERS_BY_PROPAGATION: Readonly<Record<Propagation, readonly string[]>
   Foreground: ["foregroundDeletion"],
   Background: [],
 };
-const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
+const CRD_KIND = "CustomResourceDefinition.apiextensions.k8s.io";
 export const CRD_CLEANUP_FINALIZER = "customresourcecleanup.apiextensions.k8s.io";
 
 /** Sets the deletion timestamp and finalizers. Returns `live` itself if nothing changes. */
@@ -52,7 +52,7 @@ export function markForDeletion(live: JsonObject, deletion: DeletionContext): Js
   switch (groupKind(deletion.resource)) {
     case "Namespace":
       return markNamespace(live, deletion);
-    case CRD:
+    case CRD_KIND:
       return isTerminating(live)
         ? setPropagationFinalizer(live, deletion)
         : markCrd(live, deletion);
@@ -61,7 +61,10 @@ export function markForDeletion(live: JsonObject, deletion: DeletionContext): Js
   }
 }
 
-/** Whether no finalizer or grace period remains. */
+/**
+ * Whether an object that is being deleted can leave the store, because no finalizer or grace period
+ * remains.
+ */
 export function canBeRemoved(object: JsonObject): boolean {
   return (
     listAt(object, "metadata", "finalizers").length === 0 &&
@@ -101,12 +104,15 @@ function shortenGracePeriod(object: JsonObject, { options, now }: DeletionContex
   });
 }
 
-/** Marks a namespace as terminating. Its `kubernetes` finalizer keeps it until it is empty. */
+/**
+ * Marks a namespace as terminating. Its `kubernetes` finalizer keeps the namespace in the store until it
+ * is empty.
+ */
 function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject {
   const current = setPropagationFinalizer(live, deletion);
   if (isTerminating(live)) return current;
-  const marked = withMetadata(current, { deletionTimestamp: formatTimestamp(deletion.now) });
-  return { ...marked, status: { ...objectAt(marked, "status"), phase: "Terminating" } };
+  const markedObject = withMetadata(current, { deletionTimestamp: formatTimestamp(deletion.now) });
+  return { ...markedObject, status: { ...objectAt(markedObject, "status"), phase: "Terminating" } };
 }
 
 /**
@@ -123,14 +129,14 @@ function markCrd(live: JsonObject, { now }: DeletionContext): JsonObject {
       "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
   };
   const others = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
-  const marked = withMetadata(live, {
+  const markedObject = withMetadata(live, {
     deletionTimestamp: formatTimestamp(now),
     finalizers: finalizers.includes(CRD_CLEANUP_FINALIZER)
       ? finalizers
       : [...finalizers, CRD_CLEANUP_FINALIZER],
   });
   return {
-    ...marked,
+    ...markedObject,
     status: { ...objectAt(live, "status"), conditions: [...others, condition] },
   };
 }

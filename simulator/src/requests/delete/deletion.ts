@@ -92,7 +92,10 @@ interface Removal {
   readonly live: JsonObject;
 }
 
-/** The real server checks these kinds' preconditions in storage, with a different message. */
+/**
+ * For these kinds, the real server checks delete preconditions in its storage layer, whose error message
+ * differs.
+ */
 const STORAGE_CHECKED_KINDS: ReadonlySet<string> = new Set([
   "Namespace",
   "CustomResourceDefinition.apiextensions.k8s.io",
@@ -108,15 +111,17 @@ export function removeObject(removal: Removal): { object: JsonObject; isRemoved:
   const { call, context, options, live } = removal;
   const { resource } = call;
   checkPreconditions(removal);
-  const marked = markForDeletion(live, { resource, options, now: context.now() });
-  const isRemoved = canBeRemoved(marked);
-  // An object that is removed at once is not marked first, unless its kind supports graceful
-  // deletion.
-  const isMarked = marked !== live && (!isRemoved || isGraceful(resource));
-  const lastState = isMarked ? marked : live;
+  const markedObject = markForDeletion(live, { resource, options, now: context.now() });
+  const isRemoved = canBeRemoved(markedObject);
+  // An object that is removed at once gets no `deletionTimestamp` first, unless its kind supports
+  // graceful deletion.
+  const isMarked = markedObject !== live && (!isRemoved || isGraceful(resource));
+  const lastState = isMarked ? markedObject : live;
   if (options.isDryRun) return { object: lastState, isRemoved };
-  const stored = isMarked ? context.store.put(locationOf(call), marked) : live;
-  const finalObject = isRemoved ? (context.store.remove(locationOf(call)) ?? stored) : stored;
+  const storedObject = isMarked ? context.store.put(locationOf(call), markedObject) : live;
+  const finalObject = isRemoved
+    ? (context.store.remove(locationOf(call)) ?? storedObject)
+    : storedObject;
   return { object: convertToVersion(finalObject, resource), isRemoved };
 }
 
@@ -127,7 +132,8 @@ function checkPreconditions(removal: Removal): void {
     checkStoragePreconditions(removal);
     return;
   }
-  // The real server names the kind here, and not the resource as in other conflicts.
+  // In this error the real server names the kind (`Pod`), although other conflicts name the resource
+  // (`pods`).
   const kindAsResource = { group: resource.group, plural: resource.kind };
   const uid = textAt(live, "metadata", "uid") ?? "";
   if (options.uid !== "" && options.uid !== uid) {

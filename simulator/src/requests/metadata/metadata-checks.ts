@@ -21,7 +21,7 @@ import { negativeErrors } from "../../kinds/syntax/field-checks.ts";
 import { labelErrors } from "../../kinds/syntax/selector.ts";
 
 /** The maximum total size of an object's annotations, in bytes. */
-const ANNOTATIONS_SIZE_MAX = 262_144;
+const ANNOTATIONS_BYTES_MAX = 262_144;
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set([
   "kubernetes",
   "orphan",
@@ -52,7 +52,8 @@ export function checkMetadata(object: JsonObject, resource: Resource): readonly 
 export function nameErrors(metadata: JsonObject, rule: NameRule): readonly FieldError[] {
   const prefix = textAt(metadata, "generateName") ?? "";
   const name = textAt(metadata, "name") ?? "";
-  // A prefix may end in a dash, because a suffix follows. The "a" stands in for that suffix.
+  // `generateName` may end in a dash, because a random suffix follows it. Replace that dash with "a" to
+  // validate it as a name.
   const prefixErrors = prefix === "" ? [] : rule(prefix.replace(/-$/, "a"));
   return [
     ...prefixErrors.map((detail) => invalid("metadata.generateName", prefix, detail)),
@@ -118,8 +119,8 @@ function annotationErrors(annotations: JsonObject): readonly FieldError[] {
         invalid("metadata.annotations", key, detail),
       ),
     ),
-    ...(size > ANNOTATIONS_SIZE_MAX
-      ? [tooManyBytes("metadata.annotations", ANNOTATIONS_SIZE_MAX)]
+    ...(size > ANNOTATIONS_BYTES_MAX
+      ? [tooManyBytes("metadata.annotations", ANNOTATIONS_BYTES_MAX)]
       : []),
   ];
 }

@@ -29,8 +29,9 @@ const IMMUTABLE_FIELDS = [
 ];
 
 /**
- * Validates the metadata of an update. The real server validates it several times, generically and
- * per kind, and repeats each error as often.
+ * Validates the metadata of an update. The real server validates metadata several times, in generic code
+ * and in each kind's code, and reports an error once for each time. This function repeats the errors in
+ * the same way.
  */
 export function checkMetadataUpdate(
   next: JsonObject,
@@ -91,11 +92,11 @@ function changeErrors(metadata: JsonObject, liveMetadata: JsonObject): readonly 
 function newFinalizerErrors(metadata: JsonObject, liveMetadata: JsonObject): readonly FieldError[] {
   if (liveMetadata["deletionTimestamp"] === undefined) return [];
   const existingFinalizers = textsAt(liveMetadata, "finalizers");
-  const added = textsAt(metadata, "finalizers").filter(
+  const addedFinalizers = textsAt(metadata, "finalizers").filter(
     (each) => !existingFinalizers.includes(each),
   );
-  if (added.length === 0) return [];
-  const names = added.map((each) => goQuote(each)).join(", ");
+  if (addedFinalizers.length === 0) return [];
+  const names = addedFinalizers.map((each) => goQuote(each)).join(", ");
   return [
     forbidden(
       "metadata.finalizers",
@@ -104,15 +105,18 @@ function newFinalizerErrors(metadata: JsonObject, liveMetadata: JsonObject): rea
   ];
 }
 
-/** How often an update's metadata is validated, in addition to the two generic checks. */
+/**
+ * How many times a kind's own code validates the metadata of an update, in addition to the generic
+ * checks that all kinds get.
+ */
 interface MetadataCheckCounts {
-  /** With the kind's update validation. */
+  /** The number of times that the checks for updated metadata, such as immutable fields, run. */
   readonly updateCheckCount: number;
-  /** With the kind's create validation. */
+  /** The number of times that the checks for a new object's metadata run. */
   readonly createCheckCount: number;
 }
 
-/** The kinds whose updates also run their create validation, and how often. */
+/** The kinds whose updates also run the metadata checks for a new object, and how many times they do. */
 const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
   ...[
     "ConfigMap",
@@ -143,18 +147,18 @@ const CREATE_CHECK_COUNTS: ReadonlyMap<string, number> = new Map([
   ].map((kind): [string, number] => [kind, 2]),
 ]);
 
-/** The kinds that do not validate metadata themselves. */
+/** The kinds whose own code does not validate metadata, so that only the generic checks run. */
 const KINDS_WITHOUT_METADATA_CHECK: ReadonlySet<string> = new Set([
   "Event",
   "PodDisruptionBudget.policy",
 ]);
 
-/** The kinds that do not validate metadata in a status update. */
+/** The kinds whose own code does not validate metadata in a status update. */
 const KINDS_WITHOUT_METADATA_CHECK_ON_STATUS: ReadonlySet<string> = new Set(["CronJob.batch"]);
 
 /**
- * How often kube-apiserver 1.34 validates the metadata of a write, counted from the causes in its
- * errors.
+ * How many times kube-apiserver 1.34 validates the metadata of an update. The numbers were found by
+ * counting repeated causes in its errors.
  */
 function metadataCheckCountsOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
   const kind = groupKind(resource);

@@ -21,7 +21,7 @@ const OPERATION_FIELDS: ReadonlySet<string> = new Set(["op", "path", "from", "va
 export function runJsonPatch(
   live: JsonObject,
   { body }: ObjectCall,
-): { object: JsonObject; strictFindings: readonly string[] } {
+): { object: JsonObject; strictDecodingErrors: readonly string[] } {
   const parsed = parseJsonBody(body);
   if (!parsed.ok) throw badRequest(`error decoding patch: ${parsed.error}`);
   const operations = operationsOf(parsed.value);
@@ -33,7 +33,7 @@ export function runJsonPatch(
   }
   const patched = applyOperations(live, operations);
   if (!isJsonObject(patched)) throw inapplicablePatchError();
-  return { object: patched, strictFindings: strictDecodingErrorsOf(parsed, body) };
+  return { object: patched, strictDecodingErrors: strictDecodingErrorsOf(parsed, body) };
 }
 
 function applyOperations(live: JsonObject, operations: readonly PatchOperation[]): Json {

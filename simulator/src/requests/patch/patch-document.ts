@@ -1,6 +1,9 @@
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 
-/** A failed operation. It has no details, because the response reports none. */
+/**
+ * Thrown when an operation of a JSON patch fails. It has no details, because the real server's response
+ * gives none.
+ */
 export class PatchFailure extends Error {
   override readonly name = "PatchFailure";
 }
@@ -14,24 +17,24 @@ type MutableNode =
 const DEPTH_MAX = 1_000;
 /** The total number of values that one patch may copy. */
 const COPIED_VALUES_MAX = 500_000;
-/** The total size of those values, in characters. */
+/** The total size of the values that one patch may copy, in characters. */
 const COPIED_SIZE_MAX = 3 * 1024 * 1024;
 /**
- * The CPU budget of one patch, about a second's worth. One unit is comparing a key, or shifting
- * `BLOCK_ITEMS` list items.
+ * The CPU budget of one patch, about a second's worth. One unit of work is comparing one key, or
+ * shifting `LIST_ITEMS_PER_WORK_UNIT` list items.
  */
-const WORK_MAX = 4_000_000;
+const WORK_UNITS_MAX = 4_000_000;
 /** Moving this many list items costs about as much as comparing one key. */
-const BLOCK_ITEMS = 128;
+const LIST_ITEMS_PER_WORK_UNIT = 128;
 
 /**
- * A copy-on-write document. Each list and object on the path to a change is copied once, and then
- * modified in place.
+ * The JSON document that a patch is applied to. The original is never modified: each list and object on
+ * the path to a change is copied once, and the copy is then modified in place.
  */
 export class PatchDocument {
   #root: Json;
-  readonly #mutable = new Map<Json, MutableNode>();
-  #work = 0;
+  readonly #mutableNodes = new Map<Json, MutableNode>();
+  #workUnits = 0;
   #copiedValues = 0;
   #copiedSize = 0;
 
@@ -78,7 +81,7 @@ export class PatchDocument {
     }
     const { length } = parent.value;
     const index = key === "-" ? length : parseIndex(key, length + 1);
-    this.#chargeWork(Math.ceil((length - index) / BLOCK_ITEMS));
+    this.#chargeWork(Math.ceil((length - index) / LIST_ITEMS_PER_WORK_UNIT));
     parent.value.splice(index, 0, value);
   }
 
@@ -93,7 +96,7 @@ export class PatchDocument {
     if (parent.kind === "list") {
       const { length } = parent.value;
       const index = parseIndex(key, length);
-      this.#chargeWork(Math.ceil((length - index) / BLOCK_ITEMS));
+      this.#chargeWork(Math.ceil((length - index) / LIST_ITEMS_PER_WORK_UNIT));
       parent.value.splice(index, 1);
       return;
     }
@@ -102,8 +105,8 @@ export class PatchDocument {
   }
 
   /**
-   * Returns a value for `copy`. It will appear twice, so none of its parts may be modified in place
-   * any more.
+   * Returns the source value of a `copy` operation. The value will appear twice in the document, so its
+   * lists and objects are no longer treated as modifiable in place.
    */
   readForCopy(segments: readonly string[]): Json {
     const value = this.find(segments) ?? null;
@@ -111,7 +114,7 @@ export class PatchDocument {
     for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
       this.#copiedValues += 1;
       if (this.#copiedValues > COPIED_VALUES_MAX) throw new PatchFailure();
-      this.#mutable.delete(next);
+      this.#mutableNodes.delete(next);
       this.#copiedSize += shallowSize(next);
       if (this.#copiedSize > COPIED_SIZE_MAX) throw new PatchFailure();
       for (const child of childrenOf(next)) stack.push(child);
@@ -157,16 +160,16 @@ export class PatchDocument {
   }
 
   #toMutable(value: Json): MutableNode {
-    const existing = this.#mutable.get(value);
+    const existing = this.#mutableNodes.get(value);
     if (existing !== undefined) return existing;
     const copy = copyOf(value);
-    this.#mutable.set(copy.value, copy);
+    this.#mutableNodes.set(copy.value, copy);
     return copy;
   }
 
   #chargeWork(units: number): void {
-    this.#work += units;
-    if (this.#work > WORK_MAX) throw new PatchFailure();
+    this.#workUnits += units;
+    if (this.#workUnits > WORK_UNITS_MAX) throw new PatchFailure();
   }
 }
 

@@ -44,7 +44,7 @@ interface PatchResult {
   /** Builds the error for a result that does not match its type. */
   readonly toError: (reason: string) => StatusError;
   /** Strict decoding errors of the patch itself, such as duplicate keys. */
-  readonly strictFindings: readonly string[];
+  readonly strictDecodingErrors: readonly string[];
 }
 
 type PatchHandler = (
@@ -71,7 +71,7 @@ export function runPatch(
   const { call, context, type, validation } = patchContext;
   const {
     object: patched,
-    strictFindings,
+    strictDecodingErrors,
     toError,
   } = patchHandlerOf(patchContext)(live, patchContext);
   const object = type.isCustom ? patched : withTypeMeta(patched, type);
@@ -84,7 +84,7 @@ export function runPatch(
     (call.contentType === STRATEGIC_PATCH ? decoded.patchDecodeError : decoded.decodeError);
   if (reason !== undefined) throw toError(reason);
   const unknownFieldMessages = decoded.unknownFields.map((field) => `unknown field "${field}"`);
-  const strictMessages = [...strictFindings, ...unknownFieldMessages];
+  const strictMessages = [...strictDecodingErrors, ...unknownFieldMessages];
   if (validation === "Strict" && strictMessages.length > 0) {
     throw toError(`strict decoding error: ${strictMessages.join(", ")}`);
   }
@@ -102,10 +102,11 @@ function patchHandlerOf({ call }: PatchContext): PatchHandler {
 }
 
 function runJsonPatchFormat(live: JsonObject, { call }: Pick<PatchContext, "call">): PatchResult {
-  const { object: changed, strictFindings } = runJsonPatch(live, call);
-  // The key order determines which error is reported first.
+  const { object: changed, strictDecodingErrors } = runJsonPatch(live, call);
+  // Sort the keys as the real server does, because their order decides which decoding error is reported
+  // first.
   const object = sortChangedKeys(changed, live);
-  return { object, strictFindings, toError: (reason) => invalidResultError(object, reason) };
+  return { object, strictDecodingErrors, toError: (reason) => invalidResultError(object, reason) };
 }
 
 function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): PatchResult {
@@ -115,8 +116,8 @@ function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): 
   if (jsonType !== undefined) throw badRequest(`error decoding patch: ${notMapMessage(jsonType)}`);
   if (parsed.value === null) throw badRequest("Invalid JSON Patch");
   const object = sortChangedKeys(objectOrEmpty(mergePatch(live, parsed.value)), live);
-  const strictFindings = duplicateErrors(parsed.duplicates);
-  return { object, strictFindings, toError: (reason) => invalidResultError(object, reason) };
+  const strictDecodingErrors = duplicateErrors(parsed.duplicates);
+  return { object, strictDecodingErrors, toError: (reason) => invalidResultError(object, reason) };
 }
 
 function runStrategicPatch(
@@ -133,7 +134,7 @@ function runStrategicPatch(
   const object = { ...strategicMerge(live, patch, type.schema), kind, apiVersion };
   return {
     object,
-    strictFindings: duplicateErrors(parsed.duplicates),
+    strictDecodingErrors: duplicateErrors(parsed.duplicates),
     toError: (reason) => invalidPatchError(formatGoValue(patch), reason),
   };
 }

@@ -102,8 +102,8 @@ function locationIn(
 }
 
 /**
- * The body of a list response. Items of built-in kinds omit apiVersion and kind. Custom resources
- * keep them, and their list always has `continue`.
+ * The body of a list response. Items of built-in kinds omit apiVersion and kind. Custom resources keep
+ * them, and their list has `metadata.continue` even when it is empty.
  */
 function listBody(
   items: readonly JsonObject[],
@@ -160,7 +160,8 @@ const RESOURCE_VERSION_MATCH_VALUES = ["Exact", "NotOlderThan", ""];
  */
 function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOptions {
   const limit = Math.max(0, parseInteger(query.get("limit") ?? "0"));
-  // Only validated: the value is not used.
+  // A list ignores `timeoutSeconds`. It is parsed only to reject an invalid value, as the real server
+  // does.
   parseInteger(query.get("timeoutSeconds") ?? "0");
   const errors = validateOptions(query);
   if (errors.length > 0) {
@@ -171,7 +172,7 @@ function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOp
   checkVersion(version);
   checkNotInFuture(version, context);
   return {
-    // The real server serves version 0 from its watch cache, which ignores `limit`.
+    // The real server answers `resourceVersion=0` from its watch cache, which ignores `limit`.
     limit: version === "0" ? 0 : limit,
     continueFrom,
     exactRevision: isExact(query, limit) ? Number(version) : undefined,

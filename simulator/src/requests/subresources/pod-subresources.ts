@@ -113,9 +113,8 @@ export function evictPod(call: ObjectCall, context: ClusterContext): CallResult 
 }
 
 /**
- * Rejects an eviction that would violate a PodDisruptionBudget. It counts the current pods as well
- * as reading the budget's status, which may be stale after another eviction.
- *
+ * Rejects an eviction that would violate a PodDisruptionBudget. Besides reading the budget's status, it
+ * counts the healthy pods itself, because that status may be stale just after another eviction.
  * @throws {StatusError} 429, or 500 if several budgets select the pod.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/api-eviction/
  */
@@ -158,7 +157,10 @@ function checkSingleBudget(pod: JsonObject, budget: JsonObject, context: Cluster
   );
 }
 
-/** An unready pod may be evicted with `AlwaysAllow`, or while enough others are healthy. */
+/**
+ * Whether a pod that is not ready may be evicted: the budget has the policy `AlwaysAllow`, or enough
+ * other pods are healthy.
+ */
 function allowsUnreadyEviction(budget: JsonObject): boolean {
   if (textAt(budget, "spec", "unhealthyPodEvictionPolicy") === "AlwaysAllow") return true;
   const desiredHealthy = statusCount(budget, "desiredHealthy");

@@ -198,7 +198,10 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
   throw invalidObject({ ...SCALE, name }, [invalid("spec.replicas", value, detail)]);
 }
 
-/** Uses the `Scale`'s resourceVersion as the precondition, if it has one. */
+/**
+ * Returns the live object with the resourceVersion of the `Scale`, if that has one, so that it is
+ * checked as the write's precondition.
+ */
 function withResourceVersion(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;
   return withMetadata(live, { resourceVersion });

@@ -48,7 +48,7 @@ function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
 
 /** The length of a generated name's random suffix. */
 const SUFFIX_LENGTH = 5;
-/** The prefix is truncated, so that the name stays a valid DNS label. */
+/** A longer `generateName` is truncated to this length, so that the name stays a valid DNS label. */
 const PREFIX_LENGTH_MAX = 63 - SUFFIX_LENGTH;
 /** The number of attempts to generate an unused name. */
 const NAME_ATTEMPTS_MAX = 8;
@@ -70,9 +70,12 @@ export function insertObject(
     context,
   });
   const { object, warnings: ownerWarnings } = dedupeOwners(objectWithManagedFields);
-  const initialized = withSystemFields(object, call, context);
-  const prepared = withGeneration(strategy.prepareCreate(initialized, context), resource);
-  const next = strategy.setDefaults(prepared);
+  const initializedObject = withSystemFields(object, call, context);
+  const preparedObject = withGeneration(
+    strategy.prepareCreate(initializedObject, context),
+    resource,
+  );
+  const next = strategy.setDefaults(preparedObject);
   const name = textAt(next, "metadata", "name") ?? "";
   const errors = [
     ...checkMetadata(next, resource),

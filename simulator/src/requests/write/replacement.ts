@@ -35,7 +35,8 @@ interface Replacement extends WriteRequest {
   readonly live: JsonObject;
   readonly next: JsonObject;
   /**
-   * Replaces the kind's `prepareUpdate`, for a subresource that writes otherwise protected fields.
+   * Replaces the kind's `prepareUpdate`. The `finalize` subresource uses it to write `spec.finalizers`,
+   * which a Namespace's `prepareUpdate` would restore.
    */
   readonly prepare?: Strategy["prepareUpdate"];
 }
@@ -50,8 +51,8 @@ export function replaceObject(replacement: Replacement): WriteResult {
   const { resource } = call;
   checkResourceVersion(replacement);
   const { object, warnings } = dedupeOwners(replacement.next);
-  const defaulted = keepManagedFieldsReset(resource.strategy.setDefaults(object), object);
-  const next = restoreProtectedFields(defaulted, live, call);
+  const defaultedObject = keepManagedFieldsReset(resource.strategy.setDefaults(object), object);
+  const next = restoreProtectedFields(defaultedObject, live, call);
   const objectWithManagedFields = trackWithinLimits(next, () =>
     trackUpdate({ ...writerOf(replacement), live, next }),
   );
@@ -74,10 +75,10 @@ export function storeReplacement(replacement: Replacement): WriteResult {
     : writableObject;
   const prepare = replacement.prepare ?? strategy.prepareUpdate;
   const withLiveMetadata = withSystemFields(withProtectedFieldsRestored, live);
-  const prepared = prepare(withLiveMetadata, live, context);
-  const redefaulted =
-    prepared === withLiveMetadata ? withLiveMetadata : strategy.setDefaults(prepared);
-  const next = withNextGeneration(redefaulted, { live, call });
+  const preparedObject = prepare(withLiveMetadata, live, context);
+  const defaultedObject =
+    preparedObject === withLiveMetadata ? withLiveMetadata : strategy.setDefaults(preparedObject);
+  const next = withNextGeneration(defaultedObject, { live, call });
   const errors = updateErrors(next, replacement);
   if (errors.length > 0) throw invalidObject({ ...resource, name: call.name }, errors);
   const warnings = writeWarnings(next, live, call);
@@ -106,18 +107,21 @@ function updateErrors(
 }
 
 /**
- * Makes an error's path relative to `status`, because a custom resource's status is validated on
- * its own.
+ * Removes the `status.` prefix from the path in an error's message, because the real server validates a
+ * custom resource's status as a separate value.
  */
 function relativeToStatus(error: FieldError): FieldError {
   return { ...error, detail: error.detail.replace(/^status\.?(?=\S* in body )/, "") };
 }
 
-/** Restores an empty managedFields list, which requests a reset and which defaulting drops. */
-function keepManagedFieldsReset(defaulted: JsonObject, { metadata }: JsonObject): JsonObject {
+/**
+ * Puts an empty `managedFields` list back after defaulting, which drops it. That list is how a request
+ * clears all ownership.
+ */
+function keepManagedFieldsReset(defaultedObject: JsonObject, { metadata }: JsonObject): JsonObject {
   const managedFields = valueAt(metadata, "managedFields");
-  if (!isJsonEqual(managedFields, [])) return defaulted;
-  return withMetadata(defaulted, { managedFields: [] });
+  if (!isJsonEqual(managedFields, [])) return defaultedObject;
+  return withMetadata(defaultedObject, { managedFields: [] });
 }
 
 /** @throws {StatusError} 409 for a stale resourceVersion. */
@@ -138,7 +142,8 @@ export function checkResourceVersion({ call, live, next }: Replacement): void {
 }
 
 /**
- * Keeps the metadata that the server manages. Validation later rejects changes to immutable fields.
+ * Copies the metadata that the server manages from the live object. A uid, namespace or grace period is
+ * copied only if the request omits it, so that validation can reject a changed one.
  */
 function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   const liveMetadata = objectAt(live, "metadata") ?? {};
@@ -171,8 +176,9 @@ const STATUS_RESET_METADATA: ReadonlyMap<string, readonly string[]> = new Map([
 const MUTABLE_METADATA = ["labels", "annotations", "finalizers", "ownerReferences"];
 
 /**
- * Resets what this endpoint cannot write to its live value: `status` for the main resource, and
- * everything else for `status`.
+ * Resets the fields that this endpoint cannot write to their live values. A write to the object itself
+ * cannot change `status`, and a write to the `status` subresource can change only `status` and some
+ * metadata.
  */
 function restoreProtectedFields(next: JsonObject, live: JsonObject, call: ObjectCall): JsonObject {
   const { resource, subresource } = call;
@@ -197,8 +203,8 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
 }
 
 /**
- * Restores the live metadata in a custom resource's status update, where changes count for
- * managedFields but are not stored.
+ * Restores the live labels, annotations, finalizers and owner references in a custom resource's status
+ * update. The real server records changes to them in managedFields, but does not store the changes.
  */
 function restoreLiveMetadata(next: JsonObject, live: JsonObject): JsonObject {
   const liveMetadata = objectAt(live, "metadata") ?? {};

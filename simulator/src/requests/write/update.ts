@@ -57,8 +57,8 @@ function createByUpdate(next: JsonObject, request: WriteRequest): WriteResult {
 }
 
 /**
- * Handles a `PUT` of `finalize`, the only way to write `spec.finalizers`. Removing the last one
- * deletes a terminating namespace.
+ * Handles a `PUT` of a Namespace's `finalize` subresource, the only way to write `spec.finalizers`.
+ * Removing the last finalizer deletes a terminating namespace.
  */
 export function finalizeNamespace(call: ObjectCall, context: ClusterContext): CallResult {
   const { object, warnings, options } = decodeWriteRequest(call, call.resource, context);

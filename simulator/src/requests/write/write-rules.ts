@@ -59,12 +59,12 @@ export function allowsUnconditionalUpdate(resource: Resource): boolean {
 export function dedupeOwners(object: JsonObject): WriteResult {
   const owners = listAt(object, "metadata", "ownerReferences").filter(isJsonObject);
   if (owners.length < 2) return { object, warnings: [] };
-  const seen = new Set<string>();
+  const seenOwnerKeys = new Set<string>();
   const duplicateUids: string[] = [];
   const uniqueOwners = owners.filter((owner) => {
     const key = canonicalText(owner);
-    if (!seen.has(key)) {
-      seen.add(key);
+    if (!seenOwnerKeys.has(key)) {
+      seenOwnerKeys.add(key);
       return true;
     }
     duplicateUids.push(textAt(owner, "uid") ?? "");

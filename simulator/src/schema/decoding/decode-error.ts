@@ -15,11 +15,11 @@ export interface DecodePosition {
 export interface DecodeError {
   readonly message: string;
   /**
-   * The message after a strategic merge patch, whose result the real server decodes with other
-   * code.
+   * The message to use after a strategic merge patch. The real server decodes that patch's result with
+   * different code, which words its errors differently.
    */
   readonly patchMessage: string;
-  /** Whether it aborts decoding, and so takes precedence over earlier errors. */
+  /** Whether this error aborts decoding in Go, and so is reported instead of any earlier error. */
   readonly isFatal: boolean;
 }
 

@@ -59,7 +59,10 @@ export function decodeCustom(object: JsonObject, schema: Schema): DecodedObject 
 interface WalkContext {
   readonly schema: Schema;
   readonly path: string;
-  /** Whether it is a resource with apiVersion, kind and metadata. */
+  /**
+   * Whether the current value is a whole Kubernetes object, with apiVersion, kind and metadata. That is
+   * the root, or an embedded resource.
+   */
   readonly isResource: boolean;
   readonly findings: DecodeFindings;
 }

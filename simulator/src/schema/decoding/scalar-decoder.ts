@@ -20,7 +20,9 @@ const INT64_MAX = 2 ** 63;
 /** Go's zero time, which counts as unset. */
 const ZERO_TIME = "0001-01-01T00:00:00";
 
-/** The position for errors of a Go type with its own `UnmarshalJSON`, which reports none. */
+/**
+ * An empty position. Errors from a Go type with its own `UnmarshalJSON` do not say where they occurred.
+ */
 const NO_POSITION: DecodePosition = { struct: "", goPath: "", path: "" };
 
 type Decode = (value: Json, schema: Schema, position: DecodePosition) => ScalarResult;
@@ -33,7 +35,9 @@ const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
   string: decodeString,
 };
 
-/** `zero: "kept"` means that a zero is serialized if it was sent. */
+/**
+ * Schemas for Go's `uint8` and `int32`. `zero: "kept"` means that a zero is serialized if it was sent.
+ */
 const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kept" } } as const;
 const BYTE_MAX = 255;
 const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
@@ -88,7 +92,8 @@ function decodeString(value: Json, schema: Schema, position: DecodePosition): Sc
 
 /** Decodes a quantity from a string or a number. */
 function decodeQuantity(value: Json): ScalarResult {
-  // "{}" stands in for any object or list, to get the parse error.
+  // An object or list is never a valid quantity. Parse "{}" in its place, to get the real server's error
+  // message.
   const parsed = parseQuantity(typeof value === "object" ? "{}" : String(value));
   if (parsed.kind === "parsed") return decodedScalar(parsed.text);
   return decodeError(fatalError(parsed.message));
@@ -164,28 +169,33 @@ export function findBase64Error(text: string): number | undefined {
   const offsets = Array.from({ length: bytes.length }, (_, index) => index).filter(
     (index) => !LINE_BREAKS.has(bytes[index] ?? ""),
   );
-  const stop = offsets.findIndex((index) => !BASE64_DIGIT.test(bytes[index] ?? ""));
-  if (stop === -1) {
+  const firstNonBase64Index = offsets.findIndex((index) => !BASE64_DIGIT.test(bytes[index] ?? ""));
+  if (firstNonBase64Index === -1) {
     const leftoverCount = offsets.length % BASE64_GROUP_LENGTH;
     return leftoverCount === 0 ? undefined : offsets.at(-leftoverCount);
   }
-  return findPaddingError(bytes, { offsets, stop });
+  return findPaddingError(bytes, { offsets, firstNonBase64Index });
 }
 
 /**
- * The offset of a padding error, or `undefined`. `offsets` has the position of each byte that is
- * not a line break. `offsets[stop]` is that of the first non-base64 character, which must start
- * valid padding.
+ * The offset of a padding error, or `undefined`. `offsets` has the position of each byte that is not a
+ * line break. `offsets[firstNonBase64Index]` is that of the first character outside the base64 alphabet,
+ * which must start valid padding.
  */
 function findPaddingError(
   bytes: string,
-  { offsets, stop }: { readonly offsets: readonly number[]; readonly stop: number },
+  {
+    offsets,
+    firstNonBase64Index,
+  }: { readonly offsets: readonly number[]; readonly firstNonBase64Index: number },
 ): number | undefined {
-  const indexInGroup = stop % BASE64_GROUP_LENGTH;
-  if (bytes[offsets[stop] ?? -1] !== "=" || indexInGroup < 2) return offsets[stop];
-  const end = stop - indexInGroup + BASE64_GROUP_LENGTH;
+  const indexInGroup = firstNonBase64Index % BASE64_GROUP_LENGTH;
+  if (bytes[offsets[firstNonBase64Index] ?? -1] !== "=" || indexInGroup < 2) {
+    return offsets[firstNonBase64Index];
+  }
+  const end = firstNonBase64Index - indexInGroup + BASE64_GROUP_LENGTH;
   if (indexInGroup === 2) {
-    const secondPaddingOffset = offsets[stop + 1];
+    const secondPaddingOffset = offsets[firstNonBase64Index + 1];
     if (secondPaddingOffset === undefined) return bytes.length;
     if (bytes[secondPaddingOffset] !== "=") return secondPaddingOffset;
   }

@@ -22,8 +22,9 @@ interface DecodeFindings {
 }
 
 /**
- * Imitates the round trip through a Go struct that every built-in object makes.
- *
+ * Imitates what happens to a built-in object when the real server decodes it into a Go struct and
+ * serializes it again: unknown fields are dropped, types are checked, and zero values are added or
+ * omitted.
  * @param path The prefix for the paths of unknown fields. Empty at the root.
  */
 export function decodeTyped(object: JsonObject, schema: Schema, path = ""): DecodedObject {
@@ -66,7 +67,10 @@ function decodeStruct(object: JsonObject, { schema, position, findings }: WalkCo
   return Object.fromEntries(serializedFields);
 }
 
-/** @returns `undefined` for null, and after an error. */
+/**
+ * Decodes one value of any type.
+ * @returns `undefined` if the value is null or has an error.
+ */
 function decodeValue(value: Json, walk: WalkContext): Json | undefined {
   const { schema, position, findings } = walk;
   if (value === null) return undefined;
@@ -163,7 +167,8 @@ function decodeNestedSchema(value: JsonObject, decode: Decode): UnionResult {
   if (type === undefined) return { value, formatError: undefined };
   const { object, decodeError } = decode(value, type);
   if (decodeError === undefined) return { value: object, formatError: undefined };
-  // Go replaces the inner position with the outer one.
+  // Go reports an error inside a nested schema at the position of the union field, so replace the
+  // position in the message.
   return {
     value: undefined,
     formatError: (position) =>

@@ -7,7 +7,10 @@ type ParsedQuantity =
     }
   | { readonly kind: "invalid"; readonly message: string };
 
-/** Up to this many digits, the real server keeps the original text of a canonical quantity. */
+/**
+ * If a quantity already looks canonical and has at most this many digits, the real server stores its
+ * original text.
+ */
 const KEPT_DIGITS_MAX = 18;
 const KEPT_BINARY_DIGITS_MAX = 15;
 
@@ -64,7 +67,11 @@ function formatBinary(amount: bigint): string {
   return `${mantissa}${BINARY_SUFFIXES[index] ?? ""}`;
 }
 
-/** Uses powers of 1000. Beyond `E` there is no suffix, and the real server wrongly writes none. */
+/**
+ * Formats a quantity with a decimal suffix or exponent, in powers of 1000. There is no suffix above `E`.
+ * The real server then writes the number without one, which changes its value, and so does this
+ * function.
+ */
 function formatDecimal(nanos: bigint, isExponent: boolean): string {
   let mantissa = nanos;
   let exponent = NANO_EXPONENT;
@@ -80,7 +87,7 @@ type Notation = "decimal" | "exponent" | "binary";
 
 interface Suffix {
   readonly notation: Notation;
-  /** The base is two for binary notation, and otherwise ten. */
+  /** The power of two (binary notation) or of ten (other notations) that the suffix stands for. */
   readonly exponent: number;
 }
 
@@ -104,7 +111,7 @@ const EXPONENT = /^[eE]([+-]?[0-9]+)$/;
 const EXPONENT_MAX = 1_000;
 const LENGTH_MAX = 1_000;
 
-/** From 10⁻⁹ upwards, in steps of 1000. */
+/** The decimal suffixes from 10⁻⁹ upwards, in steps of 1000. */
 const DECIMAL_SUFFIXES = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
 const BINARY_SUFFIXES = ["", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
 const NANO_EXPONENT = -9;
@@ -133,7 +140,7 @@ function readSuffix(text: string): Suffix | undefined {
 }
 
 interface Digits {
-  /** Without leading zeros, empty for 0. */
+  /** The digits before the decimal point, without leading zeros. Empty for 0. */
   readonly whole: string;
   readonly fraction: string;
 }

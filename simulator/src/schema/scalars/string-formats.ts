@@ -77,7 +77,7 @@ function withoutLeadingZeros(text: string): string {
  */
 export function compilePattern(pattern: string): RegExp | undefined {
   const [, flags = "", source = ""] = /^(?:\(\?([is]+)\))?(.*)$/s.exec(pattern) ?? [];
-  // Tries Unicode mode first, which rejects some escapes that RE2 allows.
+  // Try Unicode mode first. It rejects some escapes that RE2 allows, so fall back to the normal mode.
   for (const each of [`${flags}u`, flags]) {
     try {
       return new RegExp(source, each);

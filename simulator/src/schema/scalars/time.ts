@@ -24,7 +24,7 @@ interface LayoutElement {
   readonly range?: { readonly name: string; readonly min: number; readonly max: number };
 }
 
-const DATE: readonly LayoutElement[] = [
+const DATE_ELEMENTS: readonly LayoutElement[] = [
   { name: "2006", pattern: /^\d{4}/ },
   { name: "-", pattern: /^-/ },
   { name: "01", pattern: /^\d{2}/, range: { name: "month", min: 1, max: 12 } },
@@ -32,7 +32,7 @@ const DATE: readonly LayoutElement[] = [
   { name: "02", pattern: /^\d{2}/ },
 ];
 
-const CLOCK: readonly LayoutElement[] = [
+const CLOCK_ELEMENTS: readonly LayoutElement[] = [
   { name: "T", pattern: /^T/ },
   { name: "15", pattern: /^\d{1,2}/, range: { name: "hour", min: 0, max: 23 } },
   { name: ":", pattern: /^:/ },
@@ -41,25 +41,35 @@ const CLOCK: readonly LayoutElement[] = [
   { name: "05", pattern: /^\d{2}/, range: { name: "second", min: 0, max: 59 } },
 ];
 
-const ZONE: LayoutElement = { name: "Z07:00", pattern: /^(?:Z|[+-]\d{2}:\d{2})/ };
+const ZONE_ELEMENT: LayoutElement = { name: "Z07:00", pattern: /^(?:Z|[+-]\d{2}:\d{2})/ };
 
 const LAYOUTS: Readonly<
   Record<TimePrecision, { readonly text: string; readonly elements: readonly LayoutElement[] }>
 > = {
   seconds: {
     text: "2006-01-02T15:04:05Z07:00",
-    elements: [...DATE, ...CLOCK, { name: "", pattern: /^(?:[.,]\d+)?/ }, ZONE],
+    elements: [
+      ...DATE_ELEMENTS,
+      ...CLOCK_ELEMENTS,
+      { name: "", pattern: /^(?:[.,]\d+)?/ },
+      ZONE_ELEMENT,
+    ],
   },
   micros: {
     text: "2006-01-02T15:04:05.000000Z07:00",
-    elements: [...DATE, ...CLOCK, { name: ".000000", pattern: /^\.\d{6}/ }, ZONE],
+    elements: [
+      ...DATE_ELEMENTS,
+      ...CLOCK_ELEMENTS,
+      { name: ".000000", pattern: /^\.\d{6}/ },
+      ZONE_ELEMENT,
+    ],
   },
 };
 
 const MINUTES_PER_HOUR = 60;
 const MS_PER_MINUTE = 60_000;
 const ZONE_HOURS_MAX = 24;
-/** A dot and six digits. */
+/** The length of a microsecond fraction: a dot and six digits. */
 const MICROS_LENGTH = 7;
 
 /**

@@ -36,9 +36,9 @@ export function mergeItems(
   if (mergeKey === undefined) {
     throw patchError("cannot merge lists without merge key for struct");
   }
-  const { kept, changes } = applyDirectives(live.filter(isJsonObject), objects, mergeKey);
-  const merged = mergeObjects(kept, changes, { mergeKey, merge });
-  return orderItems(merged, { mergeKey, patchOrder: changes, serverOrder: kept });
+  const { keptItems, changedItems } = applyDirectives(live.filter(isJsonObject), objects, mergeKey);
+  const merged = mergeObjects(keptItems, changedItems, { mergeKey, merge });
+  return orderItems(merged, { mergeKey, patchOrder: changedItems, serverOrder: keptItems });
 }
 
 function checkTypes(live: readonly Json[], patch: readonly Json[]): void {
@@ -58,20 +58,20 @@ function applyDirectives(
   live: readonly JsonObject[],
   patch: readonly JsonObject[],
   mergeKey: string,
-): { readonly kept: readonly JsonObject[]; readonly changes: readonly JsonObject[] } {
-  const changes = patch.filter((item) => !Object.hasOwn(item, PATCH_DIRECTIVE));
+): { readonly keptItems: readonly JsonObject[]; readonly changedItems: readonly JsonObject[] } {
+  const changedItems = patch.filter((item) => !Object.hasOwn(item, PATCH_DIRECTIVE));
   const directiveItems = patch.filter((item) => Object.hasOwn(item, PATCH_DIRECTIVE));
-  const deleted = new Set(
+  const deletedKeyTexts = new Set(
     directiveItems.flatMap((item) => deletedKeys(item, mergeKey)).map((key) => canonicalText(key)),
   );
   if (directiveItems.some((item) => item[PATCH_DIRECTIVE] === "replace")) {
-    return { kept: changes, changes: [] };
+    return { keptItems: changedItems, changedItems: [] };
   }
-  const kept = live.filter((item) => {
+  const keptItems = live.filter((item) => {
     const key = item[mergeKey];
-    return key === undefined || !deleted.has(canonicalText(key));
+    return key === undefined || !deletedKeyTexts.has(canonicalText(key));
   });
-  return { kept, changes };
+  return { keptItems, changedItems };
 }
 
 function deletedKeys(item: JsonObject, mergeKey: string): readonly Json[] {
@@ -111,14 +111,17 @@ function mergeObjects(
   return merged;
 }
 
-/** Identifies the items of a merged list. */
+/** How the items of a merged list are identified. */
 interface ItemIdentity {
-  /** `undefined` for scalars, which are their own key. */
+  /**
+   * The name of the field that identifies an item. `undefined` in a list of scalars, where the value is
+   * the key.
+   */
   readonly mergeKey: string | undefined;
 }
 
 interface Orders extends ItemIdentity {
-  /** Items of the patch in their order, or `$setElementOrder`. */
+  /** The order that the patch asks for: its `$setElementOrder` list, or else its items. */
   readonly patchOrder: readonly Json[];
   /** The live items, in their order. */
   readonly serverOrder: readonly Json[];
@@ -177,7 +180,10 @@ function directiveOf(item: Json | undefined): Json | undefined {
 
 interface IndexedItem {
   readonly item: Json;
-  /** The item's index in the reference order, or -1. */
+  /**
+   * The item's index in the list that it is sorted by (the patch order or the live order), or -1 if it
+   * is not in that list.
+   */
   readonly index: number;
 }
 
@@ -276,9 +282,10 @@ function hasKey(item: Json, mergeKey: string | undefined): boolean {
 }
 
 /**
- * The live order that `$setElementOrder` is merged with. The real server deletes and appends within
- * the live slice's backing array, and then reads the original slice again. A new item therefore
- * takes the slot that a delete freed at the end, and a renamed container sorts last.
+ * The order of the live items as the real server sees it when it applies `$setElementOrder`. This
+ * imitates a quirk of its Go code: it deletes and appends items in place, in the live slice's backing
+ * array, and then reads the original slice again. A new item therefore takes the slot that a delete
+ * freed at the end, so a renamed container sorts last.
  */
 export function serverOrder(
   live: readonly Json[],
@@ -294,7 +301,7 @@ export function serverOrder(
   });
   if (items.some((item) => item[PATCH_DIRECTIVE] === "replace")) return backingArray;
   return afterAdditions(backingArray, length, {
-    added: items.filter((item) => item[PATCH_DIRECTIVE] === undefined),
+    addedItems: items.filter((item) => item[PATCH_DIRECTIVE] === undefined),
     mergeKey,
   });
 }
@@ -322,15 +329,21 @@ function afterDeletes(
     }
     indices.delete(key);
   }
-  const kept = live.filter((_, index) => !deletedIndices.has(index));
-  return { backingArray: [...kept, ...staleTail.toReversed()], length: kept.length };
+  const keptItems = live.filter((_, index) => !deletedIndices.has(index));
+  return { backingArray: [...keptItems, ...staleTail.toReversed()], length: keptItems.length };
 }
 
-/** Imitates appending to that slice, within its original length. */
+/**
+ * Imitates appending to the Go slice that `afterDeletes` left. New items overwrite the stale ones at the
+ * end of the backing array, and those that do not fit are not seen.
+ */
 function afterAdditions(
   backingArray: readonly Json[],
   initialLength: number,
-  { added, mergeKey }: { readonly added: readonly JsonObject[]; readonly mergeKey: string },
+  {
+    addedItems,
+    mergeKey,
+  }: { readonly addedItems: readonly JsonObject[]; readonly mergeKey: string },
 ): readonly Json[] {
   const result = [...backingArray];
   const existingKeys = new Set(
@@ -340,7 +353,7 @@ function afterAdditions(
       .map((item) => mergeKeyString(item, mergeKey)),
   );
   let length = initialLength;
-  for (const item of added) {
+  for (const item of addedItems) {
     const keyString = mergeKeyString(item, mergeKey);
     if (length >= result.length) break;
     if (existingKeys.has(keyString)) continue;

@@ -75,7 +75,10 @@ interface FieldPatch {
   readonly schema: Schema;
 }
 
-/** Applies each `$setElementOrder/…`, and returns the fields that it has merged. */
+/**
+ * Merges and orders each list for which the patch has a `$setElementOrder/…` directive. Returns the
+ * names of those fields, so that the caller does not merge them again.
+ */
 function orderLists(
   fields: Map<string, Json>,
   patch: JsonObject,
@@ -182,7 +185,10 @@ function mergeList(live: readonly Json[], patch: readonly Json[], field: Schema)
   });
 }
 
-/** A field's patch strategy other than `retainKeys`, which applies wherever a patch uses it. */
+/**
+ * A field's patch strategy: `merge`, `replace` or none. `retainKeys` is skipped, because a `$retainKeys`
+ * directive is applied whether or not the field declares that strategy.
+ */
 function strategyOf({ patchStrategies }: Schema): string | undefined {
   return patchStrategies.find((each) => each !== "retainKeys");
 }

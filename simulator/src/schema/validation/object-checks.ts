@@ -30,12 +30,11 @@ const CEL_RULES_SKIPPED_ERROR: FieldError = {
 };
 
 /**
- * Validates a custom object against its schema, with the real server's messages and order. An
- * object's fields, whose order is random there, follow the schema. CEL rules
- * (`x-kubernetes-validations`) are not evaluated.
- *
+ * Validates a custom object against its schema, with the real server's messages and order. The real
+ * server checks an object's fields in random order; here they are checked in the schema's order. CEL
+ * rules (`x-kubernetes-validations`) are not evaluated.
  * @see
- * https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
+https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#validation
  */
 export function validateCustomResource(object: JsonObject, schema: Schema): readonly FieldError[] {
   const errors = [
@@ -59,7 +58,7 @@ function hasCelRules(schema: Schema): boolean {
   return childSchemas.some((each) => each !== undefined && hasCelRules(each));
 }
 
-/** A DNS-1035 label. */
+/** Matches a valid kind in lower case, which must be a DNS-1035 label. */
 const KIND = /^[a-z]([-a-z0-9]*[a-z0-9])?$/;
 const KIND_LENGTH_MAX = 63;
 const INVALID_KIND_MESSAGE =

@@ -17,8 +17,8 @@ export function checkType(value: Json, schema: Schema, path: string): readonly F
   const actual = typeOf(value);
   if (schema.type === "any" || (value === null && schema.isNullable)) return [];
   if (value !== null && isCheckedFormat(schema.format)) {
-    // As on the real server, a list is accepted where a formatted string is expected. The error
-    // names other values by their format instead of their type.
+    // As on the real server, a list is accepted where a formatted string is expected. For any other
+    // value, the error names its format (such as `int64`) instead of its type.
     if (typeof value === "string" || isJsonList(value)) return [];
     return [wrongTypeError(path, { expected: schema.format, actual: formatOf(value) })];
   }

@@ -21,18 +21,21 @@ export function checkValue(value: Json, schema: Schema, path: string): CheckResu
   const branches = checkBranches(schema.rules, path, (branch) =>
     checkValue(value, fromOpenApiSchema(branch), path),
   );
-  const inner = checkByType(value, schema, path);
+  const contentResult = checkByType(value, schema, path);
   const typeMatchCount = schema.type === "any" ? 0 : 1;
   return {
     errors: [
       ...typeErrors,
       ...branches.errors,
-      ...(isJsonObject(value) ? [] : inner.errors),
+      ...(isJsonObject(value) ? [] : contentResult.errors),
       ...enumErrors,
-      ...(isJsonObject(value) ? inner.errors : []),
+      ...(isJsonObject(value) ? contentResult.errors : []),
     ],
     checkCount:
-      typeMatchCount + (typeErrors.length === 0 ? 1 : 0) + branches.checkCount + inner.checkCount,
+      typeMatchCount +
+      (typeErrors.length === 0 ? 1 : 0) +
+      branches.checkCount +
+      contentResult.checkCount,
   };
 }
 
@@ -68,7 +71,7 @@ function checkObject(object: JsonObject, schema: Schema, path: string): CheckRes
   const size = Object.keys(object).length;
   const min = numberAt(rules, "minProperties") ?? 0;
   const max = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
-  const missing = schema.required.filter((name) => !Object.hasOwn(object, name));
+  const missingFields = schema.required.filter((name) => !Object.hasOwn(object, name));
   return mergeResults([
     tooFew(size < min, { path, size, min, noun: "properties" }),
     tooMany(size > max, { path, size, max }),
@@ -83,24 +86,27 @@ function checkObject(object: JsonObject, schema: Schema, path: string): CheckRes
         ? NOTHING_CHECKED
         : checkProperty(value, field, childPath(path, name));
     }),
-    { errors: missing.map((name) => required(childPath(path, name))), checkCount: 0 },
+    { errors: missingFields.map((name) => required(childPath(path, name))), checkCount: 0 },
   ]);
 }
 
 /**
- * Validates a declared property. Metadata was decoded as a built-in type, so only the CRD's extra
- * constraints on names apply to it.
+ * Validates a declared property. The only property with a Go type is `metadata`. It was already decoded
+ * as a built-in type, so only the CRD's extra constraints on `name` and `generateName` are checked.
  */
 function checkProperty(value: Json, field: Schema, path: string): CheckResult {
   if (field.go === undefined) return checkValue(value, field, path);
   if (!isJsonObject(value)) return NOTHING_CHECKED;
   return mergeResults(
-    [...field.properties].map(([name, inner]) => {
-      // `first` is the value of a metadata field, and `inner` is its schema.
-      const first = value[name];
-      const hasRules = Object.keys(inner.rules).length > 0;
-      if (first === undefined || !hasRules) return NOTHING_CHECKED;
-      return checkValue(first, { ...inner, properties: new Map() }, childPath(path, name));
+    [...field.properties].map(([name, metadataSchema]) => {
+      const metadataValue = value[name];
+      const hasRules = Object.keys(metadataSchema.rules).length > 0;
+      if (metadataValue === undefined || !hasRules) return NOTHING_CHECKED;
+      return checkValue(
+        metadataValue,
+        { ...metadataSchema, properties: new Map() },
+        childPath(path, name),
+      );
     }),
   );
 }
@@ -133,8 +139,8 @@ function tooMany(
 interface CheckResult {
   readonly errors: readonly FieldError[];
   /**
-   * The number of checks that ran. If all branches fail, the real server reports the branch with
-   * the most.
+   * The number of checks that ran. If every branch of an `anyOf` or `oneOf` fails, the real server
+   * reports the errors of the branch with the most checks.
    */
   readonly checkCount: number;
 }
@@ -171,27 +177,29 @@ function branchesOf(rules: JsonObject, keyword: string): readonly JsonObject[] {
 }
 
 function checkAnyOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.find(hasPassed);
-  if (branches.length === 0 || passed !== undefined) return passed ?? NOTHING_CHECKED;
+  const passedBranch = branches.find(hasPassed);
+  if (branches.length === 0 || passedBranch !== undefined) return passedBranch ?? NOTHING_CHECKED;
   return withBestBranch(branches, schemaError(path, "must validate at least one schema (anyOf)"));
 }
 
 function checkOneOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.filter(hasPassed);
-  if (branches.length === 0 || passed.length === 1) return passed[0] ?? NOTHING_CHECKED;
+  const passedBranches = branches.filter(hasPassed);
+  if (branches.length === 0 || passedBranches.length === 1) {
+    return passedBranches[0] ?? NOTHING_CHECKED;
+  }
   const text = "must validate one and only one schema (oneOf).";
-  if (passed.length === 0) {
+  if (passedBranches.length === 0) {
     return withBestBranch(branches, schemaError(path, `${text} Found none valid`));
   }
-  const detail = `${text} Found ${passed.length} valid alternatives`;
+  const detail = `${text} Found ${passedBranches.length} valid alternatives`;
   return { errors: [schemaError(path, detail)], checkCount: 0 };
 }
 
 function checkAllOf(branches: readonly CheckResult[], path: string): CheckResult {
-  const passed = branches.filter(hasPassed);
-  const noneSuffix = passed.length === 0 ? ". None validated" : "";
+  const passedBranches = branches.filter(hasPassed);
+  const noneSuffix = passedBranches.length === 0 ? ". None validated" : "";
   const detail = `must validate all the schemas (allOf)${noneSuffix}`;
-  const allPassed = passed.length === branches.length;
+  const allPassed = passedBranches.length === branches.length;
   return {
     errors: [
       ...branches.flatMap((branch) => branch.errors),
@@ -201,19 +209,28 @@ function checkAllOf(branches: readonly CheckResult[], path: string): CheckResult
   };
 }
 
-/** Adds the errors of the branch with the most checks. The first wins a tie. */
-function withBestBranch(branches: readonly CheckResult[], first: FieldError): CheckResult {
+/**
+ * The result when no branch passed: `combinatorError`, followed by the errors of the branch with the
+ * most checks. The earlier branch wins a tie.
+ */
+function withBestBranch(
+  branches: readonly CheckResult[],
+  combinatorError: FieldError,
+): CheckResult {
   const best = branches.reduce((bestSoFar, branch) =>
     branch.checkCount > bestSoFar.checkCount ? branch : bestSoFar,
   );
-  return { errors: [first, ...best.errors], checkCount: best.checkCount };
+  return { errors: [combinatorError, ...best.errors], checkCount: best.checkCount };
 }
 
 function hasPassed(branch: CheckResult): boolean {
   return branch.errors.length === 0;
 }
 
-/** An error of `anyOf`, `oneOf`, `allOf` or `not`, which has its path only in the message. */
+/**
+ * An error of `anyOf`, `oneOf`, `allOf` or `not`. The real server gives it the field `<nil>`, and puts
+ * the path in the message.
+ */
 function schemaError(path: string, text: string): FieldError {
   return invalid("<nil>", "", `"${path}" ${text}`);
 }

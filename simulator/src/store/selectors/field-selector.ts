@@ -107,7 +107,7 @@ const POD_FIELDS: Readonly<Record<string, ReadField>> = {
   "spec.hostNetwork": booleanField("spec", "hostNetwork"),
   "status.phase": stringField("status", "phase"),
   "status.podIP": podIp,
-  // The real server accepts this field but never sets it.
+  // The real server accepts this field in selectors, but always compares it as an empty string.
   "status.podIPs": () => "",
   "status.nominatedNodeName": stringField("status", "nominatedNodeName"),
 };

@@ -7,7 +7,7 @@ import { badRequest, type StatusError } from "../../base/status-error.ts";
 interface LabelRequirement {
   readonly key: string;
   readonly operator: "in" | "notin" | "exists" | "absent" | ">" | "<";
-  /** Sorted. It is empty for `exists` and `absent`. */
+  /** The values to compare with, sorted. The list is empty for `exists` and `absent`. */
   readonly values: readonly string[];
 }
 
@@ -45,7 +45,7 @@ function matchesRequirement(
   }
 }
 
-/** A whole number that fits into 64 bits. */
+/** Whether the text is an integer that fits into 64 bits. */
 function isInt64(text: string): boolean {
   if (!/^[-+]?\d+$/.test(text)) return false;
   const value = BigInt(text);

@@ -12,7 +12,7 @@ export interface Column {
   readonly type: string;
   readonly format: string;
   readonly description: string;
-  /** 0 is always shown, 1 with `-o wide`. */
+  /** A column of priority 0 is always shown, and one of priority 1 only with `-o wide`. */
   readonly priority: number;
   /** Computes the cell. `now` is in epoch milliseconds. */
   readonly cell: (object: JsonObject, now: number) => Json;
@@ -39,17 +39,17 @@ export const NAME_COLUMN = column("Name", stringCell("metadata", "name"), { form
 
 export const AGE_COLUMN = column("Age", ageCell("metadata", "creationTimestamp"));
 
-/** The text at a path, empty when there is none. */
+/** A cell that shows the string at a path, or an empty string if there is none. */
 export function stringCell(...path: readonly string[]): Cell {
   return (object) => textAt(object, ...path) ?? "";
 }
 
-/** The number at a path, 0 when there is none. */
+/** A cell that shows the number at a path, or 0 if there is none. */
 export function countCell(...path: readonly string[]): Cell {
   return (object) => numberAt(object, ...path) ?? 0;
 }
 
-/** The age of the timestamp at a path. */
+/** A cell that shows the age of the timestamp at a path. */
 export function ageCell(...path: readonly string[]): Cell {
   return (object, now) => ageSince(textAt(object, ...path), now);
 }

@@ -1,29 +1,29 @@
-const SECOND = 1000;
-const MINUTE = 60 * SECOND;
-const HOUR = 60 * MINUTE;
-const DAY = 24 * HOUR;
-const YEAR = 365 * DAY;
+const SECOND_MS = 1000;
+const MINUTE_MS = 60 * SECOND_MS;
+const HOUR_MS = 60 * MINUTE_MS;
+const DAY_MS = 24 * HOUR_MS;
+const YEAR_MS = 365 * DAY_MS;
 
-const SECONDS: Unit = { ms: SECOND, suffix: "s" };
-const MINUTES: Unit = { ms: MINUTE, suffix: "m" };
-const HOURS: Unit = { ms: HOUR, suffix: "h" };
-const DAYS: Unit = { ms: DAY, suffix: "d" };
-const YEARS: Unit = { ms: YEAR, suffix: "y" };
+const SECONDS: Unit = { ms: SECOND_MS, suffix: "s" };
+const MINUTES: Unit = { ms: MINUTE_MS, suffix: "m" };
+const HOURS: Unit = { ms: HOUR_MS, suffix: "h" };
+const DAYS: Unit = { ms: DAY_MS, suffix: "d" };
+const YEARS: Unit = { ms: YEAR_MS, suffix: "y" };
 
 /**
- * The units to show, by duration. The first matching row applies. A second unit is omitted if its
- * count is 0.
+ * The units to show, by duration. The first matching row applies. If a row has two units, the smaller
+ * one is omitted when its count is 0.
  */
 const UNITS_BY_DURATION: readonly { readonly belowMs: number; readonly units: readonly Unit[] }[] =
   [
-    { belowMs: 2 * MINUTE, units: [SECONDS] },
-    { belowMs: 10 * MINUTE, units: [MINUTES, SECONDS] },
-    { belowMs: 3 * HOUR, units: [MINUTES] },
-    { belowMs: 8 * HOUR, units: [HOURS, MINUTES] },
-    { belowMs: 2 * DAY, units: [HOURS] },
-    { belowMs: 8 * DAY, units: [DAYS, HOURS] },
-    { belowMs: 2 * YEAR, units: [DAYS] },
-    { belowMs: 8 * YEAR, units: [YEARS, DAYS] },
+    { belowMs: 2 * MINUTE_MS, units: [SECONDS] },
+    { belowMs: 10 * MINUTE_MS, units: [MINUTES, SECONDS] },
+    { belowMs: 3 * HOUR_MS, units: [MINUTES] },
+    { belowMs: 8 * HOUR_MS, units: [HOURS, MINUTES] },
+    { belowMs: 2 * DAY_MS, units: [HOURS] },
+    { belowMs: 8 * DAY_MS, units: [DAYS, HOURS] },
+    { belowMs: 2 * YEAR_MS, units: [DAYS] },
+    { belowMs: 8 * YEAR_MS, units: [YEARS, DAYS] },
     { belowMs: Number.POSITIVE_INFINITY, units: [YEARS] },
   ];
 
@@ -33,11 +33,11 @@ interface Unit {
 }
 
 /**
- * Formats milliseconds as kubectl does: `5m32s`, `2d3h`. Clock skew of under two seconds shows as
- * `0s`.
+ * Formats milliseconds as kubectl does: `5m32s`, `2d3h`. A negative duration of under two seconds counts
+ * as clock skew, and shows as `0s`.
  */
 export function humanDuration(ms: number): string {
-  if (Math.trunc(ms / SECOND) < -1) return "<invalid>";
+  if (Math.trunc(ms / SECOND_MS) < -1) return "<invalid>";
   if (ms < 0) return "0s";
   const units = UNITS_BY_DURATION.find(({ belowMs }) => ms < belowMs)?.units ?? [];
   let remainingMs = ms;

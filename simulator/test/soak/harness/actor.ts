@@ -10,7 +10,7 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
 
-/** One request and its response in a transcript. */
+/** One request and its response. A transcript is the list of exchanges of one scenario on one server. */
 export interface Exchange {
   readonly request: string;
   readonly status: number;
@@ -93,7 +93,10 @@ export interface Query {
   readonly [parameter: string]: string | undefined;
 }
 
-/** Runs a scenario against one server and records its responses. */
+/**
+ * The client that a test scenario uses. It sends requests to one server, and records the responses in
+ * `exchanges`, so that they can be compared with those of the other server.
+ */
 export class Actor {
   readonly #address: KubeAddress;
   readonly #namespace: string;
@@ -147,13 +150,17 @@ export class Actor {
     return this.send({ method: "DELETE", path, body: options });
   }
 
-  /** Records the first `count` events of a watch. `meanwhile` runs after the watch has started. */
+  /**
+   * Records the first `count` events of a watch. `meanwhile` runs after the watch has started, to cause
+   * those events.
+   */
   async watch(
     path: string,
     options: { readonly count: number; readonly meanwhile?: () => Promise<void> },
   ): Promise<void> {
     const response = await this.#request({ method: "GET", path });
-    // The response is destroyed midway, which both streams report as an error.
+    // The response is destroyed once it has enough events. The body and the line reader both report that
+    // as an error, which is ignored.
     response.body.on("error", () => {});
     await options.meanwhile?.();
     const events: Json[] = [];

@@ -5,7 +5,10 @@ import { Actor, type Exchange } from "./actor.ts";
 import { normalizeTranscript } from "./normalize-transcript.ts";
 import type { Scenario } from "./scenario.ts";
 
-/** Both servers, without controllers; all tests share them. */
+/**
+ * The addresses of a real API server and an embedded one. Neither has controllers, and all tests share
+ * them.
+ */
 interface BothServers {
   readonly real: KubeAddress;
   readonly embedded: KubeAddress;
@@ -31,10 +34,13 @@ export function describeBoth(title: string, body: (servers: () => BothServers) =
  */
 export function compareScenarios(suite: string, scenarios: readonly Scenario[]): void {
   describeBoth(suite, (servers) => {
-    test.concurrent.each(scenarios)("$title", async ({ title, run }) => {
-      const { real, embedded } = await runOnBoth({ title: `${suite}: ${title}`, run }, servers());
-      expect(embedded).toEqual(real);
-    });
+    test.concurrent.each(scenarios)(
+      "responds like the real server: $title",
+      async ({ title, run }) => {
+        const { real, embedded } = await runOnBoth({ title: `${suite}: ${title}`, run }, servers());
+        expect(embedded).toEqual(real);
+      },
+    );
   });
 }
 
@@ -59,7 +65,8 @@ async function runScenario(
   const actor = new Actor(address, name);
   await run(actor);
   const transcript = normalizeTranscript(actor.exchanges);
-  // Frees the cluster IPs, because all scenarios share about two hundred.
+  // Delete the scenario's Services to free their cluster IPs, because all scenarios share about two
+  // hundred addresses.
   await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
   return transcript;
 }

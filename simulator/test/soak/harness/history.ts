@@ -4,16 +4,16 @@ import { identityOf } from "../objects/objects.ts";
 import type { Actor } from "./actor.ts";
 
 /**
- * One write in a random sequence of writes. `content` and `status` are whole objects with the name
- * `x`.
+ * One write in a history, which is a random sequence of writes to one object named `x`. It has the input
+ * for every verb, and `verb` decides which input is sent.
  */
 export interface Write {
   readonly manager: string;
   readonly verb: Verb;
   readonly content: JsonObject;
-  /** The object's identity and status only. */
+  /** The body of a status write: only the object's apiVersion, kind, name and status. */
   readonly status: JsonObject;
-  /** A JSON patch. */
+  /** The operations to send if `verb` is `json`. */
   readonly operations: readonly JsonObject[];
   readonly replicas: number;
 }
@@ -81,7 +81,10 @@ async function send(actor: Actor, write: Write): Promise<unknown> {
   }
 }
 
-/** Reads, changes and writes back with the resource version that was read, as a client does. */
+/**
+ * Sends a PUT of `content` with the object's current resourceVersion, as a client's read-modify-write
+ * does.
+ */
 async function update(actor: Actor, content: JsonObject, as: string): Promise<unknown> {
   const resourceVersion = resourceVersionOf(await actor.get(content));
   const metadata = { ...objectAt(content, "metadata"), resourceVersion };

@@ -34,14 +34,23 @@ const TIME = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d+)?Z/g;
 /** A YAML error's description, which differs between the two parsers. */
 const YAML_ERROR = /(yaml: line \d+: )[^()\n]+(?=$| \()/g;
 
-/** The diff of Go structs that the real server prints for a forbidden update of a pod's spec. */
+/**
+ * The diff of Go structs that the real server adds to the error for a forbidden update of a pod's spec.
+ * The embedded cluster has no such diff.
+ */
 const STRUCT_DIFF = /\n@@ -\d+(?:,\d+)? \+\d+(?:,\d+)? @@(?:\n[ +@-][^\n]*|\n(?=\n[ +@-]))*\n?/g;
 /** A location in the Kubernetes source, which depends on how the server was built. */
 const SOURCE_LOCATION = /pkg\/[\w/]+\/scheme\.go:\d+/g;
-/** An object in a message; the real server shows its own structs, whose fields have other names. */
+/**
+ * An object that an error message shows. It is not compared, because the real server shows its internal
+ * Go structs, whose fields have other names.
+ */
 const INLINE_OBJECT = /(?<=Invalid value: )\{.*?\}(?=: )/g;
 
-/** An object as a quoted JSON string, whose keys are in the order of the Go struct. */
+/**
+ * An object that an error message quotes as a JSON string. The real server orders its keys as in the Go
+ * struct, so they are sorted before the comparison.
+ */
 const QUOTED_OBJECT = /"\{(?:[^"\\]|\\.)*\}"/g;
 
 /** The fields whose whole value is chosen by the server, with their placeholder's category. */
@@ -53,9 +62,12 @@ const SERVER_ASSIGNED_FIELDS: ReadonlyMap<string, string> = new Map([
   ["nodePort", "port"],
   ["healthCheckNodePort", "port"],
 ]);
-/** Categories of values that two objects may share by chance. */
+/**
+ * Cluster IPs and node ports are allocated at random, so two objects may get the same value by chance.
+ * Their placeholders are therefore numbered per object.
+ */
 const PER_OBJECT_CATEGORIES: readonly string[] = ["ip", "port"];
-/** Continue tokens and resource versions from earlier responses. */
+/** Query parameters whose values come from earlier responses, and so differ between the servers. */
 const SERVER_ASSIGNED_QUERY = /\b(continue|resourceVersion)=[^&]{2,}/g;
 /** Values of the server-assigned fields that are not random. */
 const FIXED_VALUES: readonly string[] = ["", "None", "0"];
@@ -79,7 +91,7 @@ export function normalizeTranscript(exchanges: readonly Exchange[]): readonly Ex
         isPersisted: !each.request.includes("dryRun="),
       }),
     ),
-    // The real server orders warnings by the fields of its Go structs.
+    // Sort the warnings, because the real server orders them by the fields of its Go structs.
     warnings: each.warnings.map((text) => normalizeText(text, placeholders)).toSorted(compareJson),
   }));
 }
@@ -92,7 +104,7 @@ interface NormalizeContext {
   readonly objectUid: string;
   /** The index of the response. */
   readonly responseIndex: number;
-  /** False in a dry run, whose values are not really allocated. */
+  /** False in a dry run, whose cluster IPs and node ports are not really allocated. */
   readonly isPersisted: boolean;
 }
 
@@ -100,7 +112,7 @@ function normalize(value: Json, context: NormalizeContext): Json {
   const { placeholders, field } = context;
   if (isJsonList(value)) {
     const items = value.map((item) => normalize(item, context));
-    // The server orders the entries by time, which differs between the two servers.
+    // Sort `managedFields`. A server orders its entries by time, which differs between the two servers.
     return field === "managedFields" ? items.toSorted(compareJson) : items;
   }
   if (isJsonObject(value)) {
@@ -116,7 +128,7 @@ function normalize(value: Json, context: NormalizeContext): Json {
       ]),
     );
   }
-  // The real server's descriptions are its API documentation.
+  // Descriptions are not compared, because only the real server includes its API documentation.
   if (field === "description") return "<description>";
   const category = FIXED_VALUES.includes(String(value))
     ? undefined
@@ -135,8 +147,8 @@ function placeholderFor(category: string, value: string, context: NormalizeConte
 }
 
 /**
- * Blanks the resource version of a list or bookmark. It is server-wide, so other tests change it
- * too.
+ * Blanks the resourceVersion of a list or bookmark. It counts all writes to the server, including those
+ * of concurrent tests.
  */
 function withoutListVersion(value: JsonObject): JsonObject {
   const kind = value["kind"];
@@ -153,7 +165,9 @@ function normalizeText(text: string, placeholders: Placeholders): string {
   for (const [category, pattern] of RANDOM_VALUE_PATTERNS) {
     result = result.replaceAll(pattern, (match) => placeholders.forValue(category, match));
   }
-  result = result.replaceAll(QUOTED_OBJECT, (quoted) => quotedKeysInOrder(quoted, placeholders));
+  result = result.replaceAll(QUOTED_OBJECT, (quoted) =>
+    normalizeQuotedObject(quoted, placeholders),
+  );
   return result
     .replaceAll(STRUCT_DIFF, "")
     .replaceAll(SOURCE_LOCATION, "<scheme>")
@@ -163,7 +177,7 @@ function normalizeText(text: string, placeholders: Placeholders): string {
     .replaceAll(YAML_ERROR, "$1<reason>");
 }
 
-function quotedKeysInOrder(quoted: string, placeholders: Placeholders): string {
+function normalizeQuotedObject(quoted: string, placeholders: Placeholders): string {
   try {
     const text: unknown = JSON.parse(quoted);
     const object = z.json().parse(JSON.parse(String(text)));

@@ -5,8 +5,8 @@ import type { Verb, Write } from "./history.ts";
 
 const WRITE_COUNT = 20;
 /**
- * The replica counts of scale writes. The range is wide to avoid repeats: whether the real server
- * stores a repeated write depends on the current second.
+ * The replica counts of scale writes. The range is wide so that a count rarely repeats. The real server
+ * stores a repeated write only if a new second has begun, which would make the result depend on timing.
  */
 const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;
@@ -28,7 +28,7 @@ const WEIGHTS: Readonly<Record<Verb, number>> = {
 };
 const OPERATIONS = ["add", "add", "replace", "replace", "remove", "test", "copy", "move"] as const;
 
-/** Twenty writes by four managers to one object. */
+/** Generates a history: twenty random writes by four field managers to one object. */
 export function historyOf(kind: KindContent): fc.Arbitrary<readonly Write[]> {
   const write = fc.record({
     manager: fc.constantFrom(...MANAGERS),

@@ -1,6 +1,9 @@
 import type { Actor } from "./actor.ts";
 
-/** Requests that are sent to both servers, in a namespace of their own (`$ns`). */
+/**
+ * A test case: requests that are sent to both the real API server and the embedded one. Each scenario
+ * has its own namespace, for which `$ns` stands in paths and bodies.
+ */
 export interface Scenario {
   readonly title: string;
   readonly run: (actor: Actor) => Promise<void>;

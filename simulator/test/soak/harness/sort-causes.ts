@@ -5,7 +5,10 @@ import {
   type Json,
 } from "../../../../src/core/model/object/json.ts";
 
-/** Matches before each manager of a conflict, and before each error of a list. */
+/**
+ * Matches the positions at which a `Status` message is split into its causes: before each manager of an
+ * apply conflict, and before each error of a list of field errors.
+ */
 const NEXT_CAUSE =
   /(?=conflicts? with ")|(?<=\[|, )(?=[^\s,]+: (?:Invalid|Required|Unsupported|Forbidden|Duplicate|Too|Not) )/;
 

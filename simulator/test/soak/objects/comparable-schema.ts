@@ -1,8 +1,8 @@
 import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
 
 /**
- * The keywords that are not compared: descriptions, Go's zero values, and those that the embedded
- * cluster omits; see docs/development/embedded-cluster.md.
+ * The schema keywords that are not compared: `description`, `default` (which holds Go's zero values),
+ * and those that the embedded cluster omits; see docs/development/embedded-cluster.md.
  */
 const IGNORED_KEYWORDS: readonly string[] = [
   "description",
@@ -36,8 +36,8 @@ export function comparableSchema(schema: Json): Json {
 }
 
 /**
- * Reduces the value of one schema keyword. Keys under `properties` are all kept, because a field
- * may be called `description`.
+ * Applies `comparableSchema` to the value of one keyword. The keys under `properties` are field names
+ * and are all kept, because a field may be called `description`.
  */
 function comparableKeyword(key: string, value: Json): Json {
   if (key !== "properties" || !isJsonObject(value)) return comparableSchema(value);

@@ -1,10 +1,10 @@
 import * as fc from "fast-check";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
 
-/** A value out of only two, so that managers often agree. */
+/** A random field value. There are only two, so that different managers often write the same value. */
 export const VALUE: fc.Arbitrary<string> = fc.constantFrom("1", "2");
 
-/** Labels and annotations, and occasionally finalizers. */
+/** Random labels and annotations, and occasionally finalizers. */
 export function metadataParts(): fc.Arbitrary<JsonObject> {
   return fc
     .record({
@@ -18,8 +18,8 @@ export function metadataParts(): fc.Arbitrary<JsonObject> {
 }
 
 /**
- * Labels and finalizers without null or empty values: see docs/development/embedded-cluster.md,
- * CRDs.
+ * Random labels and finalizers without null or empty values. For custom resources, the servers are known
+ * to treat those differently: see the row "CRDs" in docs/development/embedded-cluster.md.
  */
 export function plainMetadata(): fc.Arbitrary<JsonObject> {
   return fc
@@ -36,14 +36,14 @@ export function plainMetadata(): fc.Arbitrary<JsonObject> {
     .map(omitUndefined);
 }
 
-/** A map with some of the keys. Each has one of two values or, rarely, null. */
+/** A random map with some of the keys. Each key has the value "1", "2" or, rarely, null. */
 export function mapOf(...keys: readonly string[]): fc.Arbitrary<JsonObject> {
   return fc
     .record(Object.fromEntries(keys.map((key) => [key, optional(orNull(VALUE))] as const)))
     .map(omitUndefined);
 }
 
-/** Items for some of the names, in any order. */
+/** A random list with an item for at least one of the names, in any order. */
 export function listOf<T>(
   names: readonly string[],
   item: (name: string) => fc.Arbitrary<T>,

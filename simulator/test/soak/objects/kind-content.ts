@@ -4,9 +4,12 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 /** Generators of random writes to objects of one kind. */
 export interface KindContent {
   readonly title: string;
-  /** Whole objects with the name `x`. */
+  /** Generates whole objects with the name `x`. */
   readonly content: fc.Arbitrary<JsonObject>;
-  /** Identity and status; `undefined` for a kind without the subresource. */
+  /**
+   * Generates objects with only apiVersion, kind, name and status. `undefined` for a kind without a
+   * status subresource.
+   */
   readonly status: fc.Arbitrary<JsonObject> | undefined;
   /** Paths for JSON patches. They need not exist in the object. */
   readonly pointers: readonly string[];

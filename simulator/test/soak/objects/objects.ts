@@ -78,7 +78,10 @@ export function job(spec: JsonObject = {}): JsonObject {
   };
 }
 
-/** Only the object's identity, as the base of an applied configuration. */
+/**
+ * An object with only the apiVersion and kind of `object`, the name `x`, and `extraFields`. It is for
+ * applies that set just a few fields.
+ */
 export function identityOf(object: JsonObject, extraFields: JsonObject = {}): JsonObject {
   const { apiVersion = "", kind = "" } = object;
   return { apiVersion, kind, metadata: { name: "x" }, ...extraFields };

@@ -103,14 +103,14 @@ export const WIDGETS: KindContent = {
         })
         .map(omitUndefined),
     })
-    .map(({ metadata, spec }) => randomWriteWidget({ metadata: { name: "x", ...metadata }, spec })),
-  status: mapOf("a", "b").map((status) => randomWriteWidget({ metadata: { name: "x" }, status })),
+    .map(({ metadata, spec }) => historyWidget({ metadata: { name: "x", ...metadata }, spec })),
+  status: mapOf("a", "b").map((status) => historyWidget({ metadata: { name: "x" }, status })),
   pointers: ["/spec", "/spec/set/0", "/spec/keyed/-", "/spec/keyed/0/value", "/spec/open/a"],
   values: ["a", "z", { name: "c" }, { name: "d", value: "1" }, {}],
   hasScale: false,
 };
 
-function randomWriteWidget(extraFields: JsonObject): JsonObject {
+function historyWidget(extraFields: JsonObject): JsonObject {
   return { ...identityOf(widget({})), apiVersion: "histories.example.com/v1", ...extraFields };
 }
 

@@ -15,7 +15,10 @@ import { deployment, identityOf, pod, workload } from "./objects.ts";
 
 const CONTAINERS = "/spec/template/spec/containers";
 
-/** Deployments of one to three containers with environments, arguments, ports and volumes. */
+/**
+ * Random Deployments of one to three containers, with environment variables, arguments, ports and
+ * volumes.
+ */
 export const DEPLOYMENTS: KindContent = {
   title: "Deployments",
   content: workloads(({ containers, metadata, pod: podSpec, ...spec }) =>
@@ -126,7 +129,9 @@ function container(name: string): fc.Arbitrary<JsonObject> {
     .map(omitUndefined);
 }
 
-/** A random `env` list. It sometimes has a duplicate name, which only an update can introduce. */
+/**
+ * A random `env` list. It sometimes has a duplicate name, which an update accepts and an apply rejects.
+ */
 function environment(): fc.Arbitrary<Json[]> {
   const list = listOf(["A", "B", "C"], (name) =>
     fc.oneof(

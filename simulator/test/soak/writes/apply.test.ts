@@ -11,7 +11,8 @@ import {
   service,
 } from "../objects/objects.ts";
 
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. The option `as` is the field manager of a write.
 
 const WEB = deployment([container("web")], { spec: { replicas: 2 } });
 

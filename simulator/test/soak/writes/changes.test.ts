@@ -12,7 +12,8 @@ import {
   workload,
 } from "../objects/objects.ts";
 
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. The option `as` is the field manager of a write.
 
 /** Tests which fields are immutable, with one merge patch of the spec per change. */
 function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): Scenario {

@@ -3,7 +3,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, workload } from "../objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const CONFIG_MAP = configMap({});
 const OTHER_UID = "01234567-89ab-cdef-0123-456789abcdef";

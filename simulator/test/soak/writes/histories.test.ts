@@ -30,7 +30,7 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
     ...historiesOf(WIDGETS, 110),
     ...historiesOf(STATEFUL_SETS, 60),
     ...historiesOf(PODS, 40),
-  ])("$title", async ({ title, writes }) => {
+  ])("responds like the real server: $title", async ({ title, writes }) => {
     const history = scenario(title, async (actor) => runHistory(actor, writes));
     const { real, embedded } = await runOnBoth(history, servers());
     const end = lengthToFirstDifference(real, embedded);
@@ -54,8 +54,8 @@ function historiesOf(
 }
 
 /**
- * The number of responses up to and including the first that differs. Later differences are only
- * consequences.
+ * The number of responses up to and including the first that differs. Only these are compared, because
+ * later differences would follow from that one.
  */
 function lengthToFirstDifference(real: readonly Exchange[], embedded: readonly Exchange[]): number {
   const serializedExchanges = embedded.map((each) => JSON.stringify(withoutWarnings(each)));
@@ -66,8 +66,8 @@ function lengthToFirstDifference(real: readonly Exchange[], embedded: readonly E
 }
 
 /**
- * Warnings that only the embedded server gave. The real one may give more, from a stale object in
- * its cache.
+ * Warnings that only the embedded server gave. Extra warnings of the real server are allowed, because it
+ * may compute them from a stale object in its cache.
  */
 function unexpectedWarnings(
   real: readonly Exchange[],

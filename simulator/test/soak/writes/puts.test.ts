@@ -14,7 +14,8 @@ import {
   workload,
 } from "../objects/objects.ts";
 
-// `$ns` stands for the scenario's namespace. `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const RULE = { apiGroups: [""], resources: ["pods"], verbs: ["get"] };

@@ -3,7 +3,8 @@ import { compareScenarios } from "../harness/compare-servers.ts";
 import { scenario } from "../harness/scenario.ts";
 import { configMap } from "../objects/objects.ts";
 
-// `as` is the field manager of a write.
+// Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
+// responses. The option `as` is the field manager of a write.
 
 const CONFIG_MAP = configMap({});
 

@@ -28,7 +28,7 @@ test("dates from 2050 on have a four-digit year", async () => {
   );
 });
 
-test("two certificates share neither key nor serial number", async () => {
+test("two certificates have different serial numbers", async () => {
   const certificates = await Promise.all(
     [1, 2].map(async () => new X509Certificate((await createCertificate(NOW)).cert)),
   );

@@ -35,10 +35,10 @@ function widgetResource(isCustom: boolean): Resource {
 }
 
 interface Case {
-  readonly what: string;
+  readonly title: string;
   readonly kind: Change["kind"];
   readonly overrides?: JsonObject;
-  readonly ends: boolean;
+  readonly isClosed: boolean;
 }
 
 const TERMINATING = {
@@ -46,26 +46,34 @@ const TERMINATING = {
 };
 
 test.each<Case>([
-  { what: "is deleted", kind: "deleted", ends: true },
-  { what: "is recreated", kind: "added", ends: true },
+  { title: "is deleted", kind: "deleted", isClosed: true },
+  { title: "is recreated", kind: "added", isClosed: true },
   {
-    what: "changes its versions",
+    title: "changes its versions",
     kind: "modified",
     overrides: { spec: { versions: [] } },
-    ends: true,
+    isClosed: true,
   },
   {
-    what: "gets other names",
+    title: "gets other names",
     kind: "modified",
     overrides: { status: { acceptedNames: {} } },
-    ends: true,
+    isClosed: true,
   },
-  { what: "gets a label", kind: "modified", overrides: { metadata: { labels: {} } }, ends: false },
-  { what: "gets a condition", kind: "modified", overrides: TERMINATING, ends: false },
-])("when the CRD $what, the watch is closed: $ends", ({ kind, overrides, ends }) => {
-  const change = crdChange(kind, widgetCrd(overrides), "widgets.example.com");
-  expect(crdChangeStopsWatch(change, widgetResource(true))).toBe(ends);
-  expect(crdChangeStopsWatch(change, widgetResource(false))).toBe(false);
-  const other = crdChange(kind, widgetCrd(overrides), "gadgets.example.com");
-  expect(crdChangeStopsWatch(other, widgetResource(true))).toBe(false);
-});
+  {
+    title: "gets a label",
+    kind: "modified",
+    overrides: { metadata: { labels: {} } },
+    isClosed: false,
+  },
+  { title: "gets a condition", kind: "modified", overrides: TERMINATING, isClosed: false },
+])(
+  "when a CRD $title, watches of its resources are closed: $isClosed",
+  ({ kind, overrides, isClosed }) => {
+    const change = crdChange(kind, widgetCrd(overrides), "widgets.example.com");
+    expect(crdChangeStopsWatch(change, widgetResource(true))).toBe(isClosed);
+    expect(crdChangeStopsWatch(change, widgetResource(false))).toBe(false);
+    const other = crdChange(kind, widgetCrd(overrides), "gadgets.example.com");
+    expect(crdChangeStopsWatch(other, widgetResource(true))).toBe(false);
+  },
+);

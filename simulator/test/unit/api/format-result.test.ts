@@ -57,7 +57,7 @@ test("a request for a metadata list rejects a single object", () => {
   );
 });
 
-test("a watch that requests metadata lists gets no event", () => {
+test("a watch that requests PartialObjectMetadataList gets no event", () => {
   const options = formatOptionsOf("v1", "metadata-list");
   expect(formatEvent(SHOP, { ...options, isFirst: true })).toBeUndefined();
 });

@@ -50,12 +50,12 @@ test("incomplete request bodies count towards the limit", () => {
 
 test("bytes that were read, and removed responses, no longer count", () => {
   const budget = createMemoryBudget();
-  const drained = addResponse(budget, { unreadMib: 100 });
+  const drainedResponse = addResponse(budget, { unreadMib: 100 });
   budget.remove(addResponse(budget, { unreadMib: 100 }));
   expect(budget.evictToFit()).toBe(true);
   addResponse(budget, { unreadMib: 50 });
   expect(budget.evictToFit()).toBe(false);
-  drained.bufferedBytes = 0;
+  drainedResponse.bufferedBytes = 0;
   expect(budget.evictToFit()).toBe(true);
 });
 
@@ -87,7 +87,7 @@ test("only evictable responses are disconnected, and only when needed", () => {
 
 test("a shared buffer is counted once, until its last holder releases it", () => {
   const budget = createMemoryBudget();
-  const shared = Buffer.alloc(1);
+  const oneMoreByte = Buffer.alloc(1);
   const [first, second] = [Buffer.alloc(64 * MIB), Buffer.alloc(64 * MIB)];
   for (let count = 0; count < 400; count += 1) budget.retain(first);
   // `retain` returns true only for the first holder of a buffer.
@@ -96,7 +96,7 @@ test("a shared buffer is counted once, until its last holder releases it", () =>
     false,
     true,
   ]);
-  budget.retain(shared);
+  budget.retain(oneMoreByte);
   expect(budget.evictToFit()).toBe(false);
   budget.release(second);
   expect(budget.evictToFit()).toBe(false);

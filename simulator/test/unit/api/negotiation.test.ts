@@ -30,9 +30,12 @@ test.each<[string, NegotiationInput, string]>([
   [`application/json;v=v1;${META}`, GET, "only the following media types are accepted"],
   ["application/json;stream=watch", WATCH, "json object"],
   ["application/yaml", WATCH, "only the following media types are accepted"],
-])("Accept: %s", (accept, input, expected) => {
-  expect(outcome(accept, input)).toBe(expected);
-});
+])(
+  'the header "Accept: %s" selects the expected format, or is rejected',
+  (accept, input, expected) => {
+    expect(outcome(accept, input)).toBe(expected);
+  },
+);
 
 function outcome(accept: string, input: NegotiationInput): string {
   try {

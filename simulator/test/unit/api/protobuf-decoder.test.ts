@@ -42,7 +42,7 @@ test.each([
     "azhzAAofChRuZXR3b3JraW5nLms4cy5pby92MRIHSW5ncmVzcxJIChEKAWkSABoAIgAqADIAOABCABIvGi0KB2Zvby5jb20SIgogCh4KBC9iYXISDyINCgRzdmMxEgUKABCQPxoFRXhhY3QaAgoAGgAiAA==",
     '{"apiVersion":"networking.k8s.io/v1","kind":"Ingress","metadata":{"name":"i"},"spec":{"rules":[{"host":"foo.com","http":{"paths":[{"backend":{"service":{"name":"svc1","port":{"number":8080}}},"path":"/bar","pathType":"Exact"}]}}]}}',
   ],
-])("kubectl create %s", (_, body, expected) => {
+])("decodes the body of kubectl create %s", (_, body, expected) => {
   expect(canonicalText(withoutZeros(decoder.decode(Buffer.from(body, "base64"))))).toBe(expected);
 });
 

@@ -35,7 +35,7 @@ test.each([
   ["/openapi/v2", "v2"],
   ["/openapi/v3", "index"],
   ["/openapi/v3/apis/apps/v1", "group apis/apps/v1"],
-])("%s is a document: %s", (path, expected) => {
+])("%s refers to the document: %s", (path, expected) => {
   expect(summarize(parsePath(path, catalogue))).toBe(expected);
 });
 
@@ -91,7 +91,7 @@ test.each([
 });
 
 function summarize(target: RequestTarget): string {
-  if (target.kind === "nothing") return `not-found ${target.format}`;
+  if (target.kind === "not-found") return `not-found ${target.format}`;
   if (target.kind !== "objects") {
     return Object.values(target.document).map(briefValue).join(" ").trim();
   }

@@ -8,8 +8,8 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** A client that reads one chunk for each call of `read`. */
-function client(): { connection: Writable; chunks: Buffer[]; read: () => Promise<void> } {
+/** A fake client that reads one chunk of the response for each call of `read`. */
+function fakeClient(): { connection: Writable; chunks: Buffer[]; read: () => Promise<void> } {
   const chunks: Buffer[] = [];
   let finishWrite: (() => void) | undefined;
   const connection = new Writable({
@@ -29,7 +29,7 @@ function client(): { connection: Writable; chunks: Buffer[]; read: () => Promise
 }
 
 test("writes chunks in order, each after the client has read the previous one", async () => {
-  const { connection, chunks, read } = client();
+  const { connection, chunks, read } = fakeClient();
   const writer = new ResponseWriter(connection, createMemoryBudget());
   const [first, second] = [Buffer.alloc(150 * 1024, "a"), Buffer.alloc(1024, "b")];
   writer.send(first);
@@ -46,32 +46,33 @@ test("writes chunks in order, each after the client has read the previous one", 
 
 test("releases buffers that were read or abandoned", async () => {
   const budget = createMemoryBudget();
-  const held = new Set<Buffer>();
+  const retainedBuffers = new Set<Buffer>();
   const trackingBudget = {
     ...budget,
-    retain: (bytes: Buffer) => held.add(bytes) === held && budget.retain(bytes),
+    retain: (bytes: Buffer) =>
+      retainedBuffers.add(bytes) === retainedBuffers && budget.retain(bytes),
     release(bytes: Buffer) {
-      held.delete(bytes);
+      retainedBuffers.delete(bytes);
       budget.release(bytes);
     },
   };
-  const [reader, other] = [client(), client()];
+  const [reader, other] = [fakeClient(), fakeClient()];
   new ResponseWriter(reader.connection, trackingBudget).send(Buffer.alloc(100 * 1024));
   const writer = new ResponseWriter(other.connection, trackingBudget);
   writer.send(Buffer.alloc(100 * 1024));
   writer.send(Buffer.alloc(1024));
-  expect(held.size).toBe(3);
+  expect(retainedBuffers.size).toBe(3);
   await reader.read();
-  expect(held.size).toBe(2);
+  expect(retainedBuffers.size).toBe(2);
   writer.disconnect();
-  expect(held.size).toBe(0);
+  expect(retainedBuffers.size).toBe(0);
 });
 
 test("400 slow watches share one copy of the same events", () => {
   const budget = createMemoryBudget();
   const writers = Array.from(
     { length: 400 },
-    () => new ResponseWriter(client().connection, budget),
+    () => new ResponseWriter(fakeClient().connection, budget),
   );
   for (const writer of writers) writer.markAsWatch();
   for (let event = 0; event < 10; event += 1) {
@@ -84,9 +85,9 @@ test("400 slow watches share one copy of the same events", () => {
 
 test("slow watches are disconnected when their unshared events exceed the limit", () => {
   const budget = createMemoryBudget();
-  const listWriter = new ResponseWriter(client().connection, budget);
+  const listWriter = new ResponseWriter(fakeClient().connection, budget);
   listWriter.send(Buffer.alloc(40 * MIB));
-  const watches = Array.from({ length: 10 }, () => client().connection);
+  const watches = Array.from({ length: 10 }, () => fakeClient().connection);
   for (const connection of watches) {
     const writer = new ResponseWriter(connection, budget);
     writer.markAsWatch();
@@ -100,7 +101,7 @@ test("slow watches are disconnected when their unshared events exceed the limit"
 test("a response that is unread for ten seconds is evicted, and one that is being read is not", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
   const budget = createMemoryBudget();
-  const [stalled, slow] = [client(), client()];
+  const [stalled, slow] = [fakeClient(), fakeClient()];
   for (const { connection } of [stalled, slow]) {
     new ResponseWriter(connection, budget).send(Buffer.alloc(100 * MIB));
   }
@@ -116,7 +117,7 @@ test("a response that is unread for ten seconds is evicted, and one that is bein
 
 test("a client that reads one chunk every nine seconds becomes evictable", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
-  const { connection, read } = client();
+  const { connection, read } = fakeClient();
   const writer = new ResponseWriter(connection, createMemoryBudget());
   writer.send(Buffer.alloc(100 * MIB));
   const evictableStates: boolean[] = [];
@@ -130,7 +131,7 @@ test("a client that reads one chunk every nine seconds becomes evictable", async
 
 test("time with nothing to send does not count against a client's read rate", async () => {
   vi.useFakeTimers({ toFake: ["performance"] });
-  const { connection, read } = client();
+  const { connection, read } = fakeClient();
   const writer = new ResponseWriter(connection, createMemoryBudget());
   for (let part = 0; part < 5; part += 1) {
     writer.send(Buffer.alloc(MIB / 32));

@@ -10,7 +10,7 @@ test.each<[string, readonly string[], readonly string[]]>([
   ["line breaks cannot end the header", ["a\r\nSet-Cookie: b"], ['299 - "a  Set-Cookie: b"']],
   ["drops duplicates", ["a", "a"], ['299 - "a"']],
   ["sends UTF-8 bytes", ["ü"], ['299 - "Ã¼"']],
-])("%s", (_, warnings, expected) => {
+])("Warning headers: %s", (_, warnings, expected) => {
   expect(warningHeaders(warnings)).toEqual(expected);
 });
 

@@ -40,7 +40,7 @@ function outcome(query: string): string {
     const options = readWatchOptions(new URLSearchParams(query));
     return [
       ...(options.sendsInitialEvents ? ["initial events"] : []),
-      ...(options.marksInitialEnd ? ["end bookmark"] : []),
+      ...(options.sendsInitialEndBookmark ? ["end bookmark"] : []),
       ...(options.sendsBookmarks ? ["bookmarks"] : []),
       `after version ${options.afterRevision}`,
       ...(options.timeoutSeconds === undefined ? [] : [`${options.timeoutSeconds} s`]),

@@ -23,31 +23,34 @@ test.each([
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False FailedGetResourceMetric",
   },
   {
-    name: "a target scaled to zero",
+    name: "scaled to zero",
     replicas: 0,
     bounds: { minReplicas: 2, maxReplicas: 4 },
     podCount: 0,
     conditions: "AbleToScale=True SucceededGetScale, ScalingActive=False ScalingDisabled",
   },
-])("an autoscaler: $name", ({ replicas, bounds, podCount, conditions }) => {
-  const cluster = openControllerFixture();
-  const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
-  cluster.create(workload("Deployment", "web", { replicas }), {
-    apiVersion: "autoscaling/v2",
-    kind: "HorizontalPodAutoscaler",
-    metadata: { name: "web", namespace: "shop" },
-    spec: { ...bounds, scaleTargetRef },
-  });
-  cluster.timers.advance(6_000);
-  expect(cluster.list(PODS)).toHaveLength(podCount);
-  const autoscaler = cluster.get({
-    apiVersion: "autoscaling/v2",
-    kind: "HorizontalPodAutoscaler",
-    name: "web",
-  });
-  expect(summarizeConditions(autoscaler)).toBe(conditions);
-  expect(cluster.internalErrors).toEqual([]);
-});
+])(
+  "an autoscaler leaves $podCount pods for a Deployment that is $name",
+  ({ replicas, bounds, podCount, conditions }) => {
+    const cluster = openControllerFixture();
+    const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
+    cluster.create(workload("Deployment", "web", { replicas }), {
+      apiVersion: "autoscaling/v2",
+      kind: "HorizontalPodAutoscaler",
+      metadata: { name: "web", namespace: "shop" },
+      spec: { ...bounds, scaleTargetRef },
+    });
+    cluster.timers.advance(6_000);
+    expect(cluster.list(PODS)).toHaveLength(podCount);
+    const autoscaler = cluster.get({
+      apiVersion: "autoscaling/v2",
+      kind: "HorizontalPodAutoscaler",
+      name: "web",
+    });
+    expect(summarizeConditions(autoscaler)).toBe(conditions);
+    expect(cluster.internalErrors).toEqual([]);
+  },
+);
 
 test.each([
   {
@@ -70,7 +73,7 @@ test.each([
     spec: { maxUnavailable: 0 },
     outcome: "3 of 3 healthy, 3 wanted, 0 may be evicted",
   },
-])("a disruption budget: $name", ({ spec, outcome }) => {
+])("a disruption budget with $name reports $outcome", ({ spec, outcome }) => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", { replicas: 3 }), {
     apiVersion: "policy/v1",

@@ -24,7 +24,9 @@ import {
 } from "../../../src/kinds/model/collections.ts";
 import { handleCall } from "../../../src/requests/dispatch.ts";
 
-// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+// In the expected strings, each image tag is followed by one symbol for each pod that has it: `+` ready,
+// `.` not ready, `!` stuck, `†` terminating. So `1 ++† 2 .` is two ready pods and a terminating one with
+// tag 1, and an unready pod with tag 2.
 
 const WATCHED_CONFIG_MAP = { apiVersion: "v1", kind: "ConfigMap", name: "one" };
 
@@ -32,7 +34,10 @@ function configMap(name: string): JsonObject {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name, namespace: "shop" } };
 }
 
-/** Runs a controller that reconciles only the ConfigMap named `one`. */
+/**
+ * Runs a controller that reconciles only the ConfigMap named `one`. `decide` returns the result of each
+ * reconcile, and `attempt` counts them from 1.
+ */
 function runTestController(
   cluster: ControllerFixture,
   decide: (live: JsonObject, attempt: number) => ReconcileResult,

@@ -10,7 +10,9 @@ import {
 import { imageTagPatch, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { EVENTS, PODS, REPLICA_SETS } from "../../../src/kinds/model/collections.ts";
 
-// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+// In the expected strings, each image tag is followed by one symbol for each pod that has it: `+` ready,
+// `.` not ready, `!` stuck, `†` terminating. So `1 ++† 2 .` is two ready pods and a terminating one with
+// tag 1, and an unready pod with tag 2.
 
 const WEB = { apiVersion: "apps/v1", kind: "Deployment", name: "web" };
 
@@ -100,24 +102,24 @@ test.each([
   {
     name: "Recreate stops all old pods before it creates new ones",
     spec: { replicas: 2, strategy: { type: "Recreate" } },
-    history: [" 1s 2 ..", " 2s 2 +.", " 3s 2 ++"],
+    podChanges: [" 1s 2 ..", " 2s 2 +.", " 3s 2 ++"],
   },
   {
     name: "without surge, an old pod is deleted first",
     spec: { replicas: 2, strategy: { rollingUpdate: { maxSurge: 0, maxUnavailable: 1 } } },
-    history: [" 1s 1 † 2 +.", " 2s 2 ++"],
+    podChanges: [" 1s 1 † 2 +.", " 2s 2 ++"],
   },
   {
     name: "minReadySeconds delays the next step",
     spec: { replicas: 1, minReadySeconds: 3 },
-    history: [" 1s 1 + 2 +", " 4s 1 † 2 +", " 5s 2 +"],
+    podChanges: [" 1s 1 + 2 +", " 4s 1 † 2 +", " 5s 2 +"],
   },
-])("rolling out: $name", ({ spec, history }) => {
+])("during a rollout: $name", ({ spec, podChanges }) => {
   const cluster = openControllerFixture();
   cluster.create(workload("Deployment", "web", spec));
   cluster.timers.advance(10_000);
   cluster.patch(WEB, imageTagPatch("web", "2"));
-  expect(podChangesOver(cluster, 8)).toEqual(history);
+  expect(podChangesOver(cluster, 8)).toEqual(podChanges);
 });
 
 test("a paused Deployment creates no ReplicaSet, and reports the pause in its status", () => {
@@ -165,7 +167,8 @@ test("a rollback reuses the old ReplicaSet with a new revision", () => {
         .map((key) => annotationOf(each, `deployment.kubernetes.io/${key}`) ?? "-")
         .join(" "),
     );
-  // The four annotations above for each ReplicaSet, with `-` if absent.
+  // For each ReplicaSet: its revision, revision-history, desired-replicas and max-replicas annotations,
+  // with `-` for a missing one.
   expect(annotations.toSorted()).toEqual(["2 - 1 2", "3 1 1 2"]);
 });
 

@@ -23,14 +23,18 @@ function configMap(
   };
 }
 
-function target(name: string): Target {
+function configMapTarget(name: string): Target {
   return { apiVersion: "v1", kind: "ConfigMap", name };
 }
 
-function reference(cluster: ControllerFixture, name: string, more: JsonObject = {}): JsonObject {
-  const owner = cluster.get(target(name));
+function ownerReferenceTo(
+  cluster: ControllerFixture,
+  name: string,
+  extraFields: JsonObject = {},
+): JsonObject {
+  const owner = cluster.get(configMapTarget(name));
   const uid = owner === undefined ? "no-such-uid" : uidOf(owner);
-  return { apiVersion: "v1", kind: "ConfigMap", name, uid, ...more };
+  return { apiVersion: "v1", kind: "ConfigMap", name, uid, ...extraFields };
 }
 
 /**
@@ -54,34 +58,42 @@ function summarizeConfigMaps(cluster: ControllerFixture): string {
 }
 
 test.each([
-  { name: "background", options: { propagationPolicy: "Background" }, outcome: "" },
+  { name: "the Background policy", options: { propagationPolicy: "Background" }, outcome: "" },
   { name: "the default policy", options: {}, outcome: "" },
-  { name: "orphan", options: { propagationPolicy: "Orphan" }, outcome: "child grandchild<child" },
-  { name: "foreground", options: { propagationPolicy: "Foreground" }, outcome: "" },
-])("deleting an owner: $name", ({ options, outcome }) => {
+  {
+    name: "the Orphan policy",
+    options: { propagationPolicy: "Orphan" },
+    outcome: "child grandchild<child",
+  },
+  { name: "the Foreground policy", options: { propagationPolicy: "Foreground" }, outcome: "" },
+])("deleting an owner with $name leaves these dependents: $outcome", ({ options, outcome }) => {
   const cluster = openControllerFixture();
   cluster.create(configMap("owner"));
-  cluster.create(configMap("child", [reference(cluster, "owner", { blockOwnerDeletion: true })]));
   cluster.create(
-    configMap("grandchild", [reference(cluster, "child", { blockOwnerDeletion: true })]),
+    configMap("child", [ownerReferenceTo(cluster, "owner", { blockOwnerDeletion: true })]),
+  );
+  cluster.create(
+    configMap("grandchild", [ownerReferenceTo(cluster, "child", { blockOwnerDeletion: true })]),
   );
   cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("child<owner grandchild<child owner");
-  cluster.remove(target("owner"), options);
+  cluster.remove(configMapTarget("owner"), options);
   cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe(outcome);
   expect(cluster.internalErrors).toEqual([]);
 });
 
-test("foreground: the owner waits for a dependent that a finalizer holds", () => {
+test("in a foreground deletion, the owner stays until a dependent's finalizer is removed", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("owner"));
-  cluster.create(configMap("child", [reference(cluster, "owner", { blockOwnerDeletion: true })]));
-  cluster.patch(target("child"), { metadata: { finalizers: ["example.org/hold"] } });
-  cluster.remove(target("owner"), { propagationPolicy: "Foreground" });
+  cluster.create(
+    configMap("child", [ownerReferenceTo(cluster, "owner", { blockOwnerDeletion: true })]),
+  );
+  cluster.patch(configMapTarget("child"), { metadata: { finalizers: ["example.org/hold"] } });
+  cluster.remove(configMapTarget("owner"), { propagationPolicy: "Foreground" });
   cluster.timers.advance(2_000);
   expect(summarizeConfigMaps(cluster)).toBe("child†<owner owner†");
-  cluster.patch(target("child"), { metadata: { finalizers: null } });
+  cluster.patch(configMapTarget("child"), { metadata: { finalizers: null } });
   cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("");
 });
@@ -90,23 +102,28 @@ test.each([
   { name: "its owner never existed", owners: ["nobody"], outcome: "a b" },
   { name: "one of two owners exists", owners: ["nobody", "a"], outcome: "a b child<a" },
   { name: "both owners exist", owners: ["a", "b"], outcome: "a b child<a+b" },
-])("a new object is kept or collected: $name", ({ owners, outcome }) => {
-  const cluster = openControllerFixture();
-  cluster.create(configMap("a"), configMap("b"));
-  cluster.create(
-    configMap(
-      "child",
-      owners.map((each) => reference(cluster, each)),
-    ),
-  );
-  cluster.timers.advance(1_000);
-  expect(summarizeConfigMaps(cluster)).toBe(outcome);
-});
+])(
+  "a new dependent is collected only if all its owners are missing: $name",
+  ({ owners, outcome }) => {
+    const cluster = openControllerFixture();
+    cluster.create(configMap("a"), configMap("b"));
+    cluster.create(
+      configMap(
+        "child",
+        owners.map((each) => ownerReferenceTo(cluster, each)),
+      ),
+    );
+    cluster.timers.advance(1_000);
+    expect(summarizeConfigMaps(cluster)).toBe(outcome);
+  },
+);
 
 test("an owner with the same name but another uid counts as missing", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("a"));
-  cluster.create(configMap("child", [{ ...reference(cluster, "a"), uid: "of-an-earlier-one" }]));
+  cluster.create(
+    configMap("child", [{ ...ownerReferenceTo(cluster, "a"), uid: "of-an-earlier-one" }]),
+  );
   cluster.timers.advance(1_000);
   expect(summarizeConfigMaps(cluster)).toBe("a");
 });
@@ -114,9 +131,9 @@ test("an owner with the same name but another uid counts as missing", () => {
 test("an owner in another namespace counts as missing", () => {
   const cluster = openControllerFixture();
   cluster.create(configMap("a"));
-  cluster.create(configMap("child", [reference(cluster, "a")], "default"));
+  cluster.create(configMap("child", [ownerReferenceTo(cluster, "a")], "default"));
   cluster.timers.advance(1_000);
-  expect(cluster.get({ ...target("child"), namespace: "default" })).toBeUndefined();
+  expect(cluster.get({ ...configMapTarget("child"), namespace: "default" })).toBeUndefined();
 });
 
 test("an object is kept while its owner's kind is unknown", () => {
@@ -130,11 +147,11 @@ test("an object is kept while its owner's kind is unknown", () => {
 
 test("each namespace gets the default ServiceAccount and CA ConfigMap, which are recreated if deleted", () => {
   const cluster = openControllerFixture();
-  const root = { ...target("kube-root-ca.crt"), namespace: "default" };
-  expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
-  cluster.remove(root);
+  const rootCaConfigMap = { ...configMapTarget("kube-root-ca.crt"), namespace: "default" };
+  expect(cluster.get(rootCaConfigMap)?.["data"]).toEqual({ "ca.crt": "certificate" });
+  cluster.remove(rootCaConfigMap);
   cluster.timers.advance(1_000);
-  expect(cluster.get(root)?.["data"]).toEqual({ "ca.crt": "certificate" });
+  expect(cluster.get(rootCaConfigMap)?.["data"]).toEqual({ "ca.crt": "certificate" });
   expect(
     cluster.get({
       apiVersion: "v1",
@@ -166,7 +183,7 @@ test("a finalizer blocks a namespace's deletion, and its conditions report that"
   const cluster = openControllerFixture();
   const shop = { apiVersion: "v1", kind: "Namespace", name: "shop" };
   cluster.create(configMap("held"));
-  cluster.patch(target("held"), { metadata: { finalizers: ["example.org/hold"] } });
+  cluster.patch(configMapTarget("held"), { metadata: { finalizers: ["example.org/hold"] } });
   cluster.remove(shop);
   cluster.timers.advance(2_000);
   const messages = listAt(cluster.get(shop), "status", "conditions")
@@ -176,7 +193,7 @@ test("a finalizer blocks a namespace's deletion, and its conditions report that"
     "Some resources are remaining: configmaps. has 1 resource instances",
     "Some content in the namespace has finalizers remaining: example.org/hold in 1 resource instances",
   ]);
-  cluster.patch(target("held"), { metadata: { finalizers: null } });
+  cluster.patch(configMapTarget("held"), { metadata: { finalizers: null } });
   cluster.timers.advance(1_000);
   expect(cluster.get(shop)).toBeUndefined();
 });

@@ -14,7 +14,8 @@ import {
 } from "../../../../test/support/manifests/workload-manifests.ts";
 import { CRON_JOBS, JOBS, NODES, PODS } from "../../../src/kinds/model/collections.ts";
 
-// Pods are listed by image tag: `+` ready, `.` not ready, `=` succeeded, `x` failed.
+// In the expected strings, each image tag is followed by one symbol for each pod that has it: `+` ready,
+// `.` not ready, `=` succeeded, `x` failed. So `1 ==` is two succeeded pods with tag 1.
 
 const DAEMON_SET = { apiVersion: "apps/v1", kind: "DaemonSet", name: "log" };
 const JOB = { apiVersion: "batch/v1", kind: "Job", name: "once" };
@@ -64,41 +65,41 @@ test("a DaemonSet has one pod on each node, and replaces it when its template ch
 
 test.each([
   {
-    name: "two completions, one after another",
+    name: "runs two completions one after another",
     manifest: job("1", { completions: 2 }),
     pods: "1 ==",
     conditions: "SuccessCriteriaMet=True CompletionsReached, Complete=True CompletionsReached",
     counts: "2 succeeded, 0 failed",
   },
   {
-    name: "it fails at backoffLimit",
+    name: "fails at backoffLimit",
     manifest: job("fail-1", { backoffLimit: 1 }),
     pods: "fail-1 xx",
     conditions: "FailureTarget=True BackoffLimitExceeded, Failed=True BackoffLimitExceeded",
     counts: "0 succeeded, 2 failed",
   },
   {
-    name: "container restarts count as failures",
+    name: "counts container restarts as failures",
     manifest: job("fail-1", { backoffLimit: 1 }, { restartPolicy: "OnFailure" }),
     pods: "none",
     conditions: "FailureTarget=True BackoffLimitExceeded, Failed=True BackoffLimitExceeded",
     counts: "0 succeeded, 1 failed",
   },
   {
-    name: "it fails at activeDeadlineSeconds",
+    name: "fails at activeDeadlineSeconds",
     manifest: job("broken-1", { activeDeadlineSeconds: 5 }),
     pods: "none",
     conditions: "FailureTarget=True DeadlineExceeded, Failed=True DeadlineExceeded",
     counts: "0 succeeded, 1 failed",
   },
   {
-    name: "suspended from the start",
+    name: "that is suspended from the start runs no pods",
     manifest: job("1", { suspend: true }),
     pods: "none",
     conditions: "Suspended=True JobSuspended",
     counts: "0 succeeded, 0 failed",
   },
-])("a Job: $name", ({ manifest, pods, conditions, counts }) => {
+])("a Job $name", ({ manifest, pods, conditions, counts }) => {
   const cluster = openControllerFixture();
   cluster.create(manifest);
   cluster.timers.advance(60_000);

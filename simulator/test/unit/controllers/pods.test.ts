@@ -12,12 +12,13 @@ import {
 } from "../../../../test/support/rollout/test-pod.ts";
 import { EVENTS } from "../../../src/kinds/model/collections.ts";
 
-// `outcome` is the phase, the readiness and `container=state`. `r1` means one restart.
+// `outcome` is the pod's phase, `ready` if it is ready, and `container=state` for each container. `r1`
+// means one restart, and `gone` that the pod no longer exists.
 test.each([
   {
     name: "its ConfigMap is created",
     spec: containers("one:1", { envFrom: [{ configMapRef: { name: "later" } }] }),
-    act: (cluster: ControllerFixture) =>
+    change: (cluster: ControllerFixture) =>
       cluster.create({
         apiVersion: "v1",
         kind: "ConfigMap",
@@ -30,7 +31,7 @@ test.each([
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
-    act: (cluster: ControllerFixture) =>
+    change: (cluster: ControllerFixture) =>
       cluster.create({
         apiVersion: "v1",
         kind: "Secret",
@@ -40,11 +41,11 @@ test.each([
     outcome: "Running ready main=running",
   },
   {
-    name: "an unrelated Secret is created",
+    name: "its Secret is created without the key",
     spec: containers("one:1", {
       env: [{ name: "A", valueFrom: { secretKeyRef: { name: "later", key: "a" } } }],
     }),
-    act: (cluster: ControllerFixture) =>
+    change: (cluster: ControllerFixture) =>
       cluster.create({
         apiVersion: "v1",
         kind: "Secret",
@@ -59,7 +60,7 @@ test.each([
       ...containers("one:1"),
       volumes: [{ name: "v", persistentVolumeClaim: { claimName: "later" } }],
     },
-    act: (cluster: ControllerFixture) =>
+    change: (cluster: ControllerFixture) =>
       cluster.create({
         apiVersion: "v1",
         kind: "PersistentVolumeClaim",
@@ -71,7 +72,7 @@ test.each([
   {
     name: "the node gets the label",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    act: (cluster: ControllerFixture) =>
+    change: (cluster: ControllerFixture) =>
       cluster.patch(
         { apiVersion: "v1", kind: "Node", name: "embedded" },
         { metadata: { labels: { disk: "fast" } } },
@@ -81,47 +82,47 @@ test.each([
   {
     name: "its image is corrected",
     spec: containers("one:broken-1"),
-    act: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
+    change: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
     outcome: "Running ready main=running",
   },
   {
     name: "the image of a running pod is changed",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
+    change: (cluster: ControllerFixture) => setImage(cluster, "one:2"),
     outcome: "Running ready main=running r1",
   },
   {
     name: "it is deleted",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
+    change: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
     outcome: "gone",
   },
   {
     name: "it is deleted without grace",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD, { gracePeriodSeconds: 0 }),
+    change: (cluster: ControllerFixture) => cluster.remove(TEST_POD, { gracePeriodSeconds: 0 }),
     outcome: "gone",
   },
   {
     name: "it is deleted before it was scheduled",
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
-    act: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
+    change: (cluster: ControllerFixture) => cluster.remove(TEST_POD),
     outcome: "gone",
   },
   {
     name: "it is deleted, and a finalizer holds it",
     spec: containers("one:1"),
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.patch(TEST_POD, { metadata: { finalizers: ["example.org/hold"] } });
       cluster.remove(TEST_POD);
     },
     outcome: "Failed main=Error",
   },
-])("a pod's state after this change: $name", ({ spec, act, outcome }) => {
+])("a pod is $outcome after $name", ({ spec, change, outcome }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
   cluster.timers.advance(3_000);
-  act(cluster);
+  change(cluster);
   cluster.timers.advance(3_000);
   expect(briefPod(cluster)).toBe(outcome);
   expect(cluster.internalErrors).toEqual([]);

@@ -35,7 +35,7 @@ function replicaSet(text: string): JsonObject {
   return { spec: { replicas }, status: { replicas, availableReplicas: available } };
 }
 
-function sets(current: string, old: readonly string[]): ReplicaSets {
+function replicaSetsOf(current: string, old: readonly string[]): ReplicaSets {
   return { current: replicaSet(current), old: old.map(replicaSet) };
 }
 
@@ -84,12 +84,12 @@ test.each([
   ({ current, old, nextCurrent, nextOld }) => {
     const strategy = { rollingUpdate: { maxSurge: 1, maxUnavailable: 0 } };
     const spec = deploymentSpecOf({ spec: { replicas: 4, strategy } });
-    const all = sets(current, old);
-    const changed = new Map(
+    const all = replicaSetsOf(current, old);
+    const newSizeByReplicaSet = new Map(
       scaleDownOldReplicaSets(spec, all).map((each) => [each.replicaSet, each.replicas]),
     );
     const after = all.old.map(
-      (each, index) => changed.get(each) ?? Number(old[index]?.split("/")[0]),
+      (each, index) => newSizeByReplicaSet.get(each) ?? Number(old[index]?.split("/")[0]),
     );
     expect({ nextCurrent: allowedCurrentReplicas(spec, all), nextOld: after }).toEqual({
       nextCurrent,
@@ -113,8 +113,8 @@ test.each([
     const parsed = parseCronSchedule(schedule, "UTC");
     const start = Date.UTC(2026, 0, 1);
     const minutes = Array.from({ length: 1_440 }, (_, index) => start + index * 60_000);
-    const found = minutes.filter((each) => parsed?.matches(each)).slice(0, 3);
-    expect(found.map((each) => formatTimestamp(each).slice(11, 16)).join(" ")).toBe(outcome);
+    const runTimesMs = minutes.filter((each) => parsed?.matches(each)).slice(0, 3);
+    expect(runTimesMs.map((each) => formatTimestamp(each).slice(11, 16)).join(" ")).toBe(outcome);
   },
 );
 
@@ -148,15 +148,15 @@ test.each([
 });
 
 /** A scheduled pod with these extra fields. */
-function scheduledPod(name: string, more: JsonObject = {}): JsonObject {
+function scheduledPod(name: string, extraFields: JsonObject = {}): JsonObject {
   return {
     metadata: { name, creationTimestamp: "2026-01-01T00:00:00Z" },
     spec: { nodeName: "n" },
-    ...more,
+    ...extraFields,
   };
 }
 
-function ready(readySinceSecond: string, restartCount = 0): JsonObject {
+function readyStatus(readySinceSecond: string, restartCount = 0): JsonObject {
   return {
     status: {
       phase: "Running",
@@ -172,11 +172,11 @@ function ready(readySinceSecond: string, restartCount = 0): JsonObject {
   };
 }
 
-test("scaling down deletes the least valuable pods first", () => {
+test("scaling down deletes unscheduled, pending and unready pods first, and the longest-ready pod last", () => {
   const pods = [
-    scheduledPod("ready longest", ready("1")),
-    scheduledPod("ready later", ready("5")),
-    scheduledPod("ready longest, restarted", ready("1", 3)),
+    scheduledPod("ready longest", readyStatus("1")),
+    scheduledPod("ready later", readyStatus("5")),
+    scheduledPod("ready longest, restarted", readyStatus("1", 3)),
     scheduledPod("running, not ready", { status: { phase: "Running" } }),
     scheduledPod("pending", { status: { phase: "Pending" } }),
     scheduledPod("unscheduled", { spec: {}, status: { phase: "Pending" } }),
@@ -186,7 +186,7 @@ test("scaling down deletes the least valuable pods first", () => {
         creationTimestamp: "2026-01-01T00:00:00Z",
         annotations: { "controller.kubernetes.io/pod-deletion-cost": "-5" },
       },
-      ...ready("1"),
+      ...readyStatus("1"),
     }),
   ];
   expect(inScaleDownOrder(pods).map((each) => textAt(each, "metadata", "name"))).toEqual([
@@ -214,6 +214,6 @@ test.each([
   [5, 160_000],
   [9, 300_000],
   [500, 300_000],
-])("after %i failures the wait is %i ms", (failures, ms) => {
+])("after %i failures the backoff is %i ms", (failures, ms) => {
   expect(backoffDelayMs(failures, 10_000)).toBe(ms);
 });

@@ -22,12 +22,12 @@ function service(spec: JsonObject): JsonObject {
   };
 }
 
-function container(name: string, ports: readonly JsonObject[]): JsonObject {
+function podSpecWithPorts(name: string, ports: readonly JsonObject[]): JsonObject {
   return { containers: [{ name: "c", image: `${name}:1`, ports }] };
 }
 
 /** The Service's Endpoints, as `ready/unready:ports` for each subset. */
-function endpoints(cluster: ControllerFixture): string {
+function summarizeEndpoints(cluster: ControllerFixture): string {
   const found = cluster
     .list(ENDPOINTS)
     .find((each) => textAt(each, "metadata", "namespace") === "shop");
@@ -44,7 +44,7 @@ function endpoints(cluster: ControllerFixture): string {
 }
 
 /** The EndpointSlices, with one letter per endpoint: `r` ready, `n` not ready, `t` terminating. */
-function slices(cluster: ControllerFixture): string {
+function summarizeSlices(cluster: ControllerFixture): string {
   return cluster
     .list(ENDPOINT_SLICES)
     .map((slice) =>
@@ -63,23 +63,23 @@ test("a Service's endpoints have its pods' addresses, with named ports resolved 
   const cluster = openControllerFixture();
   cluster.create(service({}));
   cluster.timers.advance(1_000);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["", ""]);
   const ports = [{ name: "http", containerPort: 8080 }];
   const object = workload("Deployment", "web", {
     replicas: 2,
-    template: template("web", "1", container("web", ports)),
+    template: template("web", "1", podSpecWithPorts("web", ports)),
   });
   cluster.create(object);
   cluster.timers.advance(3_000);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["2/0:8080", "rr"]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["2/0:8080", "rr"]);
   cluster.remove({ apiVersion: "apps/v1", kind: "Deployment", name: "web" });
   cluster.timers.advance(500);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["", "tt"]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["", "tt"]);
   cluster.timers.advance(2_000);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["", ""]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["", ""]);
   cluster.remove({ apiVersion: "v1", kind: "Service", name: "web" });
   cluster.timers.advance(1_000);
-  expect([endpoints(cluster), cluster.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
+  expect([summarizeEndpoints(cluster), cluster.list(ENDPOINT_SLICES)]).toEqual(["none", []]);
   expect(cluster.internalErrors).toEqual([]);
 });
 
@@ -88,13 +88,13 @@ test("an unready pod is listed as not ready, unless publishNotReadyAddresses is 
   cluster.create(service({ ports: [{ port: 80 }] }));
   cluster.create(pod("web", { containers: [{ name: "c", image: "web:crash-1" }] }));
   cluster.timers.advance(2_000);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["0/1:80", "n"]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["0/1:80", "n"]);
   cluster.patch(
     { apiVersion: "v1", kind: "Service", name: "web" },
     { spec: { publishNotReadyAddresses: true } },
   );
   cluster.timers.advance(1_000);
-  expect([endpoints(cluster), slices(cluster)]).toEqual(["1/0:80", "r"]);
+  expect([summarizeEndpoints(cluster), summarizeSlices(cluster)]).toEqual(["1/0:80", "r"]);
 });
 
 test("endpoints of a Service without a selector are left alone", () => {
@@ -113,7 +113,7 @@ test("endpoints of a Service without a selector are left alone", () => {
     subsets: [{ addresses: [{ ip: "192.0.2.7" }], ports: [{ port: 80 }] }],
   });
   cluster.timers.advance(1_000);
-  expect(endpoints(cluster)).toBe("1/0:80");
+  expect(summarizeEndpoints(cluster)).toBe("1/0:80");
 });
 
 test("a LoadBalancer Service gets an address after a delay, and keeps it when edited", () => {

@@ -3,8 +3,8 @@ import { openControllerFixture } from "../../../../test/support/embedded/control
 import { pod } from "../../../../test/support/manifests/workload-manifests.ts";
 import { briefPod, containers } from "../../../../test/support/rollout/test-pod.ts";
 
-// A state is the phase, the readiness and `container=state`. `r1` means one restart. With
-// `mayContinue`, more states may follow those listed.
+// Each entry of `states` is the pod's phase, `ready` if it is ready, and `container=state` for each
+// container. `r1` means one restart. With `mayContinue`, more states may follow those listed.
 test.each([
   {
     name: "an ordinary pod",
@@ -101,11 +101,11 @@ test.each([
     spec: { ...containers("one:1"), nodeSelector: { disk: "fast" } },
     states: ["Pending"],
   },
-])("a pod starts: $name", ({ spec, states, mayContinue }) => {
+])("a new pod goes through the expected states: $name", ({ spec, states, mayContinue }) => {
   const cluster = openControllerFixture();
   cluster.create(pod("one", spec));
   const lines: string[] = [];
-  for (let quarter = 0; quarter < 80; quarter += 1) {
+  for (let quarterSecond = 0; quarterSecond < 80; quarterSecond += 1) {
     cluster.timers.advance(250);
     const line = briefPod(cluster);
     if (lines.at(-1) !== line) lines.push(line);

@@ -9,7 +9,9 @@ import {
 import { imageTagPatch, workload } from "../../../../test/support/manifests/workload-manifests.ts";
 import { PODS, VOLUME_CLAIMS } from "../../../src/kinds/model/collections.ts";
 
-// Pods are listed by image tag: `+` ready, `.` not ready, `!` stuck, `†` terminating.
+// In the expected strings, each image tag is followed by one symbol for each pod that has it: `+` ready,
+// `.` not ready, `!` stuck, `†` terminating. So `1 ++† 2 .` is two ready pods and a terminating one with
+// tag 1, and an unready pod with tag 2.
 
 const CONTROLLER_REVISIONS = { group: "apps", plural: "controllerrevisions" };
 
@@ -22,40 +24,40 @@ function podsEachSecond(cluster: ControllerFixture, seconds: number): readonly s
   });
 }
 
-function open(spec: JsonObject): ControllerFixture {
+function clusterWithStatefulSet(spec: JsonObject): ControllerFixture {
   const cluster = openControllerFixture();
   cluster.create(workload("StatefulSet", "db", spec));
   return cluster;
 }
 
 /** The current and update revisions, then the counts of all, ready, current and updated pods. */
-function revisions(cluster: ControllerFixture): string {
-  const set = cluster.get(DB);
+function summarizeRevisions(cluster: ControllerFixture): string {
+  const statefulSet = cluster.get(DB);
   const [current, update] = ["currentRevision", "updateRevision"].map((key) => {
-    const name = textAt(set, "status", key);
-    const found = cluster
+    const name = textAt(statefulSet, "status", key);
+    const controllerRevision = cluster
       .list(CONTROLLER_REVISIONS)
       .find((each) => textAt(each, "metadata", "name") === name);
-    return numberAt(found, "revision");
+    return numberAt(controllerRevision, "revision");
   });
   const counts = ["replicas", "readyReplicas", "currentReplicas", "updatedReplicas"].map(
-    (key) => numberAt(set, "status", key) ?? 0,
+    (key) => numberAt(statefulSet, "status", key) ?? 0,
   );
   return `current ${current} update ${update}, ${counts.join(" ")}`;
 }
 
 test("pods start in order and update in reverse order, and a rollback renumbers the old revision", () => {
-  const cluster = open({ replicas: 3 });
+  const cluster = clusterWithStatefulSet({ replicas: 3 });
   expect(podsEachSecond(cluster, 4)).toEqual(["1 +.", "1 ++.", "1 +++", "1 +++"]);
-  expect(revisions(cluster)).toBe("current 1 update 1, 3 3 3 3");
+  expect(summarizeRevisions(cluster)).toBe("current 1 update 1, 3 3 3 3");
   cluster.patch(DB, imageTagPatch("db", "2"));
   expect(podsEachSecond(cluster, 3)).toEqual(["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."]);
-  expect(revisions(cluster)).toBe("current 1 update 2, 3 2 1 2");
+  expect(summarizeRevisions(cluster)).toBe("current 1 update 2, 3 2 1 2");
   expect(podsEachSecond(cluster, 4)).toEqual(["1 † 2 ++", "2 ++.", "2 +++", "2 +++"]);
-  expect(revisions(cluster)).toBe("current 2 update 2, 3 3 3 3");
+  expect(summarizeRevisions(cluster)).toBe("current 2 update 2, 3 3 3 3");
   cluster.patch(DB, imageTagPatch("db", "1"));
   cluster.timers.advance(8_000);
-  expect(revisions(cluster)).toBe("current 3 update 3, 3 3 3 3");
+  expect(summarizeRevisions(cluster)).toBe("current 3 update 3, 3 3 3 3");
   expect(cluster.list(CONTROLLER_REVISIONS).map((each) => numberAt(each, "revision"))).toEqual(
     expect.arrayContaining([2, 3]),
   );
@@ -66,57 +68,57 @@ test.each([
   {
     name: "Parallel creates all pods at once",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
-    act: () => {},
-    history: ["1 +..", "1 ++.", "1 +++"],
+    change: () => {},
+    podsBySecond: ["1 +..", "1 ++.", "1 +++"],
   },
   {
     name: "Parallel still replaces pods one at a time",
     spec: { replicas: 3, podManagementPolicy: "Parallel" },
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.timers.advance(4_000);
       cluster.patch(DB, imageTagPatch("db", "2"));
     },
-    history: ["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."],
+    podsBySecond: ["1 ++ 2 .", "1 +† 2 +", "1 + 2 +."],
   },
   {
     name: "a partition keeps the lower pods at the old revision",
     spec: { replicas: 3, updateStrategy: { rollingUpdate: { partition: 2 } } },
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.timers.advance(4_000);
       cluster.patch(DB, imageTagPatch("db", "2"));
     },
-    history: ["1 ++ 2 .", "1 ++ 2 +", "1 ++ 2 +"],
+    podsBySecond: ["1 ++ 2 .", "1 ++ 2 +", "1 ++ 2 +"],
   },
   {
     name: "a pod below the partition comes back at the old revision",
     spec: { replicas: 2, updateStrategy: { rollingUpdate: { partition: 1 } } },
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.timers.advance(4_000);
       cluster.patch(DB, imageTagPatch("db", "2"));
       cluster.timers.advance(3_000);
       cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
-    history: ["1 . 2 +", "1 + 2 +"],
+    podsBySecond: ["1 . 2 +", "1 + 2 +"],
   },
   {
     name: "OnDelete does not replace pods by itself",
     spec: { replicas: 2, updateStrategy: { type: "OnDelete" } },
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.timers.advance(4_000);
       cluster.patch(DB, imageTagPatch("db", "2"));
       cluster.timers.advance(2_000);
       cluster.remove({ apiVersion: "v1", kind: "Pod", name: "db-0" });
     },
-    history: ["1 + 2 .", "1 + 2 +"],
+    podsBySecond: ["1 + 2 .", "1 + 2 +"],
   },
   {
     name: "scaling down deletes the highest ordinal first, one at a time",
     spec: { replicas: 3 },
-    act: (cluster: ControllerFixture) => {
+    change: (cluster: ControllerFixture) => {
       cluster.timers.advance(4_000);
       cluster.scale(DB, 1);
     },
-    history: ["1 +†", "1 +"],
+    podsBySecond: ["1 +†", "1 +"],
   },
   {
     name: "a pod that does not start blocks the higher ordinals",
@@ -127,17 +129,17 @@ test.each([
         spec: { containers: [{ name: "db", image: "db:broken-1" }] },
       },
     },
-    act: () => {},
-    history: ["broken-1 !", "broken-1 !"],
+    change: () => {},
+    podsBySecond: ["broken-1 !", "broken-1 !"],
   },
-])("$name", ({ spec, act, history }) => {
-  const cluster = open(spec);
-  act(cluster);
-  expect(podsEachSecond(cluster, history.length)).toEqual(history);
+])("$name", ({ spec, change, podsBySecond }) => {
+  const cluster = clusterWithStatefulSet(spec);
+  change(cluster);
+  expect(podsEachSecond(cluster, podsBySecond.length)).toEqual(podsBySecond);
 });
 
 test("each pod has its own claim, which outlives the pod", () => {
-  const cluster = open({
+  const cluster = clusterWithStatefulSet({
     replicas: 2,
     volumeClaimTemplates: [
       {

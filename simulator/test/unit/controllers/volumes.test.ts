@@ -32,7 +32,7 @@ const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", name: "data" };
 
 test.each([
   {
-    name: "the default class provisions a volume, which is deleted with the claim",
+    name: "of the default class gets a provisioned volume, which is deleted with the claim",
     objects: [claim({})],
     phaseAndVolume: "Bound pvc",
     volumesAfterDelete: "",
@@ -49,7 +49,7 @@ test.each([
     volumesAfterDelete: "fitting Released, large Available, small Available",
   },
   {
-    name: "the volume that the claim names",
+    name: "binds the volume that it names",
     objects: [
       volume("large", "10Gi"),
       volume("fitting", "3Gi"),
@@ -59,18 +59,18 @@ test.each([
     volumesAfterDelete: "fitting Available, large Released",
   },
   {
-    name: "no class and no volume",
+    name: "stays pending without a class or a free volume",
     objects: [claim({ storageClassName: "" })],
     phaseAndVolume: "Pending none",
     volumesAfterDelete: "",
   },
   {
-    name: "a missing class",
+    name: "stays pending if its class is missing",
     objects: [claim({ storageClassName: "gold" })],
     phaseAndVolume: "Pending none",
     volumesAfterDelete: "",
   },
-])("a claim: $name", ({ objects, phaseAndVolume, volumesAfterDelete }) => {
+])("a claim $name", ({ objects, phaseAndVolume, volumesAfterDelete }) => {
   const cluster = openControllerFixture();
   cluster.create(...objects);
   cluster.timers.advance(2_000);

@@ -31,30 +31,30 @@ function api(overrides: Partial<ObjectStatus> = {}): ObjectStatus {
   });
 }
 
-const start = stackStatus({
+const beforeUpgrade = stackStatus({
   objects: [
     db({ version: { declared: "1.0.0", running: ["1.0.0"] } }),
     api({ version: { declared: "1.0.0", running: ["1.0.0"] } }),
   ],
 });
 const versionBlocker = blockerStatus(DB, { want: "2.0.0", have: "1.0.0" });
-const first = stackStatus({
+const dbUpgrading = stackStatus({
   revision: NEXT_REVISION,
   objects: [
     db({ phase: "ApplyingChanges", appliedRevision: NEXT_REVISION }),
     api({ phase: "DelayingChanges", blockers: [versionBlocker] }),
   ],
 });
-const second = stackStatus({
+const apiUpgrading = stackStatus({
   revision: NEXT_REVISION,
   objects: [
     db({ appliedRevision: NEXT_REVISION, version: { declared: "2.0.0", running: ["2.0.0"] } }),
     api({ phase: "ApplyingChanges", appliedRevision: NEXT_REVISION }),
   ],
 });
-const last = stackStatus({
+const afterUpgrade = stackStatus({
   revision: NEXT_REVISION,
-  objects: second.objects.map((each) => ({
+  objects: apiUpgrading.objects.map((each) => ({
     ...each,
     phase: "Ready",
     version: { declared: "2.0.0", running: ["2.0.0"] },
@@ -62,7 +62,13 @@ const last = stackStatus({
 });
 
 test("an upgrade prints causes before effects, and each wait once", () => {
-  const steps = [start, first, { ...first, writes: 5 }, second, last];
+  const steps = [
+    beforeUpgrade,
+    dbUpgrading,
+    { ...dbUpgrading, writes: 5 },
+    apiUpgrading,
+    afterUpgrade,
+  ];
   expect(steps.slice(1).map((step, index) => summarize(steps[index], step))).toEqual([
     [
       "applied: Deployment/shop/db 1.0.0 → 2.0.0",
@@ -94,18 +100,18 @@ test("an install prints objects that change together on one line per tier", () =
 });
 
 test("drift is printed once, and a stall with its reason", () => {
-  const drifted = { ...last, drift: [driftStatus(DB)] };
-  expect(summarize(last, drifted)).toEqual([
+  const drifted = { ...afterUpgrade, drift: [driftStatus(DB)] };
+  expect(summarize(afterUpgrade, drifted)).toEqual([
     "drift: Deployment/shop/db: kubectl-edit changed spec.replicas from 3 to 5: reverted",
   ]);
   expect(summarize(drifted, { ...drifted, writes: 9 })).toEqual([]);
   const cause = { pod: "api-1", reason: "ImagePullBackOff", message: "" };
   const stalled = stackStatus({
-    ...last,
+    ...afterUpgrade,
     inSync: false,
     objects: [api({ phase: "Stalled", appliedRevision: NEXT_REVISION, cause })],
   });
-  expect(summarize(last, stalled)).toEqual([
+  expect(summarize(afterUpgrade, stalled)).toEqual([
     "stalled: Deployment/shop/api is not progressing: ImagePullBackOff",
   ]);
 });

@@ -9,7 +9,7 @@ interface Fixture {
   readonly text: () => string;
 }
 
-function open(columns: number, palette = PLAIN): Fixture {
+function openTestNarrator(columns: number, palette = PLAIN): Fixture {
   let text = "";
   const clock = { nowMs: 0 };
   const pausesMs: number[] = [];
@@ -29,7 +29,7 @@ function open(columns: number, palette = PLAIN): Fixture {
 }
 
 test("in a pipe, an act is plain text that is wrapped to the width", async () => {
-  const { narrator, clock, text } = open(40);
+  const { narrator, clock, text } = openTestNarrator(40);
   narrator.printTitle("Act 1: install");
   await narrator.printParagraphs(["Watch the order in which everything goes."]);
   narrator.printCommand("git commit");
@@ -60,7 +60,7 @@ test("in a pipe, an act is plain text that is wrapped to the width", async () =>
 });
 
 test("the pause grows with the number of words", async () => {
-  const { narrator, pausesMs } = open(80);
+  const { narrator, pausesMs } = openTestNarrator(80);
   await narrator.printParagraphs(["Three short words."]);
   await narrator.printParagraphs(["Here are", "six words in two paragraphs."]);
   expect(pausesMs[0]).toBeGreaterThan(0);
@@ -69,7 +69,7 @@ test("the pause grows with the number of words", async () => {
 
 test("colours come from the palette, never from the text", () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
-  const coloured = open(80, palette);
+  const coloured = openTestNarrator(80, palette);
   coloured.narrator.printEvents([{ label: "drift", tone: "bad", text: "\u001B[41mred" }]);
   expect(coloured.text()).toContain("\u001B[31mdrift");
   expect(coloured.text()).not.toContain("\u001B[41m");

@@ -43,7 +43,7 @@ test.each([
     "  image: registry.example/agent:0.1.0",
     "  image: registry.example/agent:0.1.0",
   ],
-])("%s: %s becomes %s", (path, before, after) => {
+])("raising the versions in %s turns %s into %s", (path, before, after) => {
   expect(raiseVersions(path, before)).toBe(after);
 });
 
@@ -107,7 +107,7 @@ test.each<Row>([
   },
 );
 
-test("an edge to a target outside the stack is ignored", () => {
+test("the version check ignores a dependency between objects that are not in the status", () => {
   const kind = { gate: "lockstep", origin: "", informational: false, unversioned: false };
   const edge = { from: "A/a", to: "B/b", ...kind };
   expect(findVersionSkew(stackStatus(), [edge])).toEqual([]);

@@ -49,7 +49,7 @@ function briefResource({ kind, shortNames, isNamespaced, subresources }: Resourc
   return `${kind} [${shortNames.join()}] ${scope}: ${names.join(" ")}`;
 }
 
-function served(catalogue: Catalogue): string[] {
+function servedCustomResources(catalogue: Catalogue): string[] {
   return catalogue
     .resources()
     .filter((each) => each.isCustom)
@@ -78,14 +78,14 @@ describe("the built-in kinds", () => {
     ["apps/v1 deployments", "Deployment [deploy] namespaced: scale status"],
     ["batch/v1 cronjobs", "CronJob [cj] namespaced: status"],
     ["coordination.k8s.io/v1 leases", "Lease [] namespaced: "],
-  ])("%s: %s", (path, expected) => {
+  ])("include %s as %s", (path, expected) => {
     const resource = catalogue.resources().find((each) => pathOf(each) === path);
     expect(resource === undefined ? "-" : briefResource(resource)).toBe(expected);
   });
 
   test("are found by their kind", () => {
-    const found = catalogue.ofKind({ group: "apps", version: "v1", kind: "StatefulSet" });
-    expect(found?.plural).toBe("statefulsets");
+    const resource = catalogue.ofKind({ group: "apps", version: "v1", kind: "StatefulSet" });
+    expect(resource?.plural).toBe("statefulsets");
     expect(catalogue.ofKind({ group: "apps", version: "v2", kind: "StatefulSet" })).toBeUndefined();
   });
 });
@@ -96,17 +96,17 @@ describe("the kinds of CRDs", () => {
     const catalogue = openCatalogue(store);
     const location = { ...CRDS, name: "foos.a.b" };
     store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }], isEstablished: false }));
-    const before = served(catalogue);
+    const before = servedCustomResources(catalogue);
     store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
-    const during = served(catalogue);
+    const during = servedCustomResources(catalogue);
     store.remove(location);
-    expect([before, during, served(catalogue)]).toEqual([[], ["foos.v1.a.b"], []]);
+    expect([before, during, servedCustomResources(catalogue)]).toEqual([[], ["foos.v1.a.b"], []]);
   });
 
   test("are served at start-up if the store has their CRD", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
-    expect(served(openCatalogue(store))).toEqual(["foos.v1.a.b"]);
+    expect(servedCustomResources(openCatalogue(store))).toEqual(["foos.v1.a.b"]);
   });
 
   test("are listed with all served versions, the preferred one first, and groups in APIService order", () => {
@@ -114,7 +114,11 @@ describe("the kinds of CRDs", () => {
     const versions = [{ name: "v1beta1" }, { name: "v2alpha1", served: false }, { name: "v1" }];
     store.put({ ...CRDS, name: "zs.z.b" }, crd("zs", "z.b", { versions }));
     store.put({ ...CRDS, name: "as.a.b" }, crd("as", "a.b", { versions: [{ name: "v1beta1" }] }));
-    expect(served(openCatalogue(store))).toEqual(["zs.v1.z.b", "zs.v1beta1.z.b", "as.v1beta1.a.b"]);
+    expect(servedCustomResources(openCatalogue(store))).toEqual([
+      "zs.v1.z.b",
+      "zs.v1beta1.z.b",
+      "as.v1beta1.a.b",
+    ]);
   });
 
   test("have the subresources and scale paths of their version", () => {
@@ -122,12 +126,12 @@ describe("the kinds of CRDs", () => {
     const scale = { specReplicasPath: ".spec.count", statusReplicasPath: ".status.count" };
     const versions = [{ name: "v1", subresources: { status: {}, scale } }];
     store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions }));
-    const found = openCatalogue(store).find({ group: "a.b", version: "v1", plural: "foos" });
-    expect(found?.subresources.map((each) => `${each.name} ${each.kind}`)).toEqual([
+    const resource = openCatalogue(store).find({ group: "a.b", version: "v1", plural: "foos" });
+    expect(resource?.subresources.map((each) => `${each.name} ${each.kind}`)).toEqual([
       "status FOOS",
       "scale Scale",
     ]);
-    expect(found?.scale).toEqual({
+    expect(resource?.scale).toEqual({
       specReplicas: ["spec", "count"],
       statusReplicas: ["status", "count"],
       selector: [],
@@ -147,7 +151,7 @@ describe("custom resources", () => {
   const versions = [{ name: "v1", schema, subresources: { status: {} } }];
   store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions }));
   const catalogue = openCatalogue(store);
-  const found = catalogue.find({ group: "a.b", version: "v1", plural: "foos" });
+  const resource = catalogue.find({ group: "a.b", version: "v1", plural: "foos" });
   const context = {
     store,
     catalogue,
@@ -157,18 +161,18 @@ describe("custom resources", () => {
   };
 
   test("get the defaults of their schema", () => {
-    expect(found?.strategy.setDefaults({ metadata: {} })).toEqual({
+    expect(resource?.strategy.setDefaults({ metadata: {} })).toEqual({
       metadata: {},
       spec: { size: 1 },
     });
   });
 
   test("have no status when they are new", () => {
-    expect(found?.strategy.prepareCreate({ status: { a: 1 } }, context)).toEqual({});
+    expect(resource?.strategy.prepareCreate({ status: { a: 1 } }, context)).toEqual({});
   });
 
   test("are checked by their schema", () => {
-    const fieldErrors = found?.strategy.validate({ spec: { size: 5 } }, context);
+    const fieldErrors = resource?.strategy.validate({ spec: { size: 5 } }, context);
     expect(fieldErrors?.map((each) => each.field)).toEqual(["spec.size"]);
   });
 });

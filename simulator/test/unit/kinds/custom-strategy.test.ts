@@ -34,6 +34,9 @@ test.each([
   ["ab", undefined, "invalid"],
   // JavaScript backtracks 2^60 times, where Go takes linear time.
   [`${"a".repeat(60)}!`, SHORT_LIMIT_MS, TIMEOUT_ERROR],
-])("matching a pattern against %s does not block the server", (value, timeMsMax, expected) => {
-  expect(summarize(PATTERN, value, timeMsMax)).toBe(expected);
-});
+])(
+  "validating %s against a pattern that can backtrack finishes or times out",
+  (value, timeMsMax, expected) => {
+    expect(summarize(PATTERN, value, timeMsMax)).toBe(expected);
+  },
+);

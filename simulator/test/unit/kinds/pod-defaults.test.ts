@@ -46,7 +46,7 @@ describe("defaults of a pod", () => {
     ["A B", "IfNotPresent"],
     ["registry.io/Foo/a", "IfNotPresent"],
     ["", "IfNotPresent"],
-  ])("an image %s is pulled %s", (image, policy) => {
+  ])("give the image %s the pull policy %s", (image, policy) => {
     const container = containerIn({ containers: [{ name: "c", image }] });
     expect(valueAt(container, "imagePullPolicy")).toBe(policy);
   });
@@ -94,7 +94,7 @@ describe("defaults of a pod", () => {
   test.each([
     ["v1 Pod", { serviceAccount: "a" }, "a a"],
     ["v1 Pod", { serviceAccount: "a", serviceAccountName: "b" }, "b b"],
-  ])("%s: serviceAccount mirrors serviceAccountName", (kind, spec, names) => {
+  ])("keep serviceAccount equal to serviceAccountName in a %s with %j", (kind, spec, names) => {
     const object = withDefaults(buildObject(kind, { spec }));
     const fields = ["serviceAccountName", "serviceAccount"];
     expect(fields.map((field) => textAt(object, "spec", field)).join(" ")).toBe(names);

@@ -37,7 +37,7 @@ test.each<[JsonObject, readonly string[]]>([
     ["spec.containers[0].image: Required value", "spec.containers[0].image: Required value"],
   ],
   [{ containers: [{ name: "a", image: "b:2" }] }, []],
-])("validates the pod spec update %j", (spec, expected) => {
+])("the pod spec update %j gets the errors %j", (spec, expected) => {
   const fieldErrors = updateErrorsOf(POD, { spec });
   expect(fieldErrors.map((each) => each.replace(/ other than .*$/, " …"))).toEqual(expected);
 });

@@ -123,7 +123,7 @@ describe("a new pod", () => {
     [[{ limits: { cpu: "1", memory: "1Gi" } }, { limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { cpu: "1" } }], "Burstable"],
     [[{ limits: { "ephemeral-storage": "1" } }], "BestEffort"],
-  ])("with the container resources %j is %s", (resources, qosClass) => {
+  ])("with the container resources %j has the QoS class %s", (resources, qosClass) => {
     const containers = resources.map((each, index) => ({
       name: `c${index}`,
       image: "a",
@@ -220,7 +220,7 @@ describe("other new objects", () => {
     expect(classNames).toEqual(["new", "", "own"]);
   });
 
-  test("a DaemonSet counts the changes of its template", () => {
+  test("a DaemonSet's template generation annotation is incremented only when its template changes", () => {
     const live = prepareCreate(buildObject("apps/v1 DaemonSet", {}));
     const counts = [
       { spec: { minReadySeconds: 1 } },

@@ -11,10 +11,10 @@ import { buildObject, updateErrorsOf, validationErrorsOf } from "./kind-fixture.
 
 /**
  * Reads validation errors recorded from kube-apiserver 1.34 with `dryRun=All`, without syntax
- * explanations and diffs of Go structs. In a row, `parts` holds the object's fields, `change` the
- * merge patch of an update, and `faults` the errors.
+ * explanations and diffs of Go structs. In each row of the file, `parts` holds the object's fields,
+ * `change` the merge patch of an update, and `faults` the expected errors.
  */
-function recorded(file: string): readonly JsonObject[] {
+function readRecordedRows(file: string): readonly JsonObject[] {
   const lines = readFileSync(new URL(file, import.meta.url), "utf8")
     .trim()
     .split("\n");
@@ -26,10 +26,10 @@ function summarize(row: JsonObject): string {
 }
 
 describe("create errors match the real server's", () => {
-  const rows = recorded("recorded-faults.jsonl");
+  const rows = readRecordedRows("recorded-faults.jsonl");
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 
-  test.each(kinds)("%s", (kind) => {
+  test.each(kinds)("for %s", (kind) => {
     const kindRows = rows.filter((each) => each["kind"] === kind);
     const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
     const actual = kindRows.map((row) => [
@@ -43,10 +43,10 @@ describe("create errors match the real server's", () => {
 });
 
 describe("update errors match the real server's", () => {
-  const rows = recorded("recorded-changes.jsonl");
+  const rows = readRecordedRows("recorded-changes.jsonl");
   const kinds = [...new Set(rows.map((each) => textAt(each, "kind") ?? ""))];
 
-  test.each(kinds)("%s", (kind) => {
+  test.each(kinds)("for %s", (kind) => {
     const kindRows = rows.filter((each) => each["kind"] === kind);
     const expected = kindRows.map((row) => [summarize(row), listAt(row, "faults")]);
     const actual = kindRows.map((row) => [

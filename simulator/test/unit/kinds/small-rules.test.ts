@@ -50,7 +50,7 @@ test.each([
   ["0 0 0 * *", "beginning of range (0) below minimum (1): 0"],
   ["5-1 * * * *", "beginning of range (5) beyond end of range (1): 5-1"],
   ["* * * * mon-fri", undefined],
-])("the schedule %s: %s", (schedule, fieldError) => {
+])("the schedule %s has the error: %s", (schedule, fieldError) => {
   expect(scheduleError(schedule)).toBe(fieldError);
 });
 

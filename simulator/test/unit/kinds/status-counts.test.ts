@@ -34,7 +34,7 @@ test.each<[string, JsonObject, readonly string[]]>([
     ["status.podIPs may specify no more than one IP for each IP family"],
   ],
   ["ConfigMap", { replicas: -1 }, []],
-])("%s %j: %j", (kind, status, expected) => {
+])("a %s with the status %j has the errors %j", (kind, status, expected) => {
   const fieldErrors = statusErrors(kind, { status });
   expect(fieldErrors.map(({ field, detail }) => `${field} ${detail}`)).toEqual(expected);
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { StatusError } from "../../../src/base/status-error.ts";
 import { withSharedTimeLimit, withTimeLimit } from "../../../src/kinds/model/time-limit.ts";
 
-function endless(): never {
+function loopForever(): never {
   for (;;);
 }
 
@@ -15,7 +15,7 @@ function outcomeOf(run: () => unknown): string {
 }
 
 test("slow work times out, and results and errors of fast work pass through", () => {
-  expect(outcomeOf(() => withTimeLimit(endless, 20))).toBe("504");
+  expect(outcomeOf(() => withTimeLimit(loopForever, 20))).toBe("504");
   expect(outcomeOf(() => withTimeLimit(() => "done"))).toBe("done");
   expect(
     outcomeOf(() =>
@@ -27,7 +27,7 @@ test("slow work times out, and results and errors of fast work pass through", ()
 });
 
 test("the steps of one request share one time limit", () => {
-  const steps = [endless, endless, () => "done"];
+  const steps = [loopForever, loopForever, () => "done"];
   const outcomes = withSharedTimeLimit(
     () => steps.map((step) => outcomeOf(() => withTimeLimit(step))),
     100,
@@ -37,6 +37,6 @@ test("the steps of one request share one time limit", () => {
 });
 
 test("a nested call uses the outer time limit", () => {
-  expect(outcomeOf(() => withTimeLimit(() => withTimeLimit(endless), 20))).toBe("504");
+  expect(outcomeOf(() => withTimeLimit(() => withTimeLimit(loopForever), 20))).toBe("504");
   expect(outcomeOf(() => withTimeLimit(() => withTimeLimit(() => "inner"), 20))).toBe("inner");
 });

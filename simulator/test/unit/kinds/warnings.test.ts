@@ -29,7 +29,7 @@ test.each<[JsonObject, string]>([
     { imagePullSecrets: [{ name: "a" }, {}] },
     'spec.imagePullSecrets[1].name: invalid empty name ""',
   ],
-])("%j: %s", (spec, warning) => {
+])("a pod with the spec %j gets the warning: %s", (spec, warning) => {
   expect(podWarnings(spec, "spec")).toEqual([warning]);
 });
 
@@ -44,7 +44,7 @@ test("each pair of duplicate ports gets a warning", () => {
   ]);
 });
 
-test("a Deployment gets template warnings when anything but its labels changes", () => {
+test("a Deployment gets template warnings on create and when its annotations change, but not when only its labels change", () => {
   const selector = { matchLabels: { app: "x" } };
   const template = { metadata: { labels: { app: "x" } }, spec: { containers: [DUPLICATE_ENV] } };
   const live = prepareCreate(buildObject("apps/v1 Deployment", { spec: { selector, template } }));

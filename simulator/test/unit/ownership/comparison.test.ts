@@ -8,118 +8,118 @@ const { schema } = WIDGET;
 
 // In `expected`, `+` marks an added path, `~` a modified one and `-` a removed one.
 describe("compareValues", () => {
-  test.each<{ what: string; live: JsonObject; next: JsonObject; expected: string }>([
-    { what: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, expected: "" },
+  test.each<{ title: string; live: JsonObject; next: JsonObject; expected: string }>([
+    { title: "equal values", live: { list: ["a"] }, next: { list: ["a"] }, expected: "" },
     {
-      what: "scalars",
+      title: "scalars",
       live: { title: "a", flag: true },
       next: { title: "b", replicas: 1 },
       expected: "+.replicas ~.title -.flag",
     },
     {
-      what: "a new struct with its fields",
+      title: "a new struct with its fields",
       live: {},
       next: { struct: { a: "1" } },
       expected: "+.struct +.struct.a",
     },
-    { what: "a removed map", live: { map: { a: "1" } }, next: {}, expected: "-.map -.map.a" },
+    { title: "a removed map", live: { map: { a: "1" } }, next: {}, expected: "-.map -.map.a" },
     {
-      what: "a map that becomes empty",
+      title: "a map that becomes empty",
       live: { map: { a: "1" } },
       next: { map: {} },
       expected: "-.map.a",
     },
     {
-      what: "a map that was empty",
+      title: "a map that was empty",
       live: { map: {} },
       next: { map: { a: "1" } },
       expected: "+.map.a",
     },
-    { what: "null is not empty", live: { map: null }, next: { map: {} }, expected: "~.map" },
+    { title: "null is not empty", live: { map: null }, next: { map: {} }, expected: "~.map" },
     {
-      what: "null and a value",
+      title: "null and a value",
       live: { map: null },
       next: { map: { a: "1" } },
       expected: "+.map.a",
     },
     {
-      what: "an atomic list",
+      title: "an atomic list",
       live: { list: ["a"] },
       next: { list: ["a", "b"] },
       expected: "~.list",
     },
     {
-      what: "an atomic map",
+      title: "an atomic map",
       live: { whole: { a: "1" } },
       next: { whole: { b: "1" } },
       expected: "~.whole",
     },
     {
-      what: "reordering a set is not a change",
+      title: "reordering a set is not a change",
       live: { tags: ["a", "b"] },
       next: { tags: ["b", "a"] },
       expected: "",
     },
     {
-      what: "a set",
+      title: "a set",
       live: { tags: ["a", "b"] },
       next: { tags: ["b", "c"] },
       expected: `+.tags[="c"] -.tags[="a"]`,
     },
     {
-      what: "keyed list items",
+      title: "keyed list items",
       live: { items: [{ name: "a", value: "1" }, { name: "b" }] },
       next: { items: [{ name: "c" }, { name: "a", value: "2" }] },
       expected: `+.items[name="c"] +.items[name="c"].name ~.items[name="a"].value -.items[name="b"] -.items[name="b"].name`,
     },
     {
-      what: "an item with an explicit default",
+      title: "an item with an explicit default",
       live: { ports: [{ port: 80 }] },
       next: { ports: [{ port: 80, protocol: "TCP" }] },
       expected: `+.ports[port=80,protocol="TCP"].protocol`,
     },
     {
-      what: "a duplicate item counts as one value",
+      title: "a duplicate item counts as one value",
       live: { items: [{ name: "a", value: "1" }, { name: "a" }] },
       next: { items: [{ name: "a", value: "2" }, { name: "a" }] },
       expected: `~.items[name="a"]`,
     },
     {
-      what: "a duplicate item that becomes unique",
+      title: "a duplicate item that becomes unique",
       live: { items: [{ name: "a", value: "1" }, { name: "a" }] },
       next: { items: [{ name: "a" }] },
       expected: `+.items[name="a"] +.items[name="a"].name -.items[name="a"]`,
     },
     {
-      what: "a unique item that becomes duplicated",
+      title: "a unique item that becomes duplicated",
       live: { items: [{ name: "a" }] },
       next: { items: [{ name: "a" }, { name: "a" }] },
       expected: `+.items[name="a"] -.items[name="a"] -.items[name="a"].name`,
     },
     {
-      what: "untyped content and null",
+      title: "untyped content and null",
       live: { open: { a: 1 }, mixed: { x: 1, y: null } },
       next: { open: null, mixed: { x: null, y: { z: 1 } } },
       expected: "+.mixed.y.z ~.mixed.x -.open.a",
     },
     {
-      what: "untyped content that becomes a map",
+      title: "untyped content that becomes a map",
       live: { open: 1 },
       next: { open: { a: 1 } },
       expected: "+.open.a ~.open",
     },
     {
-      what: "untyped content that was a map",
+      title: "untyped content that was a map",
       live: { open: { a: 1 } },
       next: { open: [1] },
       expected: "~.open -.open.a",
     },
-  ])("$what: $expected", ({ live, next, expected }) => {
-    const found = compareValues({ spec: live }, { spec: next }, schema);
-    const texts = [found.added, found.modified, found.removed].map(formatPaths);
-    const marked = texts.flatMap((text, index) =>
+  ])("for $title, reports the changes $expected", ({ live, next, expected }) => {
+    const comparison = compareValues({ spec: live }, { spec: next }, schema);
+    const texts = [comparison.added, comparison.modified, comparison.removed].map(formatPaths);
+    const markedPaths = texts.flatMap((text, index) =>
       text === "" ? [] : text.split(" ").map((path) => `${"+~-"[index] ?? ""}${path}`),
     );
-    expect(marked.join(" ")).toBe(expected);
+    expect(markedPaths.join(" ")).toBe(expected);
   });
 });

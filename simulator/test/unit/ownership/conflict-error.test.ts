@@ -10,7 +10,7 @@ import type { StatusError } from "../../../src/base/status-error.ts";
 
 describe("conflicts", () => {
   test("a single conflict is reported on one line", () => {
-    const error = errorOf(updated("u", { title: "1" }), applied("a", { title: "2" }));
+    const error = errorOf(updateBy("u", { title: "1" }), applyBy("a", { title: "2" }));
     expect(error?.code).toBe(409);
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
@@ -22,8 +22,8 @@ describe("conflicts", () => {
 
   test("several conflicts are grouped by manager, with each level before its children", () => {
     const error = errorOf(
-      applied("a", { items: [{ name: "a", value: "1" }], title: "1" }),
-      applied("b", { title: "1" }),
+      applyBy("a", { items: [{ name: "a", value: "1" }], title: "1" }),
+      applyBy("b", { title: "1" }),
       { by: "s", update: { metadata: { labels: { l: "1" } } }, subresource: "status" },
       {
         by: "c",
@@ -47,17 +47,17 @@ describe("conflicts", () => {
   test("removing a shared field, or changing one's own, is not a conflict", () => {
     expect(
       errorOf(
-        applied("a", { title: "1", list: ["a"] }),
-        applied("b", { title: "1" }),
-        applied("a", { list: ["b"] }),
+        applyBy("a", { title: "1", list: ["a"] }),
+        applyBy("b", { title: "1" }),
+        applyBy("a", { list: ["b"] }),
       ),
     ).toBeUndefined();
   });
 
   test("a duplicate live item conflicts as a whole", () => {
     const error = errorOf(
-      updated("u", { items: [{ name: "a", value: "1" }, { name: "a" }] }),
-      applied("a", { items: [{ name: "a", value: "1" }] }),
+      updateBy("u", { items: [{ name: "a", value: "1" }, { name: "a" }] }),
+      applyBy("a", { items: [{ name: "a", value: "1" }] }),
     );
     expect(error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.items[name="a"]`,
@@ -65,11 +65,11 @@ describe("conflicts", () => {
   });
 });
 
-function applied(by: string, spec: Json): Write {
+function applyBy(by: string, spec: Json): Write {
   return { by, apply: { spec } };
 }
 
-function updated(by: string, spec: Json): Write {
+function updateBy(by: string, spec: Json): Write {
   return { by, update: { spec } };
 }
 

@@ -16,7 +16,7 @@ describe("the last client-side apply", () => {
   test("can be taken over by kubectl without force, which updates the annotation", () => {
     const { object, error } = runWrites(WIDGET, [
       clientSideApply,
-      applied("kubectl", { title: "<2>" }),
+      applyBy("kubectl", { title: "<2>" }),
     ]);
     expect(error).toBeUndefined();
     expect(objectAt(object, "metadata", "annotations")).toEqual({
@@ -26,12 +26,12 @@ describe("the last client-side apply", () => {
   });
 
   test("conflicts for other managers, and for fields that have changed since", () => {
-    const other = runWrites(WIDGET, [clientSideApply, applied("flux", { title: "2" })]);
+    const other = runWrites(WIDGET, [clientSideApply, applyBy("flux", { title: "2" })]);
     expect(other.error?.code).toBe(409);
     const changed = runWrites(WIDGET, [
       clientSideApply,
-      updated("u", { title: "9", list: ["a"] }),
-      applied("kubectl", { title: "2", list: ["b"] }),
+      updateBy("u", { title: "9", list: ["a"] }),
+      applyBy("kubectl", { title: "2", list: ["b"] }),
     ]);
     expect(changed.error?.message).toBe(
       `Apply failed with 1 conflict: conflict with "u" using test.dev/v1: .spec.title`,
@@ -48,25 +48,25 @@ describe("the last client-side apply", () => {
       ...clientSideApply,
       update: { ...clientSideApply.update, metadata: { annotations: { [LAST_APPLIED]: text } } },
     };
-    expect(runWrites(WIDGET, [write, applied("kubectl", { title: "2" })]).error?.code).toBe(409);
+    expect(runWrites(WIDGET, [write, applyBy("kubectl", { title: "2" })]).error?.code).toBe(409);
   });
 
   test("leaves no annotation where there was none", () => {
-    const { object } = runWrites(WIDGET, [applied("kubectl", { title: "1" })]);
+    const { object } = runWrites(WIDGET, [applyBy("kubectl", { title: "1" })]);
     expect(objectAt(object, "metadata", "annotations")).toBeUndefined();
   });
 
   test("is dropped when the annotations would become too large", () => {
     const long = "x".repeat(256 * 1024);
-    const { object } = runWrites(WIDGET, [clientSideApply, applied("kubectl", { title: long })]);
+    const { object } = runWrites(WIDGET, [clientSideApply, applyBy("kubectl", { title: long })]);
     expect(objectAt(object, "metadata", "annotations")).toEqual({});
   });
 });
 
-function applied(by: string, spec: JsonObject): Write {
+function applyBy(by: string, spec: JsonObject): Write {
   return { by, apply: { spec } };
 }
 
-function updated(by: string, spec: JsonObject): Write {
+function updateBy(by: string, spec: JsonObject): Write {
   return { by, update: { spec } };
 }

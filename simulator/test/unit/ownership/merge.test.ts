@@ -22,7 +22,7 @@ describe("the order of a merged list", () => {
     ["x y", "n m", "x y n m"],
     ["a x b y c", "c n b", "a x y c n b"],
     ["a x b y c z", "b n c m a", "x b y n c z m a"],
-  ])("live %j, applied %j: %j", (live, config, merged) => {
+  ])("the live items %j merged with the applied items %j give %j", (live, config, merged) => {
     expect(mergeSpecs(tagsOf(live), tagsOf(config))).toEqual(tagsOf(merged));
   });
 
@@ -31,21 +31,21 @@ describe("the order of a merged list", () => {
     ["A A b x A y", "b A n m", "b x A y n m"],
     ["A A b x A y", "A n m", "A n b x m y"],
     ["A A x", "n", "A A x n"],
-  ])("live with a duplicate item %j, applied %j: %j", (live, config, merged) => {
+  ])("the live items %j, which repeat a key, merged with %j give %j", (live, config, merged) => {
     expect(mergeSpecs(itemsOf(live), itemsOf(config))).toEqual(itemsOf(merged));
   });
 });
 
 describe("mergeValues", () => {
-  test.each<{ what: string; live: JsonObject; config: JsonObject; expected: JsonObject }>([
+  test.each<{ title: string; live: JsonObject; config: JsonObject; expected: JsonObject }>([
     {
-      what: "applied fields are set, and other fields are kept",
+      title: "applied fields are set, and other fields are kept",
       live: { title: "a", flag: true },
       config: { title: "b" },
       expected: { title: "b", flag: true },
     },
     {
-      what: "items are merged by key, with the default of a key that is left out",
+      title: "items are merged by key, with the default of a key that is left out",
       live: {
         ports: [
           { port: 80, protocol: "TCP", name: "a" },
@@ -61,7 +61,7 @@ describe("mergeValues", () => {
       },
     },
     {
-      what: "a duplicate live item is replaced by the applied one",
+      title: "a duplicate live item is replaced by the applied one",
       live: {
         items: [
           { name: "a", value: "1" },
@@ -72,37 +72,37 @@ describe("mergeValues", () => {
       expected: { items: [{ name: "a" }] },
     },
     {
-      what: "atomic values are replaced",
+      title: "atomic values are replaced",
       live: { list: ["a"], whole: { a: "1" }, objects: [{ a: "1" }] },
       config: { list: ["b"], whole: { b: "1" }, objects: [] },
       expected: { list: ["b"], whole: { b: "1" }, objects: [] },
     },
     {
-      what: "null and empty values do not clear a map or list",
+      title: "null and empty values do not clear a map or list",
       live: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
       config: { map: null, tags: [], struct: {} },
       expected: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
     },
     {
-      what: "null and empty values are set where the field was absent",
+      title: "null and empty values are set where the field was absent",
       live: { map: {}, title: "a" },
       config: { map: null, tags: null, struct: {}, title: null },
       expected: { map: null, tags: null, struct: {}, title: null },
     },
     {
-      what: "content without a schema",
+      title: "content without a schema",
       live: { open: { a: 1, b: [1], c: 1 } },
       config: { open: { b: [2], c: { d: 1 } } },
       expected: { open: { a: 1, b: [2], c: { d: 1 } } },
     },
     {
-      what: "null for untyped content keeps a map and replaces anything else",
+      title: "null for untyped content keeps a map and replaces anything else",
       live: { mixed: { map: { a: 1 }, list: [1], text: "x" } },
       config: { mixed: { map: null, list: null, text: null } },
       expected: { mixed: { map: { a: 1 }, list: null, text: null } },
     },
     {
-      what: "a key that is special in JavaScript",
+      title: "a key that is special in JavaScript",
       live: { map: { a: "1" } },
       config: { map: Object.fromEntries([["__proto__", "1"]]) },
       expected: {
@@ -112,7 +112,7 @@ describe("mergeValues", () => {
         ]),
       },
     },
-  ])("$what", ({ live, config, expected }) => {
+  ])("$title", ({ live, config, expected }) => {
     expect(mergeSpecs(live, config)).toEqual(expected);
   });
 });

@@ -5,152 +5,158 @@ import { runWrites, type Write } from "../../../../test/support/ownership/write-
 import { StatusError } from "../../../src/base/status-error.ts";
 import { trackApply } from "../../../src/ownership/tracking.ts";
 
-// Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
-// `@-` is an entry without a time, and paths below `.spec` omit that prefix.
+// Each expected owner is one `managedFields` entry, written as
+// `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
+// an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
 
-function applied(by: string, spec: Json, options: Partial<Write> = {}): Write {
+function applyBy(by: string, spec: Json, options: Partial<Write> = {}): Write {
   return { by, apply: { spec }, ...options };
 }
 
-function updated(by: string, spec: Json): Write {
+function updateBy(by: string, spec: Json): Write {
   return { by, update: { spec } };
 }
 
 describe("an apply", () => {
-  test.each<{ what: string; writes: readonly Write[]; spec: Json; owners: readonly string[] }>([
+  test.each<{
+    description: string;
+    writes: readonly Write[];
+    spec: Json;
+    owners: readonly string[];
+  }>([
     {
-      what: "of a new object owns what it sets",
-      writes: [applied("a", { title: "1", ports: [{ port: 80 }] })],
+      description: "of a new object owns what it sets",
+      writes: [applyBy("a", { title: "1", ports: [{ port: 80 }] })],
       spec: { title: "1", ports: [{ port: 80 }] },
       owners: [
         `a/Apply@1 .ports[port=80,protocol="TCP"] .ports[port=80,protocol="TCP"].port .title`,
       ],
     },
     {
-      what: "of the same values shares them, and has no time of its own",
-      writes: [applied("a", { title: "1" }), applied("b", { title: "1" })],
+      description: "of the same values shares them, and has no time of its own",
+      writes: [applyBy("a", { title: "1" }), applyBy("b", { title: "1" })],
       spec: { title: "1" },
       owners: ["b/Apply@- .title", "a/Apply@1 .title"],
     },
     {
-      what: "that changes nothing keeps its time, even if it owns more fields now",
+      description: "that changes nothing keeps its time, even if it owns more fields now",
       writes: [
-        updated("u", { title: "1", flag: true }),
-        applied("a", { title: "1" }),
-        applied("a", { flag: true, title: "1" }),
+        updateBy("u", { title: "1", flag: true }),
+        applyBy("a", { title: "1" }),
+        applyBy("a", { flag: true, title: "1" }),
       ],
       spec: { title: "1", flag: true },
       owners: ["a/Apply@- .flag .title", "u/Update@1 .spec .flag .title"],
     },
     {
-      what: "removes fields that only it owned and no longer sets",
+      description: "removes fields that only it owned and no longer sets",
       writes: [
-        applied("a", { title: "1", flag: true, map: { x: "1" } }),
-        applied("a", { title: "1" }),
+        applyBy("a", { title: "1", flag: true, map: { x: "1" } }),
+        applyBy("a", { title: "1" }),
       ],
       spec: { title: "1" },
       owners: ["a/Apply@2 .title"],
     },
     {
-      what: "keeps fields that another applier also owns",
+      description: "keeps fields that another applier also owns",
       writes: [
-        applied("a", { title: "1", flag: true }),
-        applied("b", { title: "1" }),
-        applied("a", { flag: true }),
+        applyBy("a", { title: "1", flag: true }),
+        applyBy("b", { title: "1" }),
+        applyBy("a", { flag: true }),
       ],
       spec: { title: "1", flag: true },
       owners: ["b/Apply@- .title", "a/Apply@1 .flag"],
     },
     {
-      what: "keeps fields that an updater owns",
+      description: "keeps fields that an updater owns",
       writes: [
-        updated("u", { title: "1", flag: true }),
-        applied("a", { title: "1" }),
-        applied("a", {}),
+        updateBy("u", { title: "1", flag: true }),
+        applyBy("a", { title: "1" }),
+        applyBy("a", {}),
       ],
       spec: { title: "1", flag: true },
       owners: ["a/Apply@- .spec", "u/Update@1 .spec .flag .title"],
     },
     {
-      what: "keeps unowned fields",
+      description: "keeps unowned fields",
       writes: [
-        updated("u", { title: "1", flag: true, struct: { a: "1" } }),
+        updateBy("u", { title: "1", flag: true, struct: { a: "1" } }),
         { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v1")] } } },
-        applied("a", { struct: { inner: { x: "1" } } }),
+        applyBy("a", { struct: { inner: { x: "1" } } }),
       ],
       spec: { struct: { a: "1", inner: { x: "1" } } },
       owners: ["a/Apply@3 .struct.inner.x"],
     },
     {
-      what: "keeps a struct in which others own fields",
+      description: "keeps a struct in which others own fields",
       writes: [
-        applied("a", { struct: { a: "1", inner: { x: "1" } } }),
-        updated("u", { struct: { a: "1", inner: { x: "1", y: "1" } } }),
-        applied("a", { title: "1" }),
+        applyBy("a", { struct: { a: "1", inner: { x: "1" } } }),
+        updateBy("u", { struct: { a: "1", inner: { x: "1", y: "1" } } }),
+        applyBy("a", { title: "1" }),
       ],
       spec: { struct: { inner: { y: "1" } }, title: "1" },
       owners: ["a/Apply@3 .title", "u/Update@2 .struct.inner.y"],
     },
     {
-      what: "removes its item with others' fields in it, but not an item that others own",
+      description: "removes its item with others' fields in it, but not an item that others own",
       writes: [
-        applied("a", { items: [{ name: "a" }, { name: "b" }] }),
-        updated("u", { items: [{ name: "a", value: "1" }, { name: "b" }] }),
-        applied("b", { items: [{ name: "b" }] }),
-        applied("a", {}),
+        applyBy("a", { items: [{ name: "a" }, { name: "b" }] }),
+        updateBy("u", { items: [{ name: "a", value: "1" }, { name: "b" }] }),
+        applyBy("b", { items: [{ name: "b" }] }),
+        applyBy("a", {}),
       ],
       spec: { items: [{ name: "b" }] },
       owners: [`b/Apply@- .items[name="b"] .items[name="b"].name`, "a/Apply@4 .spec"],
     },
     {
-      what: "removes its map key with others' fields below it",
+      description: "removes its map key with others' fields below it",
       writes: [
-        applied("a", { maps: { k: { x: "1" } } }),
-        updated("u", { maps: { k: { x: "1", y: "1" } } }),
-        applied("a", { title: "1" }),
+        applyBy("a", { maps: { k: { x: "1" } } }),
+        updateBy("u", { maps: { k: { x: "1", y: "1" } } }),
+        applyBy("a", { title: "1" }),
       ],
       spec: { maps: null, title: "1" },
       owners: ["a/Apply@3 .title"],
     },
     {
-      what: "leaves null when it empties a map that another manager owns",
+      description: "leaves null when it empties a map that another manager owns",
       writes: [
-        applied("a", { map: { x: "1" } }),
-        applied("b", { map: {} }),
-        applied("a", { title: "1" }),
+        applyBy("a", { map: { x: "1" } }),
+        applyBy("b", { map: {} }),
+        applyBy("a", { title: "1" }),
       ],
       spec: { map: null, title: "1" },
       owners: ["b/Apply@- .map", "a/Apply@3 .title"],
     },
     {
-      what: "with force takes the field, and the previous owner keeps its other fields",
+      description: "with force takes the field, and the previous owner keeps its other fields",
       writes: [
-        applied("a", { title: "1", flag: true }),
-        applied("b", { title: "2" }, { force: true }),
+        applyBy("a", { title: "1", flag: true }),
+        applyBy("b", { title: "2" }, { force: true }),
       ],
       spec: { title: "2", flag: true },
       owners: ["a/Apply@1 .flag", "b/Apply@2 .title"],
     },
     {
-      what: "of the status owns no spec",
+      description: "of the status owns no spec",
       writes: [
-        updated("u", { title: "1" }),
+        updateBy("u", { title: "1" }),
         { by: "a", apply: { spec: { title: "1" }, status: { phase: "x" } }, subresource: "status" },
       ],
       spec: { title: "1" },
       owners: ["a/Apply/status@2 .status.phase", "u/Update@1 .spec .title"],
     },
     {
-      what: "in another API version continues the same entry",
+      description: "in another API version continues the same entry",
       writes: [
-        applied("a", { title: "1", flag: true }),
+        applyBy("a", { title: "1", flag: true }),
         { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v2")] } } },
-        applied("a", { title: "2" }),
+        applyBy("a", { title: "2" }),
       ],
       spec: { title: "2" },
       owners: ["a/Apply@3 .title"],
     },
-  ])("$what", ({ writes, spec, owners }) => {
+  ])("$description", ({ writes, spec, owners }) => {
     const { object, error } = runWrites(WIDGET, writes);
     expect(error).toBeUndefined();
     expect(object["spec"]).toEqual(spec);
@@ -198,7 +204,7 @@ describe("an invalid apply", () => {
       expected:
         "400 Incorrect version specified in apply patch. Specified patch version: test.dev/v2, expected: test.dev/v1",
     },
-  ])("$expected", ({ config, expected }) => {
+  ])("is rejected with $expected", ({ config, expected }) => {
     expect(errorText(config, undefined)).toBe(expected);
   });
 

@@ -9,8 +9,9 @@ import { builtInKind, ownersOf, WIDGET } from "../../../../test/support/ownershi
 import { runWrites, type Write } from "../../../../test/support/ownership/write-history.ts";
 import { trackUpdate } from "../../../src/ownership/tracking.ts";
 
-// Owners are written as `manager/operation[/subresource]@time paths`. Write n happens at time n,
-// `@-` is an entry without a time, and paths below `.spec` omit that prefix.
+// Each expected owner is one `managedFields` entry, written as
+// `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
+// an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
 
 // In the Widget schema, `whole` is an atomic map, and `open` preserves unknown fields.
 const CONFIG_MAP = builtInKind("v1", "ConfigMap");
@@ -24,7 +25,7 @@ function specOf(spec: JsonObject): JsonObject {
   return { spec };
 }
 
-function entry(manager: string, fieldsV1: JsonObject, more: JsonObject = {}): JsonObject {
+function entry(manager: string, fieldsV1: JsonObject, extraFields: JsonObject = {}): JsonObject {
   const time = "1970-01-01T00:00:01Z";
   const fieldsType = "FieldsV1";
   return {
@@ -34,11 +35,11 @@ function entry(manager: string, fieldsV1: JsonObject, more: JsonObject = {}): Js
     time,
     fieldsType,
     fieldsV1,
-    ...more,
+    ...extraFields,
   };
 }
 
-const created: Write = { by: "u", update: { spec: { title: "1" } } };
+const initialCreate: Write = { by: "u", update: { spec: { title: "1" } } };
 
 describe("an update", () => {
   test("that creates a custom resource also owns its maps, lists and structs themselves", () => {
@@ -164,9 +165,12 @@ describe("managedFields in the body of an update", () => {
   test("stop tracking updates after a reset, until the next apply", () => {
     const reset: Write = { by: "u", update: { metadata: { managedFields: [{}] } } };
     const update: Write = { by: "v", update: specOf({ title: "2" }) };
-    expect(ownersAfter(created, reset, update)).toEqual([]);
+    expect(ownersAfter(initialCreate, reset, update)).toEqual([]);
     expect(
-      ownersAfter(created, reset, update, { by: "a", apply: specOf({ title: "2", flag: true }) }),
+      ownersAfter(initialCreate, reset, update, {
+        by: "a",
+        apply: specOf({ title: "2", flag: true }),
+      }),
     ).toEqual(["a/Apply@4 .flag .title", "before-first-apply/Update@4 .spec .title"]);
   });
 
@@ -210,7 +214,7 @@ describe("more than ten updaters", () => {
     const managedFields = Array.from({ length: 13 }, (_, index) =>
       entry(`g${String(index).padStart(2, "0")}`, { "f:spec": { [`f:x${index}`]: {} } }),
     );
-    const owners = ownersAfter(created, { by: "u", update: { metadata: { managedFields } } });
+    const owners = ownersAfter(initialCreate, { by: "u", update: { metadata: { managedFields } } });
     expect(owners.slice(0, 2)).toEqual([
       "ancient-changes/Update@1 .x0 .x1 .x2 .x3",
       "g04/Update@1 .x4",
@@ -261,5 +265,5 @@ function updatesBy(...managers: readonly string[]): readonly Write[] {
 
 function ownersAfterSending(managedFields: JsonObject["x"], subresource = ""): readonly string[] {
   const update = { metadata: { managedFields: managedFields ?? null } };
-  return ownersAfter(created, { by: "v", update, subresource });
+  return ownersAfter(initialCreate, { by: "v", update, subresource });
 }

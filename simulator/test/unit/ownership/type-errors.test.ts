@@ -88,7 +88,7 @@ describe("findTypeErrors", () => {
         `.spec.list[0]: expected string, got &value.valueUnstructured{Value:1}`,
       ],
     },
-  ])("$spec: $expected", ({ spec, expected }) => {
+  ])("for the spec $spec, reports $expected", ({ spec, expected }) => {
     expect(findTypeErrors(widget(spec), schema, { isLive: false })).toEqual(expected);
   });
 

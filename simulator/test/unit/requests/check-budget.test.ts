@@ -45,11 +45,11 @@ function budget(
 /** The eviction's error, with its status code first, or `allowed`. */
 function evictionResult(
   input: Pod,
-  { budgets, others }: { budgets: readonly Budget[]; others: readonly Pod[] },
+  { budgets, otherPods }: { budgets: readonly Budget[]; otherPods: readonly Pod[] },
 ): string {
   const context = openClusterContext();
   const podCollection = { group: "", plural: "pods", namespace: "shop" };
-  const pods = [input, ...others].map((each, index) => pod(`web-${index}`, each));
+  const pods = [input, ...otherPods].map((each, index) => pod(`web-${index}`, each));
   for (const [index, each] of pods.entries()) {
     context.store.put({ ...podCollection, name: `web-${index}` }, each);
   }
@@ -77,56 +77,64 @@ const BUDGET_EXHAUSTED = "429 The disruption budget b-0 needs 2 healthy pods and
 const TERMINATING = { metadata: { deletionTimestamp: "2026-01-01T00:00:00Z" } };
 
 interface Case {
-  readonly with: string;
+  readonly situation: string;
   readonly pod?: Pod;
   readonly budgets: readonly Budget[];
-  readonly others?: readonly Pod[];
+  readonly otherPods?: readonly Pod[];
   readonly expected: string;
 }
 
 test.each<Case>([
-  { with: "no budget", budgets: [], expected: "allowed" },
-  { with: "a budget that allows a disruption", budgets: [{}], expected: "allowed" },
+  { situation: "no budget", budgets: [], expected: "allowed" },
+  { situation: "a budget that allows a disruption", budgets: [{}], expected: "allowed" },
   {
-    with: "a budget that allows no disruption",
+    situation: "a budget that allows no disruption",
     budgets: [{ allowed: 0 }],
     expected: BUDGET_EXHAUSTED,
   },
   {
-    with: "a budget whose status is stale",
+    situation: "a budget whose status is stale",
     budgets: [{}],
-    others: [{}, TERMINATING],
+    otherPods: [{}, TERMINATING],
     expected: "429 The disruption budget b-0 needs 2 healthy pods and has 2 currently",
   },
   {
-    with: "a budget with an old observedGeneration",
+    situation: "a budget with an old observedGeneration",
     budgets: [{ observedGeneration: 0 }],
     expected: "429 The disruption budget b-0 is still being processed by the server.",
   },
   {
-    with: "two budgets",
+    situation: "two budgets",
     budgets: [{}, {}],
     expected:
       "500 This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.",
   },
   {
-    with: "a budget of other pods",
+    situation: "a budget of other pods",
     budgets: [{ allowed: 0, spec: { selector: { matchLabels: { app: "x" } } } }],
     expected: "allowed",
   },
   {
-    with: "a pending pod",
+    situation: "a pending pod",
     pod: { phase: "Pending" },
     budgets: [{ allowed: 0 }],
     expected: "allowed",
   },
-  { with: "a terminating pod", pod: TERMINATING, budgets: [{ allowed: 0 }], expected: "allowed" },
   {
-    with: "a pod that is not ready while enough others are",
+    situation: "a terminating pod",
+    pod: TERMINATING,
+    budgets: [{ allowed: 0 }],
+    expected: "allowed",
+  },
+  {
+    situation: "a pod that is not ready while enough others are",
     pod: { ready: "False" },
     budgets: [{ allowed: 0 }],
     expected: "allowed",
   },
-])("an eviction with $with", ({ pod: input = {}, budgets, others = TWO_READY_PODS, expected }) => {
-  expect(evictionResult(input, { budgets, others })).toBe(expected);
-});
+])(
+  "an eviction with $situation has the result: $expected",
+  ({ pod: input = {}, budgets, otherPods = TWO_READY_PODS, expected }) => {
+    expect(evictionResult(input, { budgets, otherPods })).toBe(expected);
+  },
+);

@@ -4,7 +4,7 @@ import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
-const CRDS = new URL("talk-crds.json", import.meta.url);
+const CRDS = new URL("transcript-crds.json", import.meta.url);
 const START = Date.parse("2026-01-01T00:00:00Z");
 
 /**

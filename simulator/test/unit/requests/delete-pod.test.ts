@@ -31,7 +31,7 @@ function deletePod(context: ClusterContext, query: string): string {
   return `${end.replace("2026-01-01T00:00:", "")} ${String(seconds)}`;
 }
 
-function later(context: ClusterContext, seconds: number): ClusterContext {
+function withClockAdvanced(context: ClusterContext, seconds: number): ClusterContext {
   return { ...context, now: () => context.now() + seconds * 1_000 };
 }
 
@@ -46,7 +46,7 @@ test.each([
   ({ atSeconds, query, expected }) => {
     const context = contextWithPod({ terminationGracePeriodSeconds: 10 });
     expect(deletePod(context, "gracePeriodSeconds=30")).toBe("30Z 30");
-    expect(deletePod(later(context, atSeconds), query)).toBe(expected);
+    expect(deletePod(withClockAdvanced(context, atSeconds), query)).toBe(expected);
   },
 );
 
@@ -58,6 +58,6 @@ test.each([
   ({ spec, query }) => {
     const context = contextWithPod(spec);
     expect(deletePod(context, query)).toBe("9999-12-31T23:59:59Z 1000000000000000");
-    expect(deletePod(later(context, 5), "gracePeriodSeconds=2")).toBe("05Z 1");
+    expect(deletePod(withClockAdvanced(context, 5), "gracePeriodSeconds=2")).toBe("05Z 1");
   },
 );

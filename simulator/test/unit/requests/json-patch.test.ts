@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { applyJsonPatch } from "../../../src/requests/patch/json-patch.ts";
 import { PatchFailure } from "../../../src/requests/patch/patch-document.ts";
 
-function copies(count: number): Parameters<typeof applyJsonPatch>[1] {
+function nestedCopyOperations(count: number): Parameters<typeof applyJsonPatch>[1] {
   return Array.from({ length: count }, (_, index) => ({
     op: "copy",
     from: "/a",
@@ -13,9 +13,9 @@ function copies(count: number): Parameters<typeof applyJsonPatch>[1] {
 }
 
 test("rejects nested copies before they exhaust memory", () => {
-  expect(() => applyJsonPatch({ a: { text: "x".repeat(1_000) } }, copies(40))).toThrow(
-    PatchFailure,
-  );
+  expect(() =>
+    applyJsonPatch({ a: { text: "x".repeat(1_000) } }, nestedCopyOperations(40)),
+  ).toThrow(PatchFailure);
 });
 
 test("rejects many small copies that together exceed the limit", () => {
@@ -34,7 +34,7 @@ test("rejects excessive nesting", () => {
   expect(() =>
     applyJsonPatch(
       { a: {} },
-      copies(1_000).map((each) => ({ ...each, path: "/a/a" })),
+      nestedCopyOperations(1_000).map((each) => ({ ...each, path: "/a/a" })),
     ),
   ).toThrow(PatchFailure);
 });
@@ -57,9 +57,11 @@ function tenThousandOperations(make: (index: number) => Operation): readonly Ope
   return Array.from({ length: 10_000 }, (_, index) => make(index));
 }
 
-const WIDE = Object.fromEntries(Array.from({ length: 50_000 }, (_, key) => [`k${key}`, key]));
-const LONG = Array.from({ length: 20_000 }, (_, index) => index);
-const DEEP = `/a${"/a".repeat(140)}`;
+const LARGE_OBJECT = Object.fromEntries(
+  Array.from({ length: 50_000 }, (_, key) => [`k${key}`, key]),
+);
+const LONG_LIST = Array.from({ length: 20_000 }, (_, index) => index);
+const DEEP_PATH = `/a${"/a".repeat(140)}`;
 
 test.each([
   [
@@ -69,24 +71,24 @@ test.each([
   ],
   [
     "keys added to a large object",
-    WIDE,
+    LARGE_OBJECT,
     tenThousandOperations((key) => operation("add", `/n${key}`, { value: "v" })),
   ],
-  ["removed keys", WIDE, tenThousandOperations((key) => operation("remove", `/k${key}`))],
+  ["removed keys", LARGE_OBJECT, tenThousandOperations((key) => operation("remove", `/k${key}`))],
   [
     "replaced keys",
-    WIDE,
+    LARGE_OBJECT,
     tenThousandOperations((key) => operation("replace", `/k${key}`, { value: "v" })),
   ],
   [
     "items inserted at the front",
-    { l: LONG },
+    { l: LONG_LIST },
     tenThousandOperations(() => operation("add", "/l/0", { value: 1 })),
   ],
-  ["removed items", { l: LONG }, tenThousandOperations(() => operation("remove", "/l/0"))],
+  ["removed items", { l: LONG_LIST }, tenThousandOperations(() => operation("remove", "/l/0"))],
   [
     "a large object moved back and forth",
-    { a: WIDE },
+    { a: LARGE_OBJECT },
     tenThousandOperations((key) =>
       key % 2 === 0
         ? operation("move", "/b", { from: "/a" })
@@ -100,25 +102,25 @@ test.each([
   ],
   [
     "tested keys",
-    WIDE,
+    LARGE_OBJECT,
     tenThousandOperations((key) => operation("test", `/k${key}`, { value: key })),
   ],
   [
     "long paths",
-    DEEP.split("/").reduceRight<JsonObject>((inner) => ({ a: inner }), {}),
-    tenThousandOperations((key) => operation("add", `${DEEP}/k${key}`, { value: 1 })),
+    DEEP_PATH.split("/").reduceRight<JsonObject>((inner) => ({ a: inner }), {}),
+    tenThousandOperations((key) => operation("add", `${DEEP_PATH}/k${key}`, { value: 1 })),
   ],
 ])("10,000 operations stay within the work limit: %s", (_, document, operations) => {
   expect(() => applyJsonPatch(document, operations)).not.toThrow();
 });
 
-const WIDE_AGAIN = Object.fromEntries(Object.entries(WIDE));
+const LARGE_OBJECT_COPY = Object.fromEntries(Object.entries(LARGE_OBJECT));
 
 test.each([
   [
     "comparing a large object again and again",
-    { a: WIDE },
-    tenThousandOperations(() => operation("test", "/a", { value: WIDE_AGAIN })),
+    { a: LARGE_OBJECT },
+    tenThousandOperations(() => operation("test", "/a", { value: LARGE_OBJECT_COPY })),
   ],
   [
     "moving the items of a very long list",

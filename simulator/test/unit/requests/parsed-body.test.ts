@@ -18,7 +18,7 @@ function summarize(text: string): string {
 
 const TOO_LONG = "yaml: line 1: the document is too long";
 
-/** Each builds a document that repeats one construct `count` times. */
+/** Each entry names a YAML construct, and builds a document that repeats it `count` times. */
 const REPEATS: readonly (readonly [string, (count: number) => string])[] = [
   ["keys", (count) => Array.from({ length: count }, (_, key) => `k${key}: v\n`).join("")],
   ["comments", (count) => "#\n".repeat(count)],
@@ -35,7 +35,7 @@ test.each(REPEATS)("%s count towards the YAML token limit", (_, build) => {
   expect(document?.problems).toMatchObject([{ what: "the document is too long" }]);
 });
 
-// Reaching the real limit takes a second each time.
+// Reaching the real limit takes a second for each construct, so only the soak run tests all of them.
 test.each(suiteSize({ sample: REPEATS.slice(0, 1), soak: REPEATS }))(
   "a YAML body with too many %s is rejected early",
   (_, build) => {

@@ -16,14 +16,17 @@ export interface RecordedResponse {
 
 /** The longest summary line. Longer ones are truncated. */
 const LINE_MAX = 240;
-/** The metadata that differs between servers. */
+/** The metadata fields whose values differ between servers, and so are left out of summaries. */
 const SERVER_SPECIFIC_METADATA = new Set([
   "uid",
   "creationTimestamp",
   "namespace",
   "resourceVersion",
 ]);
-/** The kinds that the real server's controllers modify during a recording. */
+/**
+ * The kinds that the real server's controllers modify during a recording. Their spec and status are left
+ * out of summaries.
+ */
 const CONTROLLED_KINDS = new Set(["Deployment", "Pod"]);
 
 /**

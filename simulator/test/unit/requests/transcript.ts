@@ -7,7 +7,8 @@ import { handleCall } from "../../../src/requests/dispatch.ts";
 import { type RecordedResponse, summarizeResult } from "./result-summary.ts";
 
 /**
- * One request of a transcript and the lines of its response, which are empty if it is not compared.
+ * One request of a transcript and the lines of its response. `response` is empty if the response is not
+ * compared.
  */
 export interface Exchange {
   readonly request: string;
@@ -20,7 +21,7 @@ export interface Transcript {
   readonly exchanges: readonly Exchange[];
 }
 
-const FOLDER = new URL("talks/", import.meta.url);
+const FOLDER = new URL("transcripts/", import.meta.url);
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
   json: "application/json",
   yaml: "application/yaml",
@@ -30,11 +31,17 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
   apply: "application/apply-patch+yaml",
   none: "",
 };
-/** `> METHOD path [content type [body]] [=> metadata fields to save]` */
-const REQUEST =
+/**
+ * Matches a request line of a transcript: `> METHOD path [content type [body]] [=> metadata fields to
+ * save]`. Later requests can use a saved field as `${name}`.
+ */
+const REQUEST_LINE =
   /^> (?<method>\S+) (?<path>\S+)(?: (?!=>)(?<type>\S+)(?: (?<body>.*?))??)?(?: => (?<toSave>[\w ]+))?$/;
 /** The metadata fields that a transcript can save, by their short names. */
-const FIELDS: Readonly<Record<string, string>> = { c: "continue", rv: "resourceVersion" };
+const METADATA_FIELDS_BY_SHORT_NAME: Readonly<Record<string, string>> = {
+  c: "continue",
+  rv: "resourceVersion",
+};
 const VERBS: Readonly<Record<string, ObjectCall["verb"]>> = {
   GET: "get",
   POST: "create",
@@ -90,7 +97,7 @@ function sendRequest(
   request: string,
   { context, savedValues }: { context: ClusterContext; savedValues: Map<string, string> },
 ): RecordedResponse {
-  const { method, path, contentType, body, names } = partsOf(request);
+  const { method, path, contentType, body, namesToSave } = partsOf(request);
   const url = new URL(expand(path, savedValues), "http://server");
   const target = parseTarget(url, context);
   const verb = target.name === "" ? COLLECTION_VERBS[method] : VERBS[method];
@@ -98,8 +105,11 @@ function sendRequest(
   const userAgent = "probe/1";
   const call = { ...target, verb, contentType, body: expand(body, savedValues), userAgent };
   const response = responseTo(call, context);
-  for (const name of names) {
-    savedValues.set(name, textAt(response.body, "metadata", FIELDS[name] ?? name) ?? "");
+  for (const name of namesToSave) {
+    savedValues.set(
+      name,
+      textAt(response.body, "metadata", METADATA_FIELDS_BY_SHORT_NAME[name] ?? name) ?? "",
+    );
   }
   return response;
 }
@@ -110,15 +120,15 @@ interface RequestParts {
   readonly contentType: string;
   readonly body: string;
   /** The names of the response's values to save for later requests. */
-  readonly names: readonly string[];
+  readonly namesToSave: readonly string[];
 }
 
 function partsOf(request: string): RequestParts {
-  const { groups } = REQUEST.exec(request) ?? {};
+  const { groups } = REQUEST_LINE.exec(request) ?? {};
   if (groups === undefined) throw new Error(`no request: ${request}`);
   const { method = "", path = "", type = "none", body = "", toSave = "" } = groups;
-  const names = toSave.split(" ").filter((name) => name !== "");
-  return { method, path, contentType: CONTENT_TYPES[type] ?? type, body, names };
+  const namesToSave = toSave.split(" ").filter((name) => name !== "");
+  return { method, path, contentType: CONTENT_TYPES[type] ?? type, body, namesToSave };
 }
 
 /** Expands `${name}` to a saved value, `{{x*3}}` to `xxx`, and escaped newlines. */

@@ -3,7 +3,7 @@ import { openClusterContext } from "./cluster-context.ts";
 import { readTranscripts, replayTranscript } from "./transcript.ts";
 
 /**
- * The transcripts in `talks/` were recorded from kube-apiserver 1.34. `>` starts a request, `<` its
+ * The files in `transcripts/` were recorded from kube-apiserver 1.34. `>` starts a request, `<` its
  * response, and `!` a warning. A request has no response where the simulator differs on purpose.
  */
 describe.each(readTranscripts())("matches kube-apiserver: $file", ({ transcripts }) => {

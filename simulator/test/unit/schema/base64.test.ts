@@ -1,7 +1,8 @@
 import { expect, test } from "vitest";
 import { findBase64Error } from "../../../src/schema/decoding/scalar-decoder.ts";
 
-// Recorded from kube-apiserver 1.34.4.
+// The expected offsets were recorded from kube-apiserver 1.34.4. `undefined` means that the text is
+// valid base64.
 test.each([
   ["", undefined],
   ["YQ==", undefined],

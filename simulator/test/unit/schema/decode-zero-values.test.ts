@@ -3,7 +3,8 @@ import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { createSchema, type Schema } from "../../../src/schema/schema.ts";
 
-// Recorded from kube-apiserver 1.34.4. Random zero values in 30 kinds also gave the same results.
+// The expected values were recorded from kube-apiserver 1.34.4. Random zero values in 30 kinds also gave
+// the same results on both servers.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
@@ -62,7 +63,7 @@ describe("zero values of a Go struct", () => {
         status: { loadBalancer: {} },
       },
     },
-  ])("$apiKind $sent", ({ apiKind, sent, decoded }) => {
+  ])("a $apiKind sent as $sent is decoded as on the real server", ({ apiKind, sent, decoded }) => {
     const [apiVersion = "", kind = ""] = apiKind.split(" ");
     expect(decodeObject(sent, schemaOf(apiVersion, kind)).object).toEqual(decoded);
   });

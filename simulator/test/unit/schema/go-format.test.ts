@@ -6,7 +6,8 @@ import {
   goTypeName,
 } from "../../../src/schema/scalars/go-format.ts";
 
-// The output of Go's `%v | %#v | %T` for values from the Kubernetes JSON decoder.
+// Each expected text is the output of Go's `%v | %#v | %T` for the value, as the Kubernetes JSON decoder
+// returns it.
 test.each<[Json, string]>([
   [null, "<nil> | <nil> | <nil>"],
   [true, "true | true | bool"],
@@ -21,7 +22,7 @@ test.each<[Json, string]>([
     { b: [], a: { c: null } },
     'map[a:map[c:<nil>] b:[]] | map[string]interface {}{"a":map[string]interface {}{"c":interface {}(nil)}, "b":[]interface {}{}} | map[string]interface {}',
   ],
-])("%j is %s", (value, printed) => {
+])("%j is formatted as %s", (value, printed) => {
   expect([formatGoValue(value), formatGoSyntax(value), goTypeName(value)].join(" | ")).toBe(
     printed,
   );

@@ -12,9 +12,10 @@ function fieldOf(typeName: string, ...names: readonly string[]): Schema | undefi
 }
 
 /**
- * The schema type, a list's `type keys | patch strategy`, the Go type, and how Go serializes the
- * zero value: `dropped` (omitted), `kept` (present if sent), `shown` (always present) or `null`
- * (null unless sent).
+ * Summarizes a field's schema as these words, where they apply: the type and format; for a list,
+ * `listType mapKeys | patchStrategies patchMergeKey`; `atomic`; the Go type; and how Go serializes the
+ * zero value: `dropped` (omitted), `kept` (present if sent), `shown` (always present) or `null` (null
+ * unless sent).
  */
 function summarize(schema: Schema | undefined): string {
   if (schema === undefined) return "none";
@@ -41,7 +42,7 @@ test.each([
     "array set | merge []string dropped",
   ],
   ["io.k8s.api.core.v1.PodSpec", "nothing", "none"],
-])("%s.%s: %s", (typeName, field, expected) => {
+])("the field %s.%s has the schema: %s", (typeName, field, expected) => {
   expect(summarize(fieldOf(typeName, field))).toBe(expected);
 });
 

@@ -4,10 +4,15 @@ import { formatFieldError } from "../../../src/base/field-error.ts";
 import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { validateCustomResource } from "../../../src/schema/validation/object-checks.ts";
 
-// Recorded from kube-apiserver 1.34.4, for a CRD with these schemas at `spec.x`.
+// Validates a custom object with `value` at `spec.x`, whose schema is `fieldSchema`. The expected errors
+// in this file were recorded from kube-apiserver 1.34.4.
 
-function validationErrorsOf(x: JsonObject, value: Json, more: JsonObject = {}): readonly string[] {
-  const spec = { type: "object", properties: { x }, ...more };
+function validationErrorsOf(
+  fieldSchema: JsonObject,
+  value: Json,
+  specKeywords: JsonObject = {},
+): readonly string[] {
+  const spec = { type: "object", properties: { x: fieldSchema }, ...specKeywords };
   const schema = schemaOfCrd({ type: "object", properties: { spec } });
   const fieldErrors = validateCustomResource({ spec: { x: value } }, schema);
   return fieldErrors.map((fieldError) => `${fieldError.field}: ${formatFieldError(fieldError)}`);
@@ -15,7 +20,7 @@ function validationErrorsOf(x: JsonObject, value: Json, more: JsonObject = {}): 
 
 const STRING = { type: "string", minLength: 2, maxLength: 5, pattern: "^[a-z]+$" };
 const COUNT = { type: "integer", minimum: 1, maximum: 10 };
-const BETWEEN = { ...COUNT, exclusiveMinimum: true, exclusiveMaximum: true };
+const EXCLUSIVE_COUNT = { ...COUNT, exclusiveMinimum: true, exclusiveMaximum: true };
 const LIST = { type: "array", minItems: 1, maxItems: 2, items: { type: "string" } };
 const MAP = {
   type: "object",
@@ -23,7 +28,7 @@ const MAP = {
   maxProperties: 2,
   additionalProperties: { type: "integer" },
 };
-const KEYED = {
+const KEYED_LIST = {
   type: "array",
   "x-kubernetes-list-type": "map",
   "x-kubernetes-list-map-keys": ["name", "port"],
@@ -55,8 +60,8 @@ describe("scalar values", () => {
     [COUNT, 11, "Invalid value: 11: spec.x in body should be less than or equal to 10"],
     [COUNT, 2, ""],
     [COUNT, 1.5, 'Invalid value: "number": spec.x in body must be of type integer: "number"'],
-    [BETWEEN, 1, "Invalid value: 1: spec.x in body should be greater than 1"],
-    [BETWEEN, 10, "Invalid value: 10: spec.x in body should be less than 10"],
+    [EXCLUSIVE_COUNT, 1, "Invalid value: 1: spec.x in body should be greater than 1"],
+    [EXCLUSIVE_COUNT, 10, "Invalid value: 10: spec.x in body should be less than 10"],
     [
       { type: "number", multipleOf: 0.5 },
       0.3,
@@ -122,9 +127,9 @@ describe("scalar values", () => {
 
 describe("nested values", () => {
   test.each([
-    [KEYED, [{ port: 1 }], ["spec.x[0].name: Required value"]],
+    [KEYED_LIST, [{ port: 1 }], ["spec.x[0].name: Required value"]],
     [
-      KEYED,
+      KEYED_LIST,
       [{ name: "a", port: 80 }, { name: "a", port: 80 }, { name: "a", port: 80 }, { name: 5 }],
       [
         'spec.x[3].name: Invalid value: "integer": spec.x[3].name in body must be of type string: "integer"',
@@ -132,7 +137,7 @@ describe("nested values", () => {
       ],
     ],
     [
-      KEYED,
+      KEYED_LIST,
       ["x"],
       [
         'spec.x[0]: Invalid value: "string": spec.x[0] in body must be of type object: "string"',

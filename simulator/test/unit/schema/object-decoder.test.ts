@@ -4,7 +4,8 @@ import { schemaOfCrd } from "../../../src/schema/crd-schema.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { fillDefaults } from "../../../src/schema/default-values.ts";
 
-// Recorded from kube-apiserver 1.34.4, for a CRD with this schema.
+// The expected results in this file were recorded from kube-apiserver 1.34.4, for a CRD with this
+// schema.
 const SCHEMA = schemaOfCrd({
   type: "object",
   properties: {

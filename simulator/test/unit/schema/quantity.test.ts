@@ -10,7 +10,7 @@ function summarize(input: string): string {
   return parsed.kind === "parsed" ? parsed.text : parsed.message;
 }
 
-// Recorded from kube-apiserver 1.34.4.
+// Each input with the text that kube-apiserver 1.34.4 stored for it, or with its error.
 test.each([
   ["1", "1"],
   ["1000m", "1"],
@@ -52,7 +52,7 @@ test.each([
   ["1m5", SUFFIX_ERROR],
   ["--1", SUFFIX_ERROR],
   ["1e99999", SUFFIX_ERROR],
-])("%j is %s", (input, expected) => {
+])("the quantity %j is parsed as %s", (input, expected) => {
   expect(summarize(input)).toBe(expected);
 });
 

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { serverOrder } from "../../../src/schema/strategic-merge/list-merge.ts";
 
-function named(names: string): readonly { name: string }[] {
+function itemsNamed(names: string): readonly { name: string }[] {
   return names === "" ? [] : names.split(" ").map((name) => ({ name }));
 }
 
@@ -17,10 +17,10 @@ test.each([
   "live items $live, after deleting $deleted and adding $added, are ordered $order",
   ({ live, deleted, added, order }) => {
     const patch = [
-      ...named(added),
-      ...named(deleted).map((item) => ({ ...item, $patch: "delete" })),
+      ...itemsNamed(added),
+      ...itemsNamed(deleted).map((item) => ({ ...item, $patch: "delete" })),
     ];
-    const names = serverOrder(named(live), patch, "name").map((item) => JSON.stringify(item));
-    expect(names).toEqual(named(order).map((item) => JSON.stringify(item)));
+    const names = serverOrder(itemsNamed(live), patch, "name").map((item) => JSON.stringify(item));
+    expect(names).toEqual(itemsNamed(order).map((item) => JSON.stringify(item)));
   },
 );

@@ -11,8 +11,8 @@ import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { createSchema } from "../../../src/schema/schema.ts";
 import { strategicMerge } from "../../../src/schema/strategic-merge/strategic-merge.ts";
 
-// Recorded from kube-apiserver 1.34.4. 1,800 random patches of a Deployment also gave the same
-// results.
+// The expected results were recorded from kube-apiserver 1.34.4. 1,800 random patches of a Deployment
+// also gave the same results on both servers.
 
 const types = loadKubernetesTypes();
 const POD_SPEC = types.byName("io.k8s.api.core.v1.PodSpec") ?? createSchema({ type: "any" });
@@ -70,7 +70,7 @@ describe("lists with a merge key", () => {
     [undefined, ["e", "d", "c"], "e=i d=i c=i[A=1,B=2]"],
     [[{ name: "z", image: "q" }], ["d", "z", "c"], "d=i z=q c=i[A=1,B=2] e=i"],
     [[{ name: "z", image: "q" }], ["c", "d", "e", "z"], "c=i[A=1,B=2] d=i e=i z=q"],
-    // For a rename, kubectl adds the new item and deletes the old one.
+    // For a renamed container, kubectl's patch adds the new item and deletes the old one.
     [
       [
         { name: "z", image: "q" },
@@ -79,15 +79,18 @@ describe("lists with a merge key", () => {
       ["z"],
       "d=i e=i z=q",
     ],
-  ])("%j in the order %j → %s", (containers, order, expected) => {
-    const patch: JsonObject = {
-      ...(containers === undefined ? {} : { containers }),
-      ...(order === undefined
-        ? {}
-        : { "$setElementOrder/containers": order.map((name) => ({ name })) }),
-    };
-    expect(summarize(strategicMerge(LIVE, patch, POD_SPEC))).toBe(expected);
-  });
+  ])(
+    "patching the containers with %j and the element order %j gives %s",
+    (containers, order, expected) => {
+      const patch: JsonObject = {
+        ...(containers === undefined ? {} : { containers }),
+        ...(order === undefined
+          ? {}
+          : { "$setElementOrder/containers": order.map((name) => ({ name })) }),
+      };
+      expect(summarize(strategicMerge(LIVE, patch, POD_SPEC))).toBe(expected);
+    },
+  );
 });
 
 describe("other fields", () => {
@@ -178,7 +181,7 @@ describe("patches that cannot be applied", () => {
   });
 });
 
-/** At the soak size, a quadratic merge would time out. */
+/** The length of the list. In the soak run it is long enough that a quadratic merge would time out. */
 const ITEM_COUNT = suiteSize({ sample: 5_000, soak: 100_000 });
 
 test.each([

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseTime } from "../../../src/schema/scalars/time.ts";
 
-// Recorded from kube-apiserver 1.34.4.
+// Each input with the time that kube-apiserver 1.34.4 stored for it, or with the end of its error.
 test.each([
   ["2020-01-01T00:00:00Z", "2020-01-01T00:00:00Z"],
   ["2020-01-01T00:00:00.5+02:00", "2019-12-31T22:00:00Z"],
@@ -20,7 +20,7 @@ test.each([
   ["2020-1-1T00:00:00Z", 'cannot parse "1-1T00:00:00Z" as "01"'],
   ["2020-01-01T00:00:00+0200", 'cannot parse "+0200" as "Z07:00"'],
   ["", 'cannot parse "" as "2006"'],
-])("%j is %s", (input, expected) => {
+])("the time %j is parsed as %s", (input, expected) => {
   const parsed = parseTime(input, "seconds");
   const layout = expected.startsWith("cannot") ? ' as "2006-01-02T15:04:05Z07:00"' : "";
   expect(parsed).toEqual(
@@ -34,7 +34,7 @@ test.each([
   ["2020-01-01T00:00:00.123456+02:00", "2019-12-31T22:00:00.123456Z"],
   ["2020-01-01T00:00:00Z", 'cannot parse "Z" as ".000000"'],
   ["2020-01-01T00:00:00.1234567Z", 'cannot parse "7Z" as "Z07:00"'],
-])("with microseconds %j is %s", (input, expected) => {
+])("with microsecond precision, the time %j is parsed as %s", (input, expected) => {
   const parsed = parseTime(input, "micros");
   const shown = parsed.kind === "parsed" ? parsed.text : parsed.message;
   expect(shown.endsWith(expected)).toBe(true);

@@ -8,7 +8,7 @@ import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { loadKubernetesTypes } from "../../../src/schema/kubernetes-types.ts";
 import { createSchema, type Schema } from "../../../src/schema/schema.ts";
 
-// Recorded from kube-apiserver 1.34.4, as dry-run creates with these bodies.
+// The expected messages were recorded from kube-apiserver 1.34.4, for dry-run creates with these bodies.
 
 function schemaOf(apiVersion: string, kind: string): Schema {
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
@@ -122,7 +122,7 @@ describe("a value of a wrong type", () => {
       message:
         "bool into Go struct field HTTPGetAction.spec.template.spec.containers.livenessProbe.httpGet.port of type int32",
     },
-  ])("$at: $value → $message", ({ at, value, message }) => {
+  ])("$value at $at is rejected with: $message", ({ at, value, message }) => {
     const { decodeError } = decodeObject(
       deployment({ [at]: value }),
       schemaOf("apps/v1", "Deployment"),
@@ -154,13 +154,16 @@ describe("a value of a wrong type", () => {
       value: { rollingUpdate: { maxSurge: true } },
       message: "json: cannot unmarshal bool into Go value of type int32",
     },
-  ])("after a strategic merge patch, $at: $value → $message", ({ at, value, message }) => {
-    const { patchDecodeError } = decodeObject(
-      deployment({ [at]: value }),
-      schemaOf("apps/v1", "Deployment"),
-    );
-    expect(patchDecodeError).toBe(message);
-  });
+  ])(
+    "after a strategic merge patch, $value at $at is rejected with: $message",
+    ({ at, value, message }) => {
+      const { patchDecodeError } = decodeObject(
+        deployment({ [at]: value }),
+        schemaOf("apps/v1", "Deployment"),
+      );
+      expect(patchDecodeError).toBe(message);
+    },
+  );
 });
 
 test("unknown fields are dropped, and up to 100 are reported in document order", () => {

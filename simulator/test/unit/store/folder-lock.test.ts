@@ -5,7 +5,8 @@ import { expect, test } from "vitest";
 import { errorOf, filesOf, newFolder } from "../../../../test/support/embedded/embedded-store.ts";
 import { lockFolder, processStartTime } from "../../../src/store/folder-lock.ts";
 
-// A lock's `birth` is its process's start time, which reveals a reused pid.
+// The start time of this process. A lock file stores it as `birth`, to tell its holder from a later
+// process with the same pid.
 const PROCESS_START_TIME = processStartTime(process.pid) ?? "";
 
 function folderWithLock(text: string, { ageSeconds = 0 }: { ageSeconds?: number } = {}): string {
@@ -54,7 +55,7 @@ test("an incomplete lock is respected while it is new, and taken over once it is
   expect(() => lockFolder(folderWithLock(""))).toThrow("in use by another process");
   lockFolder(folderWithLock("", { ageSeconds: 10 }))();
   lockFolder(folderWithLock('{"pid":', { ageSeconds: 10 }))();
-  // A time in the future means that the clock was set back.
+  // A lock with a time far in the future is also taken over, because the clock must have been set back.
   lockFolder(folderWithLock("", { ageSeconds: -3600 }))();
 });
 

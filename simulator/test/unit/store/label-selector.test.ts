@@ -7,7 +7,7 @@ const VALUE_ERROR =
   "a valid label must be an empty string or consist of alphanumeric characters, '-', '_' or '.', and must start and end with an alphanumeric character (e.g. 'MyValue',  or 'my_value',  or '12345', regex used for validation is '(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])?')";
 const SUBDOMAIN_ERROR =
   "prefix part a lowercase RFC 1123 subdomain must consist of lower case alphanumeric characters, '-' or '.', and must start and end with an alphanumeric character (e.g. 'example.com', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')";
-const LONG = "x".repeat(64);
+const TOO_LONG_NAME = "x".repeat(64);
 
 // The messages were recorded from kube-apiserver 1.34.
 test.each([
@@ -49,12 +49,12 @@ test.each([
     `unable to parse requirement: <nil>: Invalid value: "a/b/c": a qualified name ${NAME_PART_ERROR.replace("name part ", "")} with an optional DNS subdomain prefix and '/' (e.g. 'example.com/MyName')`,
   ],
   [
-    `a=${LONG}`,
-    `unable to parse requirement: values[0][a]: Invalid value: "${LONG}": must be no more than 63 characters`,
+    `a=${TOO_LONG_NAME}`,
+    `unable to parse requirement: values[0][a]: Invalid value: "${TOO_LONG_NAME}": must be no more than 63 characters`,
   ],
   [
-    LONG,
-    `unable to parse requirement: <nil>: Invalid value: "${LONG}": name part must be no more than 63 characters`,
+    TOO_LONG_NAME,
+    `unable to parse requirement: <nil>: Invalid value: "${TOO_LONG_NAME}": name part must be no more than 63 characters`,
   ],
   [
     "a in (-c,-b)",
@@ -66,7 +66,7 @@ test.each([
   );
 });
 
-const OBJECTS = {
+const LABELS_BY_OBJECT_NAME = {
   none: {},
   blank: { e: "" },
   web: { app: "web", n: "7" },
@@ -103,7 +103,7 @@ test.each([
   ["constructor", ""],
 ])("the selector %j selects %j", (text, names) => {
   const selector = parseLabelSelector(text);
-  const selected = Object.entries(OBJECTS)
+  const selected = Object.entries(LABELS_BY_OBJECT_NAME)
     .filter(([, labels]) => matchesLabels(selector, { metadata: { labels } }))
     .map(([name]) => name);
   expect(selected.join(" ")).toBe(names);

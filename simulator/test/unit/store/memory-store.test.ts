@@ -43,7 +43,7 @@ test("a list is ordered by the bytes of namespace/name", () => {
   expect(store.list({ group: "x", plural: "configmaps" })).toEqual({ items: [], revision: 8 });
 });
 
-test("collections do not mix", () => {
+test("objects of different collections are stored separately", () => {
   const store = openTestStore();
   put(store, "shop/a");
   store.put(locationOf("shop/a", "secrets"), {});

@@ -30,18 +30,18 @@ import {
 } from "../../../src/store/state-format.ts";
 
 /** The state file after three changes, and the offset at which each line ends. */
-function threeChanges(): { bytes: Buffer; ends: readonly number[] } {
+function stateFileAfterThreeChanges(): { bytes: Buffer; lineEnds: readonly number[] } {
   const folder = newFolder();
   const store = openTestStore({ folder });
-  const ends = [readState(folder).length];
+  const lineEnds = [readState(folder).length];
   put(store, "a/x", "1");
-  ends.push(readState(folder).length);
+  lineEnds.push(readState(folder).length);
   put(store, "a/y", "ü");
-  ends.push(readState(folder).length);
+  lineEnds.push(readState(folder).length);
   store.remove(locationOf("a/x"));
-  ends.push(readState(folder).length);
+  lineEnds.push(readState(folder).length);
   store.close();
-  return { bytes: readState(folder), ends };
+  return { bytes: readState(folder), lineEnds };
 }
 
 function readStateBytes(bytes: Buffer): ParsedState {
@@ -81,22 +81,22 @@ function damagedAt(bytes: Buffer, offset: number): Buffer {
 }
 
 test("a file truncated anywhere after its header is read up to the interrupted write", () => {
-  const { bytes, ends } = threeChanges();
-  for (let length = ends[0] ?? 0; length <= bytes.length; length += 1) {
-    const completeChanges = ends.findLastIndex((end) => end <= length);
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  for (let length = lineEnds[0] ?? 0; length <= bytes.length; length += 1) {
+    const completeChanges = lineEnds.findLastIndex((end) => end <= length);
     const { revision, changes, intactBytes } = readStateBytes(bytes.subarray(0, length));
     expect([revision, changes.length, intactBytes]).toEqual([
       completeChanges + 1,
       completeChanges,
-      ends[completeChanges],
+      lineEnds[completeChanges],
     ]);
   }
 });
 
 test("a store opened on a truncated file has the state before the interrupted write", () => {
-  const { bytes, ends } = threeChanges();
-  for (const [completeChanges, start] of ends.entries()) {
-    const end = ends[completeChanges + 1];
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  for (const [completeChanges, start] of lineEnds.entries()) {
+    const end = lineEnds[completeChanges + 1];
     for (const length of end === undefined ? [start] : sampleOffsets(start, end)) {
       const truncatedBytes = length - start;
       expect(reopen(folderWith(bytes.subarray(0, length)))).toBe(
@@ -107,8 +107,8 @@ test("a store opened on a truncated file has the state before the interrupted wr
 });
 
 test("a last line with any corrupt byte is dropped and truncated on disk", () => {
-  const { bytes, ends } = threeChanges();
-  const start = ends[2] ?? 0;
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  const start = lineEnds[2] ?? 0;
   for (let offset = start; offset < bytes.length; offset += 1) {
     const { revision, intactBytes } = readStateBytes(damagedAt(bytes, offset));
     expect([revision, intactBytes]).toEqual([3, start]);
@@ -119,39 +119,43 @@ test("a last line with any corrupt byte is dropped and truncated on disk", () =>
 });
 
 test("all corrupt lines at the end are dropped", () => {
-  const { bytes, ends } = threeChanges();
-  const [, first = 0, second = 0] = ends;
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  const [, first = 0, second = 0] = lineEnds;
   const { revision, intactBytes } = readStateBytes(damagedAt(damagedAt(bytes, first), second));
   expect([revision, intactBytes]).toEqual([2, first]);
 });
 
 test("trailing zero bytes, as after a power cut, are truncated once", () => {
-  const { bytes } = threeChanges();
+  const { bytes } = stateFileAfterThreeChanges();
   expect(reopen(folderWith(Buffer.concat([bytes, Buffer.alloc(500)])))).toBe(
     `4: a/y=ü@3${truncationMessage(500)}`,
   );
 });
 
-const DAMAGED =
+const DAMAGED_STATE_ERROR =
   /^state-damaged: .* state file .*state\.jsonl is corrupt at byte \d+: remove it to start/;
 
 test("corruption in the middle is an error that names the file and the next step", () => {
-  const { bytes, ends } = threeChanges();
-  // Corrupting the line break before the last line would merge the two into one last line.
-  const end = (ends[2] ?? 0) - 1;
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  // Stop before the line break that precedes the last line. Corrupting it would merge two lines into one
+  // corrupt last line, which is dropped instead of being an error.
+  const end = (lineEnds[2] ?? 0) - 1;
   for (let offset = 0; offset < end; offset += 1) {
-    expect(errorOf(() => readStateBytes(damagedAt(bytes, offset)))).toMatch(DAMAGED);
+    expect(errorOf(() => readStateBytes(damagedAt(bytes, offset)))).toMatch(DAMAGED_STATE_ERROR);
   }
   for (const offset of sampleOffsets(0, end)) {
     const folder = folderWith(damagedAt(bytes, offset));
-    expect(errorOf(() => openTestStore({ folder }))).toMatch(DAMAGED);
+    expect(errorOf(() => openTestStore({ folder }))).toMatch(DAMAGED_STATE_ERROR);
     expect(filesOf(folder)).toBe("state.jsonl");
   }
 });
 
 test("a missing line in the middle is corruption", () => {
-  const { bytes, ends } = threeChanges();
-  const withoutMiddleLine = Buffer.concat([bytes.subarray(0, ends[1]), bytes.subarray(ends[2])]);
+  const { bytes, lineEnds } = stateFileAfterThreeChanges();
+  const withoutMiddleLine = Buffer.concat([
+    bytes.subarray(0, lineEnds[1]),
+    bytes.subarray(lineEnds[2]),
+  ]);
   expect(() => reopen(folderWith(withoutMiddleLine))).toThrow("is corrupt at byte");
 });
 
@@ -193,7 +197,7 @@ test("the file is compacted when the log outgrows the snapshot", () => {
 });
 
 test("a partial snapshot left by a crash is harmless", () => {
-  const { bytes } = threeChanges();
+  const { bytes } = stateFileAfterThreeChanges();
   const folder = folderWith(bytes);
   writeFileSync(`${stateFile(folder)}.new`, "half a snap");
   const store = openTestStore({ folder, logBytesMin: 10 });
@@ -225,7 +229,7 @@ test.each([
   );
 });
 
-// Root may write everywhere.
+// Skipped for root, which can write into any folder.
 test.skipIf(process.getuid?.() === 0)("a folder without write permission is rejected", () => {
   const folder = newFolder();
   chmodSync(folder, 0o500);
@@ -252,8 +256,8 @@ test("writes succeed for a limited time while compaction fails", () => {
 });
 
 /**
- * Creates a named pipe with `mkfifo`, because Node cannot. Without a PATH, the system's default
- * folders are searched.
+ * Creates a named pipe with `mkfifo`, because Node cannot. The empty environment has no PATH, so
+ * `mkfifo` is looked up in the system's default folders.
  */
 function makePipe(path: string): void {
   execFileSync("mkfifo", [path], { env: {} });
@@ -276,7 +280,7 @@ test.each([
   expect(errorOf(() => openTestStore({ folder }))).toMatch(
     /^state-damaged: .*state\.jsonl is not a regular file of at most 1024 MiB: remove it/,
   );
-  // The failed open released the lock.
+  // Opening the store again succeeds only if the failed attempt released the lock.
   rmSync(stateFile(folder), { recursive: true });
   openTestStore({ folder }).close();
 });

@@ -23,7 +23,7 @@ const OBJECT = {
   },
 };
 
-// Recorded from kube-apiserver 1.34.
+// The expected cells were recorded from kube-apiserver 1.34.
 test.each([
   [".spec.color", "red"],
   [".spec.n", "3"],

@@ -35,7 +35,7 @@ test.each([
   [8 * YEAR - 1, "7y364d"],
   [8 * YEAR + 300 * DAY, "8y"],
   [300 * YEAR, "300y"],
-])("%d ms are %s", (ms, text) => {
+])("%d ms is formatted as %s", (ms, text) => {
   expect(humanDuration(ms)).toBe(text);
 });
 
