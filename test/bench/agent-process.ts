@@ -13,6 +13,7 @@ export interface AgentOptions {
   /** The folder that holds agent.config.yaml. */
   readonly folder: string;
   readonly probesPort: number;
+  /** The path prefix of CPU profile files. Without it, nothing is profiled. */
   readonly profilePrefix: string | undefined;
 }
 
@@ -81,7 +82,7 @@ export class AgentProcess {
           .then(async (response) => response.text())
           .catch(() => "");
         return metrics.match(/^lockstep_passes_total.*"in-sync".* [1-9]/gm)?.length === stacks;
-        // A scrape costs the agent more with each stack.
+        // Polls less often with many stacks, because each stack makes `/metrics` costlier to serve.
       },
       250 + 4 * stacks,
     );

@@ -9,9 +9,9 @@ import { type Column, compareWithTargets } from "./targets.ts";
 import { filesOf, parseSize, type Size } from "./workload.ts";
 
 const ROW_NAMES = [...Object.keys(ROWS), "version"];
-/** The rows that `--baseline` measures with the other build. */
+/** The rows that are also measured with the build that `--baseline` names. */
 const BASELINE_ROWS = ["sync-cpu", "status"];
-/** Above this number of children, only the rows with a target are measured. */
+/** Above this number of children, only the rows in `MANY_CHILDREN_ROWS` are measured. */
 const CHILDREN_MAX = 200;
 const MANY_CHILDREN_ROWS = ["idle", "idle-requests", "commit", "sync", "sync-cpu", "memory"];
 
@@ -52,13 +52,13 @@ async function measureSize(size: Size): Promise<readonly Column[]> {
   }
   const figures = await measure(size, main, ROW_NAMES);
   if (values.baseline === undefined) return [{ size, figures }];
-  // The other build may have no child stacks.
+  // The baseline build may not support child stacks, so it gets a configured stack for each folder.
   const shape = hasChildren ? "stacks" : size.shape;
-  const otherSize = { ...size, shape, label: `baseline:${size.label}` };
-  const baseline = await measure(otherSize, resolve(values.baseline), BASELINE_ROWS);
+  const baselineSize = { ...size, shape, label: `baseline:${size.label}` };
+  const baseline = await measure(baselineSize, resolve(values.baseline), BASELINE_ROWS);
   return [
     { size, figures, baseline },
-    { size: otherSize, figures: baseline },
+    { size: baselineSize, figures: baseline },
   ];
 }
 

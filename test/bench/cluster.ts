@@ -27,10 +27,11 @@ const WARM_UP = parseSize("200");
 
 /** One request of the agent, from the audit log. */
 export interface LoggedRequest {
-  /** When it ended or, for a watch, began. On the scale of `performance.now()`. */
+  /** When the request ended or, for a watch, began. On the scale of `performance.now()`. */
   readonly atMs: number;
   /** The verb and the resource, such as `list pods`. */
-  readonly what: string;
+  readonly verbAndResource: string;
+  /** Whether the request created one of the benchmark's objects, which are named `app-…`. */
   readonly isCreateOfApp: boolean;
 }
 
@@ -43,7 +44,7 @@ export interface Scenario extends Pick<AgentOptions, "main" | "profilePrefix"> {
 export class BenchCluster {
   readonly address: ClusterAddress;
   readonly admin: KubeClient;
-  readonly #user: SpareUser;
+  readonly #agentUser: SpareUser;
   readonly #agents: AgentProcess[] = [];
 
   /** Runs `work` against a new, empty server that was warmed up by dry runs. */
@@ -65,7 +66,7 @@ export class BenchCluster {
   constructor(address: ClusterAddress) {
     this.address = address;
     this.admin = new KubeClient(address, "bench/1");
-    [this.#user] = address.spareUsers.filter(({ isAdmin }) => !isAdmin);
+    [this.#agentUser] = address.spareUsers.filter(({ isAdmin }) => !isAdmin);
   }
 
   /** Gives the agent the role of `lockstep install --rbac cluster`. */
@@ -78,11 +79,14 @@ export class BenchCluster {
       ...common,
       kind: "ClusterRoleBinding",
       roleRef: { apiGroup, kind: "ClusterRole", name: "lockstep" },
-      subjects: [{ apiGroup, kind: "User", name: this.#user.name }],
+      subjects: [{ apiGroup, kind: "User", name: this.#agentUser.name }],
     });
   }
 
-  /** The baseline: server-side applies and nothing else. Returns the milliseconds taken. */
+  /**
+   * Applies all objects directly, without the agent, as a reference for its first sync. Returns the
+   * milliseconds taken.
+   */
   async applyRaw(size: Size, query = ""): Promise<number> {
     const { url, ca, token } = this.address;
     const objects = range(size.files).flatMap((file) =>
@@ -129,7 +133,7 @@ export class BenchCluster {
 
   async startAgent(scenario: Scenario, preflight: boolean): Promise<AgentProcess> {
     const { folder } = this.address;
-    const user = { ...this.address, token: this.#user.token };
+    const user = { ...this.address, token: this.#agentUser.token };
     const kubeconfig = await writeKubeconfig(join(folder, "agent.kubeconfig"), user);
     const [pagePort, probesPort] = await freePorts(2);
     const config = {
@@ -152,12 +156,12 @@ export class BenchCluster {
   }
 
   /**
-   * Collects the agent's requests from now on. It searches the audit log as text, which takes little
-   * CPU from the agent.
+   * Returns a function that lists the agent's requests since this call. The audit log is searched as
+   * text, because parsing it as JSON would take CPU time from the agent.
    */
   async recordRequests(): Promise<() => Promise<readonly LoggedRequest[]>> {
     const { auditLog } = this.address;
-    const user = `"username":"${this.#user.name}"`;
+    const user = `"username":"${this.#agentUser.name}"`;
     let start = (await stat(auditLog)).size;
     const requests: LoggedRequest[] = [];
     return async () => {
@@ -183,7 +187,7 @@ function parseRequest(line: string): LoggedRequest {
   const isDryRun = uri?.includes("dryRun") === true;
   return {
     atMs: Date.parse(time ?? "") - performance.timeOrigin,
-    what: `${isDryRun ? "dry-run" : verb} ${resource}`,
+    verbAndResource: `${isDryRun ? "dry-run" : verb} ${resource}`,
     isCreateOfApp: !isDryRun && uri?.includes("/app-") === true && line.includes('"code":201'),
   };
 }

@@ -14,7 +14,7 @@ import { renderTable } from "./render-table.ts";
 const MAIN = join(import.meta.dirname, "../../dist/main.js");
 const SIZES = [100, 10_000];
 const RUNS = 7;
-const SEED_BATCH = 50;
+const ROLLOUTS_PER_COMMIT = 50;
 const LINKS = { source: { url: "https://github.com/team/shop" } };
 const MANIFEST = "{ apiVersion: v1, kind: ConfigMap, metadata: { name: a } }";
 
@@ -26,13 +26,13 @@ async function lockstep(folder: string, args: readonly string[]): Promise<string
 }
 
 /** Creates a repository whose report branch has `size` rollouts. @returns its URL. */
-async function seed(fixture: ServedFixture, size: number): Promise<string> {
+async function createRepositoryWithHistory(fixture: ServedFixture, size: number): Promise<string> {
   const { folder, url } = await fixture.makeRepository();
   await commitFiles(folder, { files: { "a.yaml": MANIFEST } });
   const history = openHistory(fixture, folder, size);
   const records = rolloutRecords(size);
-  for (let end = size; end > 0; end -= SEED_BATCH) {
-    await history.append(records.slice(end - SEED_BATCH, end), LINKS);
+  for (let end = size; end > 0; end -= ROLLOUTS_PER_COMMIT) {
+    await history.append(records.slice(end - ROLLOUTS_PER_COMMIT, end), LINKS);
   }
   await git(folder, ["gc", "--quiet"]);
   return url;
@@ -47,8 +47,8 @@ function openHistory(fixture: ServedFixture, url: string, size: number): History
 function listOperations(fixture: ServedFixture, url: string, size: number): Operations {
   const folder = join(fixture.root, "client");
   const history = openHistory(fixture, url, size);
-  const later = rolloutRecords(size + RUNS + 1);
-  let appended = 0;
+  const extendedRecords = rolloutRecords(size + RUNS + 1);
+  let appendCount = 0;
   async function list(limit: number): Promise<void> {
     const text = await lockstep(folder, ["history", `s${size}`, "-o=json", `--limit=${limit}`]);
     const count = text.match(/"trigger"/g)?.length ?? 0;
@@ -67,16 +67,19 @@ function listOperations(fixture: ServedFixture, url: string, size: number): Oper
     [
       "record one more",
       async () => {
-        appended += 1;
+        appendCount += 1;
         const start = new Date().toISOString();
-        const record = { ...later[RUNS + 1 - appended], start, end: start };
+        const record = { ...extendedRecords[RUNS + 1 - appendCount], start, end: start };
         if ((await history.append([record], LINKS)) === undefined) throw new Error("no commit");
       },
     ],
   ]);
 }
 
-/** Alternates between the sizes, so that other load affects both. The first run warms up. */
+/**
+ * Times each operation. The sizes alternate, so that other load on the machine affects both alike.
+ * The first run is a warm-up and is not counted.
+ */
 async function measure(bySize: readonly Operations[]): Promise<readonly (readonly string[])[]> {
   const rows: string[][] = [];
   for (const name of bySize[0].keys()) {
@@ -96,7 +99,9 @@ async function measure(bySize: readonly Operations[]): Promise<readonly (readonl
 
 async function runBenchmark(fixture: ServedFixture): Promise<void> {
   const folder = join(fixture.root, "client");
-  const urls = await Promise.all(SIZES.map(async (size) => seed(fixture, size)));
+  const urls = await Promise.all(
+    SIZES.map(async (size) => createRepositoryWithHistory(fixture, size)),
+  );
   const [port] = await freePorts(1);
   const config = {
     cluster: { name: "demo", connect: "embedded", embedded: { listen: `127.0.0.1:${port}` } },
@@ -122,9 +127,9 @@ async function runBenchmark(fixture: ServedFixture): Promise<void> {
   }
 }
 
-const served = await makeServedFixture();
+const servedFixture = await makeServedFixture();
 try {
-  await runBenchmark(served);
+  await runBenchmark(servedFixture);
 } finally {
-  await served.close();
+  await servedFixture.close();
 }

@@ -30,15 +30,15 @@ function measurePlan(objects: number): PlanTimings {
   const before = stackOf(objects, "1");
   const after = stackOf(objects, "2");
   const live = before.map((each) => appliedAt(each, OLD));
-  const changed = snapshotOf({ git: after, before, live });
+  const changedSnapshot = snapshotOf({ git: after, before, live });
   const { snapshot } = decide(
     snapshotOf({ git: before, live: before.map((each) => appliedAt(each, NEW)) }),
   );
   return {
     objects,
-    edges: changed.desired.graph.edges.length,
+    edges: changedSnapshot.desired.graph.edges.length,
     graphMs: timeOf(() => buildGraph({ manifests: after, associations: [] })),
-    changeMs: timeOf(() => planPass(changed)),
+    changeMs: timeOf(() => planPass(changedSnapshot)),
     convergedMs: timeOf(() => planPass(snapshot)),
   };
 }

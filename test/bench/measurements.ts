@@ -31,7 +31,7 @@ export const ROWS = {
 export type Row = keyof typeof ROWS;
 
 export interface Figure {
-  /** The number that targets are about. */
+  /** The number that `targets.ts` compares with a performance target. */
   readonly value: number;
   readonly text: string;
   /** The requests behind the figure, by verb and resource. */
@@ -52,7 +52,10 @@ const CONFIG_MAPS = "/api/v1/configmaps";
 const SAMPLES = 11;
 /** One minute, so that every sample includes one scheduled poll of the repository. */
 const IDLE_MS = 60_000;
-/** Within 100 seconds of a first sync, V8 compacts its heap once, which is no cost of being idle. */
+/**
+ * The wait before idle use is measured. V8 compacts its heap once within 100 seconds of a first sync,
+ * and that work must not count as idle use.
+ */
 const SETTLE_MS = 110_000;
 /** One minute of updates, so that every sample includes one scheduled poll of the repository. */
 const STATUS_UPDATES = 300;
@@ -72,14 +75,14 @@ export async function measureScenario(run: Run): Promise<void> {
     );
   }
   const measuresIdle = rows.has("idle") || rows.has("idle-requests");
-  const needsSynced =
+  const needsSyncedAgent =
     measuresIdle ||
     ["status", "revert", "commit", "memory", "restart"].some((row) => rows.has(row));
-  if (!needsSynced && !rows.has("sync") && !rows.has("sync-cpu")) return;
+  if (!needsSyncedAgent && !rows.has("sync") && !rows.has("sync-cpu")) return;
   await BenchCluster.use(async (cluster) => {
     const readRequests = await cluster.recordRequests();
     const agent = await measureFirstSync(run, cluster, "sync", rawMs);
-    if (!needsSynced) return;
+    if (!needsSyncedAgent) return;
     await pLimit(8).map(range(size.files), async (file) =>
       cluster.writeStatus(size, file, "ready"),
     );
@@ -137,7 +140,10 @@ async function measureFirstSync(
   return agent;
 }
 
-/** Watches are renewed less often than the measurement lasts, so their average rate is added. */
+/**
+ * Measures the CPU use and the requests of an idle agent. A watch is renewed about every five
+ * minutes, which one minute would miss, so the average rate of renewals is added to the count.
+ */
 async function measureIdle(
   { cluster, agent, report }: ActiveRun,
   earlierRequests: readonly LoggedRequest[],
@@ -155,8 +161,8 @@ async function measureIdle(
   await agent.restartProfile("idle");
 }
 
-function isWatch({ what }: LoggedRequest): boolean {
-  return what.startsWith("watch ");
+function isWatch({ verbAndResource }: LoggedRequest): boolean {
+  return verbAndResource.startsWith("watch ");
 }
 
 async function measureStatusLoad({ cluster, agent, size }: ActiveRun): Promise<Figure> {
@@ -178,11 +184,12 @@ async function measureCpuShare(agent: AgentProcess, work: () => Promise<void>): 
   return { value, text: `${value.toFixed(1)}% (CPU ${seconds(cpuMs)})` };
 }
 
+/** Counts the requests by verb and resource, without groups below 0.5% of the total. */
 function describeRequests(requests: readonly LoggedRequest[]): string {
-  return [...groupBy(requests, ({ what }) => what)]
+  return [...groupBy(requests, ({ verbAndResource }) => verbAndResource)]
     .toSorted(([, a], [, b]) => b.length - a.length)
     .filter(([, group]) => group.length * 200 >= requests.length)
-    .map(([what, group]) => `${group.length} ${what}`)
+    .map(([verbAndResource, group]) => `${group.length} ${verbAndResource}`)
     .join(", ");
 }
 
@@ -197,7 +204,7 @@ async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
     const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name };
     const patch = { merge: { data: { mode: "edited" } } };
     return {
-      awaited: `${name} initial`,
+      awaitedEvent: `${name} initial`,
       trigger: async () => activeRun.cluster.admin.patch(target, patch, { as: "kubectl-edit" }),
     };
   });
@@ -213,7 +220,7 @@ async function measureCommits(activeRun: ActiveRun): Promise<Figure> {
     const files = Object.fromEntries([fileOf(size, file, `commit-${sample}`)]);
     const commit = await commitFiles(repository, { files, branch: "next", from: "main^0" });
     return {
-      awaited: `app-${file}-0 commit-${sample}`,
+      awaitedEvent: `app-${file}-0 commit-${sample}`,
       trigger: async () => git(repository, ["update-ref", "refs/heads/main", commit]),
     };
   });
@@ -221,7 +228,7 @@ async function measureCommits(activeRun: ActiveRun): Promise<Figure> {
 
 interface Change {
   /** The watch event to wait for: a ConfigMap's name and its `mode`. */
-  readonly awaited: string;
+  readonly awaitedEvent: string;
   readonly trigger: () => Promise<unknown>;
 }
 
@@ -246,7 +253,7 @@ async function measureLatency(
     for (const sample of range(SAMPLES)) {
       const change = await prepare(Math.floor((sample * size.files) / SAMPLES), sample);
       const before = await agent.usage();
-      const arrival = once(events, change.awaited);
+      const arrival = once(events, change.awaitedEvent);
       const start = performance.now();
       await change.trigger();
       const [end] = await agent.whileAlive(arrival);

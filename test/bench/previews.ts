@@ -27,28 +27,31 @@ function print(label: string, value: unknown): void {
   process.stdout.write(`${label}: ${String(value)}\n`);
 }
 
-async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Promise<void> {
-  const first = await shop.commit(
+async function measure(
+  previewedStack: Awaited<ReturnType<typeof openPreviewedStack>>,
+): Promise<void> {
+  const first = await previewedStack.commit(
     "main",
     Object.assign({}, ...range(FILES).map((index) => fileOf(index))),
   );
-  shop.start();
-  await shop.waitUntilInSync(first);
-  const { number } = await shop.openPullRequest("timed", fileOf(0, "opened"));
+  previewedStack.start();
+  await previewedStack.waitUntilInSync(first);
+  const { number } = await previewedStack.openPullRequest("timed", fileOf(0, "opened"));
   async function push(mode: string): Promise<number> {
-    const head = await shop.commit("timed", fileOf(0, mode));
-    return timeMs(async () => shop.previewOf({ number, head }));
+    const head = await previewedStack.commit("timed", fileOf(0, mode));
+    return timeMs(async () => previewedStack.previewOf({ number, head }));
   }
 
   const previewTimesMs: number[] = [];
   const planTimesMs: number[] = [];
   for (const index of range(PUSHES)) {
-    // Webhooks cause one listing in ten seconds, and the last push may have caused two.
+    // The agent lists pull requests at most once in ten seconds, and the previous push may have
+    // queued two lists. Waiting for both keeps that rate limit out of the measurement.
     await delay(21_000);
     previewTimesMs.push(await push(`push-${index}`));
     planTimesMs.push(
       await timeMs(async () => {
-        const { stdout, stderr } = await shop.run("plan", "--ref", "timed");
+        const { stdout, stderr } = await previewedStack.run("plan", "--ref", "timed");
         if (!stdout.includes(`push-${index}`)) throw new Error(stdout + stderr);
       }),
     );
@@ -59,32 +62,32 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
 
   const pulls = [];
   for (const index of range(OPEN_PULL_REQUESTS)) {
-    const isAffecting = index % 2 === 0;
-    const pull = await shop.openPullRequest(
+    const changesStack = index % 2 === 0;
+    const pull = await previewedStack.openPullRequest(
       `open-${index}`,
-      isAffecting ? fileOf(1, `open-${index}`) : { "notes.md": String(index) },
+      changesStack ? fileOf(1, `open-${index}`) : { "notes.md": String(index) },
     );
-    if (isAffecting) pulls.push(pull);
+    if (changesStack) pulls.push(pull);
   }
-  for (const pull of pulls) await shop.previewOf(pull);
+  for (const pull of pulls) await previewedStack.previewOf(pull);
 
   /**
    * Counts the renders of unchanged pull requests. It pushes twice, because the second push is
    * previewed only after all open pull requests have been checked.
    */
   async function countOtherRenders(label: string): Promise<number> {
-    const before = shop.countRenders();
+    const before = previewedStack.countRenders();
     await push(`${label}-1`);
     await push(`${label}-2`);
-    return shop.countRenders() - before - 2;
+    return previewedStack.countRenders() - before - 2;
   }
   print(
     `renders of ${OPEN_PULL_REQUESTS} unchanged pull requests`,
     await countOtherRenders("running"),
   );
-  await shop.stop();
-  await rm(join(shop.workspace.folder, ".lockstep"), { recursive: true });
-  shop.start();
+  await previewedStack.stop();
+  await rm(join(previewedStack.workspace.folder, ".lockstep"), { recursive: true });
+  previewedStack.start();
   print(
     "the same after a restart with an empty work directory",
     await countOtherRenders("restarted"),
@@ -94,11 +97,11 @@ async function measure(shop: Awaited<ReturnType<typeof openPreviewedStack>>): Pr
 const [plane, context] = await Promise.all([startControlPlane(), makeGiteaFixture()]);
 try {
   await provideCluster(async () => plane.address);
-  const shop = await openPreviewedStack(context);
+  const previewedStack = await openPreviewedStack(context);
   try {
-    await measure(shop);
+    await measure(previewedStack);
   } finally {
-    await shop.close();
+    await previewedStack.close();
   }
 } finally {
   await admin().close();

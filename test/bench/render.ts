@@ -1,4 +1,5 @@
-// Compares a first render from Git, with empty caches, to the bare program on a checkout.
+// Compares the agent's first render from Git, with empty caches, to running helm or kustomize
+// directly on a checkout ("bare").
 import { execFileSync } from "node:child_process";
 import { subscribe } from "node:diagnostics_channel";
 import { mkdtemp, rm } from "node:fs/promises";
@@ -58,11 +59,13 @@ async function measure(tool: Tool, objects: number): Promise<string[]> {
   const folder = await mkdtemp(join(tmpdir(), "render-bench-"));
   try {
     const repository = await makeRepository(join(folder, "shop.git"));
-    const first = await commitFiles(repository, { files: filesFor(tool, objects) });
-    const unrelated = await commitFiles(repository, { files: { "README.md": "Shop\n" } });
+    const firstCommit = await commitFiles(repository, { files: filesFor(tool, objects) });
+    const unrelatedCommit = await commitFiles(repository, { files: { "README.md": "Shop\n" } });
     await git(folder, ["clone", "--quiet", "shop.git", "checkout"]);
     const samples: Sample[] = [];
-    while (samples.length < ROUNDS) samples.push(await sample(tool, folder, first, unrelated));
+    while (samples.length < ROUNDS) {
+      samples.push(await sample(tool, folder, firstCommit, unrelatedCommit));
+    }
     function median(key: keyof Sample): number {
       return Math.round(
         samples.map((each) => each[key]).toSorted((a, b) => a - b)[(ROUNDS - 1) / 2] ?? 0,
@@ -89,8 +92,8 @@ async function measure(tool: Tool, objects: number): Promise<string[]> {
 async function sample(
   tool: Tool,
   folder: string,
-  first: string,
-  unrelated: string,
+  firstCommit: string,
+  unrelatedCommit: string,
 ): Promise<Sample> {
   const text =
     "cluster: { name: a, connect: kubeconfig }\nstacks: [{ name: shop, source: { url: shop.git, path: app } }]";
@@ -122,20 +125,20 @@ async function sample(
   async function render(commit: string): ReturnType<typeof renderFiles> {
     return renderFiles(commit, (await selectSource(commit, options)).builds, options);
   }
-  const bare = { cwd: join(folder, "checkout"), env: { HOME: folder }, maxBuffer: 2 ** 26 };
-  const [bareMs] = await timed(async () => execFileSync(program, BARE_ARGS[tool], bare));
-  const startedAtFirst = startedPrograms;
-  const [renderMs, { files, problems }] = await timed(async () => render(first));
-  if (files.length === 0 || startedPrograms === startedAtFirst) {
+  const bareOptions = { cwd: join(folder, "checkout"), env: { HOME: folder }, maxBuffer: 2 ** 26 };
+  const [bareMs] = await timed(async () => execFileSync(program, BARE_ARGS[tool], bareOptions));
+  const programsBeforeFirstRender = startedPrograms;
+  const [renderMs, { files, problems }] = await timed(async () => render(firstCommit));
+  if (files.length === 0 || startedPrograms === programsBeforeFirstRender) {
     throw new Error(`nothing was rendered: ${JSON.stringify(problems)}`);
   }
   // Renders again without Git reads, like the bare program: the source still has the blobs in
   // memory.
   options.cache = openSourceCache();
-  const [withoutGitMs] = await timed(async () => render(first));
+  const [withoutGitMs] = await timed(async () => render(firstCommit));
   const [parseMs] = await timed(async () => files.map((file) => parseFile(file)));
-  const startedBefore = startedPrograms;
-  const [unrelatedMs] = await timed(async () => render(unrelated));
+  const programsBeforeUnrelatedRender = startedPrograms;
+  const [unrelatedMs] = await timed(async () => render(unrelatedCommit));
   await options.source.close();
   return {
     bareMs,
@@ -143,7 +146,7 @@ async function sample(
     withoutGitMs,
     parseMs,
     unrelatedMs,
-    programsStarted: startedPrograms - startedBefore,
+    programsStarted: startedPrograms - programsBeforeUnrelatedRender,
   };
 }
 

@@ -9,45 +9,49 @@ export interface Column {
   readonly baseline?: ReadonlyMap<string, Figure>;
 }
 
-interface Target {
+interface PerformanceTarget {
   readonly row: Row;
   readonly max: number;
-  /** The limit is a multiple of the figure for the same objects in one stack. */
+  /** `max` is a multiple of the figure for the same objects in one stack (the `merged` shape). */
   readonly isRelative?: true;
-  /** Whether it still applies, doubled, to more children than the one stack has folders. */
-  readonly scales?: true;
+  /**
+   * Whether the target also applies, with `max` doubled, to a size that has more folders than the
+   * `merged` size.
+   */
+  readonly appliesToLargerSizes?: true;
 }
 
-const CHILDREN_TARGETS: readonly Target[] = [
-  { row: "commit", max: 1.5, isRelative: true, scales: true },
+const CHILDREN_TARGETS: readonly PerformanceTarget[] = [
+  { row: "commit", max: 1.5, isRelative: true, appliesToLargerSizes: true },
   { row: "sync", max: 1.25, isRelative: true },
   { row: "memory", max: 1.25, isRelative: true },
-  { row: "idle", max: 1, scales: true },
-  { row: "idle-requests", max: 90, scales: true },
+  { row: "idle", max: 1, appliesToLargerSizes: true },
+  { row: "idle-requests", max: 90, appliesToLargerSizes: true },
   { row: "restart", max: 300 },
 ];
 
 /** The limit for CPU use, as a multiple of the baseline's. */
-const BASELINE_MAX = 0.5;
+const BASELINE_RATIO_MAX = 0.5;
 
-/** A table of the targets for which both sides were measured. It is empty if there are none. */
+/** A table of the performance targets whose figures were measured. Empty if there are none. */
 export function compareWithTargets(columns: readonly Column[]): readonly (readonly string[])[] {
-  const merged = columns.find(({ size }) => size.shape === "merged");
+  const mergedColumn = columns.find(({ size }) => size.shape === "merged");
   const lines = columns.flatMap((column) => [
-    ...(column.size.shape === "children" ? compareChildren(column, merged) : []),
+    ...(column.size.shape === "children" ? compareChildren(column, mergedColumn) : []),
     ...(["sync-cpu", "status"] as const).flatMap((row) =>
-      lineOf(column, row, BASELINE_MAX, { name: "baseline", figures: column.baseline }),
+      lineOf(column, row, BASELINE_RATIO_MAX, { name: "baseline", figures: column.baseline }),
     ),
   ]);
   return lines.length === 0 ? [] : [["Target", "Size", "Result", "At most", ""], ...lines];
 }
 
-function compareChildren(column: Column, merged: Column | undefined): readonly string[][] {
-  const isLarger = column.size.folders > (merged?.size.folders ?? Infinity);
-  const reference = { name: merged?.size.label ?? "", figures: merged?.figures };
-  return CHILDREN_TARGETS.filter(({ scales }) => scales === true || !isLarger).flatMap(
-    ({ row, max, isRelative }) =>
-      lineOf(column, row, isLarger ? 2 * max : max, isRelative && reference),
+function compareChildren(column: Column, mergedColumn: Column | undefined): readonly string[][] {
+  const isLarger = column.size.folders > (mergedColumn?.size.folders ?? Infinity);
+  const reference = { name: mergedColumn?.size.label ?? "", figures: mergedColumn?.figures };
+  return CHILDREN_TARGETS.filter(
+    ({ appliesToLargerSizes }) => appliesToLargerSizes === true || !isLarger,
+  ).flatMap(({ row, max, isRelative }) =>
+    lineOf(column, row, isLarger ? 2 * max : max, isRelative && reference),
   );
 }
 

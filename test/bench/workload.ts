@@ -88,12 +88,12 @@ export function objectsOf(
     ports: [{ containerPort: 8080 }],
     resources: { requests: { cpu: "100m", memory: "64Mi" } },
   };
-  const more = {
+  const overrides = {
     metadata: common,
     spec: { replicas: 0 },
     pod: { containers: [container] },
   };
-  return [...configMaps, deployment(name, more)];
+  return [...configMaps, deployment(name, overrides)];
 }
 
 /** The path and text of a file. */
@@ -104,7 +104,10 @@ export function fileOf(size: Size, file: number, mode?: string): [string, string
   return [`apps/team-${file % size.folders}/app-${file}.yaml`, documents.join("---\n")];
 }
 
-/** The files of the first commit. Children create their namespaces without a manifest. */
+/**
+ * The files of the first commit. The `children` shape needs no Namespace manifests, because each
+ * child stack creates its own namespace.
+ */
 export function filesOf(size: Size): Record<string, string> {
   const namespaces = (size.shape === "children" ? [] : newNamespacesOf(size)).map((name) => [
     `apps/${name}/namespace.yaml`,

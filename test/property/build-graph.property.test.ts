@@ -107,7 +107,7 @@ describe("buildGraph", () => {
     );
   });
 
-  test("marks as refused (not writable) exactly the objects in a cycle, and reports cycles that follow real edges", () => {
+  test("lists in `refused` (not writable) exactly the objects in a cycle, and reports cycles that follow real edges", () => {
     fc.assert(
       fc.property(manifests, (generated) => {
         const graph = graphOf(generated);
@@ -133,13 +133,13 @@ function reaches(
   goal: ObjectKey,
   edges: readonly (readonly [ObjectKey, ObjectKey])[],
 ): boolean {
-  const seen = new Set<ObjectKey>();
+  const visitedKeys = new Set<ObjectKey>();
   const queue = [start];
   for (const node of queue) {
     for (const [from, to] of edges) {
-      if (from !== node || seen.has(to)) continue;
+      if (from !== node || visitedKeys.has(to)) continue;
       if (to === goal) return true;
-      seen.add(to);
+      visitedKeys.add(to);
       queue.push(to);
     }
   }

@@ -164,7 +164,7 @@ it("a cached checkout equals an uncached one after any history, and reuses uncha
       const source = new FakeSource();
       const cache = openSourceCache();
       let state = INITIAL;
-      let active: DesiredState | undefined;
+      let activeDesiredState: DesiredState | undefined;
       for (const each of [{}, ...changes]) {
         const next = { ...state, ...each };
         const commit = source.commit(filesOf(next));
@@ -173,23 +173,25 @@ it("a cached checkout equals an uncached one after any history, and reuses uncha
         if (!cachedCheckout.ok) continue;
         const { desired } = cachedCheckout.value;
         const duplicatedManifests = desired.manifests.filter((manifest) =>
-          active?.manifests.some((old) => old !== manifest && isDeepStrictEqual(old, manifest)),
+          activeDesiredState?.manifests.some(
+            (old) => old !== manifest && isDeepStrictEqual(old, manifest),
+          ),
         );
         expect(duplicatedManifests).toEqual([]);
         const cachedActiveManifests =
-          active &&
+          activeDesiredState &&
           (await readManifests(
-            active.revision,
+            activeDesiredState.revision,
             optionsOf({ ...state, digestKey: next.digestKey }, source, cache),
           ));
         const uncachedActiveCheckout =
-          active &&
+          activeDesiredState &&
           (await checkOut(
-            active.revision,
+            activeDesiredState.revision,
             optionsOf({ ...state, digestKey: next.digestKey }, source),
           ));
         expect(cachedActiveManifests).toEqual(uncachedActiveCheckout?.value.desired.manifests);
-        [state, active] = [next, desired];
+        [state, activeDesiredState] = [next, desired];
       }
     }),
     runs(40, { sample: 8 }),
@@ -205,13 +207,16 @@ it.each([
   [{ podLabel: "api" }, false],
   [{ serviceSelects: "api" }, false],
   [{ elasticsearch: "two" }, false],
-])("reads one manifest file for the change %j (graph reused: %s)", async (edit, isGraphReused) => {
-  const source = new FakeSource();
-  const options = optionsOf(INITIAL, source);
-  const before = await checkOut(source.commit(filesOf(INITIAL)), options);
-  source.requests.length = 0;
-  const after = await checkOut(source.commit(filesOf({ ...INITIAL, ...edit })), options);
-  expect(after.value.desired.graph === before.value.desired.graph).toBe(isGraphReused);
-  // The second blob is .lockstepignore.
-  expect(source.requests.filter((line) => line === "blob")).toHaveLength(2);
-});
+])(
+  "a checkout after the change %j reads only one manifest file (graph reused: %s)",
+  async (edit, isGraphReused) => {
+    const source = new FakeSource();
+    const options = optionsOf(INITIAL, source);
+    const before = await checkOut(source.commit(filesOf(INITIAL)), options);
+    source.requests.length = 0;
+    const after = await checkOut(source.commit(filesOf({ ...INITIAL, ...edit })), options);
+    expect(after.value.desired.graph === before.value.desired.graph).toBe(isGraphReused);
+    // The second blob is .lockstepignore.
+    expect(source.requests.filter((line) => line === "blob")).toHaveLength(2);
+  },
+);

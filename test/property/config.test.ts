@@ -83,7 +83,7 @@ describe("the config parser", () => {
 });
 
 describe("the adapters can use every value that the core accepts", () => {
-  test("a schedule is valid for node-cron", () => {
+  test("every accepted schedule is valid for node-cron", () => {
     const field = fc
       .array(
         fc.constantFrom(
@@ -106,7 +106,8 @@ describe("the adapters can use every value that the core accepts", () => {
       .map((all) => all.join(""));
     fc.assert(
       fc.property(
-        // Only one field is random, because two would hide each other's errors.
+        // Only one field is random. With two, an error in either would reject the schedule and leave
+        // the other field untested.
         fc.integer({ min: 5, max: 6 }),
         fc.nat({ max: 4 }),
         field,
@@ -131,7 +132,7 @@ describe("the adapters can use every value that the core accepts", () => {
     }
   });
 
-  test("a field manager pattern compiles as a regular expression", () => {
+  test("every accepted field manager pattern compiles as a regular expression", () => {
     const piece = fc.constantFrom(
       ..."abz09.*+?^$|()[]{}\\-,/:= ".split(""),
       "(?:",

@@ -54,8 +54,8 @@ interface ObjectVersions {
 }
 
 /**
- * Each object in two commits. Usually all change from one version to another, and ConfigMaps are
- * new.
+ * Each object's manifest at two commits. Usually all objects change from one version to another, and
+ * the ConfigMaps are new in the second commit.
  */
 const objectVersions: fc.Arbitrary<readonly ObjectVersions[]> = fc
   .tuple(fc.constantFrom("9.0.0", "9.2.0", "9.2.0"), fc.constantFrom("9.0.0", "9.1.0"))

@@ -76,7 +76,7 @@ const WRITE: fc.Arbitrary<Write> = fc
 
 const HISTORY = fc.array(WRITE, { minLength: 1, maxLength: 8 });
 
-describe("typed values", () => {
+describe("merging and comparing values by their schema", () => {
   test("a merge contains the whole configuration, and merging it again changes nothing", () => {
     fc.assert(
       fc.property(SPEC, SPEC, (live, config) => {
@@ -98,8 +98,8 @@ describe("typed values", () => {
         const tags = listAt(merged, "spec", "tags").map(String);
         expect(tags.toSorted()).toEqual([...new Set([...live, ...config])].toSorted());
         expect(tags.filter((tag) => config.includes(tag))).toEqual(config);
-        const others = live.filter((tag) => !config.includes(tag));
-        expect(tags.filter((tag) => others.includes(tag))).toEqual(others);
+        const liveOnlyTags = live.filter((tag) => !config.includes(tag));
+        expect(tags.filter((tag) => liveOnlyTags.includes(tag))).toEqual(liveOnlyTags);
       }),
     );
   });
@@ -177,8 +177,10 @@ describe("sequences of writes", () => {
         expect(pathStrings(differenceSets(changed, ownedFields))).toEqual([]);
         for (const entry of listAt(object, "metadata", "managedFields")) {
           if (managerKey(entry) === `${lastWrite.by}/Update`) continue;
-          const others = fieldsIn(entry);
-          expect(pathStrings(differenceSets(others, differenceSets(others, changed)))).toEqual([]);
+          const liveOnlyTags = fieldsIn(entry);
+          expect(
+            pathStrings(differenceSets(liveOnlyTags, differenceSets(liveOnlyTags, changed))),
+          ).toEqual([]);
         }
       }),
       runs(60),

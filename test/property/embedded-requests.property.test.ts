@@ -73,7 +73,7 @@ test("moving an item of a list there and back changes nothing", () => {
   );
 });
 
-test("the scanner rejects a string exactly when it is not JSON", () => {
+test("the JSON scanner rejects a string exactly when it is not JSON", () => {
   const corruptedJson = fc
     .tuple(fc.json(), fc.nat(), fc.constantFrom(...TOKENS))
     .map(([text, at, token]) => {

@@ -56,8 +56,10 @@ function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
 
 function matchingValue(schema: Schema, depth: number): fc.Arbitrary<Json> {
   const { items, values, properties } = schema;
-  if (items !== undefined) return fc.array(lazy(items, depth), { maxLength: 2 });
-  if (values !== undefined) return fc.dictionary(fc.constantFrom("a", "b"), lazy(values, depth));
+  if (items !== undefined) return fc.array(lazyValueOf(items, depth), { maxLength: 2 });
+  if (values !== undefined) {
+    return fc.dictionary(fc.constantFrom("a", "b"), lazyValueOf(values, depth));
+  }
   if (properties.size === 0) return fc.constantFrom<Json>("a", "1", 5, false);
   const fieldNames = [...properties.keys(), "unknown"];
   return fc
@@ -67,14 +69,14 @@ function matchingValue(schema: Schema, depth: number): fc.Arbitrary<Json> {
         Object.fromEntries(
           names.map((name) => [
             name,
-            lazy(properties.get(name) ?? createSchema({ type: "any" }), depth),
+            lazyValueOf(properties.get(name) ?? createSchema({ type: "any" }), depth),
           ]),
         ),
       ),
     );
 }
 
-function lazy(schema: Schema, depth: number): fc.Arbitrary<Json> {
+function lazyValueOf(schema: Schema, depth: number): fc.Arbitrary<Json> {
   return fc.constant(undefined).chain(() => valueOf(schema, depth + 1));
 }
 
@@ -87,7 +89,7 @@ const schemaWithValues = fc
     fc.tuple(fc.constant(schema), matchingValue(schema, 0), matchingValue(schema, 0)),
   );
 
-test("decoding is idempotent", () => {
+test("decoding an object with its schema is idempotent", () => {
   fc.assert(
     fc.property(schemaWithValues, ([schema, value]) => {
       const firstDecode = decodeObject(isJsonObject(value) ? value : {}, schema);

@@ -51,8 +51,8 @@ test("the number of reverts per window never exceeds the budget plus what slow m
   fc.assert(
     fc.property(foreignChanges, rules, (changes, fightRules) => {
       const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, fightRules);
-      // After the budget, the waits are 1, 2 and 5 minutes, so four more reverts start within ten
-      // minutes.
+      // Once the budget is spent, slow mode waits 1, 2 and 5 minutes between reverts, so at most four
+      // more reverts start within a ten-minute window.
       expect(maxPerWindow(revertTimesMs, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
     }),
     runs(200),

@@ -53,7 +53,6 @@ describe("nothing throws on arbitrary YAML text", () => {
     fc.assert(
       fc.property(anyText, (text) => {
         const parsed = parseFile({ path: "f.yaml", text });
-        // `leftOut` lists the skipped files.
         const outputs = parsed.ok
           ? [...parsed.value.manifests, ...parsed.value.warnings, ...parsed.value.skippedInputs]
           : parsed.problems;

@@ -136,24 +136,24 @@ function fieldsByManager(live: JsonObject): ReadonlyMap<string, FieldSet> {
 }
 
 /**
- * The fields that an entry should own after the transfer: a foreign entry loses the moved paths,
- * and ours gains them.
+ * The fields that a `managedFields` entry should own after the transfer: a foreign entry loses the
+ * moved paths, and Lockstep's entry gains them.
  */
 function expectedAfter(
   managerKey: string,
   fields: FieldSet,
   drifts: readonly FoundDrift[],
 ): FieldSet {
-  const isOurs = managerKey === "lockstep/Apply";
-  const moved = drifts
+  const isLockstepEntry = managerKey === "lockstep/Apply";
+  const movedFields = drifts
     .flatMap(({ moves }) => moves)
-    .filter(({ entry }) => isOurs || `${entry.manager}/${entry.operation}` === managerKey)
+    .filter(({ entry }) => isLockstepEntry || `${entry.manager}/${entry.operation}` === managerKey)
     .reduce((all, move) => unionSets(all, move.paths), EMPTY_SET);
-  return isOurs ? unionSets(fields, moved) : differenceSets(fields, moved);
+  return isLockstepEntry ? unionSets(fields, movedFields) : differenceSets(fields, movedFields);
 }
 
 describe("drift and its revert, on a model of the API server", () => {
-  test("an object that only we wrote has no drift", () => {
+  test("an object that only Lockstep wrote has no drift", () => {
     fc.assert(
       fc.property(tree, (desired) => {
         expect(detectDrift(applyAs("lockstep", {}, desired), desired).found).toEqual([]);

@@ -85,18 +85,18 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
     edits: specs,
   })
   .map(
-    (generated) => () =>
-      indexes.slice(0, generated.size).map((index) => ({
+    (generatedValues) => () =>
+      indexes.slice(0, generatedValues.size).map((index) => ({
         index,
-        kind: generated.kinds[index] ?? "StatefulSet",
+        kind: generatedValues.kinds[index] ?? "StatefulSet",
         targets: indexes
           .slice(0, index)
           .filter((targetIndex) =>
-            generated.isChain
+            generatedValues.isChain
               ? targetIndex === index - 1
-              : generated.edges[index * SIZE_MAX + targetIndex],
+              : generatedValues.edges[index * SIZE_MAX + targetIndex],
           ),
-        git: generated.edits[index] ?? { version: 1, config: 0, isBroken: false },
+        git: generatedValues.edits[index] ?? { version: 1, config: 0, isBroken: false },
         applied: undefined,
         live: undefined,
         pods: [],
@@ -105,11 +105,11 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
 
 function commit(
   model: readonly ModelObject[],
-  generated: readonly ModelSpec[],
+  generatedValues: readonly ModelSpec[],
   isSatisfiable: boolean,
 ): void {
   for (const each of model) {
-    const requestedSpec = generated[each.index] ?? each.git;
+    const requestedSpec = generatedValues[each.index] ?? each.git;
     const versionLimit = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
     each.git = isSatisfiable
       ? { ...requestedSpec, version: Math.min(requestedSpec.version, versionLimit) }

@@ -62,8 +62,8 @@ const placement = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
 );
 const movedManifest = fc
   .tuple(fileContent, fc.constantFrom("\n", "\r\n", "\r"), encoding, extension, placement)
-  .map(([content, lineEnding, encode, suffix, put]) =>
-    put(`moved${suffix}`, encode(content.replaceAll("\n", lineEnding))),
+  .map(([content, lineEnding, encode, suffix, placeFile]) =>
+    placeFile(`moved${suffix}`, encode(content.replaceAll("\n", lineEnding))),
   );
 
 const UNRELATED_FILES: Tree = {

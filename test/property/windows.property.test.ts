@@ -6,13 +6,19 @@ import { runs } from "../support/runner/property-runs.ts";
 
 const calendar = new WindowCalendar();
 
-/** All starts, durations and offsets are multiples of this, so the judge misses no change. */
+/**
+ * All starts, durations and UTC offsets are multiples of this step, so checking each step misses no
+ * opening or closing of a window.
+ */
 const TICK_MS = 15 * 60_000;
 const TICKS_PER_DAY = 96;
 const TICKS_AHEAD = 3 * TICKS_PER_DAY;
 
-/** Two days before a change of the clock. Santiago changes at midnight, and Lord Howe by half an hour. */
-const PLACES = [
+/**
+ * Time zones, each with a date shortly before a daylight saving change or, for Kathmandu, a leap day.
+ * Santiago changes at midnight, and Lord Howe by half an hour.
+ */
+const ZONES_AND_DATES = [
   ["Europe/Berlin", "2026-03-27"],
   ["Europe/Berlin", "2026-10-23"],
   ["America/Santiago", "2026-04-03"],
@@ -21,48 +27,48 @@ const PLACES = [
   ["Asia/Kathmandu", "2028-02-27"],
 ] as const;
 
-/** A field's text, and its meaning written without a parser. */
-type Field = readonly [string, (value: number) => boolean];
+/** A cron field's text, and a predicate that says which values it matches without using a parser. */
+type CronField = readonly [string, (value: number) => boolean];
 
-const ANY: Field = ["*", () => true];
+const ANY: CronField = ["*", () => true];
 
-const drawnWindow = fc.record({
+const randomWindow = fc.record({
   kind: fc.constantFrom("allow", "deny"),
-  minute: fc.constantFrom<Field>(
+  minute: fc.constantFrom<CronField>(
     ["0", (n) => n === 0],
     ["45,30", (n) => n >= 30],
     ["*/15", () => true],
   ),
-  hour: fc.constantFrom<Field>(
+  hour: fc.constantFrom<CronField>(
     ANY,
     ["0", (n) => n === 0],
     ["2", (n) => n === 2],
     ["1-3", (n) => n >= 1 && n <= 3],
     ["23,9", (n) => n === 9 || n === 23],
   ),
-  day: fc.constantFrom<Field>(ANY, ANY, ["*/2", (n) => n % 2 === 1], ["25-31", (n) => n >= 25]),
-  month: fc.constantFrom<Field>(ANY, ANY, ["mar-sep", (n) => n >= 3 && n <= 9]),
-  weekday: fc.constantFrom<Field>(ANY, ["7", (n) => n === 0], ["mon-sat", (n) => n > 0]),
+  day: fc.constantFrom<CronField>(ANY, ANY, ["*/2", (n) => n % 2 === 1], ["25-31", (n) => n >= 25]),
+  month: fc.constantFrom<CronField>(ANY, ANY, ["mar-sep", (n) => n >= 3 && n <= 9]),
+  weekday: fc.constantFrom<CronField>(ANY, ["7", (n) => n === 0], ["mon-sat", (n) => n > 0]),
   ticks: fc.constantFrom(1, 2, 4, 9, 32, 96, 130),
   isLocal: fc.constantFrom(true, true, false),
   allowOverride: fc.boolean(),
   isInherited: fc.boolean(),
 });
-type Drawn = typeof drawnWindow extends fc.Arbitrary<infer Value> ? Value : never;
+type RandomWindow = typeof randomWindow extends fc.Arbitrary<infer Value> ? Value : never;
 
-const clocks = new Map<string, number>();
+const localTimeCache = new Map<string, number>();
 
-/** What the zone's clock shows, as a time in UTC. */
-function clockAt(timeZone: string, atMs: number): number {
+/** The local time in the zone at `atMs`, as the epoch milliseconds of the same date and time in UTC. */
+function localTimeAt(timeZone: string, atMs: number): number {
   const key = `${timeZone} ${atMs}`;
-  const shownMs =
-    clocks.get(key) ??
+  const localMs =
+    localTimeCache.get(key) ??
     Date.parse(`${new Date(atMs).toLocaleString("sv", { timeZone }).replace(" ", "T")}Z`);
-  clocks.set(key, shownMs);
-  return shownMs;
+  localTimeCache.set(key, localMs);
+  return localMs;
 }
 
-function startsAt({ minute, hour, day, month, weekday }: Drawn, date: Date): boolean {
+function startsAt({ minute, hour, day, month, weekday }: RandomWindow, date: Date): boolean {
   const days = [day[1](date.getUTCDate()), weekday[1](date.getUTCDay())];
   return (
     minute[1](date.getUTCMinutes()) &&
@@ -72,66 +78,76 @@ function startsAt({ minute, hour, day, month, weekday }: Drawn, date: Date): boo
   );
 }
 
-function judge(windows: readonly Drawn[], zone: string, atMs: number) {
-  const active = windows.filter((each) => {
-    const shownMs = each.isLocal ? clockAt(zone, atMs) : atMs;
-    for (let back = 0; back < each.ticks; back += 1) {
-      if (startsAt(each, new Date(shownMs - back * TICK_MS))) return true;
+/** The expected verdict at a time, found by trying every possible start of every window. */
+function assessByBruteForce(windows: readonly RandomWindow[], zone: string, atMs: number) {
+  const activeWindows = windows.filter((each) => {
+    const localMs = each.isLocal ? localTimeAt(zone, atMs) : atMs;
+    for (let ticksAgo = 0; ticksAgo < each.ticks; ticksAgo += 1) {
+      if (startsAt(each, new Date(localMs - ticksAgo * TICK_MS))) return true;
     }
     return false;
   });
-  const blocking = windows.filter(({ kind, isInherited }, index) =>
+  const blockingWindows = windows.filter(({ kind, isInherited }, index) =>
     kind === "deny"
-      ? active.some((each) => each === windows[index])
-      : !active.some((each) => each.kind === "allow" && each.isInherited === isInherited),
+      ? activeWindows.some((each) => each === windows[index])
+      : !activeWindows.some((each) => each.kind === "allow" && each.isInherited === isInherited),
   );
   return {
-    isOpen: blocking.length === 0,
-    mayOverride: blocking.every((each) => each.allowOverride),
+    isOpen: blockingWindows.length === 0,
+    mayOverride: blockingWindows.every((each) => each.allowOverride),
   };
 }
 
-function configOf(drawn: Drawn, zone: string): DeploymentWindow {
-  const { kind, minute, hour, day, month, weekday, allowOverride } = drawn;
+function configOf(generated: RandomWindow, zone: string): DeploymentWindow {
+  const { kind, minute, hour, day, month, weekday, allowOverride } = generated;
   return {
     kind,
     schedule: [minute, hour, day, month, weekday].map(([text]) => text).join(" "),
-    durationMs: drawn.ticks * TICK_MS,
+    durationMs: generated.ticks * TICK_MS,
     allowOverride,
-    ...(drawn.isLocal && { timeZone: zone }),
-    ...(drawn.isInherited && { inheritedFrom: "prod" }),
+    ...(generated.isLocal && { timeZone: zone }),
+    ...(generated.isInherited && { inheritedFrom: "prod" }),
   };
 }
 
-test("the calendar agrees with a judge that tries every quarter of an hour", () => {
+test("the calendar's verdict and next opening time match a brute-force search in steps of 15 minutes", () => {
   const scenario = fc.record({
-    place: fc.constantFrom(...PLACES),
-    drawn: fc.array(drawnWindow, { minLength: 1, maxLength: 4 }),
+    zoneAndDate: fc.constantFrom(...ZONES_AND_DATES),
+    randomWindows: fc.array(randomWindow, { minLength: 1, maxLength: 4 }),
     // Several times in any order, so that a cached search is reused and invalidated.
     ticks: fc.array(fc.nat(TICKS_AHEAD), { minLength: 3, maxLength: 3 }),
-    pastTickMs: fc.constantFrom(0, TICK_MS - 1),
+    offsetInTickMs: fc.constantFrom(0, TICK_MS - 1),
     hasTrailer: fc.boolean(),
   });
   fc.assert(
-    fc.property(scenario, ({ place: [zone, date], drawn, ticks, pastTickMs, hasTrailer }) => {
-      const stack = { name: "shop", windows: drawn.map((each) => configOf(each, zone)) };
-      const message = hasTrailer ? "Fix\n\nLockstep-Override-Window: shop" : "Fix";
-      for (const tick of ticks) {
-        const atMs = Date.parse(date) + tick * TICK_MS;
-        const verdict = calendar.assess(stack, atMs + pastTickMs, message);
-        const { isOpen, mayOverride } = judge(drawn, zone, atMs);
-        const closedKind = hasTrailer && mayOverride ? "overridden" : "closed";
-        expect(verdict.kind).toBe(isOpen ? "open" : closedKind);
-        if (verdict.kind !== "closed") continue;
-        const limitMs = atMs + TICKS_AHEAD * TICK_MS;
-        let opensAtMs = atMs;
-        for (; opensAtMs < limitMs; opensAtMs += TICK_MS) {
-          if (judge(drawn, zone, opensAtMs)[hasTrailer ? "mayOverride" : "isOpen"]) break;
+    fc.property(
+      scenario,
+      ({ zoneAndDate: [zone, date], randomWindows, ticks, offsetInTickMs, hasTrailer }) => {
+        const stack = { name: "shop", windows: randomWindows.map((each) => configOf(each, zone)) };
+        const message = hasTrailer ? "Fix\n\nLockstep-Override-Window: shop" : "Fix";
+        for (const tick of ticks) {
+          const atMs = Date.parse(date) + tick * TICK_MS;
+          const verdict = calendar.assess(stack, atMs + offsetInTickMs, message);
+          const { isOpen, mayOverride } = assessByBruteForce(randomWindows, zone, atMs);
+          const closedKind = hasTrailer && mayOverride ? "overridden" : "closed";
+          expect(verdict.kind).toBe(isOpen ? "open" : closedKind);
+          if (verdict.kind !== "closed") continue;
+          const limitMs = atMs + TICKS_AHEAD * TICK_MS;
+          let opensAtMs = atMs;
+          for (; opensAtMs < limitMs; opensAtMs += TICK_MS) {
+            if (
+              assessByBruteForce(randomWindows, zone, opensAtMs)[
+                hasTrailer ? "mayOverride" : "isOpen"
+              ]
+            ) {
+              break;
+            }
+          }
+          const foundMs = Math.min(verdict.opensAtMs ?? limitMs, limitMs);
+          expect([verdict.mayOverride, foundMs]).toEqual([mayOverride, opensAtMs]);
         }
-        const foundMs = Math.min(verdict.opensAtMs ?? limitMs, limitMs);
-        expect([verdict.mayOverride, foundMs]).toEqual([mayOverride, opensAtMs]);
-      }
-    }),
+      },
+    ),
     runs(3000, { sample: 200 }),
   );
 });

@@ -19,7 +19,7 @@ import type { Random } from "./random.ts";
 /** The desired state at one commit. */
 export interface Commit {
   readonly revision: string;
-  /** Equal for commits with the same manifests. */
+  /** A hash of the manifests, which is equal for commits with the same manifests. */
   readonly content: string;
   readonly message: string;
   /** The spec of each object by index, or `undefined` if the object is not in Git. */
@@ -151,10 +151,11 @@ function drawIsOmitted(
   { identity, previousSpec, edgeRemoval }: SpecOptions,
   isFirst: boolean,
 ): boolean {
-  const stays = random.chance(isFirst || previousSpec !== undefined ? 0.87 : 0.35);
+  const staysInGit = random.chance(isFirst || previousSpec !== undefined ? 0.87 : 0.35);
   if (edgeRemoval?.target === identity.index) return false;
   return (
-    !stays || (edgeRemoval?.removesDependent === true && edgeRemoval.dependent === identity.index)
+    !staysInGit ||
+    (edgeRemoval?.removesDependent === true && edgeRemoval.dependent === identity.index)
   );
 }
 
@@ -270,10 +271,10 @@ function makeSatisfiable(
 ): DesiredSpec {
   const limits = targetVersions(desiredSpec, specs);
   const isRaised = limits.length > 0 && random.chance(0.4);
-  const raised = isRaised
+  const raisedSpec = isRaised
     ? { ...desiredSpec, version: Math.min(VERSION_MAX, ...limits) }
     : desiredSpec;
-  return limitToTargets(raised, specs, options);
+  return limitToTargets(raisedSpec, specs, options);
 }
 
 /** Limits the version to that of the targets, and drops edges to missing objects. */
@@ -324,7 +325,7 @@ function commitOf(
   return { revision, content: revision, message: "change", specs, manifests, desired };
 }
 
-/** The same manifests in another commit. */
+/** A new commit with the same manifests. `serial` makes its id unique. */
 export function recommit(commit: Commit, serial: number, message: string): Commit {
   const revision = hash("sha1", `${serial} ${commit.content}`);
   return { ...commit, revision, message, desired: { ...commit.desired, revision } };

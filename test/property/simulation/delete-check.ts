@@ -18,11 +18,11 @@ export interface ObservedDelete {
 }
 
 /**
- * Returns the rules that a delete breaks. The object must be ours and removed from Git, the source
- * must not be empty, and every dependent must be gone or run without it.
+ * Returns the rules that a delete breaks. The object must belong to the stack and be removed from
+ * Git, the source must not be empty, and every dependent must be gone or run without it.
  */
-export function checkDelete(observed: ObservedDelete): readonly string[] {
-  const { object, commit, hasPreconditions } = observed;
+export function checkDelete(observedDelete: ObservedDelete): readonly string[] {
+  const { object, commit, hasPreconditions } = observedDelete;
   const { index } = object.identity;
   const specs = commit?.specs ?? [];
   return [
@@ -30,7 +30,7 @@ export function checkDelete(observed: ObservedDelete): readonly string[] {
     ...(isMember(object) ? [] : ["although it is not ours"]),
     ...(specs[index] === undefined ? [] : ["although Git has it"]),
     ...(specs.every((desiredSpec) => desiredSpec === undefined) ? ["for an empty source"] : []),
-    ...observed.others.flatMap((other) => checkDependent(observed, other)),
+    ...observedDelete.others.flatMap((other) => checkDependent(observedDelete, other)),
   ].map((text) => `o${index} is deleted ${text}`);
 }
 

@@ -43,11 +43,12 @@ export interface DesiredSpec {
 
 const NAMESPACE = "shop";
 
-const ids = new WeakMap<ObjectIdentity, ObjectId>();
+const idCache = new WeakMap<ObjectIdentity, ObjectId>();
 
 export function objectIdOf(identity: ObjectIdentity): ObjectId {
-  const cached = ids.get(identity) ?? idFrom(`${identity.kind}/${NAMESPACE}/o${identity.index}`);
-  ids.set(identity, cached);
+  const cached =
+    idCache.get(identity) ?? idFrom(`${identity.kind}/${NAMESPACE}/o${identity.index}`);
+  idCache.set(identity, cached);
   return cached;
 }
 
@@ -60,8 +61,8 @@ export function versionText(version: number): string {
 }
 
 /**
- * Identifies the pod template. Pods with another revision are old. The suffix `bad` means that the
- * pods never get ready.
+ * The text that identifies a pod template: pods with another text are old. The suffix `bad` means
+ * that the pods never get ready.
  */
 export function configText(desiredSpec: DesiredSpec): string {
   return `r${desiredSpec.version}-${desiredSpec.config}-${desiredSpec.neverGetsReady ? "bad" : "good"}`;
@@ -135,6 +136,7 @@ export function revisionText(desiredSpec: DesiredSpec): string {
 /** The parsed live spec, regardless of its author. */
 export interface LiveSpec {
   readonly version: number;
+  /** Identifies the pod template, by its version and configuration. It is not a Git commit. */
   readonly revision: string;
   readonly replicas: number;
   readonly neverGetsReady: boolean;
@@ -143,13 +145,13 @@ export interface LiveSpec {
   readonly targets: readonly number[];
 }
 
-const specs = new WeakMap<JsonObject, LiveSpec>();
+const liveSpecCache = new WeakMap<JsonObject, LiveSpec>();
 
 export function readSpec(live: JsonObject): LiveSpec {
-  const cached = specs.get(live);
+  const cached = liveSpecCache.get(live);
   if (cached !== undefined) return cached;
   const parsedSpec = parseSpec(live);
-  specs.set(live, parsedSpec);
+  liveSpecCache.set(live, parsedSpec);
   return parsedSpec;
 }
 
@@ -175,12 +177,12 @@ const AFTER = "lockstep.dev/after";
 
 function targetsOf(live: JsonObject): readonly number[] {
   // The annotation counts only if it came from Git, so one that a user wrote is ignored.
-  const isOurs = listAt(live, "metadata", "managedFields").some(
+  const isOwnedByLockstep = listAt(live, "metadata", "managedFields").some(
     (entry) =>
       textAt(entry, "manager") === "lockstep" &&
       valueAt(entry, "fieldsV1", "f:metadata", "f:annotations", `f:${AFTER}`) !== undefined,
   );
-  const after = isOurs ? (textAt(live, "metadata", "annotations", AFTER) ?? "") : "";
+  const after = isOwnedByLockstep ? (textAt(live, "metadata", "annotations", AFTER) ?? "") : "";
   const referenceTarget = textAt(live, "spec", "elasticsearchRef", "name") ?? "";
   const matches = [...after.matchAll(/\/o(\d+)@/g), ...referenceTarget.matchAll(/^o(\d+)$/g)];
   return matches.map(([, index]) => Number(index));

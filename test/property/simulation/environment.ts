@@ -23,7 +23,10 @@ export interface SimEnvironment {
   readonly random: Random;
   readonly server: SimServer;
   readonly commits: Commit[];
-  /** Set in a scenario with incidents, where equal manifests do not make the same commit. */
+  /**
+   * Generates a commit message. Set only in scenarios with incidents, where every commit gets a new
+   * id even if its manifests equal those of an earlier commit.
+   */
   readonly drawMessage?: (() => string) | undefined;
   /** Adds a line to the trace. The text is built only when tracing is on. */
   readonly trace: (text: () => string) => void;
@@ -44,8 +47,8 @@ function runOperatorStep({ random, server, trace }: SimEnvironment, object: SimO
 }
 
 /**
- * Operator steps per round of the final convergence. Once all is written, there are enough for a
- * whole rollout.
+ * Operator steps per round of the final convergence. Once the agent has written everything, one round
+ * has enough steps for a whole rollout.
  */
 const STEPS_PER_ROUND = { writesPending: 14, allWritten: 100 } as const;
 
@@ -97,9 +100,11 @@ export function addCommit(environment: SimEnvironment, options: CommitOptions): 
   pushCommit(environment, drawCommit(random, identities, { before: commits.at(-1), ...options }));
 }
 
-export function pushCommit(environment: SimEnvironment, drawn: Commit): void {
+export function pushCommit(environment: SimEnvironment, generatedCommit: Commit): void {
   const { commits, drawMessage, trace, server } = environment;
-  const commit = drawMessage ? recommit(drawn, commits.length, drawMessage()) : drawn;
+  const commit = drawMessage
+    ? recommit(generatedCommit, commits.length, drawMessage())
+    : generatedCommit;
   commits.push(commit);
   const trailer = commit.message.includes("\n") ? " (override)" : "";
   trace(() => `commit ${formatCommit(commit, server.objects)}${trailer}`);
@@ -153,8 +158,8 @@ function chooseSeveral({ commits, random, server }: SimEnvironment): readonly Si
   if (random.chance(0.5)) return objects.filter(() => random.chance(0.6));
   const chosenIndex = random.int(objects.length);
   const edges = commits.at(-1)?.specs[chosenIndex]?.edges ?? [];
-  const chosen = new Set([chosenIndex, ...edges.map(({ target }) => target)]);
-  return objects.filter(({ identity }) => chosen.has(identity.index));
+  const chosenIndexes = new Set([chosenIndex, ...edges.map(({ target }) => target)]);
+  return objects.filter(({ identity }) => chosenIndexes.has(identity.index));
 }
 
 /**
@@ -227,7 +232,10 @@ function createAsUser({ commits, random, trace, server }: SimEnvironment, object
   trace(() => `a user creates o${identity.index}: ${formatObject(object)}`);
 }
 
-/** Toggles a fault: a stuck operator, a silent operator, or pods that do not terminate. */
+/**
+ * Toggles a fault: an operator that does nothing (`isStuck`), an operator that writes no status
+ * (`isSilent`), or pods that do not terminate (`isHanging`).
+ */
 export function disruptOperator(environment: SimEnvironment): void {
   const object = randomObject(environment);
   const roll = environment.random.int(3);

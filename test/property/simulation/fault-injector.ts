@@ -37,7 +37,7 @@ export class FaultInjector {
    * Kills the process if a kill is due. The request is then lost, served without a response, or
    * served later.
    *
-   * @throws {Killed}
+   * @throws {KilledError}
    */
   maybeKill(request: SimRequest, port: { isDead: boolean }): void {
     if (!this.#isKillDue(request)) return;

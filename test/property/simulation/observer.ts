@@ -29,7 +29,7 @@ export interface ObjectState {
 /** The version and revision of an object in Git. */
 export interface DesiredVersion {
   readonly version: number;
-  /** `undefined` if a hot-fix may keep another. */
+  /** Identifies the pod template. `undefined` if a hot-fix may keep a different template live. */
   readonly revision: string | undefined;
 }
 
@@ -56,7 +56,10 @@ export interface ObservedWrite {
    * rule.
    */
   readonly isChange: boolean;
-  /** In a rollback, dependents return before a target that still has its newer spec. */
+  /**
+   * The write is part of a rollback, in which dependents go first, while the target has its newer
+   * spec.
+   */
   readonly isRollback: boolean;
 }
 
@@ -69,14 +72,14 @@ export class Observer {
   readonly #history = new Map<SimObject, ObjectState[]>();
 
   record(object: SimObject, serial: number): void {
-    const list = this.#history.get(object) ?? [];
-    list.push(currentState(object, serial));
-    this.#history.set(object, list);
+    const states = this.#history.get(object) ?? [];
+    states.push(currentState(object, serial));
+    this.#history.set(object, states);
   }
 
   /** Drops the history once no pending write can depend on it. */
   trimHistory(): void {
-    for (const [object, list] of this.#history) this.#history.set(object, list.slice(-1));
+    for (const [object, states] of this.#history) this.#history.set(object, states.slice(-1));
   }
 
   checkWrite(write: ObservedWrite): readonly string[] {
@@ -86,19 +89,21 @@ export class Observer {
     const before = this.statesSince(write.object, write.readAt(write.object)).filter(
       ({ serial }) => serial <= write.before.serial,
     );
-    const ceil = Math.max(
+    const highestRunning = Math.max(
       write.before.specVersion,
       write.before.highestPodVersion,
       ...before.map(highestVersion),
     );
-    const floor = Math.min(
+    const lowestRunning = Math.min(
       write.before.specVersion,
       write.before.lowestPodVersion,
       write.before.reportedVersion,
     );
     return [
-      ...(version > ceil ? this.#checkUpgrade(write, version) : []),
-      ...(write.before.isActive && version < floor ? this.#checkDowngrade(write, version) : []),
+      ...(version > highestRunning ? this.#checkUpgrade(write, version) : []),
+      ...(write.before.isActive && version < lowestRunning
+        ? this.#checkDowngrade(write, version)
+        : []),
       ...(write.isChange ? this.#checkGates(write) : []),
     ].map((text) => `${name} to ${version}: ${text}`);
   }
@@ -114,8 +119,10 @@ export class Observer {
       const podVersion = Math.max(
         ...statesSinceRead.map((each) => (each.isActive ? each.lowestPodVersion : -1)),
       );
-      const floor = Math.min(spec, podVersion);
-      return floor < version ? [`rises above ${nameOf(target)}, which runs ${floor}`] : [];
+      const lowestRunning = Math.min(spec, podVersion);
+      return lowestRunning < version
+        ? [`rises above ${nameOf(target)}, which runs ${lowestRunning}`]
+        : [];
     });
   }
 
@@ -124,8 +131,10 @@ export class Observer {
       const statesSinceRead = this.statesSince(object, write.readAt(object));
       const spec = Math.min(...statesSinceRead.map((each) => each.specVersion));
       const podVersion = Math.min(...statesSinceRead.map((each) => each.highestPodVersion));
-      const ceil = Math.max(spec, podVersion);
-      return ceil > version ? [`falls below ${nameOf(object)}, which runs ${ceil}`] : [];
+      const highestRunning = Math.max(spec, podVersion);
+      return highestRunning > version
+        ? [`falls below ${nameOf(object)}, which runs ${highestRunning}`]
+        : [];
     });
   }
 
@@ -144,7 +153,7 @@ export class Observer {
         (each) => highestVersion(each) > (desired?.version ?? highestVersion(each)),
       );
       // In a downgrade, dependents go first. The skew rule checks that order.
-      const isReturning =
+      const isTargetRollbackPending =
         write.isRollback &&
         edge.gate !== "exists" &&
         statesSinceRead.some(
@@ -152,7 +161,7 @@ export class Observer {
             (each.isActive && !each.isSettled) ||
             (each.isActive && each.revision !== desired?.revision),
         );
-      const isExcused = edge.gate !== "range" && (isDowngrading || isReturning);
+      const isExcused = edge.gate !== "range" && (isDowngrading || isTargetRollbackPending);
       return isExcused || statesSinceRead.some((each) => isGateOpen(edge, each, desired?.revision))
         ? []
         : [`is applied although ${nameOf(target)} is not ${edge.gate}`];
@@ -161,9 +170,9 @@ export class Observer {
 
   /** The object's states since `serial`, including the one at that moment. */
   statesSince(object: SimObject, serial: number): readonly ObjectState[] {
-    const list = this.#history.get(object) ?? [];
-    const first = list.findLastIndex((each) => each.serial <= serial);
-    return list.slice(Math.max(first, 0));
+    const states = this.#history.get(object) ?? [];
+    const first = states.findLastIndex((each) => each.serial <= serial);
+    return states.slice(Math.max(first, 0));
   }
 }
 

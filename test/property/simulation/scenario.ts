@@ -20,7 +20,7 @@ import {
   toggleWatchLag,
 } from "./environment.ts";
 import { FaultInjector } from "./fault-injector.ts";
-import { IncidentJudge } from "./incidents/judge.ts";
+import { IncidentChecker } from "./incidents/incident-checker.ts";
 import { OnCall } from "./incidents/on-call.ts";
 import { drawPolicy, OVERRIDE_MESSAGE, settingsOf } from "./incidents/policy.ts";
 import { readRollback, STATE_KEY } from "./incidents/stored-state.ts";
@@ -107,13 +107,13 @@ export class Scenario {
       },
     };
     if (policy !== undefined) {
-      const parts = { policy, clock: this.#clock, violations: this.#monitor.violations };
-      const judge = new IncidentJudge(this.#environment, parts);
-      this.#monitor.judge = judge;
+      const incidentOptions = { policy, clock: this.#clock, violations: this.#monitor.violations };
+      const incidentChecker = new IncidentChecker(this.#environment, incidentOptions);
+      this.#monitor.incidentChecker = incidentChecker;
       this.#settings = settingsOf(policy);
       this.#onCall = new OnCall(this.#environment, {
-        ...parts,
-        judge,
+        ...incidentOptions,
+        incidentChecker,
         runUntil: async (isDone, rounds) => this.#runUntil(isDone, rounds),
       });
     }
@@ -126,7 +126,7 @@ export class Scenario {
     if (this.#onCall !== undefined) {
       this.#faultInjector.isStopped = true;
       await this.#runUntilInSync();
-      await this.#onCall.drill();
+      await this.#onCall.runFaultFreeIncident();
       this.#faultInjector.isStopped = false;
     }
     const eventCount = 8 + this.#random.int(14);
@@ -155,7 +155,7 @@ export class Scenario {
   #injectFault(): void {
     const roll = this.#random.int(100);
     if (roll < 45) editExternally(this.#environment);
-    else if (roll < 60) toggleWatchLag(this.#environment, this.#holder().port.watches);
+    else if (roll < 60) toggleWatchLag(this.#environment, this.#leader().port.watches);
     else if (roll < 72) disruptOperator(this.#environment);
     else if (roll < 80) {
       this.#faultInjector.toggleRejection(
@@ -171,7 +171,7 @@ export class Scenario {
   }
 
   #hasUnseenCommit(): boolean {
-    return this.#holder().tip !== this.#commits.at(-1);
+    return this.#leader().tip !== this.#commits.at(-1);
   }
 
   /**
@@ -180,14 +180,14 @@ export class Scenario {
    */
   async #passIfTriggered(): Promise<void> {
     this.#clock.fireDueTimers();
-    const agent = this.#holder();
+    const agent = this.#leader();
     if (this.#hasUnseenCommit() || isTriggered(agent, this.#clock.now())) await this.#pass(agent);
   }
 
   async #pass(agent: SimAgent): Promise<void> {
     fetchCommits(agent, this.#commits);
     if (this.#faultInjector.lateRequests.isEmpty()) this.#monitor.trimHistory();
-    this.#monitor.judge?.onStateSeen();
+    this.#monitor.incidentChecker?.onStateSeen();
     agent.reads.clear();
     agent.transferred.clear();
     this.#passes += 1;
@@ -206,18 +206,21 @@ export class Scenario {
     this.#environment.trace(() => `${agent.name} is killed`);
     const others = this.#agents.filter((each) => each !== agent);
     this.#agents = others.length > 0 ? others : [this.#startAgent()];
-    this.#takeLease(this.#holder());
+    this.#takeLease(this.#leader());
   }
 
-  /** A leader that has seen everything may say "in sync" only if the cluster has the tip. */
+  /**
+   * Checks a status that says "in sync": the cluster must match the tip, and no rollback may be
+   * active. Skipped unless the agent leads and has seen every change.
+   */
   #checkInSync({ port, stack }: SimAgent): void {
     const isLagging = [...port.watches].some((each) => each.isLagging && !each.isStopped);
     if (this.#isDisturbed || isLagging || !stack.elector.isLeader) return;
     const specs = this.#commits.at(-1)?.specs ?? [];
-    const differing = this.#server.objects.filter(
+    const differingObjects = this.#server.objects.filter(
       (each) => specs[each.identity.index] !== undefined && !isWritten(this.#environment, each),
     );
-    const causes = differing.map(({ identity }) => `o${identity.index} differs`);
+    const causes = differingObjects.map(({ identity }) => `o${identity.index} differs`);
     if (readRollback(this.#server) !== undefined) causes.push("it is rolled back");
     this.#monitor.violations.push(...causes.map((cause) => `in sync although ${cause}`));
   }
@@ -228,7 +231,7 @@ export class Scenario {
     next.isPassRequested = true;
   }
 
-  #holder(): SimAgent {
+  #leader(): SimAgent {
     const [holder] = this.#agents;
     if (holder === undefined) throw new Error("a scenario without an agent");
     return holder;
@@ -248,7 +251,10 @@ export class Scenario {
       write: (key, body, send) => {
         const object = this.#server.find(key);
         if (object === undefined) {
-          return (key === STATE_KEY && this.#monitor.judge?.monitorState(send, agent)) || send();
+          return (
+            (key === STATE_KEY && this.#monitor.incidentChecker?.monitorStateWrite(send, agent)) ||
+            send()
+          );
         }
         const after = this.#monitor.monitorWrite(object, { body, send }, agent);
         this.#environment.trace(
@@ -272,7 +278,7 @@ export class Scenario {
   /** Checks that no write starts for a superseded commit, or without the Lease. */
   #checkWriteStart({ verb, key }: Pick<SimRequest, "verb" | "key">, agent: SimAgent): void {
     const { tip, stack, port } = agent;
-    const { judge } = this.#monitor;
+    const { incidentChecker } = this.#monitor;
     const object = this.#server.find(key);
     if (port.isDead || !WRITE_VERBS.has(verb)) return;
     if (object === undefined || !agent.transferred.has(object)) this.#beginWrite(key, agent);
@@ -283,18 +289,21 @@ export class Scenario {
     const isCurrent =
       stack.source.tip === tip?.revision ||
       agent.commit !== tip ||
-      judge?.isRollback(key, agent) === true;
+      incidentChecker?.isRollback(key, agent) === true;
     if (hasStarted || (stack.elector.isLeader && isCurrent)) return;
     this.#monitor.violations.push(
       `o${object.identity.index}: a write begins after it was superseded`,
     );
   }
 
-  /** With incidents, the judge decides whether another commit than the tip may be applied. */
+  /**
+   * In a scenario with incidents, records the commit that the agent is applying, which a rollback or
+   * window may keep behind the tip. `IncidentChecker` decides whether that commit is allowed.
+   */
   #beginWrite(key: string, agent: SimAgent): void {
-    const { judge } = this.#monitor;
-    if (judge === undefined) return;
-    judge.onBegin(key, agent);
+    const { incidentChecker } = this.#monitor;
+    if (incidentChecker === undefined) return;
+    incidentChecker.onBegin(key, agent);
     const active = agent.stack.source.desired?.revision;
     agent.commit = this.#commits.find(({ revision }) => revision === active) ?? agent.tip;
   }
@@ -329,12 +338,12 @@ export class Scenario {
   }
 
   #moveLease(): void {
-    const [old, standby] = this.#agents;
-    if (old === undefined) return;
+    const [previousLeader, standby] = this.#agents;
+    if (previousLeader === undefined) return;
     const next = standby ?? this.#startAgent();
-    setLeader(old.stack, false);
+    setLeader(previousLeader.stack, false);
     this.#takeLease(next);
-    this.#agents = [next, old];
+    this.#agents = [next, previousLeader];
     this.#environment.trace(() => `the Lease moves to ${next.name}`);
   }
 
@@ -380,7 +389,7 @@ export class Scenario {
     );
     const names = unsyncedObjects.map(({ identity }) => `o${identity.index}`).join(" ");
     this.#monitor.violations.push(`not in sync after ${ROUNDS_MAX} rounds: ${names}`);
-    for (const each of this.#holder().stack.status.objects) {
+    for (const each of this.#leader().stack.status.objects) {
       this.#environment.trace(() => `${each.id} ${each.phase} ${JSON.stringify(each.blockers)}`);
     }
   }
@@ -393,14 +402,14 @@ export class Scenario {
       object.isHanging = false;
       object.isSilent = false;
     }
-    for (const watch of this.#holder().port.watches) watch.isLagging = false;
+    for (const watch of this.#leader().port.watches) watch.isLagging = false;
   }
 
   #isInSync(): boolean {
     const { objects } = this.#server;
     return (
-      isSyncedAndIdle(this.#holder()) &&
-      this.#holder().stack.status.inSync &&
+      isSyncedAndIdle(this.#leader()) &&
+      this.#leader().stack.status.inSync &&
       objects.every((each) => matchesGit(this.#environment, each))
     );
   }

@@ -46,7 +46,7 @@ const STACK = {
 
 type SetupInput = Parameters<typeof createSetup>;
 
-/** Parses the configuration for the JSON of further stack keys. */
+/** Parses the configuration of `STACK`. `settings` holds additional keys of the stack, as JSON. */
 const parseStack = memoizeByString(
   (settings): readonly [SetupInput[0], SetupInput[1]] => {
     const file = {

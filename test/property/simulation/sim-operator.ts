@@ -53,11 +53,11 @@ function rollPods(object: SimObject, observed: JsonObject, random: Random): void
   }
   if (spec.isPaused) return;
   const activePods = pods.filter((pod) => !pod.isTerminating);
-  const old = activePods.filter((pod) => pod.revision !== spec.revision);
-  const slotCount = spec.replicas + (old.length > 0 ? surgeOf(object) : 0);
-  const podToTerminate = choosePodToTerminate({ activePods, old, slotCount });
+  const oldPods = activePods.filter((pod) => pod.revision !== spec.revision);
+  const slotCount = spec.replicas + (oldPods.length > 0 ? surgeOf(object) : 0);
+  const podToTerminate = choosePodToTerminate({ activePods, oldPods, slotCount });
   const unreadyPod = activePods.find((pod) => !pod.isReady);
-  const [oldest] = old;
+  const [oldest] = oldPods;
   if (podToTerminate !== undefined) updatePod(object, podToTerminate, { isTerminating: true });
   else if (unreadyPod !== undefined) markReady(object, unreadyPod, spec);
   else if (oldest !== undefined && activePods.length >= slotCount) {
@@ -68,14 +68,14 @@ function rollPods(object: SimObject, observed: JsonObject, random: Random): void
 /** Chooses an unready pod of an older template, or a surplus pod. */
 function choosePodToTerminate(podSets: {
   readonly activePods: readonly SimPod[];
-  readonly old: readonly SimPod[];
+  readonly oldPods: readonly SimPod[];
   readonly slotCount: number;
 }): SimPod | undefined {
-  const unreadyOldPod = podSets.old.find((pod) => !pod.isReady);
+  const unreadyOldPod = podSets.oldPods.find((pod) => !pod.isReady);
   if (unreadyOldPod !== undefined || podSets.activePods.length <= podSets.slotCount) {
     return unreadyOldPod;
   }
-  return podSets.old[0] ?? podSets.activePods[0];
+  return podSets.oldPods[0] ?? podSets.activePods[0];
 }
 
 function markReady(object: SimObject, unreadyPod: SimPod, spec: LiveSpec): void {

@@ -31,7 +31,7 @@ export class KilledError extends Error {}
 export interface PortHooks {
   /** The agent has decided on a request, but has not sent it yet. */
   onBegin(request: Pick<SimRequest, "verb" | "key">): void;
-  /** May change the cluster first, or throw an API error or `Killed`. */
+  /** May change the cluster first, or throw an API error or `KilledError`. */
   onRequest(request: SimRequest): void;
   onRead(key: ObjectKey): void;
   /** Wraps each write that is not a dry run. */
@@ -218,7 +218,8 @@ export class SimWatch implements ResourceWatch {
   }
 
   deliver(): void {
-    // The checks of a rollback assume that a pass starts with the current state ConfigMap.
+    // A ConfigMap watch never lags, because the rollback checks assume that a pass starts with the
+    // current state ConfigMap.
     const isLagging = this.isStopped || (this.isLagging && this.selection.kind !== "ConfigMap");
     if (isLagging || this.#seenSerial === this.#server.serial) return;
     this.#seenSerial = this.#server.serial;

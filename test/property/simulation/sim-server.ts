@@ -95,12 +95,12 @@ export class SimServer {
     if (!isForeground && !object.hasFinalizer) this.put(object, undefined);
     if (object.live === undefined || isTerminating(live)) return;
     // A harmless edit increases the resourceVersion.
-    const marked = editObject(live, "kubectl", {
+    const editedObject = editObject(live, "kubectl", {
       metadata: { annotations: { "example.com/deleted": "yes" } },
     });
-    const metadata = objectAt(marked, "metadata") ?? {};
+    const metadata = objectAt(editedObject, "metadata") ?? {};
     const terminating: JsonObject = {
-      ...marked,
+      ...editedObject,
       metadata: {
         ...metadata,
         deletionTimestamp: "2026-01-01T00:00:00Z",

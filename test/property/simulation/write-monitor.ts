@@ -9,7 +9,7 @@ import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Commit } from "./commit.ts";
 import { checkDelete, isMember } from "./delete-check.ts";
 import { objectIdOf, readSpec, revisionText, type SimEdge } from "./desired-spec.ts";
-import type { IncidentJudge } from "./incidents/judge.ts";
+import type { IncidentChecker } from "./incidents/incident-checker.ts";
 import {
   absentState,
   currentState,
@@ -36,7 +36,7 @@ export class WriteMonitor {
   writes = 0;
   deletes = 0;
   /** Set in a scenario with incidents. */
-  judge: IncidentJudge | undefined;
+  incidentChecker: IncidentChecker | undefined;
   readonly #server: SimServer;
   readonly #observer = new Observer();
   /** The agent's last apply of each object. */
@@ -73,7 +73,7 @@ export class WriteMonitor {
     }
     this.#checkWrite(object, { before, body: request.body }, agent);
     if (live !== undefined && hasPrecondition) {
-      this.judge?.checkEdit(keyOf(object), object, live, agent);
+      this.incidentChecker?.checkHotfixKept(keyOf(object), object, live, agent);
     }
     // The agent has seen its own write, even without a read in this pass. It has not seen an object
     // that a user created since its snapshot.
@@ -101,7 +101,7 @@ export class WriteMonitor {
     this.deletes += 1;
     if (live === undefined) return;
     this.violations.push(...violations);
-    this.judge?.checkDelete(keyOf(object), object, live, agent);
+    this.incidentChecker?.checkDelete(keyOf(object), object, live, agent);
   }
 
   #checkWrite(
@@ -130,10 +130,12 @@ export class WriteMonitor {
       readAt: (other) =>
         Math.max(reads.get(other) ?? this.#server.serial, this.#lastWriteSerials.get(other) ?? 0),
       isChange,
-      isRollback: this.judge?.isRollback(keyOf(object), agent) === true,
+      isRollback: this.incidentChecker?.isRollback(keyOf(object), agent) === true,
     });
-    if (isChange) this.judge?.checkChange(keyOf(object), agent);
-    if (isChange && before.isSettled) this.judge?.checkReturn(keyOf(object), object, agent);
+    if (isChange) this.incidentChecker?.checkChange(keyOf(object), agent);
+    if (isChange && before.isSettled) {
+      this.incidentChecker?.checkRollbackOrder(keyOf(object), object, agent);
+    }
     this.violations.push(...violations);
     this.#lastApplies.set(
       object,
@@ -143,15 +145,17 @@ export class WriteMonitor {
   }
 
   #textOf(object: SimObject, body: JsonObject, agent: SimAgent): string {
-    // A write leaves out the fields that a hot-fix keeps.
-    const whole = this.judge?.hotfixes.has(object) === true ? manifestAt(body, agent) : body;
-    return `${canonicalText(whole["spec"] ?? {})} ${annotationOf(whole, CONTROL_KEYS.after) ?? ""}`;
+    // The agent's write omits the fields that a hot-fix keeps, so use the whole manifest instead.
+    // Otherwise the start or end of a hot-fix would look like a change in Git.
+    const fullBody =
+      this.incidentChecker?.hotfixes.has(object) === true ? manifestAt(body, agent) : body;
+    return `${canonicalText(fullBody["spec"] ?? {})} ${annotationOf(fullBody, CONTROL_KEYS.after) ?? ""}`;
   }
 
   #desiredVersionOf(commit: Commit | undefined, index: number): DesiredVersion | undefined {
     const [desiredSpec, object] = [commit?.specs[index], this.#server.objects[index]];
     if (desiredSpec === undefined || object === undefined) return undefined;
-    const hasHotfix = this.judge?.hotfixes.has(object) === true;
+    const hasHotfix = this.incidentChecker?.hotfixes.has(object) === true;
     return {
       version: desiredSpec.version,
       revision: hasHotfix ? undefined : revisionText(desiredSpec),
@@ -198,7 +202,7 @@ function keyOf({ identity }: SimObject): string {
   return objectKey(objectIdOf(identity));
 }
 
-/** The manifest of the commit that a request names. */
+/** The object's manifest at the commit that the request's `lockstep.dev/revision` annotation names. */
 function manifestAt(body: JsonObject, { source }: SimAgent): JsonObject {
   const revision = annotationOf(body, CONTROL_KEYS.revision);
   const { manifests = [] } = source.commits.find((each) => each.revision === revision) ?? {};

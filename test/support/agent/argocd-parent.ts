@@ -24,7 +24,7 @@ export function argoObject(
   });
 }
 
-/** An automated Application for the folder of its name, and the namespace `shop`. */
+/** An Application with automated sync, from the folder `<name>` to the namespace `shop`. */
 export function application(
   name: string,
   spec: JsonObject = {},
@@ -39,7 +39,10 @@ export function application(
   return argoObject("Application", name, { ...defaults, ...spec }, metadata);
 }
 
-/** Stands for Helm and kustomize. It renders the ConfigMap `built`, whose value lists its inputs. */
+/**
+ * A fake of Helm and kustomize. It renders the ConfigMap `built`, whose value lists the render's
+ * inputs.
+ */
 const BUILD_RENDERER: Renderer = {
   markers: ["Chart.yaml", "kustomization.yaml"],
   async prepare({ path, overlay }, { helm }) {
@@ -65,8 +68,11 @@ export async function runArgoParent(
 ) {
   const manager = runFakeManager();
   manager.hooks.renderers = [BUILD_RENDERER, ...PLAIN_RENDERERS];
-  const keys = { source: SOURCE_WITH_CHARTS, children: { from: ["argocd"], ...children } };
-  const agent = await runParent(files, { ...keys, ...settings }, manager);
+  const parentSettings = {
+    source: SOURCE_WITH_CHARTS,
+    children: { from: ["argocd"], ...children },
+  };
+  const agent = await runParent(files, { ...parentSettings, ...settings }, manager);
   return {
     ...agent,
     /** The errors in a child's declaration. */

@@ -5,8 +5,9 @@ import type { Renderer } from "../../../src/ports/renderer.ts";
 import { configMapText } from "./fake-stack.ts";
 
 /**
- * Stands for Helm with a published chart. The chart renders a ConfigMap with the release's name, and
- * the value `x`, in which `{{version}}` and `{{repository}}` stand for those of the chart.
+ * A fake of Helm for a chart from a registry. It renders one ConfigMap, named after the release, that
+ * holds the Helm value `x`. If `x` is `{{version}}` or `{{repository}}`, the ConfigMap holds the
+ * chart's version or repository instead.
  */
 export const CHART_RENDERER: Renderer = {
   markers: ["Chart.yaml"],

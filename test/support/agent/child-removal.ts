@@ -4,17 +4,19 @@ import { stackDocument } from "./child-stacks.ts";
 import type { FakeManager } from "./fake-manager.ts";
 import { configMapText } from "./fake-stack.ts";
 
-/** The settings that make a child a parent. */
+/** The settings that let a child stack declare children of its own. */
 export const PARENT = { children: { from: ["lockstep"] } };
+/** The change that deletes the declaration of the child `db`. */
 export const WITHOUT_DB = { "clusters/prod/db.yaml": null };
 export const CLAIM = "{ apiVersion: v1, kind: PersistentVolumeClaim, metadata: { name: data } }";
-export const CONFIRMATION = "Remove it\n\nLockstep-Confirm-Prune: prod";
+export const CONFIRM_PRUNE_COMMIT_MESSAGE = "Remove it\n\nLockstep-Confirm-Prune: prod";
 
+/** The live object with this id, or an empty object if it is absent. */
 export function live({ cluster }: Pick<FakeManager, "cluster">, id: string): JsonObject {
   return cluster.objects.get(keyFrom(id)) ?? {};
 }
 
-/** The files of a child that is declared in `folder`, with one ConfigMap of its name. */
+/** The files of a child stack: its declaration in `folder`, and a ConfigMap with the child's name. */
 export function child(name: string, spec: JsonObject = {}, folder = "clusters/prod") {
   return {
     [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }),

@@ -31,30 +31,30 @@ export async function runParent(
     return source.commit(Object.fromEntries(files), message);
   }
 
-  /** Stops all stacks, which forget all that they had in memory. */
+  /** Stops all stacks, which discards their in-memory state. */
   async function uninstall(): Promise<void> {
     agent.manager.setStacks([]);
     await agent.clock.advance(1_000);
   }
 
-  const prod = {
+  const parentSettings = {
     source: { url: "https://git.example/team/prod", path: "clusters/prod" },
     children: { folders: ["/apps/*"], from: ["lockstep"] },
     ...settings,
   };
   const firstCommit = commit({ "clusters/prod/README.md": "", ...initialFiles });
-  await agent.install({ prod });
+  await agent.install({ prod: parentSettings });
   return {
     ...agent,
-    prod,
+    prod: parentSettings,
     firstCommit,
     uninstall,
     commit,
-    /** Stops all stacks, commits, and starts them with nothing in memory. */
+    /** Stops all stacks, commits the changes, and starts the stacks again without in-memory state. */
     async restart(changes: Files = {}): Promise<void> {
       await uninstall();
       commit(changes);
-      await agent.install({ prod });
+      await agent.install({ prod: parentSettings });
     },
     has: (id: string) => agent.cluster.objects.has(keyFrom(id)),
     deletes: () => agent.cluster.requests.flatMap((line) => /^delete (.*)/.exec(line)?.[1] ?? []),

@@ -11,8 +11,8 @@ import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 const FORGE = { forge: "gitea", tokenFile: "/token" };
 
 /**
- * Runs the parent `prod` with all of `onFailure`. The cluster rejects a ConfigMap whose `x` is in
- * `rejected`.
+ * Runs the parent `prod` with automatic rollbacks and revert pull requests (`onFailure`). The cluster
+ * rejects a ConfigMap whose `data.x` is in the returned set `rejected`.
  */
 export async function runFailingParent(
   files: Parameters<typeof runParent>[0],
@@ -45,14 +45,17 @@ export async function runFailingParent(
     forge,
     rejected,
     notifications,
-    /** Commits, and waits until a stall counts. */
+    /**
+     * Commits, and waits for longer than `onFailure.after`, so that a stalled rollout counts as
+     * failed.
+     */
     async pushAndWait(changes: Parameters<typeof agent.push>[0]): Promise<string> {
       const commit = await agent.push(changes);
       await agent.clock.advance(40_000);
       return commit;
     },
     pulls: () => [...forge.branches.values()].flatMap(({ pulls }) => pulls),
-    /** The changes on the newest branch. */
+    /** The file changes on the branch of the newest pull request. */
     proposed: () => Object.fromEntries([...forge.branches.values()].at(-1)?.branchTip?.files ?? []),
     valueOf: (id: string) => textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x"),
   };

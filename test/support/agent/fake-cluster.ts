@@ -235,7 +235,7 @@ export class FakeCluster implements ClusterPort {
     labelSelector,
     name,
   }: Selection): ReadonlyMap<ObjectKey, JsonObject> {
-    const matches = [...this.objects].filter(([, object]) => {
+    const selectedObjects = [...this.objects].filter(([, object]) => {
       const id = idOf(object);
       return (
         object["apiVersion"] === apiVersion &&
@@ -245,7 +245,7 @@ export class FakeCluster implements ClusterPort {
         (labelSelector === "" || isSelected(object, labelSelector))
       );
     });
-    return new Map(matches);
+    return new Map(selectedObjects);
   }
 
   async #recordRequest(line: string): Promise<void> {

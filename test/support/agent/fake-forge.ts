@@ -16,7 +16,7 @@ import type {
 } from "../../../src/ports/proposal-branch-port.ts";
 import type { FakeSource } from "./fake-source.ts";
 
-/** A forge and the branch of its pull request in memory. */
+/** An in-memory forge, together with the one branch that its pull requests come from. */
 export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly limits = { body: 10_000, title: 200, description: 140 };
   readonly pulls: PullRequest[] = [];
@@ -35,7 +35,10 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly #newestStatuses = new Map<string, CommitStatus>();
   #commitCount = 0;
 
-  /** @param source Without it, any commit may be the base. */
+  /**
+   * @param source The repository whose tip a rebuild must be based on. Without it, any base is
+   * accepted.
+   */
   constructor(source?: FakeSource) {
     this.#source = source;
   }

@@ -20,11 +20,11 @@ function parseStacks(stacks: Stacks): readonly StackConfig[] {
   const config = {
     cluster: { name: "demo", connect: "kubeconfig" },
     agent: { namespace: "agents" },
-    stacks: Object.entries(stacks).map(([name, { repository = name, ...keys }]) => ({
+    stacks: Object.entries(stacks).map(([name, { repository = name, ...settings }]) => ({
       name,
       namespace: "shop",
       source: { url: `https://git.example/team/${repository}` },
-      ...keys,
+      ...settings,
     })),
   };
   const parsed = parseConfig(JSON.stringify(config), "agent.config.yaml");
@@ -33,8 +33,8 @@ function parseStacks(stacks: Stacks): readonly StackConfig[] {
 }
 
 /**
- * The real manager with real reconcilers and in-memory ports. It runs until the test ends.
- * Two replicas share their `world`.
+ * Runs the real stack manager and reconcilers on in-memory ports until the test ends. To start a
+ * second replica on the same cluster and repositories, pass the `world` that the first call returned.
  */
 export function runFakeManager(
   world = { ports: openFakeStack(), repositories: new Map<string, FakeSource>() },
@@ -45,6 +45,7 @@ export function runFakeManager(
   const abortController = new AbortController();
   /** Starts, stops, failures and changes of Leases, in order. */
   const events: string[] = [];
+  /** The stack's name for each finished pass, in order. */
   const passes: string[] = [];
   const reconcilers = new Map<string, Reconciler>();
   const heldLeases = new Set<string>();
@@ -52,6 +53,7 @@ export function runFakeManager(
   const foreignLeases = new Set<string>();
   const schedules = new Set<() => void>();
   const heartbeatGroups: (string | undefined)[] = [];
+  /** Callbacks and ports that a test can set before the stacks start. */
   const hooks: {
     onOpen?: (name: string) => void | Promise<void>;
     onRefresh?: () => void;
@@ -129,15 +131,16 @@ export function runFakeManager(
     onStopped: (name) => void events.push(`stopped ${name}`),
   });
   const run = manager.run();
-  const ended = Promise.allSettled([run]);
+  const runEnded = Promise.allSettled([run]);
 
   async function stop(): Promise<void> {
     abortController.abort();
     await clock.advance(100);
-    await ended;
+    await runEnded;
   }
   onTestFinished(stop);
 
+  /** Sets the configured stacks. With `selected`, only the stacks with those names run. */
   function declare(stacks: Stacks, selected?: readonly string[]): void {
     const configs = parseStacks(stacks);
     manager.setStacks(
@@ -167,7 +170,10 @@ export function runFakeManager(
     registry,
     stackOf: (name: string) => reconcilers.get(name),
     statusOf: (name: string) => reconcilers.get(name)?.status,
-    /** Declares the stacks, lets them settle, and clears the records. */
+    /**
+     * Declares the stacks, lets them settle, and clears `events`, `passes` and the cluster's
+     * requests.
+     */
     async install(stacks: Stacks, selected?: readonly string[]): Promise<void> {
       declare(stacks, selected);
       await clock.advance(10_000);

@@ -3,7 +3,10 @@ import type { ForgePort } from "../../../src/ports/forge-port.ts";
 import type { PullRequestPorts } from "../../../src/ports/pull-request-ports.ts";
 import { FakeForge } from "./fake-forge.ts";
 
-/** A forge in memory on which each branch has its own `FakeForge`. */
+/**
+ * An in-memory forge with several pull request branches. Each branch is backed by its own
+ * `FakeForge`, in which its pull request has the number 1.
+ */
 export class FakePullRequests implements PullRequestPorts {
   readonly base: PullRequestPorts["base"];
   readonly branches = new Map<string, FakeForge>();
@@ -12,20 +15,21 @@ export class FakePullRequests implements PullRequestPorts {
   error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: FakeForge["onRequest"] = () => undefined;
-  readonly #byNumber: FakeForge[] = [];
+  readonly #forgesByPullNumber: FakeForge[] = [];
   readonly forge: ForgePort = {
     limits: { body: 10_000, title: 200, description: 140 },
     findPullRequest: async (query) =>
-      this.#renumber(query.head, await this.branchOf(query.head).findPullRequest(query)),
+      this.#withGlobalNumber(query.head, await this.branchOf(query.head).findPullRequest(query)),
     createPullRequest: async (request) => {
       const branch = this.branchOf(request.head);
       const created = await branch.createPullRequest(request);
-      return { ...created, number: this.#byNumber.push(branch) };
+      return { ...created, number: this.#forgesByPullNumber.push(branch) };
     },
-    updatePullRequest: async (number, content) => this.#of(number).updatePullRequest(1, content),
-    addLabels: async (number, labels) => this.#of(number).addLabels(1, labels),
-    comment: async (number) => this.#of(number).comment(1),
-    closePullRequest: async (number) => this.#of(number).closePullRequest(1),
+    updatePullRequest: async (number, content) =>
+      this.#forgeOfPull(number).updatePullRequest(1, content),
+    addLabels: async (number, labels) => this.#forgeOfPull(number).addLabels(1, labels),
+    comment: async (number) => this.#forgeOfPull(number).comment(1),
+    closePullRequest: async (number) => this.#forgeOfPull(number).closePullRequest(1),
     findFilePage: async () => undefined,
     setCommitStatus: async () => undefined,
     findCommitStatus: async () => undefined,
@@ -55,12 +59,16 @@ export class FakePullRequests implements PullRequestPorts {
     await Promise.resolve();
   }
 
-  #renumber<Found extends object>(head: string, found: Found | undefined): Found | undefined {
-    return found && { ...found, number: this.#byNumber.indexOf(this.branchOf(head)) + 1 };
+  /** Replaces a pull request's number in its `FakeForge` by its number among all branches. */
+  #withGlobalNumber<Found extends object>(
+    head: string,
+    found: Found | undefined,
+  ): Found | undefined {
+    return found && { ...found, number: this.#forgesByPullNumber.indexOf(this.branchOf(head)) + 1 };
   }
 
-  #of(number: number): FakeForge {
-    const branch = this.#byNumber[number - 1];
+  #forgeOfPull(number: number): FakeForge {
+    const branch = this.#forgesByPullNumber[number - 1];
     if (branch === undefined) throw new Error(`no pull request ${number}`);
     return branch;
   }

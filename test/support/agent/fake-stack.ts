@@ -53,7 +53,10 @@ export function openFakeStack(
     readonly sibling?: { readonly name: string; readonly source: FakeSource };
     /** The registry that the stacks of one agent share. */
     readonly registry?: StackRegistry;
-    /** The settings from a stack manager, in place of `config`, and the repository of each stack. */
+    /**
+     * For a stack that a stack manager runs: its configuration, which replaces `config`, and the
+     * repository of each stack.
+     */
     readonly managed?: {
       readonly config: StackConfig;
       readonly stacks: ConfiguredStacks;

@@ -24,7 +24,10 @@ export const FLUX_SOURCES = {
   }),
 };
 
-/** Declares the stack `shop-<name>-helm`. With `CHART_RENDERER`, it has the ConfigMap `<name>`. */
+/**
+ * A HelmRelease, which declares the stack `shop-<name>-helm`. `CHART_RENDERER` renders its chart as
+ * the ConfigMap `<name>`.
+ */
 export function helmRelease(name: string, spec: JsonObject, version = "1.0.0"): string {
   const sourceRef = { kind: "HelmRepository", name: "oci" };
   return fluxObject("helm.toolkit.fluxcd.io/v2", "HelmRelease", name, {
@@ -33,7 +36,7 @@ export function helmRelease(name: string, spec: JsonObject, version = "1.0.0"): 
   });
 }
 
-/** Declares the stack `shop-<name>`, for the folder `<name>`. */
+/** A Kustomization for the folder `<name>`, which declares the stack `shop-<name>`. */
 export function kustomization(name: string, spec: JsonObject): string {
   return fluxObject("kustomize.toolkit.fluxcd.io/v1", "Kustomization", name, {
     path: name,
@@ -54,13 +57,15 @@ export function dataObject(
   return { apiVersion: "v1", kind, metadata: { name, namespace: "shop" }, data };
 }
 
-/** Every log line and status, and all stored objects except Secrets and the rendered ones. */
+/** The texts in which no secret may appear: the log, each stack's status, and the state ConfigMaps. */
 export function outputsOf(agent: FakeManager): Record<string, string> {
   const { warnings, infos } = agent.world.ports;
-  const stored = [...agent.cluster.objects].filter(([key]) => /ConfigMap.*agents/.test(key));
+  const stateConfigMaps = [...agent.cluster.objects].filter(([key]) =>
+    /ConfigMap.*agents/.test(key),
+  );
   return {
     log: [...warnings, ...infos].join("\n"),
-    ...Object.fromEntries(stored.map(([key, object]) => [key, JSON.stringify(object)])),
+    ...Object.fromEntries(stateConfigMaps.map(([key, object]) => [key, JSON.stringify(object)])),
     ...Object.fromEntries(
       agent.registry.children.tree.stacks.map(({ name }) => [
         `status of ${name}`,

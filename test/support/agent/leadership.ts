@@ -1,6 +1,6 @@
 import type { Reconciler } from "../../../src/agent/reconcile/reconciler.ts";
 
-/** Gives the stack's Lease to this process (`held`) or to another. */
+/** Gives the stack's Lease to this process, or to another process if `isLeader` is false. */
 export function setLeader({ elector }: Reconciler, isLeader: boolean): void {
   elector.observe(
     isLeader

@@ -4,6 +4,7 @@ import { keyFrom } from "../plan/snapshot-builder.ts";
 import type { FakeCluster } from "./fake-cluster.ts";
 import { applyObject } from "./server-side-apply.ts";
 
+/** The value of a key in a stack's state ConfigMap. Empty if it is absent. */
 export function stateText(cluster: FakeCluster, stack: string, key: string): string {
   const live = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
   return textAt(live, "data", key) ?? "";
@@ -33,7 +34,7 @@ export function requestRollback(cluster: FakeCluster, stack: string, nowMs: numb
   setStateText(cluster, stack, "rollback", JSON.stringify(rollback));
 }
 
-/** The value of a ConfigMap from `configMapText`. */
+/** The live `data.x` of a ConfigMap, which `configMapText` sets. `id` is `namespace/name`. */
 export function liveValue(cluster: FakeCluster, id: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x");
 }

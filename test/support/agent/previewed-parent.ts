@@ -58,7 +58,7 @@ export async function runPreviewedParent(
     },
   };
   const { log } = agent.stackOf("prod").setup.ports;
-  /** The stack of each render, and its file. */
+  /** For each render of a preview, the stack's name and the rendered file's path. */
   const rendered: string[] = [];
   const renderedFiles: string[] = [];
   const ports = {
@@ -98,7 +98,10 @@ export async function runPreviewedParent(
     rendered,
     renderedFiles,
     publish,
-    /** Continues with a publisher that knows only what the comments record. */
+    /**
+     * Changes the parent's settings, and publishes with a new publisher. As after a restart, that
+     * publisher knows earlier previews only from their comments.
+     */
     async reconfigure(changes: object = {}): Promise<void> {
       await agent.install({ prod: { ...agent.prod, ...changes } });
       publisher = openPublisher();
@@ -109,12 +112,19 @@ export async function runPreviewedParent(
       base.commit = await agent.push(changes);
       base.files = { ...base.files, ...changes };
     },
-    /** Opens a pull request, in which `null` deletes a file. @returns its comment. */
+    /**
+     * Opens a pull request with these changes, where `null` deletes a file. Returns its preview
+     * comment.
+     */
     async preview(changes: Record<string, string | null>): Promise<string> {
       const { tip } = source;
-      const merged = Object.entries({ "clusters/prod/README.md": "", ...base.files, ...changes });
+      const headFiles = Object.entries({
+        "clusters/prod/README.md": "",
+        ...base.files,
+        ...changes,
+      });
       const headCommit = source.commit(
-        Object.fromEntries(merged.filter(([, text]) => text !== null)),
+        Object.fromEntries(headFiles.filter(([, text]) => text !== null)),
       );
       source.tip = tip;
       agent.cluster.requests.length = 0;

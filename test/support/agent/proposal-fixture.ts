@@ -57,7 +57,7 @@ export async function publishAllReverted(
   await stack.pullRequests.settle();
 }
 
-/** Restarts the agent. `like` reuses the old cluster, repository and forge. */
+/** Restarts the agent on the same cluster, repository and forge. */
 export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
   const { stack } = fake;
   for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {

@@ -21,18 +21,21 @@ const CHILDREN = {
   allow: { repositories: ["https://git.example/team/*"] },
 };
 
-/** Runs the parent `prod` with a report branch, a forge and a receiver, wired as in `main.ts`. */
+/**
+ * Runs the parent `prod` with a report branch, a forge and a notification receiver, wired as in
+ * `main.ts`. `prepare` runs before any stack starts.
+ */
 export async function runReportingParent(
   files: Parameters<typeof runParent>[0],
   settings: JsonObject = {},
   prepare: (agent: FakeManager) => void = () => undefined,
 ) {
-  const first = runFakeManager();
-  const forge = new FakeForge(first.repository("prod"));
+  const firstReplica = runFakeManager();
+  const forge = new FakeForge(firstReplica.repository("prod"));
   const reportBranch = new FakeReportBranch();
   const notifications: Notification[] = [];
   const receiver = { send: (each) => void notifications.push(each), close: async () => undefined };
-  function connect({ clock, hooks, registry }: FakeManager): void {
+  function connectOutputs({ clock, hooks, registry }: FakeManager): void {
     const pool = new OutputPool(clock);
     hooks.portsOf = (stack) => ({
       proposals: stack.parent === undefined ? { forge, branch: forge } : undefined,
@@ -42,10 +45,10 @@ export async function runReportingParent(
       })),
     });
   }
-  connect(first);
-  prepare(first);
+  connectOutputs(firstReplica);
+  prepare(firstReplica);
   const reports = { pullRequest: PULL_REQUEST };
-  const agent = await runParent(files, { reports, children: CHILDREN, ...settings }, first);
+  const agent = await runParent(files, { reports, children: CHILDREN, ...settings }, firstReplica);
   return {
     ...agent,
     forge,
@@ -56,10 +59,10 @@ export async function runReportingParent(
       const live = agent.cluster.objects.get(keyFrom(`ConfigMap/${id}`)) ?? {};
       agent.cluster.put(editObject(live, "kubectl-edit", { data: { x } }));
     },
-    /** Starts a replica that cannot get these Leases. */
+    /** Starts another replica. It cannot acquire the Leases that `foreignLeases` names. */
     async startReplica(foreignLeases: readonly string[] = []): Promise<FakeManager> {
-      const replica = runFakeManager(first.world);
-      connect(replica);
+      const replica = runFakeManager(firstReplica.world);
+      connectOutputs(replica);
       for (const name of foreignLeases) replica.foreignLeases.add(name);
       await replica.install({ prod: agent.prod });
       return replica;

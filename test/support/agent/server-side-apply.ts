@@ -52,8 +52,12 @@ export function replaceObject(live: JsonObject | undefined, config: JsonObject):
 
 /** Models a merge patch by a manager. `null` removes a field. It cannot write the status. */
 export function editObject(live: JsonObject, manager: string, patch: JsonObject): JsonObject {
-  const tracked = ownableFields(live);
-  const after = updateAs(manager, tracked, mergePatch(withoutManagedFields(tracked), patch));
+  const ownablePart = ownableFields(live);
+  const after = updateAs(
+    manager,
+    ownablePart,
+    mergePatch(withoutManagedFields(ownablePart), patch),
+  );
   return buildStoredObject(live, after, { isNew: false });
 }
 
@@ -92,13 +96,13 @@ function ownableFields(object: JsonObject): JsonObject {
   return { ...content, metadata: { ...Object.fromEntries(keptFields), managedFields } };
 }
 
-function withoutManagedFields(tracked: JsonObject): JsonObject {
+function withoutManagedFields(ownablePart: JsonObject): JsonObject {
   const {
     managedFields: _,
     resourceVersion: __,
     ...metadata
-  } = objectAt(tracked, "metadata") ?? {};
-  return { ...tracked, metadata };
+  } = objectAt(ownablePart, "metadata") ?? {};
+  return { ...ownablePart, metadata };
 }
 
 function buildStoredObject(

@@ -32,7 +32,7 @@ export async function makeStackPair(): Promise<StackPair> {
   };
 }
 
-/** Opens the first stack. The option `family` lists the stacks that share an agent. */
+/** Opens the first stack. */
 export async function openFirst(stackPair: StackPair): Promise<TestStack> {
   return openTestStack({ name: stackPair.names[0], agentStacks: stackPair });
 }

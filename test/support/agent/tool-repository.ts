@@ -12,7 +12,7 @@ export function chartRepository(url = "oci://registry.example/charts"): JsonObje
   return fluxObject("HelmRepository", "shop/charts", { type: "oci", url });
 }
 
-/** Installs the chart of its name from `chartRepository` in the namespace `shop`. */
+/** A HelmRelease in the namespace `shop` for the chart `<name>` of `chartRepository`. */
 export function helmRelease(name: string, spec: JsonObject = {}, version = "1.0.0"): JsonObject {
   const sourceRef = { kind: "HelmRepository", name: "charts" };
   const chart = { spec: { chart: name, version, sourceRef } };
@@ -34,7 +34,10 @@ export function fluxFiles(apps: JsonObject = {}): Record<string, string> {
   };
 }
 
-/** An Application for the chart of its name. With `valueFiles`, the repository is its source `$values`. */
+/**
+ * An Argo CD Application for the chart `<name>`. With `helm.valueFiles`, it gets the Git repository
+ * as a second source, which paths refer to as `$values`.
+ */
 export function chartApplication(name: string, helm: JsonObject, version = "1.0.0"): JsonObject {
   const source = { repoURL: "registry.example/charts", chart: name, targetRevision: version, helm };
   const values = { repoURL: REPOSITORY_URL, targetRevision: "HEAD", ref: "values" };

@@ -22,6 +22,7 @@ function tagOf(live: JsonObject | undefined): string {
   return /"image":"[^:]+:([^"]+)/.exec(JSON.stringify(live?.["spec"] ?? {}))?.[1] ?? "";
 }
 
+/** Acts as the StatefulSet controller: writes the pod and the status for the current template. */
 function rollOut(cluster: FakeCluster, live: JsonObject): void {
   const { name, namespace } = idOf(live);
   const revision = `${name}-${tagOf(live)}`;
@@ -51,15 +52,20 @@ function rollOut(cluster: FakeCluster, live: JsonObject): void {
   cluster.put(updated);
 }
 
-/** `runFailingParent` with a controller for `workload`, which runs during `wait`. Ids are `namespace/name`. */
+/**
+ * Like `runFailingParent`, with a fake controller that rolls out the StatefulSets of `workload` while
+ * the returned `wait` runs. The returned functions take ids as `namespace/name`.
+ */
 export async function runWorkloadParent(...[files, settings]: Parameters<typeof runFailingParent>) {
   const gates = { progressDeadline: "30s" };
   const agent = await runFailingParent(files, { gates, ...settings });
   const { clock, cluster } = agent;
   async function wait(forMs = 15_000): Promise<void> {
     for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += 1_000) {
-      const sets = [...cluster.objects.values()].filter(({ kind }) => kind === "StatefulSet");
-      for (const live of sets) rollOut(cluster, live);
+      const statefulSets = [...cluster.objects.values()].filter(
+        ({ kind }) => kind === "StatefulSet",
+      );
+      for (const live of statefulSets) rollOut(cluster, live);
       await clock.advance(1_000);
     }
   }

@@ -11,11 +11,15 @@ import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { freePorts } from "../real/free-ports.ts";
 import { lockstep } from "./run-lockstep.ts";
 
+/** The YAML of a ConfigMap with this `data.value`. */
 export function settings(value: string, name = "settings"): string {
   return stringify(configMapManifest(name, { value }));
 }
 
-/** The folder children `shop` and `web`, and the child `team`, which declares the grandchild `db`. */
+/**
+ * A family of stacks: `shop` and `web` are children because they are folders of `/apps`, and a Stack
+ * document declares the child `team`, which declares the grandchild `db`.
+ */
 export const FAMILY_FILES: Readonly<Record<string, string>> = {
   "clusters/prod/team.yaml": stackDocument("team", {
     source: { path: "team" },

@@ -67,7 +67,7 @@ export async function runFakeCommand(
   }
   const context: Partial<CommandContext> = {
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
-    // Reuses the fake's cluster and repository (`like`). This process holds the Lease (`held`).
+    // The command uses the fake's cluster and repository, and holds the Lease.
     openStack: async () => ({
       stack: openFakeStack({ reuseFrom: fake, config }).stack,
       lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),

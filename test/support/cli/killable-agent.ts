@@ -43,8 +43,8 @@ export async function startAgent(
   await access(PROGRAM).catch(() => {
     throw new Error("there is no dist/main.js: run npm run build first");
   });
-  // Rendering the newest commit installs the RBAC roles that it needs. Later commits get no new
-  // roles.
+  // A test stack grants the agent the roles for each commit that it renders, so render the newest
+  // commit here. The separate process gets no new roles for later commits.
   await stack.stack.source.fetch();
   await stack.stack.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));

@@ -6,7 +6,7 @@ export interface Needle {
   readonly text: string;
 }
 
-/** A secret's prefix of this length counts as a leak. It is too long to occur by chance. */
+/** A prefix of a secret counts as a leak from this length on, which is too long to occur by chance. */
 const PREFIX_LENGTH = 10;
 const DIGEST_PREFIX_LENGTH = 12;
 
@@ -61,9 +61,9 @@ export function findLeaks(
   outputs: Readonly<Record<string, string>>,
 ): readonly string[] {
   return Object.entries(outputs).flatMap(([where, text]) => {
-    const lower = text.toLowerCase();
+    const lowerCaseText = text.toLowerCase();
     return needles
-      .filter((needle) => lower.includes(needle.text.toLowerCase()))
+      .filter((needle) => lowerCaseText.includes(needle.text.toLowerCase()))
       .map(({ what }) => `${where} contains ${what}`);
   });
 }

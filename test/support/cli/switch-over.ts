@@ -19,7 +19,11 @@ import { openWorkspace } from "./workspace.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 
-/** The stack `shop`, which reads a tool's folder `cluster` in `enforce` mode, under generated roles. */
+/**
+ * Sets up a migration from Flux or Argo CD on the real cluster. The stack `shop` reads that tool's
+ * objects in the folder `cluster`, in `enforce` mode, with the roles that `lockstep install`
+ * generates.
+ */
 export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readonly string[] = []) {
   const workspace = await openWorkspace();
   const { agentNamespace, folder, namespace } = workspace;
@@ -39,12 +43,14 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   const PATH = pathWith("helm", "kustomize");
   const options = { folder, env: { GIT_TOKEN: TOKEN, NODE_EXTRA_CA_CERTS: server.caFile, PATH } };
 
-  async function scale(replicas: number): Promise<void> {
+  /** Scales the Deployments that `addControllers` created. */
+  async function scaleControllers(replicas: number): Promise<void> {
     for (const each of controllers) {
       await admin().patch(targetOf(each), { merge: { spec: { replicas } } });
     }
   }
 
+  /** Creates Deployments that are labelled as the controllers of Flux or Argo CD. */
   async function addControllers(...names: readonly string[]): Promise<void> {
     const metadata = { namespace, labels: { "app.kubernetes.io/part-of": tool } };
     for (const name of names) {
@@ -89,6 +95,6 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
     );
   }
 
-  const steps = { scale, addControllers, start, untilAll, readUids };
-  return { workspace, namespace, url, ...steps };
+  const helpers = { scale: scaleControllers, addControllers, start, untilAll, readUids };
+  return { workspace, namespace, url, ...helpers };
 }

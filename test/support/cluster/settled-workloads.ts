@@ -20,8 +20,8 @@ export async function isSettled(namespace: string): Promise<boolean> {
     ].map(async (kind) => admin().list({ ...kind, namespace })),
   );
   const workloads = [...deployments, ...statefulSets, ...jobs];
-  const names = new Set(workloads.map(nameOf));
-  const arePodsSettled = pods.every((pod) => names.has(appOf(pod)) && isPodSettled(pod));
+  const workloadNames = new Set(workloads.map(nameOf));
+  const arePodsSettled = pods.every((pod) => workloadNames.has(appOf(pod)) && isPodSettled(pod));
   return (
     arePodsSettled &&
     [...deployments, ...statefulSets].every((each) => isRolledOut(each, podsOf(each, pods))) &&

@@ -18,8 +18,8 @@ export async function grantShippedRoles(workspace: Workspace): Promise<string> {
   await createNamespace(agentNamespace);
   const metadata = { name: "lockstep", namespace: agentNamespace };
   await admin().create({ apiVersion: "v1", kind: "ServiceAccount", metadata });
-  const shipped = await readFile(RBAC, "utf8");
-  const input = shipped
+  const shippedYaml = await readFile(RBAC, "utf8");
+  const input = shippedYaml
     .replaceAll("lockstep-system", agentNamespace)
     .replaceAll(/\b(name|namespace): shop$/gm, `$1: ${namespace}`)
     .replaceAll('["shop"]', `["${namespace}"]`)

@@ -5,7 +5,10 @@ import type {
 } from "../../../src/core/report/documents/incident-status.ts";
 import { ago } from "./status-builder.ts";
 
-/** The active commit of `stackStatus`, a commit that failed after it, and a later one. */
+/**
+ * Commit ids: `GOOD` is the active commit of `stackStatus`, `BAD` is a later commit whose rollout
+ * failed, and `FIX` comes after `BAD`.
+ */
 export const GOOD = "1a2b3c4d5e6f7a8b9c0d1a2b3c4d5e6f7a8b9c0d";
 export const BAD = "badbadbadbadbadbadbadbadbadbadbadbadbadb";
 export const FIX = "f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1f1";

@@ -75,8 +75,8 @@ export class OperatedObject {
       ...objectAt(live, "metadata", "annotations"),
       ...objectAt(metadata, "annotations"),
     };
-    const merged = { ...objectAt(live, "metadata"), ...metadata, annotations };
-    await admin().update({ ...live, metadata: merged, spec }, { as });
+    const mergedMetadata = { ...objectAt(live, "metadata"), ...metadata, annotations };
+    await admin().update({ ...live, metadata: mergedMetadata, spec }, { as });
   }
 
   async reconcile(): Promise<StackStatus> {
@@ -86,9 +86,7 @@ export class OperatedObject {
     return this.stack.pass();
   }
 
-  /**
-   * Restarts the agent on the same objects and repository (`like`), without its in-memory state.
-   */
+  /** Restarts the agent on the same objects and repository, without its in-memory state. */
   async restart(config = this.#options.config ?? []): Promise<StackStatus> {
     this.stack = await openTestStack({ ...this.#options, config, reuseFrom: this.stack });
     await this.stack.pass();

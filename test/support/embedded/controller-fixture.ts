@@ -67,7 +67,10 @@ const AGE_MS = 1_000;
  */
 const FIRST_COUNT_AFTER_BOOTSTRAP = 1_000_000;
 
-/** The store changes of the bootstrap. They are cached, because repeating its requests is slow. */
+/**
+ * The store changes of the bootstrap, which is the first second of a new cluster. Later fixtures
+ * replay them, because repeating the requests is slow.
+ */
 let bootstrapChanges: readonly Change[] | undefined;
 
 /** Opens a cluster that is one second old and has the namespaces `default` and `shop`. */

@@ -3,10 +3,13 @@ import { openForge } from "../../../src/adapters/forge/connection.ts";
 import { type MockRequest, type MockResponse, startMockForge } from "./mock-forge.ts";
 import { GITHUB } from "./mock-github.ts";
 
-/** The size limit of the client that `openScriptedForge` returns. */
+/** The largest response that the client from `openScriptedForge` accepts. */
 export const RESPONSE_BYTES_MAX = 100_000;
 
-/** A client for the repository `a/b`, and a server that answers it through `respond`. */
+/**
+ * Starts a mock forge whose responses come from `respond`. Returns the server, and the preview API of
+ * a real client for the repository `a/b`.
+ */
 export async function openScriptedForge(
   forge: "gitea" | "github" | "gitlab",
   respond: (request: MockRequest) => Partial<MockResponse>,

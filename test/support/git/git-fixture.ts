@@ -20,7 +20,7 @@ import { type GitServer, startGitServer } from "./git-server.ts";
 interface OpenOptions {
   readonly config?: Partial<SourceConfig>;
   readonly pool?: SourcePool;
-  /** With `pool`: opens the source as that of a removed child. */
+  /** With `pool`: opens the source as for a child stack that Git no longer declares. */
   readonly isRemoved?: boolean;
   readonly workDir?: string;
   readonly token?: string;

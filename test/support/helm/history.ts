@@ -10,14 +10,14 @@ interface Values {
   readonly cache: { readonly enabled: boolean; readonly size: number };
 }
 
-/** What a user keeps in Git. */
+/** The chart's version and values, as a user keeps them in Git. */
 export interface Source {
   readonly version: string;
   readonly values: Values;
 }
 
-/** The objects that the chart looks up and that others own. */
-export interface Surroundings {
+/** The objects outside the release that the chart reads with `lookup`: a Secret and some Services. */
+export interface LookedUpObjects {
   readonly databasePassword: string;
   readonly peerCount: number;
 }
@@ -26,19 +26,25 @@ export interface Surroundings {
 export interface Step {
   readonly action: Action;
   readonly source: Source;
-  readonly surroundings: Surroundings;
+  readonly lookedUpObjects: LookedUpObjects;
   /** Whether Helm installs or upgrades in this step. */
   readonly isRelease: boolean;
-  /** Who runs the step in the namespace under test. */
+  /** The tool that runs the step in the namespace under test. */
   readonly runner: "Helm" | "Lockstep";
   /** Whether this is Lockstep's first step, after some by Helm. */
   readonly isTakeOver: boolean;
 }
 
-const RELEASES = ["change values", "bump", "revert", "rotate a Secret", "add a peer"] as const;
-const NO_RELEASES = ["restart", "unrelated commit"] as const;
+const UPGRADE_ACTIONS = [
+  "change values",
+  "bump",
+  "revert",
+  "rotate a Secret",
+  "add a peer",
+] as const;
+const NON_UPGRADE_ACTIONS = ["restart", "unrelated commit"] as const;
 
-type Action = "install" | (typeof RELEASES)[number] | (typeof NO_RELEASES)[number];
+type Action = "install" | (typeof UPGRADE_ACTIONS)[number] | (typeof NON_UPGRADE_ACTIONS)[number];
 
 /**
  * Generates an install and the steps after it. In half of the histories Helm runs the first steps,
@@ -49,23 +55,29 @@ export function generateHistory(seed: number, length: number): readonly Step[] {
   const helmStepCount = random.chance(0.5) ? 0 : 1 + random.int(3);
   let source: Source = { version: "1.0.0", values: randomValues(random) };
   let previousSource = source;
-  let surroundings: Surroundings = { databasePassword: "database-0", peerCount: random.int(2) };
+  let lookedUpObjects: LookedUpObjects = {
+    databasePassword: "database-0",
+    peerCount: random.int(2),
+  };
   return Array.from({ length }, (_, index): Step => {
     const runner = index < helmStepCount ? "Helm" : "Lockstep";
     const isTakeOver = index > 0 && index === helmStepCount;
     const isRelease = index === 0 || runner === "Helm" || random.chance(isTakeOver ? 0.5 : 0.7);
-    let action: Action = index === 0 ? "install" : random.pick(isRelease ? RELEASES : NO_RELEASES);
+    let action: Action =
+      index === 0 ? "install" : random.pick(isRelease ? UPGRADE_ACTIONS : NON_UPGRADE_ACTIONS);
     if (action === "revert" && previousSource === source) action = "change values";
     if (action === "revert") [previousSource, source] = [source, previousSource];
-    if (action === "bump") [previousSource, source] = [source, bumped(source)];
-    if (action === "change values") [previousSource, source] = [source, changed(source, random)];
+    if (action === "bump") [previousSource, source] = [source, withNextMinorVersion(source)];
+    if (action === "change values") {
+      [previousSource, source] = [source, withChangedValues(source, random)];
+    }
     if (action === "rotate a Secret") {
-      surroundings = { ...surroundings, databasePassword: `database-${index}` };
+      lookedUpObjects = { ...lookedUpObjects, databasePassword: `database-${index}` };
     }
     if (action === "add a peer") {
-      surroundings = { ...surroundings, peerCount: surroundings.peerCount + 1 };
+      lookedUpObjects = { ...lookedUpObjects, peerCount: lookedUpObjects.peerCount + 1 };
     }
-    return { action, source, surroundings, isRelease, runner, isTakeOver };
+    return { action, source, lookedUpObjects, isRelease, runner, isTakeOver };
   });
 }
 
@@ -86,12 +98,12 @@ function randomValues(random: Random): Values {
   };
 }
 
-function changed(source: Source, random: Random): Source {
+function withChangedValues(source: Source, random: Random): Source {
   const values = randomValues(random);
   const isSame = JSON.stringify(values) === JSON.stringify(source.values);
-  return isSame ? changed(source, random) : { ...source, values };
+  return isSame ? withChangedValues(source, random) : { ...source, values };
 }
 
-function bumped(source: Source): Source {
+function withNextMinorVersion(source: Source): Source {
   return { ...source, version: `1.${Number(source.version.split(".")[1]) + 1}.0` };
 }

@@ -15,7 +15,10 @@ import { eventually } from "../runner/eventually.ts";
 /** An object's values by their dotted paths. */
 type Fields = ReadonlyMap<string, string>;
 
-/** What a step left in a namespace, in a form that is comparable between namespaces. */
+/**
+ * The content of a namespace after one step of a release's history. Values that differ between
+ * namespaces are masked, so that Helm's result can be compared with Lockstep's.
+ */
 export interface Observation {
   /** The objects by kind and name, such as `Secret/login`. */
   readonly objects: ReadonlyMap<string, Fields>;
@@ -32,8 +35,11 @@ const KINDS = [
   { apiVersion: "batch/v1", kind: "Job" },
 ];
 
-/** Helm's records of the release, and what Kubernetes puts into every namespace. */
-const BOOKKEEPING = /^(Secret\/sh\.helm\.release\.v1\.|ConfigMap\/kube-root-ca\.crt$)/;
+/**
+ * Matches the objects that are not compared: Helm's release Secrets, and the CA ConfigMap that
+ * Kubernetes puts into every namespace.
+ */
+const IGNORED_OBJECTS = /^(Secret\/sh\.helm\.release\.v1\.|ConfigMap\/kube-root-ca\.crt$)/;
 
 /** The fields that the server fills in differently for each object. */
 const SERVER_FIELDS =
@@ -59,7 +65,7 @@ export class Observer {
     this.#namespace = namespace;
   }
 
-  /** Observes the objects, and what Helm or Lockstep has written since the mark. */
+  /** Reads the objects, and the writes of Helm or Lockstep since the audit log position `mark`. */
   async observe(mark: number): Promise<Observation> {
     const namespace = this.#namespace;
     const live = await eventually("the Deployment's controller has caught up", async () => {
@@ -85,9 +91,9 @@ export class Observer {
   #recordRandomValues(live: ReadonlyMap<string, JsonObject>): void {
     for (const [name, key] of RANDOM_KEYS) {
       const value = secretValue(live.get(`Secret/${name}`), key);
-      const earlier = this.#randomValues.get(`${name} ${key}`) ?? [];
-      if (value === "" || earlier.includes(value)) continue;
-      this.#randomValues.set(`${name} ${key}`, [...earlier, value]);
+      const earlierValues = this.#randomValues.get(`${name} ${key}`) ?? [];
+      if (value === "" || earlierValues.includes(value)) continue;
+      this.#randomValues.set(`${name} ${key}`, [...earlierValues, value]);
     }
   }
 
@@ -99,7 +105,7 @@ export class Observer {
     );
     if (!id.startsWith("Secret/")) return fields;
     for (const key of Object.keys(objectAt(object, "data") ?? {})) {
-      fields.set(`data.${key}`, this.#nameRandomValues(secretValue(object, key)));
+      fields.set(`data.${key}`, this.#maskRandomValues(secretValue(object, key)));
     }
     if (fields.has("data.tls.crt")) {
       fields.set("certificate", describeCertificate(object, live.get("Secret/ca")));
@@ -108,18 +114,18 @@ export class Observer {
   }
 
   /** Replaces each random value by its place in its key's history, such as `<login password 1>`. */
-  #nameRandomValues(text: string): string {
-    let named = text;
+  #maskRandomValues(text: string): string {
+    let maskedText = text;
     for (const [key, values] of this.#randomValues) {
       for (const [index, value] of values.entries()) {
-        named = named.replaceAll(value, `<${key} ${index + 1}>`);
+        maskedText = maskedText.replaceAll(value, `<${key} ${index + 1}>`);
       }
     }
-    return named;
+    return maskedText;
   }
 }
 
-/** A Job's name and image, and the state of the release that it was rendered for. */
+/** A Job's name, image and first argument, in which the test chart records the release's state. */
 export function describeJob(job: JsonObject | undefined): string {
   const container = objectAt(job, "spec", "template", "spec", "containers", 0);
   const name = textAt(job, "metadata", "name");
@@ -134,7 +140,7 @@ async function listObjects(namespace: string): Promise<ReadonlyMap<string, JsonO
       ),
     ),
   );
-  return new Map(lists.flat().filter(([id]) => !BOOKKEEPING.test(id)));
+  return new Map(lists.flat().filter(([id]) => !IGNORED_OBJECTS.test(id)));
 }
 
 function flatten(value: Json, path: readonly string[]): readonly (readonly [string, string])[] {

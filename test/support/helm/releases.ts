@@ -12,7 +12,7 @@ import { admin, freshNamespace, realCluster } from "../cluster/real-cluster.ts";
 import { programPath } from "../real/programs.ts";
 import { objectsOf } from "../stack/render-stack.ts";
 import { openTestStack, type RegisterCleanup, type TestStack } from "../stack/test-stack.ts";
-import type { Source, Step, Surroundings } from "./history.ts";
+import type { LookedUpObjects, Source, Step } from "./history.ts";
 import { describeJob, type Observation, Observer } from "./observer.ts";
 
 interface ReleaseOptions {
@@ -25,14 +25,14 @@ const RELEASE_NAME = "shop";
 const VALUES_FILE = "values-live.yaml";
 const TIMEOUT_MS = 60_000;
 
-/** A release of the test chart in its own namespace, which Helm or Lockstep advances. */
+/** A release of the test chart in its own namespace. Either Helm or Lockstep runs each of its steps. */
 export class Release {
   readonly #namespace: string;
   readonly #folder: string;
   readonly #options: ReleaseOptions;
   readonly #observer: Observer;
   #stack: TestStack | undefined;
-  #committed: Source | undefined;
+  #committedSource: Source | undefined;
 
   static async open(options: ReleaseOptions): Promise<Release> {
     const folder = await mkdtemp(join(tmpdir(), "helm-release-"));
@@ -47,9 +47,9 @@ export class Release {
     this.#observer = new Observer(namespace);
   }
 
-  /** Runs `helm upgrade --install`, if the step is a release. */
-  async runHelm({ source, surroundings, isRelease }: Step): Promise<Observation> {
-    await this.#surround(surroundings);
+  /** Runs `helm upgrade --install` if the step installs or upgrades, and observes the namespace. */
+  async runHelm({ source, lookedUpObjects, isRelease }: Step): Promise<Observation> {
+    await this.#applyLookedUpObjects(lookedUpObjects);
     const mark = await auditMark();
     if (isRelease) {
       for (const [name, text] of Object.entries(await filesOf(source))) {
@@ -64,16 +64,19 @@ export class Release {
   }
 
   /** Commits what the step changes, and syncs. The stack must end in sync. */
-  async runLockstep({ action, source, surroundings }: Step): Promise<Observation> {
-    await this.#surround(surroundings);
+  async runLockstep({ action, source, lookedUpObjects }: Step): Promise<Observation> {
+    await this.#applyLookedUpObjects(lookedUpObjects);
     const mark = await auditMark();
     if (this.#stack === undefined || action === "restart") this.#stack = await this.#openStack();
-    if (source !== this.#committed) await this.#stack.commit(await filesOf(source));
-    this.#committed = source;
+    if (source !== this.#committedSource) await this.#stack.commit(await filesOf(source));
+    this.#committedSource = source;
     if (action === "unrelated commit") await this.#stack.commit({ "README.md": `${mark}\n` });
     const { inSync, objects, orphans, problems, refusals } = await this.#stack.sync(TIMEOUT_MS);
-    const unfinished = objects.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
-    assert.isTrue(inSync, JSON.stringify({ action, problems, refusals, unfinished, orphans }));
+    const unfinishedObjects = objects.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
+    assert.isTrue(
+      inSync,
+      JSON.stringify({ action, problems, refusals, unfinished: unfinishedObjects, orphans }),
+    );
     return this.#observer.observe(mark);
   }
 
@@ -111,7 +114,8 @@ export class Release {
     return (await promisify(execFile)(programPath(this.#options.helm), args, options)).stdout;
   }
 
-  async #surround({ databasePassword, peerCount }: Surroundings): Promise<void> {
+  /** Applies the Secret and the Services that the chart reads with `lookup`. */
+  async #applyLookedUpObjects({ databasePassword, peerCount }: LookedUpObjects): Promise<void> {
     const namespace = this.#namespace;
     const database = {
       kind: "Secret",

@@ -17,15 +17,15 @@ const VERSIONED_NAME = /^kubectl\.1\.(?<minor>\d+)$/;
  * returns the pinned kubectl.
  */
 export function findKubectls(): readonly KubectlProgram[] {
-  const pinned = programPath("kubectl");
-  const [found = pinned] = onPath("kubectl");
-  const folder = dirname(realpathSync(found));
+  const pinnedPath = programPath("kubectl");
+  const [installedPath = pinnedPath] = onPath("kubectl");
+  const folder = dirname(realpathSync(installedPath));
   const minors = readdirSync(folder)
     .flatMap((name) => VERSIONED_NAME.exec(name)?.groups?.["minor"] ?? [])
     .map(Number)
     .toSorted((a, b) => a - b);
   const [oldest, newest] = [minors[0], minors.at(-1)];
-  if (oldest === undefined || newest === undefined) return [programAt(pinned)];
+  if (oldest === undefined || newest === undefined) return [programAt(pinnedPath)];
   return [...new Set([oldest, newest])].map((minor) => ({
     version: `1.${minor}`,
     path: join(folder, `kubectl.1.${minor}`),

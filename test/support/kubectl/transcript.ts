@@ -81,17 +81,17 @@ export function outputFor(
   step: Step,
   { version, actual }: { readonly version: string; readonly actual: readonly string[] },
 ): readonly string[] {
-  const common = step.output.get(ALL_VERSIONS);
-  if (common !== undefined) return common;
-  const recorded = step.output.get(version);
-  if (recorded !== undefined) return recorded;
-  const matching = [...step.output.values()].find(
+  const commonOutput = step.output.get(ALL_VERSIONS);
+  if (commonOutput !== undefined) return commonOutput;
+  const recordedOutput = step.output.get(version);
+  if (recordedOutput !== undefined) return recordedOutput;
+  const matchingOutput = [...step.output.values()].find(
     (lines) => lines.join("\n") === actual.join("\n"),
   );
-  const [nearest = []] = [...step.output]
+  const [nearestVersionOutput = []] = [...step.output]
     .toSorted(([a], [b]) => distance(a, version) - distance(b, version))
     .map(([, lines]) => lines);
-  return matching ?? nearest;
+  return matchingOutput ?? nearestVersionOutput;
 }
 
 function distance(a: string, b: string): number {

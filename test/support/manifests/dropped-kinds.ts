@@ -5,6 +5,7 @@ import { yaml } from "../plan/graph-builders.ts";
 export const CONFIG_MAP_A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";
 export const SECRET = "Secret/shop/s";
+/** Repository contents, named after the ConfigMaps `a` and `c` that they contain. */
 export const C_ONLY = { "c.yaml": configMapText("c", "1") };
 export const A_ONLY = { "a.yaml": configMapText("a", "1") };
 export const A_AND_C = { ...A_ONLY, ...C_ONLY };

@@ -22,7 +22,7 @@ import { appliedAt, digest, NEW, snapshotOf } from "../plan/snapshot-builder.ts"
 /** The decoded data of each Secret, by name. */
 type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** Stands for a chart of Secrets. Each call generates new values. */
+/** A fake of a Helm chart that renders only Secrets. Each call generates new random values. */
 export type Chart = () => Secrets | Promise<Secrets>;
 
 interface SyncOptions {
@@ -30,11 +30,14 @@ interface SyncOptions {
   /** The agent stops after it has written this many objects. */
   readonly writesMax?: number;
   readonly nowMs?: number;
+  /** The name of a Secret in `create-only` mode. */
   readonly createOnly?: string;
+  /** The name of a Secret that cannot be read from the cluster. */
   readonly unreadable?: string;
 }
 
 interface Outcome {
+  /** The names of the written Secrets, in order. */
   readonly written: readonly string[];
   /** The messages of the held objects, by name. */
   readonly held: Readonly<Record<string, string>>;
@@ -42,7 +45,10 @@ interface Outcome {
 
 export const UNCHANGED: Outcome = { written: [], held: {} };
 
-/** A cluster in memory, to which a newly started agent applies the kept values of a chart. */
+/**
+ * An in-memory cluster for a chart that generates values, such as passwords. Each `sync` acts as a
+ * newly started agent: it renders the chart, and keeps the generated values that are already live.
+ */
 export class GeneratedRelease {
   readonly #live = new Map<string, JsonObject>();
   readonly #cryptography = createCryptography();
@@ -68,8 +74,8 @@ export class GeneratedRelease {
         fieldsV1: { "f:data": { [`f:${key}`]: {} } },
       },
     ];
-    const edited = setField(live, ["data", key], encode(text));
-    this.#live.set(name, setField(edited, ["metadata", "managedFields"], owners));
+    const editedSecret = setField(live, ["data", key], encode(text));
+    this.#live.set(name, setField(editedSecret, ["metadata", "managedFields"], owners));
   }
 
   delete(name: string): void {
@@ -78,24 +84,30 @@ export class GeneratedRelease {
 
   /** Writes one object per pass, so that each later pass sees a partly written release. */
   async sync(chart: Chart, options: SyncOptions = {}): Promise<Outcome> {
+    // The fields that differ between two renders are the generated ones.
     const [first, second] = [await chart(), await chart()];
-    const git = Object.keys(first).map((name) => toManifest(name, [first, second], options));
+    const gitManifests = Object.keys(first).map((name) =>
+      toManifest(name, [first, second], options),
+    );
     const values = new GeneratedValues(this.#cryptography);
     const written: string[] = [];
     for (;;) {
-      const { desired } = await values.withLiveValues(this.#observe(git, options), new Set());
-      const next = desired.manifests.find(
+      const { desired } = await values.withLiveValues(
+        this.#observe(gitManifests, options),
+        new Set(),
+      );
+      const nextManifest = desired.manifests.find(
         (each) => !desired.graph.refused.has(objectKey(each.id)) && this.#needsWrite(each, options),
       );
-      if (next === undefined || written.length === (options.writesMax ?? 10)) {
+      if (nextManifest === undefined || written.length === (options.writesMax ?? 10)) {
         const held = [...desired.graph.refused].map(([key, [problem]]) => [
           key.split("/").at(-1),
           problem?.what,
         ]);
         return { written, held: Object.fromEntries(held) };
       }
-      this.#live.set(next.id.name, appliedAt(next, NEW));
-      written.push(next.id.name);
+      this.#live.set(nextManifest.id.name, appliedAt(nextManifest, NEW));
+      written.push(nextManifest.id.name);
     }
   }
 
@@ -106,10 +118,13 @@ export class GeneratedRelease {
     return contentOf(live) !== contentOf(appliedAt(manifest, NEW));
   }
 
-  #observe(git: readonly Manifest[], { nowMs = Date.now(), unreadable }: SyncOptions): Snapshot {
-    const snapshot = snapshotOf({ git, live: [...this.#live.values()], nowMs });
+  #observe(
+    gitManifests: readonly Manifest[],
+    { nowMs = Date.now(), unreadable }: SyncOptions,
+  ): Snapshot {
+    const snapshot = snapshotOf({ git: gitManifests, live: [...this.#live.values()], nowMs });
     const observations = new Map(snapshot.observations);
-    for (const { id } of git.filter((each) => each.id.name === unreadable)) {
+    for (const { id } of gitManifests.filter((each) => each.id.name === unreadable)) {
       observations.set(objectKey(id), { kind: "unreadable", reason: "timed out" });
     }
     return { ...snapshot, observations };
@@ -126,7 +141,7 @@ function encode(text: string): string {
 
 function toManifest(name: string, renders: readonly Secrets[], options: SyncOptions): Manifest {
   const annotations = name === options.createOnly ? { "lockstep.dev/mode": "create-only" } : {};
-  const [body = {}, other = {}] = renders.map((secrets) => ({
+  const [body = {}, secondBody = {}] = renders.map((secrets) => ({
     apiVersion: "v1",
     kind: "Secret",
     metadata: { name, namespace: "shop", annotations },
@@ -135,14 +150,17 @@ function toManifest(name: string, renders: readonly Secrets[], options: SyncOpti
     ),
   }));
   const { hashInputs } = options;
-  const generated = findGeneratedFields(body, other).map((field) => ({ ...field, hashInputs }));
+  const generatedFields = findGeneratedFields(body, secondBody).map((field) => ({
+    ...field,
+    hashInputs,
+  }));
   return withDigest(
     {
       id: idOf(body),
       apiVersion: "v1",
       body,
       location: { file: "templates/secrets.yaml", line: 1, column: 1 },
-      rendering: { generated, isSensitive: false, isBuilt: true },
+      rendering: { generated: generatedFields, isSensitive: false, isBuilt: true },
     },
     { plain: digest, keyed: digest },
   );

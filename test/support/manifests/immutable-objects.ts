@@ -21,7 +21,7 @@ export async function listAgentWrites(
 
 /**
  * A Deployment with two replicas of `<name>:<version>`. `labels` are both the pod labels and the
- * selector. `pods` are the pod annotations.
+ * selector.
  */
 export function twoPodDeployment(
   name: string,

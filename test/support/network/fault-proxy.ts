@@ -7,8 +7,8 @@ import type { KubeAddress } from "../cluster/kube-client.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
 /**
- * A fault to inject. With `cut-response`, the server executes the request. With the others, it
- * never receives it.
+ * A fault to inject. With `cut-response`, the API server executes the request. With every other
+ * fault, the request never reaches the API server.
  */
 export type Fault = "hang" | "throttle" | "fail" | "cut-request" | "cut-response";
 
@@ -18,6 +18,7 @@ export interface FaultProxy {
   target: KubeAddress;
   /** Chooses the fault for a request. `undefined` forwards it unchanged. */
   choose: (request: IncomingMessage) => Fault | undefined;
+  /** The faults injected so far, in order. */
   readonly injected: readonly Fault[];
   /** Closes all connections, including hung requests and watches. */
   cutConnections(): void;

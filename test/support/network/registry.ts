@@ -11,7 +11,9 @@ import { chart, type Files, folderWith, packageChart, runTool } from "../stack/r
 import { BASIC_AUTH } from "./chart-servers.ts";
 import { makeCertificate } from "./make-certificate.ts";
 
-/** A real registry with TLS and a password, to which Helm has pushed the chart. */
+/**
+ * Starts a real OCI registry with TLS and a password, and pushes the chart `team/db` to it with Helm.
+ */
 export async function startRegistry(): Promise<{ host: string; caFile: string }> {
   const folder = await folderWith({
     ...chart("hash", "hash"),

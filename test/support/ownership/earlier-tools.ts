@@ -72,8 +72,8 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     displayName: "Flux (HelmRelease flux-system/apps)",
     trackingKeys: [...Object.keys(HELM_LABELS), ...Object.keys(HELM_ANNOTATIONS)],
     async install(namespace, manifest) {
-      const marks = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
-      await admin().create(inNamespace(namespace, withMetadata(manifest, marks)), {
+      const trackingMetadata = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
+      await admin().create(inNamespace(namespace, withMetadata(manifest, trackingMetadata)), {
         as: "helm-controller",
       });
     },
@@ -84,12 +84,14 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     displayName: "Argo CD (Application apps)",
     trackingKeys: [TRACKING_ANNOTATION, LAST_APPLIED],
     async install(namespace, manifest) {
-      const tracked = inNamespace(
+      const trackedManifest = inNamespace(
         namespace,
         withMetadata(manifest, { annotations: trackingAnnotationOf(namespace, manifest) }),
       );
-      const annotations = { [LAST_APPLIED]: JSON.stringify(tracked) };
-      await admin().create(withMetadata(tracked, { annotations }), { as: "argocd-controller" });
+      const annotations = { [LAST_APPLIED]: JSON.stringify(trackedManifest) };
+      await admin().create(withMetadata(trackedManifest, { annotations }), {
+        as: "argocd-controller",
+      });
     },
   },
   {

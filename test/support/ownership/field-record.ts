@@ -15,6 +15,7 @@ export interface FieldRecord {
   /** The last change, by the path of a leaf or list item. */
   readonly written: Map<string, FieldWrite>;
   readonly removed: Map<string, FieldRemoval>;
+  /** The value at each leaf path in the object's latest version. */
   leaves: ReadonlyMap<string, string>;
 }
 

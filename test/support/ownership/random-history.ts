@@ -78,8 +78,8 @@ function generateWrite(
   return { kind: roll < 80 ? "merge" : "put", by: updater, patch: generateFields() };
 
   function generateFields(): JsonObject {
-    const chosen = Array.from({ length: 1 + rng.below(3) }, () => rng.pick(fields));
-    return mergeAll(chosen.map(({ set, values }) => set(rng.pick(values))));
+    const chosenFields = Array.from({ length: 1 + rng.below(3) }, () => rng.pick(fields));
+    return mergeAll(chosenFields.map(({ set, values }) => set(rng.pick(values))));
   }
 }
 

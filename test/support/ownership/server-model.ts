@@ -41,19 +41,18 @@ export function applyAs(manager: string, live: JsonObject, config: JsonObject): 
   const previouslyApplied = before.get(entryName) ?? EMPTY_SET;
   const newlyApplied = appliedSet(config);
   const others = [...before].filter(([name]) => name !== entryName);
-  // The fields that some manager still owns after the apply.
-  const kept = others.map(([, set]) => set).reduce(unionSets, newlyApplied);
+  const stillOwnedFields = others.map(([, set]) => set).reduce(unionSets, newlyApplied);
   const body = bodyOf(live);
   const merged = mergeJson(body, config);
   const removedFields = filterSet(
     differenceSets(previouslyApplied, newlyApplied),
-    (path) => !isStillOwned(kept, path),
+    (path) => !isStillOwned(stillOwnedFields, path),
   );
   const after = withoutEmpty(removePaths(merged, removedFields));
   const { added, modified, removed } = compare(body, after);
-  const changed = unionSets(unionSets(added, modified), removed);
+  const changedFields = unionSets(unionSets(added, modified), removed);
   // The other managers lose the fields that this apply changed.
-  const rest = others.map(([name, set]) => [name, differenceSets(set, changed)] as const);
+  const rest = others.map(([name, set]) => [name, differenceSets(set, changedFields)] as const);
   return withSets(after, new Map([...rest, [entryName, newlyApplied]]));
 }
 
@@ -62,20 +61,27 @@ export function updateAs(manager: string, live: JsonObject, body: JsonObject): J
   const changes = compare(bodyOf(live), after);
   const entryName = `${manager}/Update`;
   const set = unionSets(changes.added, changes.modified);
-  const changed = unionSets(set, changes.removed);
+  const changedFields = unionSets(set, changes.removed);
   const sets = new Map(
-    [...setsOf(live)].map(([name, ownedFields]) => [name, differenceSets(ownedFields, changed)]),
+    [...setsOf(live)].map(([name, ownedFields]) => [
+      name,
+      differenceSets(ownedFields, changedFields),
+    ]),
   );
   // The writer keeps its unchanged fields, and gains those that it added or modified.
-  const own = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
-  return withSets(after, sets.set(entryName, own));
+  const writerFields = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
+  return withSets(after, sets.set(entryName, writerFields));
 }
 
 /** The object without `managedFields` and `resourceVersion`. */
 export function bodyOf(live: JsonObject): JsonObject {
   const { metadata: _, ...body } = live;
-  const { managedFields: __, resourceVersion: ___, ...kept } = objectAt(live, "metadata") ?? {};
-  return Object.keys(kept).length === 0 ? body : { ...body, metadata: kept };
+  const {
+    managedFields: __,
+    resourceVersion: ___,
+    ...otherMetadata
+  } = objectAt(live, "metadata") ?? {};
+  return Object.keys(otherMetadata).length === 0 ? body : { ...body, metadata: otherMetadata };
 }
 
 /**
@@ -93,12 +99,12 @@ function mergeValue(live: Json | undefined, config: Json): Json {
   if (isJsonObject(live) && isJsonObject(config)) return mergeJson(live, config);
   if (!isNamedList(live) || !isNamedList(config)) return config;
   // The live items, each merged with the configured item of the same name.
-  const kept = live.map((item) => {
-    const own = config.find((other) => other["name"] === item["name"]);
-    return own === undefined ? item : mergeJson(item, own);
+  const mergedItems = live.map((item) => {
+    const configItem = config.find((other) => other["name"] === item["name"]);
+    return configItem === undefined ? item : mergeJson(item, configItem);
   });
   const newItems = config.filter((item) => !live.some((other) => other["name"] === item["name"]));
-  return [...kept, ...newItems];
+  return [...mergedItems, ...newItems];
 }
 
 function isNamedList(value: Json | undefined): value is readonly JsonObject[] {
@@ -113,8 +119,8 @@ function isNamedList(value: Json | undefined): value is readonly JsonObject[] {
 function appliedSet(config: Json): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [element, child] of childrenOf(config)) {
-    const isMember = !isContainerValue(child) || element.kind === "key";
-    const children = isContainerValue(child) ? appliedSet(child) : EMPTY_SET;
+    const isMember = !isMapOrKeyedList(child) || element.kind === "key";
+    const children = isMapOrKeyedList(child) ? appliedSet(child) : EMPTY_SET;
     if (isMember || !isEmptySet(children)) {
       nodes.set(elementKey(element), { element, isMember, children });
     }
@@ -124,18 +130,18 @@ function appliedSet(config: Json): FieldSet {
 
 interface Member {
   readonly path: FieldPath;
-  readonly isContainer: boolean;
+  readonly isCollection: boolean;
 }
 
 function membersOf(value: Json, path: FieldPath): readonly Member[] {
   return childrenOf(value).flatMap(([element, child]) => {
     const childPath = [...path, element];
-    const member = { path: childPath, isContainer: isContainerValue(child) };
-    return member.isContainer ? [member, ...membersOf(child, childPath)] : [member];
+    const member = { path: childPath, isCollection: isMapOrKeyedList(child) };
+    return member.isCollection ? [member, ...membersOf(child, childPath)] : [member];
   });
 }
 
-function isContainerValue(value: Json): boolean {
+function isMapOrKeyedList(value: Json): boolean {
   return isJsonObject(value) || isNamedList(value);
 }
 
@@ -196,7 +202,7 @@ function collectChanges(
     removedFields.delete(key);
     if (previous === undefined) paths.added.push(childPath, ...pathsBelow(child, childPath));
     else {
-      if (!isContainerValue(child) && !isJsonEqual(previous[1], child)) {
+      if (!isMapOrKeyedList(child) && !isJsonEqual(previous[1], child)) {
         paths.modified.push(childPath);
       }
       collectChanges({ before: previous[1], after: child, path: childPath }, paths);
@@ -249,7 +255,7 @@ function withoutEmpty(value: JsonObject): JsonObject {
   const before = Object.entries(value);
   const after = before.flatMap(([name, child]): (readonly [string, Json])[] => {
     const clean = valueWithoutEmpty(child);
-    return isEmptyContainer(clean) ? [] : [[name, clean]];
+    return isEmptyCollection(clean) ? [] : [[name, clean]];
   });
   const isSame = after.every(([, each], index) => each === before[index]?.[1]);
   return isSame && before.length === after.length ? value : Object.fromEntries(after);
@@ -262,7 +268,7 @@ function valueWithoutEmpty(value: Json): Json {
   return items.every((item, index) => item === value[index]) ? value : items;
 }
 
-function isEmptyContainer(value: Json): boolean {
+function isEmptyCollection(value: Json): boolean {
   if (isJsonList(value)) return value.length === 0;
   return isJsonObject(value) && Object.keys(value).length === 0;
 }

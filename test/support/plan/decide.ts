@@ -25,7 +25,7 @@ import { findChangedKeys } from "./snapshot-changes.ts";
 export interface QueryResults {
   /** Objects that a GET finds, in addition to those in the snapshot. */
   readonly live?: readonly JsonObject[];
-  /** What a fresh read of a rollout finds, where it differs from the cache. */
+  /** Objects as the uncached read before a gated write finds them, where they differ from the cache. */
   readonly freshReads?: readonly JsonObject[];
   /**
    * The error code of each rejected dry run, keyed by `formatQuery`, such as `ask preflight

@@ -8,7 +8,7 @@ import type { Blocker } from "../../../src/core/rollout/verdict.ts";
 import { idFrom } from "./graph-builders.ts";
 import { keyFrom, NEW } from "./snapshot-builder.ts";
 
-/** A plan of the commit `NEW` without queries. */
+/** A plan without queries, for the active commit of test snapshots (`NEW`). */
 export function planOf(...objects: readonly ObjectPlan[]): Plan {
   return {
     revision: NEW,

@@ -106,7 +106,7 @@ export class RandomStack {
       live: this.live,
       observations: absentObservations,
     });
-    const lists = new Map([
+    const sourceLists = new Map([
       ["Secret/shop", ""],
       ["ConfigMap/shop", ""],
     ]);
@@ -114,7 +114,7 @@ export class RandomStack {
       keys: this.#keys,
       reason: "",
       watched: new Map(this.#live),
-      lists,
+      lists: sourceLists,
       read: new Map(),
       unwatchedCount: 0,
     };

@@ -78,8 +78,8 @@ export async function countRollouts(stack: TestStack, workload: JsonObject): Pro
   const { namespace } = stack;
   const live = await admin().get(targetIn(namespace, workload));
   const kind = textAt(workload, "kind") === "Deployment" ? "ReplicaSet" : "ControllerRevision";
-  const existingObjects = await admin().list({ apiVersion: "apps/v1", kind, namespace });
-  return existingObjects.filter((each) =>
+  const revisions = await admin().list({ apiVersion: "apps/v1", kind, namespace });
+  return revisions.filter((each) =>
     listAt(each, "metadata", "ownerReferences").some(
       (owner) => textAt(owner, "uid") === uidOf(live),
     ),

@@ -8,7 +8,7 @@ import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilSeen } from "../stack/until-seen.ts";
 
-/** The ConfigMap that the tests skip. */
+/** The ConfigMap on which tests set the skip label. */
 export const SKY = configMapManifest("sky", { colour: "blue" });
 const SEA = configMapManifest("sea", { colour: "green" });
 export const GREY_SKY = configMapManifest("sky", { colour: "grey" });

@@ -22,7 +22,7 @@ import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 import { listsOf } from "./other-stack-builder.ts";
 
-/** The previously applied commit. `NEW` is the active one. */
+/** Commit ids: `OLD` was applied previously, and `NEW` is the active commit. */
 export const OLD = "1".repeat(40);
 export const NEW = "2".repeat(40);
 

@@ -8,7 +8,7 @@ export interface ObjectTemplate {
   readonly body: JsonObject;
   /** The change in the second commit. */
   readonly next: JsonObject;
-  /** A change that the server rejects, at least if the object exists. */
+  /** A change that the server rejects. Some are rejected only as an update of an existing object. */
   readonly refused: JsonObject;
   /** Foreign edits of the live object, which change, add or remove a field. */
   readonly edits: {

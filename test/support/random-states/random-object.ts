@@ -22,7 +22,7 @@ const FOREIGN_CHANGE_WEIGHTS = {
 
 export type ForeignChange = keyof typeof FOREIGN_CHANGE_WEIGHTS;
 
-/** One object of a random state. */
+/** One object of a random state: a generated repository and cluster (see `RandomState`). */
 export interface StateObject {
   /** The manifest at the first and at the second commit. `undefined` if it is not in Git. */
   readonly before: JsonObject | undefined;

@@ -13,7 +13,7 @@ export interface StateRange {
   readonly last: number;
 }
 
-/** The results of many states. */
+/** The results of many random states. Each compares a plan with the writes of the pass after it. */
 export interface StateResults {
   /** The differences between plan and pass, each with its seed. */
   readonly failures: readonly string[];
@@ -22,8 +22,8 @@ export interface StateResults {
 }
 
 /**
- * The maximum number of attempts at a state. It is retried if another client writes between plan
- * and pass.
+ * The maximum number of attempts at one random state. A state is retried if another client writes
+ * between its plan and its pass.
  */
 const TRIES_MAX = 4;
 const SOAK_STATES = 200;
@@ -51,7 +51,7 @@ function parseRange(seeds: string): StateRange {
   return { seeds, first, last };
 }
 
-/** Runs the states of these seeds, one at a time for each user. */
+/** Runs the random states of these seeds concurrently. Each user runs one state at a time. */
 export async function runStates(
   { first, last }: StateRange,
   users: readonly TestUser[],

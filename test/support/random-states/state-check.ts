@@ -11,15 +11,17 @@ export function checkState({
   sentByPlan,
   sentByPass,
 }: StateResult): readonly string[] {
-  const planned = plannedLines(plan);
+  const plannedWriteLines = plannedLines(plan);
   const sent = writeLines(sentByPass);
   const blockedIds = findBlockedDependents(state.edges, sentByPass);
-  const missing = planned.filter((line) => !sent.includes(line) && !blockedIds.has(idOf(line)));
-  const unplanned = sent.filter((line) => !planned.includes(line));
+  const missingLines = plannedWriteLines.filter(
+    (line) => !sent.includes(line) && !blockedIds.has(idOf(line)),
+  );
+  const unplannedLines = sent.filter((line) => !plannedWriteLines.includes(line));
   return [
     ...sentByPlan.map(({ id, verb }) => `the plan itself wrote: ${id} ${verb}`),
-    ...missing.map((line) => `planned, not sent: ${line}`),
-    ...unplanned.map((line) => `sent, not planned: ${line}`),
+    ...missingLines.map((line) => `planned, not sent: ${line}`),
+    ...unplannedLines.map((line) => `sent, not planned: ${line}`),
     ...findOrderViolations(state.edges, sentByPass),
     ...findUnpredictedRejections(state, sentByPass),
   ];

@@ -123,6 +123,10 @@ function definedBodies(bodies: readonly (JsonObject | undefined)[]): readonly Js
   return bodies.filter((each) => each !== undefined);
 }
 
+/**
+ * Whether the server serves the kind from the start. `Gadget` has no CRD, and that of `Parcel` is in
+ * Git.
+ */
 function isPreinstalledKind({ kind }: JsonObject): boolean {
   return kind !== "Gadget" && kind !== "Parcel";
 }

@@ -1,10 +1,10 @@
-# The audit log is the tests' independent judge of what was sent: bodies of writes, and the fact of each read.
+# The audit log tells tests what was really sent. It has the body of each write, and the metadata of each read.
 apiVersion: audit.k8s.io/v1
 kind: Policy
 omitManagedFields: true
 omitStages: [RequestReceived]
 rules:
-  # The cluster's own programs: their leases, events, reads and health checks say nothing about us.
+  # Omits the Leases, Events, reads and health checks of the control plane's own programs, which no test needs.
   - level: None
     userGroups: ["lockstep-test:programs"]
     verbs: [get, list, watch]

@@ -36,8 +36,12 @@ async function deleteCrd(admin: KubeClient, crd: JsonObject): Promise<void> {
   const path = `/apis/${apiVersion}/${textAt(crd, "spec", "names", "plural")}`;
   const { status, body } = await admin.request({ method: "GET", path });
   const resources = listAt(body, "items").filter(isJsonObject);
-  const blocked = resources.filter((each) => listAt(each, "metadata", "finalizers").length > 0);
-  await Promise.all(blocked.map(async (each) => admin.patch(targetOf(each), NO_FINALIZERS)));
+  const resourcesWithFinalizers = resources.filter(
+    (each) => listAt(each, "metadata", "finalizers").length > 0,
+  );
+  await Promise.all(
+    resourcesWithFinalizers.map(async (each) => admin.patch(targetOf(each), NO_FINALIZERS)),
+  );
   const target = { ...CRD, name: targetOf(crd).name };
   await admin.delete(target);
   // Without its finalizer, a CRD that still has resources would leave them in etcd.

@@ -5,7 +5,7 @@ import { parse } from "yaml";
 
 const [origin, ...files] = process.argv.slice(2);
 
-/** A path that another one continues is left out, as are list indexes. */
+/** Lists the paths of the schema's leaf fields, without list indexes. */
 function listPaths(schema, path) {
   const members = Object.entries((schema.items ?? schema).properties ?? {});
   if (members.length === 0) return [path];

@@ -9,6 +9,7 @@ interface Program {
   readonly file?: string;
   /** A pinned conda-forge package, installed into the cache folder. */
   readonly conda?: string;
+  /** The Debian package that provides the program. */
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
   readonly version?: RegExp;
@@ -63,8 +64,8 @@ export function programPath(name: ProgramName): string {
 export function pathWith(...names: readonly ProgramName[]): string {
   const folders = names.map((name) => dirname(programPath(name)));
   // A system folder may hold another version of a pinned program, so it must come later.
-  const pinned = folders.filter((folder) => folder.startsWith(ENVIRONMENT.cacheDir));
-  return [...new Set([...pinned, ...folders]), ENVIRONMENT.path].join(delimiter);
+  const pinnedFolders = folders.filter((folder) => folder.startsWith(ENVIRONMENT.cacheDir));
+  return [...new Set([...pinnedFolders, ...folders]), ENVIRONMENT.path].join(delimiter);
 }
 
 /** Installs the pinned packages if micromamba is available. Returns one message for each program that is still missing. */

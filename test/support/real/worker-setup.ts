@@ -9,8 +9,9 @@ import { startControlPlane } from "./start-control-plane.ts";
 // The tests open thousands of loopback connections. Some systems prefer P-384, which triples the cost of a handshake.
 tls.DEFAULT_ECDH_CURVE = "X25519:P-256:P-384";
 
-// Each worker has its own control plane, which the watchdog removes when the worker exits. A new stack searches every kind
-// for its members, so on a single shared one the objects and CRDs of earlier tests would slow all later tests.
+// Each worker has its own control plane, which `watchdog.js` removes when the worker exits. A new
+// stack searches every kind for its members, so on one control plane for all workers, the objects and
+// CRDs of earlier tests would slow all later tests.
 await provideCluster(async () => {
   const { address } = await startControlPlane();
   const client = new KubeClient(address, "worker-setup/1");

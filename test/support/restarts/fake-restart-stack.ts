@@ -152,7 +152,10 @@ export class FakeRestartStack {
   }
 }
 
-/** A stack whose workload `web` reads the Secret `db`, which is not in Git. `manifests` replace `web`. */
+/**
+ * Opens a stack whose workload `web` reads the Secret `db`, which is not in Git. With `manifests`,
+ * Git has those objects instead of `web`.
+ */
 export async function openRestartStack(
   config?: readonly string[],
   manifests: readonly JsonObject[] = [consumer("web", "db")],

@@ -15,8 +15,9 @@ const BURST_COUNT = 6;
 const EVENTS_MAX = 4;
 
 /**
- * Generates a scenario with one independent sequence of events per seed. The group number seeds the
- * agent's actions.
+ * Generates a restart scenario for one stack, with an independent sequence of events for each seed.
+ * `group` numbers the stack, and seeds the actions that all sequences share, such as an agent
+ * restart.
  */
 export function generateScenario(group: number, seeds: readonly number[]): Scenario {
   const random = seededRandom(1_000_000 + group);
@@ -104,12 +105,12 @@ function generateInitialState(seed: number, random: Random): ScenarioState {
     } satisfies ScenarioSource;
   });
   const workloads = Array.from({ length: 1 + random.int(3) }, (_, index) => {
-    const used = sources.filter(() => random.chance(0.7));
+    const usedSources = sources.filter(() => random.chance(0.7));
     return {
       kind: random.pick(["Deployment", "Deployment", "StatefulSet", "DaemonSet"]),
       name: `w${seed}-${"abc"[index] ?? ""}`,
       restartAnnotation: random.pick([undefined, undefined, undefined, undefined, "on", "off"]),
-      uses: used.map(({ name }) => generateReference(random, name)),
+      uses: usedSources.map(({ name }) => generateReference(random, name)),
       imageTag: 0,
       annotationCounter: 0,
     } satisfies ScenarioWorkload;
@@ -125,8 +126,8 @@ function generateReference(random: Random, source: string): SourceReference {
 }
 
 /**
- * Draws the next event of a burst. Each object gets one event per burst, except that its content
- * may change twice.
+ * Draws the next event of a burst, which is a series of events without a pass between them. Each
+ * object gets one event per burst, except that its content may change twice.
  */
 function generateEvent(
   random: Random,
@@ -159,8 +160,9 @@ const SOURCE_EVENTS = [
 const WORKLOAD_EVENTS = ["image", "image", "annotate", "use", "roll", "lose", "reset"] as const;
 
 /**
- * Generates an event for a source, avoiding cases that the rules leave open. An unlabelled source
- * is never deleted, because the effect of its return depends on whether the agent saw the deletion.
+ * Generates an event for a Secret or ConfigMap, avoiding cases whose outcome is not specified. One
+ * without the watch label is never deleted, because whether its recreation restarts pods depends on
+ * whether the agent saw the deletion.
  */
 function generateSourceEvent(
   random: Random,

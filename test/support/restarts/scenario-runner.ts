@@ -26,7 +26,7 @@ import { type ExpectedState, expectedStateAfter, initialExpectedState } from "./
 
 const SETTLE_TIMEOUT_MS = 60_000;
 
-/** The content number that drift writes. No scenario generates it. */
+/** The content that a manual edit writes, as a `ScenarioSource.content`. No scenario generates it. */
 const FOREIGN_CONTENT = 2_000_000;
 
 interface Run {

@@ -1,10 +1,10 @@
 import { suiteSize } from "../runner/soak.ts";
 
-/** The number of sequences that share a stack. Stacks run concurrently. */
+/** The number of seeds whose event sequences share one stack. Stacks run concurrently. */
 const SEEDS_PER_STACK = 5;
 /**
- * The default seeds. The short range has one stack whose loop runs throughout, and one that runs
- * single passes and watches all Secrets.
+ * The default seeds. The sample covers two stacks: one runs the agent's loop throughout, and the
+ * other runs single passes and watches all Secrets.
  */
 const DEFAULT_RANGE = suiteSize({ sample: "115-124", soak: "30-129" });
 

@@ -8,7 +8,8 @@ import type {
 } from "./scenario.ts";
 
 /**
- * The content of a source that a workload's pods started with, according to the documented rules.
+ * The content of a Secret or ConfigMap that a workload's pods started with, according to the
+ * documented rules. `key` is the number of the digest key that the agent hashed it with.
  */
 type Baseline =
   | { readonly kind: "absent" }

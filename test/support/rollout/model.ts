@@ -27,8 +27,9 @@ export interface ModelObject {
   readonly kind: "StatefulSet" | "Elasticsearch";
   readonly targets: readonly number[];
   git: ModelSpec;
+  /** The spec that the agent last wrote. */
   applied: ModelSpec | undefined;
-  live: { spec: ModelSpec; isObserved: boolean } | undefined;
+  live: { spec: ModelSpec; isGenerationObserved: boolean } | undefined;
   pods: ModelSpec[];
 }
 
@@ -56,8 +57,8 @@ function actualVersions(object: ModelObject): readonly number[] {
 /** One controller step: it observes the spec, or replaces one pod if it can. */
 export function stepController(object: ModelObject): void {
   if (object.live === undefined) return;
-  if (!object.live.isObserved) {
-    object.live.isObserved = true;
+  if (!object.live.isGenerationObserved) {
+    object.live.isGenerationObserved = true;
     return;
   }
   const { spec } = object.live;
@@ -70,7 +71,7 @@ export function stepController(object: ModelObject): void {
 
 /** A user writes the live spec. */
 export function editLiveSpec(object: ModelObject | undefined, spec: ModelSpec): void {
-  if (object?.live !== undefined) object.live = { spec, isObserved: false };
+  if (object?.live !== undefined) object.live = { spec, isGenerationObserved: false };
 }
 
 /** A user deletes the object and its pods. */
@@ -106,7 +107,7 @@ export function runPass(
   const initialEndpoints = model.map((object) => endpointOfObject(object));
   const endpoints = initialEndpoints.map((endpoint, index) => {
     const object = model[index];
-    const isDowngradeHeld = object !== undefined && isHeld(object, initialEndpoints);
+    const isDowngradeHeld = object !== undefined && isHeldByDependent(object, initialEndpoints);
     return { ...endpoint, isDowngradeHeld };
   });
   for (const index of order) {
@@ -115,7 +116,7 @@ export function runPass(
     const specToWrite = chooseWrite(object, endpoints);
     if (specToWrite === undefined) continue;
     const before = { highest: highestVersion(object), lowest: lowestVersion(object) };
-    object.live = { spec: specToWrite, isObserved: false };
+    object.live = { spec: specToWrite, isGenerationObserved: false };
     object.applied = specToWrite;
     const endpoint = endpoints[index];
     if (endpoint !== undefined) {
@@ -156,7 +157,8 @@ function isWriteAllowed(
   return [skew, ...gates].every((each) => each.blockers.length === 0);
 }
 
-function isHeld(object: ModelObject, endpoints: readonly EdgeEndpoint[]): boolean {
+/** Whether the object's pending change is a downgrade that must wait for a dependent. */
+function isHeldByDependent(object: ModelObject, endpoints: readonly EdgeEndpoint[]): boolean {
   const self = endpoints[object.index];
   if (self?.change !== "pending") return false;
   const dependents = dependentsOf(object, self, endpoints);
@@ -254,7 +256,7 @@ function rolloutStatusOfObject(object: ModelObject): RolloutStatus | undefined {
     object.kind === "Elasticsearch"
       ? elasticStatus(object, live.spec)
       : statefulSetStatus(object, live.spec);
-  const status = { ...counts, observedGeneration: live.isObserved ? 2 : 1 };
+  const status = { ...counts, observedGeneration: live.isGenerationObserved ? 2 : 1 };
   const metadata = { name, namespace: "n", uid: name, generation: 2 };
   const pods = object.kind === "StatefulSet" ? object.pods.map((pod) => podOf(name, pod)) : [];
   return rolloutStatusOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });

@@ -24,7 +24,7 @@ export interface WatchedTemplates {
 interface TemplateHistory {
   readonly count: number;
   readonly lastTemplate: string;
-  readonly version: bigint;
+  readonly resourceVersion: bigint;
 }
 
 const PLURALS = ["daemonsets", "deployments", "statefulsets"] as const;
@@ -63,22 +63,22 @@ export async function watchTemplates(
       const name = textAt(live, "metadata", "name") ?? "";
       await eventually(
         `the watch shows ${name}`,
-        () => (histories.get(name)?.version ?? 0n) >= minResourceVersion,
+        () => (histories.get(name)?.resourceVersion ?? 0n) >= minResourceVersion,
       );
     },
   };
 }
 
-const EMPTY_HISTORY: TemplateHistory = { count: 0, lastTemplate: "", version: 0n };
+const EMPTY_HISTORY: TemplateHistory = { count: 0, lastTemplate: "", resourceVersion: 0n };
 
 function recordEvent(line: string, histories: Map<string, TemplateHistory>): void {
   const event: unknown = JSON.parse(line);
   const object = isJsonObject(event) ? (objectAt(event, "object") ?? {}) : {};
   const name = textAt(object, "metadata", "name") ?? "";
   const before = histories.get(name) ?? EMPTY_HISTORY;
-  const version = BigInt(resourceVersionOf(object));
+  const resourceVersion = BigInt(resourceVersionOf(object));
   const lastTemplate = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
   // A delete event repeats the last template, and a recreated workload has another uid.
   const count = lastTemplate === before.lastTemplate ? before.count : before.count + 1;
-  histories.set(name, { count, lastTemplate, version });
+  histories.set(name, { count, lastTemplate, resourceVersion });
 }

@@ -21,7 +21,7 @@ const sourceLocations: Plugin = {
   },
 };
 
-let compiled: Promise<ReadonlySet<string>> | undefined;
+let compiledFiles: Promise<ReadonlySet<string>> | undefined;
 
 /**
  * Lets Node load everything that a test file imports as compiled JavaScript. Vitest's own loader
@@ -39,8 +39,8 @@ export function nativeModules(): Vite.Plugin {
     async resolveId(specifier, importer) {
       if (isWatching || importer === undefined || !specifier.startsWith(".")) return undefined;
       const file = resolve(dirname(importer), specifier);
-      compiled ??= compileModules();
-      if (!(await compiled).has(file)) return undefined;
+      compiledFiles ??= compileModules();
+      if (!(await compiledFiles).has(file)) return undefined;
       return join(OUTPUT, relative(ROOT, file).replace(/\.ts$/, ".mjs"));
     },
   };

@@ -23,8 +23,8 @@ function traceObservation(observation: Observation): string {
     return `  ${observation.name} ${observation.isGone ? "gone" : `runs 9.${observation.version} ${observation.phase}`}`;
   }
   const { kind, name, version, replicas, commit, reportedVersion, phase } = observation;
-  const isObserved = observation.observedGeneration === observation.generation;
+  const isGenerationObserved = observation.observedGeneration === observation.generation;
   const reportedText = reportedVersion === undefined ? "" : ` says 9.${reportedVersion}`;
-  const status = `${reportedText} ${phase}${isObserved ? "" : " unseen"}`;
+  const status = `${reportedText} ${phase}${isGenerationObserved ? "" : " unseen"}`;
   return `${kind} ${name} wants 9.${version} x${replicas} ${commit.slice(0, 6)}${status}`;
 }

@@ -2,8 +2,8 @@ import type { MovableClock } from "../time/movable-clock.ts";
 import type { TestStack } from "./test-stack.ts";
 
 /**
- * How long before the deadline the agent resumes. The first pass usually finishes in this time, so
- * a timer has to trigger the next pass.
+ * How long before the deadline the agent starts again. Its first pass usually ends before the
+ * deadline, so only the agent's own timer can trigger the pass that the test waits for.
  */
 const LEAD_MS = 2_000;
 

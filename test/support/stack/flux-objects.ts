@@ -19,7 +19,7 @@ export function fluxObject(
   return { apiVersion, kind, metadata: { name, namespace, ...metadata }, spec };
 }
 
-/** Reads the folder of its name in the bootstrapped repository, and prunes. */
+/** A Kustomization with pruning, for the folder `./<id>` of the GitRepository `flux-system`. */
 export function kustomization(
   id: string,
   spec: JsonObject = {},

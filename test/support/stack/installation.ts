@@ -60,7 +60,10 @@ export function installationOf({ name }: TestUser): Installation | undefined {
   return installations.get(name.split(":")[2] ?? "");
 }
 
-/** Keeps an agent's roles as `lockstep install | kubectl apply -f -` would, and binds them to all its accounts. */
+/**
+ * Keeps an agent's roles up to date, as running `lockstep install | kubectl apply -f -` after each
+ * commit would. The roles are bound to every ServiceAccount in the agent's namespace.
+ */
 export class Installation {
   readonly #namespace: string;
   /**
@@ -70,16 +73,19 @@ export class Installation {
   readonly #stacks = new Map<string, StackConfig>();
   /** The newest commit of each stack, by name. */
   readonly #contents = new Map<string, StackContent>();
-  /** What the charts of each stack have read, by name. */
+  /** The cluster reads that each stack's Helm charts have needed, by stack name. */
   readonly #chartReads = new Map<string, ChartReads>();
-  #granted: ReadonlySet<string> = new Set();
+  #grantedPermissions: ReadonlySet<string> = new Set();
   #queue = Promise.resolve();
 
   constructor(namespace: string) {
     this.#namespace = namespace;
   }
 
-  /** Grants what the stack needs at a commit, and revokes what it no longer needs. Without a commit it only adds. */
+  /**
+   * Grants the permissions that the stack needs for `desired`, and revokes those that it no longer
+   * needs. Without `desired`, it only adds permissions.
+   */
   async install(agent: AgentConfig["agent"], stack: StackConfig, desired?: Desired): Promise<void> {
     const task = this.#queue.then(async () => {
       const inspector = connectAsAdmin();
@@ -93,7 +99,10 @@ export class Installation {
     await task;
   }
 
-  /** Wraps the choice of a Helm release, so that each of its reads is granted before it is sent. */
+  /**
+   * Wraps `chooseRelease`, so that the agent gets the permission for each cluster read of a Helm
+   * chart, such as a `lookup`, just before the read is sent.
+   */
   grantReads(
     { agent }: AgentConfig,
     stack: StackConfig,
@@ -138,9 +147,9 @@ export class Installation {
     const options = { agent, cluster: inspector.cluster, sha256: sha256Base64Url };
     // A stack's first commit has no orphans, and the search would list every kind.
     const isFirst = ![stack.name, ...stack.renamedFrom].some((name) => this.#contents.has(name));
-    const leftovers =
+    const orphanSearch =
       commitContent && !isFirst ? await findOrphans(stack, desired, options) : { orphans: [] };
-    const content = { stack, desired, ...leftovers };
+    const content = { stack, desired, ...orphanSearch };
     if (commitContent) this.#contents.set(stack.name, content);
     const contents = [content, ...this.#contents.values()];
     const resources = await findResources(contents, inspector, { log: SILENT_LOG });
@@ -160,16 +169,23 @@ export class Installation {
     const requiredPermissions = minimalPermissions(
       permissions.map((each) => ({ ...each, isOptional: false })),
     );
-    const added = requiredPermissions.filter((each) => !this.#granted.has(JSON.stringify(each)));
-    if (added.length === 0 && requiredPermissions.length === this.#granted.size) return;
-    this.#granted = new Set(requiredPermissions.map((each) => JSON.stringify(each)));
+    const addedPermissions = requiredPermissions.filter(
+      (each) => !this.#grantedPermissions.has(JSON.stringify(each)),
+    );
+    if (
+      addedPermissions.length === 0 &&
+      requiredPermissions.length === this.#grantedPermissions.size
+    ) {
+      return;
+    }
+    this.#grantedPermissions = new Set(requiredPermissions.map((each) => JSON.stringify(each)));
     await Promise.all(
       [...rulesByNamespace(requiredPermissions)].map(async ([scope, rules]) => {
         if (scope !== "" && !(await createNamespace(scope))) return;
         await this.#applyRole(scope, rules);
-        const sample = added.find(({ namespace }) => namespace === scope);
-        if (sample === undefined) return;
-        await eventually("the new role is in effect", async () => this.#isAllowed(sample));
+        const addedPermission = addedPermissions.find(({ namespace }) => namespace === scope);
+        if (addedPermission === undefined) return;
+        await eventually("the new role is in effect", async () => this.#isAllowed(addedPermission));
       }),
     );
   }

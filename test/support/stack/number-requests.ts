@@ -20,16 +20,18 @@ export class Killed extends Error {
 }
 
 export function numberRequests(): NumberedRequests {
-  let armed: { readonly requestNumber: number; readonly interceptor: Interceptor } | undefined;
+  let pendingInterception:
+    | { readonly requestNumber: number; readonly interceptor: Interceptor }
+    | undefined;
   let nextRequestNumber = 0;
   let isKilled = false;
   async function intercept<Result>(send: () => Promise<Result>): Promise<Result> {
     if (isKilled) throw new Killed();
     const number = nextRequestNumber;
     nextRequestNumber += 1;
-    if (armed?.requestNumber !== number) return send();
-    const { interceptor } = armed;
-    armed = undefined;
+    if (pendingInterception?.requestNumber !== number) return send();
+    const { interceptor } = pendingInterception;
+    pendingInterception = undefined;
     let response: { readonly value: Result } | undefined;
     await interceptor(async () => {
       response = { value: await send() };
@@ -39,10 +41,10 @@ export function numberRequests(): NumberedRequests {
   return {
     wrap: (cluster) => wrapRequests(cluster, intercept),
     arm(requestNumber, interceptor) {
-      armed = { requestNumber, interceptor };
+      pendingInterception = { requestNumber, interceptor };
       nextRequestNumber = 0;
     },
-    hasIntercepted: () => armed === undefined,
+    hasIntercepted: () => pendingInterception === undefined,
     kill() {
       isKilled = true;
     },

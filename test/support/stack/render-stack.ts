@@ -36,7 +36,7 @@ interface Options {
    */
   readonly config?: object;
   readonly source?: object;
-  /** Makes it a child stack. */
+  /** Renders as a child stack. */
   readonly isChild?: boolean;
   readonly variables?: Readonly<Record<string, string>>;
   /** The secret values in the settings. */
@@ -100,7 +100,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   const settings = options.isChild === true ? { ...stack, parent } : stack;
   const renderers = openRenderers(settings, environment, variables, options.timeoutMs);
   let nowMs = 0;
-  const shared = {
+  const renderOptions = {
     source: new FakeSource(),
     cache: openSourceCache(),
     renderers,
@@ -117,10 +117,10 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   };
   async function render(tree: Files, capabilities?: Capabilities): Promise<Rendered> {
     nowMs += 3_600_000;
-    const commit = shared.source.commit(tree);
-    const { plain, builds } = await selectSource(commit, shared);
+    const commit = renderOptions.source.commit(tree);
+    const { plain, builds } = await selectSource(commit, renderOptions);
     const { files, problems, accessedPaths } = await renderFiles(commit, [...plain, ...builds], {
-      ...shared,
+      ...renderOptions,
       capabilities: async () => capabilities,
     });
     const errors = problems.map(({ where, what }) => `${where}: ${what}`);

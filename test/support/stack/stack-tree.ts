@@ -12,18 +12,21 @@ export function declare(name: string, spec: JsonObject = {}): Declaration {
   return { name, spec: fullSpec, file, where: `${file}:1:1`, problems: [] };
 }
 
-/** The tree below the stack `prod`, beside the stack `infra`. `declared` is keyed by parent. */
+/**
+ * Builds the tree for two configured stacks: `prod`, which has these settings, and `infra`.
+ * `declarationsByParent` lists the children that each stack declares.
+ */
 export function treeOf(
   settings: JsonObject,
-  declared: Readonly<Record<string, readonly Declaration[]>>,
+  declarationsByParent: Readonly<Record<string, readonly Declaration[]>>,
   previous?: StackTree,
 ): StackTree {
-  const { source, children, ...keys } = settings;
+  const { source, children, ...otherSettings } = settings;
   const prod = {
     name: "prod",
     source: Object.assign({ url: PARENT_URL, path: "prod" }, source),
     children: Object.assign({ from: ["lockstep"] }, children),
-    ...keys,
+    ...otherSettings,
   };
   const infra = {
     name: "infra",
@@ -37,12 +40,18 @@ export function treeOf(
     configured: parsed.value.config.stacks,
     agentNamespace: "lockstep-system",
     memos: new Memos(),
-    declarationsOf: ({ name }) => ({ children: declared[name] ?? [], isComplete: true }),
+    declarationsOf: ({ name }) => ({
+      children: declarationsByParent[name] ?? [],
+      isComplete: true,
+    }),
     previous,
   });
 }
 
-/** The child that the declaration gives, and the texts of its errors. */
+/**
+ * The child `db` that a parent with these settings declares with `spec`, and the declaration's
+ * errors.
+ */
 export function childOf(parent: JsonObject, spec: JsonObject) {
   const child = treeOf(parent, { prod: [declare("db", spec)] }).byName.get("db");
   if (child === undefined) throw new Error("the child was rejected");

@@ -169,7 +169,8 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
         timeoutMs,
         onStatus: () => undefined,
       });
-      // A later `pass` must not depend on how much of the released Lease is left.
+      // `sync` releases the Lease. Restore leadership without an expiry, so that a later `pass` can
+      // write.
       if (stack.elector.isLeader) setLeader(stack, true);
       return status;
     },
@@ -191,9 +192,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
 }
 
 /**
- * Skips a new stack's search of every kind for its members, which would be most of a test's
- * requests. A stack with a random name has none, unless it was renamed. Restarted stacks and the
- * CLI do search.
+ * Skips a new stack's search of every kind for its members, which would be most of a test's requests.
+ * A stack with a random name has no members yet, unless it was renamed. Restarted stacks and the CLI
+ * still search.
  */
 function skipFirstMemberSearch(cluster: ClusterPort): void {
   const search = cluster.findKindsOf.bind(cluster);

@@ -10,13 +10,13 @@ import type { TestStack } from "./test-stack.ts";
  */
 export async function untilSeen(stack: TestStack, ...targets: readonly Target[]): Promise<void> {
   for (const target of targets) {
-    const stored = await admin().get(target);
-    const minResourceVersion = BigInt(resourceVersionOf(stored));
+    const storedObject = await admin().get(target);
+    const minResourceVersion = BigInt(resourceVersionOf(storedObject));
     await eventually(`the watch brings ${target.kind} ${target.name}`, () =>
       stack.stack.cache.watches.all.some((watch) =>
         [...watch.state().objects.values()].some(
           (cached) =>
-            uidOf(cached) === uidOf(stored) &&
+            uidOf(cached) === uidOf(storedObject) &&
             BigInt(resourceVersionOf(cached)) >= minResourceVersion,
         ),
       ),

@@ -46,10 +46,10 @@ export function findLeftovers(fuzzCase: FuzzCase, objects: CheckedObjects): read
   const { before, after, fresh } = objects;
   const { kind, lastManifest } = fuzzCase;
   const allowedPaths = pathsOfAllowedManager(before);
-  const dropped = kind.droppable.filter(
+  const droppedParts = kind.droppable.filter(
     (part) => findMissingFields(part.fields, lastManifest).length > 0,
   );
-  return dropped
+  return droppedParts
     .filter((part) => !allowedPaths.some((path) => path === part.ownedPath))
     .flatMap((part) =>
       findMissingFields(part.fields, lastManifest).flatMap((droppedField) =>
@@ -89,8 +89,9 @@ function containsValue(liveValue: Json, value: Json): boolean {
 }
 
 /**
- * Finds foreign additions that remain, except those that the server has merged into its
- * `ancient-changes` entry. An addition starts with `zz` or `many-`.
+ * Finds foreign additions that remain. An addition starts with `zz` or `many-`. Those that
+ * `ancient-changes` owns are excused: the server merges the oldest `managedFields` entries into that
+ * one.
  */
 function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
   const mergedPaths = [before, after].flatMap((object) =>

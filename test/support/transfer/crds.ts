@@ -25,7 +25,7 @@ const GADGET_SPEC: JsonObject = {
 };
 
 /** The two CRDs of the fuzzer: `Gadget`, at two versions, and `Loose`, without a schema. */
-export const DEFINITIONS: readonly JsonObject[] = [
+export const FUZZ_CRDS: readonly JsonObject[] = [
   definition("Gadget", GADGET_SPEC, ["v1", "v2"]),
   definition("Loose", { type: "object", "x-kubernetes-preserve-unknown-fields": true }, ["v1"]),
 ];

@@ -7,7 +7,7 @@ export interface DroppableFields {
   readonly ownedPath: string;
 }
 
-/** One kind of object of the fuzzer. */
+/** One kind of object in the fuzz test of field ownership transfers. */
 export interface FuzzKind {
   readonly apiVersion: string;
   readonly kind: string;
@@ -45,8 +45,8 @@ function inPod(fields: JsonObject): JsonObject {
   return { spec: { template: { spec: fields } } };
 }
 
-const POD = "spec.template.spec";
-const WEB = `${POD}.containers[{"name":"web"}]`;
+const POD_SPEC_PATH = "spec.template.spec";
+const WEB_CONTAINER_PATH = `${POD_SPEC_PATH}.containers[{"name":"web"}]`;
 
 const DEPLOYMENT: FuzzKind = {
   apiVersion: "apps/v1",
@@ -68,33 +68,36 @@ const DEPLOYMENT: FuzzKind = {
     { fields: { spec: { minReadySeconds: 5 } }, ownedPath: "spec.minReadySeconds" },
     {
       fields: inPod({ containers: [{ name: "side", image: "side:1" }] }),
-      ownedPath: `${POD}.containers[{"name":"side"}].image`,
+      ownedPath: `${POD_SPEC_PATH}.containers[{"name":"side"}].image`,
     },
     {
       fields: inContainer({ env: [{ name: "A", value: "1" }] }),
-      ownedPath: `${WEB}.env[{"name":"A"}].value`,
+      ownedPath: `${WEB_CONTAINER_PATH}.env[{"name":"A"}].value`,
     },
     {
       fields: inContainer({ env: [{ name: "B", value: "2" }] }),
-      ownedPath: `${WEB}.env[{"name":"B"}].value`,
+      ownedPath: `${WEB_CONTAINER_PATH}.env[{"name":"B"}].value`,
     },
-    { fields: inContainer({ args: ["--a", "--b"] }), ownedPath: `${WEB}.args` },
+    { fields: inContainer({ args: ["--a", "--b"] }), ownedPath: `${WEB_CONTAINER_PATH}.args` },
     {
       fields: inContainer({ resources: { requests: { cpu: "100m" } } }),
-      ownedPath: `${WEB}.resources.requests.cpu`,
+      ownedPath: `${WEB_CONTAINER_PATH}.resources.requests.cpu`,
     },
     {
       fields: inContainer({ ports: [{ containerPort: 81, protocol: "TCP" }] }),
-      ownedPath: `${WEB}.ports[{"containerPort":81,"protocol":"TCP"}].containerPort`,
+      ownedPath: `${WEB_CONTAINER_PATH}.ports[{"containerPort":81,"protocol":"TCP"}].containerPort`,
     },
     {
       fields: inContainer({ securityContext: { runAsUser: 7 } }),
-      ownedPath: `${WEB}.securityContext.runAsUser`,
+      ownedPath: `${WEB_CONTAINER_PATH}.securityContext.runAsUser`,
     },
-    { fields: inPod({ nodeSelector: { disk: "ssd" } }), ownedPath: `${POD}.nodeSelector` },
+    {
+      fields: inPod({ nodeSelector: { disk: "ssd" } }),
+      ownedPath: `${POD_SPEC_PATH}.nodeSelector`,
+    },
     {
       fields: inPod({ tolerations: [{ key: "a", operator: "Exists" }] }),
-      ownedPath: `${POD}.tolerations`,
+      ownedPath: `${POD_SPEC_PATH}.tolerations`,
     },
     {
       fields: { spec: { template: { metadata: { annotations: { mark: "1" } } } } },

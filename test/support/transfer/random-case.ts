@@ -80,20 +80,22 @@ export function generateCase(seed: number): FuzzCase {
   const random = seededRandom(seed);
   const kind = FUZZ_KINDS[seed % FUZZ_KINDS.length] ?? FUZZ_KINDS[0];
   const name = `o-${seed}`;
-  const before = kind.droppable.filter(() => random.chance(0.8));
-  const first = before.filter(() => random.chance(0.9));
-  const last = first.filter(() => random.chance(0.4));
+  const preexistingParts = kind.droppable.filter(() => random.chance(0.8));
+  const firstCommitParts = preexistingParts.filter(() => random.chance(0.9));
+  const lastCommitParts = firstCommitParts.filter(() => random.chance(0.4));
   const creation = random.pick(CREATIONS);
-  const extra = pickOne(random, kind.additions) ?? {};
+  const foreignAddition = pickOne(random, kind.additions) ?? {};
   return {
     seed,
     kind,
     name,
     creation,
-    preexisting: mergeParts(bodyOf(kind, name, before), extra),
-    firstManifest: bodyOf(kind, name, first),
-    lastManifest: bodyOf(kind, name, last),
-    writes: Array.from({ length: random.int(5) }, () => generateWrite(random, kind, first)),
+    preexisting: mergeParts(bodyOf(kind, name, preexistingParts), foreignAddition),
+    firstManifest: bodyOf(kind, name, firstCommitParts),
+    lastManifest: bodyOf(kind, name, lastCommitParts),
+    writes: Array.from({ length: random.int(5) }, () =>
+      generateWrite(random, kind, firstCommitParts),
+    ),
   };
 }
 

@@ -80,7 +80,10 @@ export function incidentPage(status: Partial<StackStatus>, records = ROLLOUTS): 
   );
 }
 
-/** A stack that is rolled back and has a hot-fix, while its fix waits for a window. */
+/**
+ * A stack that is rolled back and has a hot-fix, while the commit that fixes the failure waits for a
+ * window.
+ */
 export function rolledBackPage(): PageDocument {
   return incidentPage({
     tip: FIX,

@@ -59,7 +59,7 @@ export async function openPage(
   options: BrowserContextOptions & { readonly timing?: Partial<HubLimits> } = {},
 ): Promise<OpenPage> {
   const { timing = { coalesceMs: 20 }, ...contextOptions } = options;
-  const served = await servePage(document, timing);
+  const servedPage = await servePage(document, timing);
   const isReusable = Object.keys(contextOptions).length === 0;
   const page =
     (isReusable ? await takeIdleTab(browser) : undefined) ??
@@ -69,7 +69,7 @@ export async function openPage(
     if (["error", "warning"].includes(message.type())) consoleErrors.push(message.text());
   });
   page.on("pageerror", (error) => consoleErrors.push(error.message));
-  const url = `http://127.0.0.1:${served.port()}/`;
+  const url = `http://127.0.0.1:${servedPage.port()}/`;
   await page.goto(url);
   if (contextOptions.javaScriptEnabled !== false) {
     await page.waitForSelector('[data-connection="live"]');
@@ -78,7 +78,7 @@ export async function openPage(
     page,
     url,
     consoleErrors,
-    ...served,
+    ...servedPage,
     async close() {
       if (isReusable) {
         await page.goto("about:blank");
@@ -86,7 +86,7 @@ export async function openPage(
       } else {
         await page.close();
       }
-      await served.stopServer();
+      await servedPage.stopServer();
     },
   };
 }

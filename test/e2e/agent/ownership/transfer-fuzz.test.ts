@@ -14,7 +14,7 @@ import {
   checkCase,
   findLeftovers,
 } from "../../../support/transfer/case-check.ts";
-import { DEFINITIONS } from "../../../support/transfer/crds.ts";
+import { FUZZ_CRDS } from "../../../support/transfer/crds.ts";
 import {
   ALLOWED_MANAGER,
   createInitialObject,
@@ -194,7 +194,7 @@ let kindsInstalled: Promise<unknown> | undefined;
 
 async function installCrds(): Promise<void> {
   kindsInstalled ??= Promise.all(
-    DEFINITIONS.map(async (definition) => {
+    FUZZ_CRDS.map(async (definition) => {
       const live = await admin().apply(definition, { as: "definer", force: true });
       await eventually("the kinds are served", async () => {
         const liveDefinition = await admin().get(targetOf(live));

@@ -13,60 +13,70 @@ import {
   type SimEnvironment,
 } from "../environment.ts";
 import type { SimClock } from "../sim-clock.ts";
-import type { IncidentJudge } from "./judge.ts";
+import type { IncidentChecker } from "./incident-checker.ts";
 import type { Policy } from "./policy.ts";
 import { readRecords, readRollback, writeRollback } from "./stored-state.ts";
 
-interface Parts {
+interface OnCallOptions {
   readonly policy: Policy;
-  readonly judge: IncidentJudge;
+  readonly incidentChecker: IncidentChecker;
   readonly clock: SimClock;
   readonly violations: string[];
-  /** Runs passes and operators until the condition holds, for at most `rounds`. @returns whether it does. */
+  /** Runs passes and operators for at most `rounds` rounds. Returns whether `isDone` became true. */
   readonly runUntil: (isDone: () => boolean, rounds?: number) => Promise<boolean>;
 }
 
 /** The user who rolls back, resumes and hot-fixes. */
 export class OnCall {
   readonly #environment: SimEnvironment;
-  readonly #parts: Parts;
+  readonly #options: OnCallOptions;
   #hotfixCount = 0;
 
-  constructor(environment: SimEnvironment, parts: Parts) {
+  constructor(environment: SimEnvironment, options: OnCallOptions) {
     this.#environment = environment;
-    this.#parts = parts;
+    this.#options = options;
   }
 
   actRandomly(): void {
     const roll = this.#environment.random.int(10);
     if (roll < 3) this.#rollBack();
     else if (roll < 5) this.#resume();
-    else if (roll < 7) this.#commitElsewhere();
+    else if (roll < 7) this.#commitUnrelatedChange();
     else this.#hotfix();
   }
 
-  /** Ends a rollback that the tip cannot end, because the tip is what it left. */
+  /**
+   * Resumes the stack if the tip has the content that was rolled back. Such a tip does not end the
+   * rollback, so the stack would never get in sync.
+   */
   resumeIfStuck(): void {
     const { commits, server } = this.#environment;
     const { from, seen } = readRollback(server) ?? {};
-    const left = commits.filter(({ revision }) => revision === from || revision === seen?.commit);
-    if (left.some(({ content }) => content === commits.at(-1)?.content)) this.#resume();
+    const rolledBackCommits = commits.filter(
+      ({ revision }) => revision === from || revision === seen?.commit,
+    );
+    if (rolledBackCommits.some(({ content }) => content === commits.at(-1)?.content)) {
+      this.#resume();
+    }
   }
 
-  /** Starts from a stack in sync and has no faults, so the agent must also make progress. */
-  async drill(): Promise<void> {
-    const { judge } = this.#parts;
-    judge.isCalm = true;
-    if (this.#environment.random.chance(0.7)) await this.#drillRollback();
-    else await this.#drillHotfix();
-    judge.isCalm = false;
+  /**
+   * Runs one rollback or hot-fix without faults, starting from a stack in sync. Nothing can excuse a
+   * delay, so it also checks that the agent finishes.
+   */
+  async runFaultFreeIncident(): Promise<void> {
+    const { incidentChecker } = this.#options;
+    incidentChecker.isFaultFree = true;
+    if (this.#environment.random.chance(0.7)) await this.#runRollbackIncident();
+    else await this.#runHotfixIncident();
+    incidentChecker.isFaultFree = false;
   }
 
-  async #drillRollback(): Promise<void> {
+  async #runRollbackIncident(): Promise<void> {
     const environment = this.#environment;
     const { commits, random, server } = environment;
-    const { policy, runUntil, violations } = this.#parts;
-    const good = commits.slice(-1);
+    const { policy, runUntil, violations } = this.#options;
+    const goodCommits = commits.slice(-1);
     const isBroken = random.chance(policy.rollsBack ? 0.8 : 0.4);
     addCommit(environment, { isSatisfiable: true, isHealthy: true, isBroken });
     await runUntil(() => readRecords(server).length > 1, 10);
@@ -78,27 +88,29 @@ export class OnCall {
     } else await runUntil(() => false, random.int(5));
     this.#rollBack();
     if (readRollback(server) === undefined) return;
-    if (random.chance(0.5)) this.#commitElsewhere();
-    // A range may exclude the newer versions, and an orphan that is kept may need them.
-    const specs = good[0]?.specs ?? [];
+    if (random.chance(0.5)) this.#commitUnrelatedChange();
+    // A rollback may be blocked for good reason: a range gate may exclude the newer running versions,
+    // and an orphan that is not pruned may still need them.
+    const specs = goodCommits[0]?.specs ?? [];
     const mayBeBlocked =
       specs.some((spec) => spec?.edges.some(({ gate }) => gate === "range")) ||
       server.objects.some((each) => isMember(each) && specs[each.identity.index] === undefined);
-    const isBack = await runUntil(
-      () => server.objects.every((each) => matchesGit({ ...environment, commits: good }, each)),
+    const isRolledBack = await runUntil(
+      () =>
+        server.objects.every((each) => matchesGit({ ...environment, commits: goodCommits }, each)),
       mayBeBlocked ? 4 : undefined,
     );
-    if (!isBack && !mayBeBlocked) violations.push("a rollback does not finish");
+    if (!isRolledBack && !mayBeBlocked) violations.push("a rollback does not finish");
   }
 
-  async #drillHotfix(): Promise<void> {
+  async #runHotfixIncident(): Promise<void> {
     const environment = this.#environment;
     this.#hotfix();
     const { objects } = environment.server;
     if (
-      !(await this.#parts.runUntil(() => objects.every((each) => matchesGit(environment, each))))
+      !(await this.#options.runUntil(() => objects.every((each) => matchesGit(environment, each))))
     ) {
-      this.#parts.violations.push("a hot-fix is not reverted after its end");
+      this.#options.violations.push("a hot-fix is not reverted after its end");
     }
   }
 
@@ -109,25 +121,26 @@ export class OnCall {
       records: readRecords(server),
       current: readRollback(server),
       reason: "",
-      nowMs: this.#parts.clock.now(),
+      nowMs: this.#options.clock.now(),
     });
     if (choice.kind !== "chosen") return;
     trace(() => `a user rolls back to ${choice.rollback.to.slice(0, 6)}`);
-    this.#store(choice.rollback);
+    this.#storeRollback(choice.rollback);
   }
 
   #resume(): void {
     if (readRollback(this.#environment.server) === undefined) return;
     this.#environment.trace(() => "a user resumes");
-    this.#store(undefined);
+    this.#storeRollback(undefined);
   }
 
-  #store(rollback: StoredRollback | undefined): void {
+  #storeRollback(rollback: StoredRollback | undefined): void {
     writeRollback(this.#environment.server, rollback);
-    this.#parts.judge.onRequest(rollback);
+    this.#options.incidentChecker.onRollbackRequest(rollback);
   }
 
-  #commitElsewhere(): void {
+  /** Adds a commit that leaves the stack's manifests as they are. */
+  #commitUnrelatedChange(): void {
     const tip = this.#environment.commits.at(-1);
     if (tip !== undefined) pushCommit(this.#environment, tip);
   }
@@ -138,12 +151,12 @@ export class OnCall {
     const { live, identity } = object;
     if (live === undefined || !isMember(object) || isTerminating(live)) return;
     this.#hotfixCount += 1;
-    const until = formatTime(this.#parts.clock.now() + 20_000 + random.int(60_000));
+    const until = formatTime(this.#options.clock.now() + 20_000 + random.int(60_000));
     const config = `hotfix-${this.#hotfixCount}`;
     const annotations = { "lockstep.dev/hotfix": `${until} ${config}` };
     server.put(object, editObject(live, "kubectl-annotate", { metadata: { annotations } }));
     server.edit(object, editConfig(identity, config));
-    this.#parts.judge.hotfixes.set(object, {
+    this.#options.incidentChecker.hotfixes.set(object, {
       uid: uidOf(live),
       config,
       untilMs: Date.parse(until),

@@ -4,6 +4,7 @@ import type { Random } from "../random.ts";
 export interface Policy {
   readonly window: "allow" | "deny" | undefined;
   readonly allowsOverride: boolean;
+  /** The value of `onFailure.rollback`. */
   readonly rollsBack: boolean;
 }
 
@@ -17,7 +18,7 @@ export function drawPolicy(random: Random): Policy {
   };
 }
 
-/** The stack's keys for the policy. */
+/** The stack's configuration for the policy. */
 export function settingsOf({ window, allowsOverride, rollsBack }: Policy): object {
   const schedule = `${window === "allow" ? "*" : "1-59"}/2 * * * *`;
   return {
@@ -27,6 +28,7 @@ export function settingsOf({ window, allowsOverride, rollsBack }: Policy): objec
   };
 }
 
+/** Whether the policy's window lets the rollout of a commit with this message begin at `atMs`. */
 export function mayBegin(policy: Policy, message: string, atMs: number): boolean {
   return (
     policy.window === undefined ||

@@ -1,5 +1,5 @@
-# One fake node becomes Ready as soon as kwok sees it, and stays so: the controller manager is
-# started with a grace period that no test outlives.
+# One fake node becomes Ready as soon as kwok sees it. It stays Ready without heartbeats, because the
+# controller manager's grace period for nodes is longer than any test.
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -1,12 +1,12 @@
-# What a pod does is decided by its images' tags and by annotations on it:
+# A pod's image tags and annotations decide how it behaves:
 #
 #   tag broken-…   ImagePullBackOff, never starts
 #   tag crash-…    CrashLoopBackOff
-#   tag fail-…     of a Job's pod: ends as Failed
-#   test.lockstep.dev/ready-after: 2s       Ready so long after it was bound (else 150 ms)
+#   tag fail-…     a Job's pod ends as Failed
+#   test.lockstep.dev/ready-after: 2s       the delay from scheduling to Ready (default 150 ms)
 #   test.lockstep.dev/ready: never          runs, but never becomes Ready
-#   test.lockstep.dev/completes-after: 2s   a Job's pod ends so long after it became Ready (else 200 ms)
-#   test.lockstep.dev/stops-after: 5s       is gone so long after its deletion (else 50 ms)
+#   test.lockstep.dev/completes-after: 2s   for a Job's pod, the delay from Ready to its end (default 200 ms)
+#   test.lockstep.dev/stops-after: 5s       the delay from deletion to removal (default 50 ms)
 apiVersion: kwok.x-k8s.io/v1alpha1
 kind: Stage
 metadata:

@@ -6,7 +6,7 @@ import type { Observation } from "./observation.ts";
 export interface CheckInput {
   readonly history: History;
   readonly requests: readonly AgentRequest[];
-  /** The revisions that foreign edits produced. */
+  /** The resourceVersions that foreign edits produced. */
   readonly foreignRevisions: ReadonlySet<number>;
   /** For each commit, the names of each object's lockstep targets. */
   readonly commits: ReadonlyMap<string, ReadonlyMap<string, readonly string[]>>;
@@ -138,7 +138,8 @@ function mustSettle(
 function checkDowngrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
   const newestFirst = [...input.commits].toReversed();
-  // A revert carries an old commit, whose edge may be gone in the commit that the dependent has by now.
+  // Uses the edges of the newer of two commits: the dependent's, and the one in the checked write. A
+  // revert writes an old commit, whose edge a later commit may have removed.
   function targetsInGit(name: string, commit: string | undefined): readonly string[] {
     return newestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? [];
   }

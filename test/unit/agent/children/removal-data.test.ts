@@ -6,7 +6,7 @@ import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts
 import type { Renderer } from "../../../../src/ports/renderer.ts";
 import {
   CLAIM,
-  CONFIRMATION,
+  CONFIRM_PRUNE_COMMIT_MESSAGE,
   child,
   live,
   PARENT,
@@ -80,13 +80,16 @@ describe("removing a child", () => {
     expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(
       /\/shop\/db holds data.*Prune: db".*--stack prod /,
     );
-    await agent.push({}, CONFIRMATION);
+    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
   test("is not confirmed by an earlier commit", async () => {
     const agent = await runChart(CLAIM);
-    const earlier = await agent.push({ "db/a.yaml": configMapText("db", "2") }, CONFIRMATION);
+    const earlier = await agent.push(
+      { "db/a.yaml": configMapText("db", "2") },
+      CONFIRM_PRUNE_COMMIT_MESSAGE,
+    );
     await agent.editState("db", { confirmedPrune: earlier });
     await agent.editState("prod", { confirmedPrune: earlier });
     await agent.push(WITHOUT_DB);
@@ -110,7 +113,7 @@ describe("the generated password of a removed child", () => {
     const agent = await runChart(data);
     const password = live(agent, SECRET)["data"];
     expect(STATE.filter(agent.has)).toEqual(STATE);
-    await agent.push(WITHOUT_DB, CONFIRMATION);
+    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect([...STATE, "ConfigMap/shop/db"].filter(agent.has)).toEqual([]);
     await agent.restart(child("db"));
     expect(live(agent, SECRET)["data"]).toEqual(password);
@@ -123,10 +126,10 @@ describe("the generated password of a removed child", () => {
   ])("stays with the claims if a new %s replaced the child before", async (_, changes) => {
     const agent = await runChart(statefulSet("Retain"));
     const password = live(agent, SECRET)["data"];
-    await agent.push(changes, CONFIRMATION);
+    await agent.push(changes, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
     await agent.restart(WITHOUT_DB);
-    await agent.push({}, CONFIRMATION);
+    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(STATE.filter(agent.has)).toEqual([]);
     await agent.push(child("db"));
     expect(live(agent, SECRET)["data"]).toEqual(password);
@@ -149,7 +152,7 @@ describe("the generated password of a removed child", () => {
       }
       if (line === `delete ${SECRET}`) throw new ClusterError("unreachable", "down");
     };
-    await agent.push(WITHOUT_DB, CONFIRMATION);
+    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
     await agent.uninstall();
     agent.cluster.onRequest = () => undefined;
@@ -163,13 +166,13 @@ describe("the generated password of a removed child", () => {
     ["its data is deleted too", statefulSet("Delete")],
   ])("is deleted if %s", async (_, data) => {
     const agent = await runChart(data);
-    await agent.push(WITHOUT_DB, CONFIRMATION);
+    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect([SECRET, ...STATE].filter(agent.has)).toEqual([]);
   });
 
   test("is not left in the inputs Secret, where a later parent of the same name could read it", async () => {
     const agent = await runChart(CLAIM, { ...child("team", PARENT), ...child("db", {}, "team") });
-    await agent.push({ "clusters/prod/team.yaml": null }, CONFIRMATION);
+    await agent.push({ "clusters/prod/team.yaml": null }, CONFIRM_PRUNE_COMMIT_MESSAGE);
     const left = [...agent.cluster.objects.keys()].filter((key) => key.includes("/agents/"));
     expect(left.filter((key) => !key.includes("lockstep-prod"))).toEqual([]);
   });
@@ -192,7 +195,7 @@ describe("a child that stays declared", () => {
     await agent.restart();
     expect([STATEFUL_SET, "ConfigMap/shop/db"].every(agent.has)).toBe(true);
     expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(/holds data.*Prune: db".*--stack db /);
-    await agent.push({}, CONFIRMATION);
+    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
 
@@ -219,7 +222,7 @@ describe("a child that stays declared", () => {
     agent.repository("other").commit({ "a.yaml": configMapText("db", "1") });
     await agent.push(
       child("db", { source: { url: "https://git.example/team/other" } }),
-      CONFIRMATION,
+      CONFIRM_PRUNE_COMMIT_MESSAGE,
     );
     agent.repository("other").commit({ "README.md": "" });
     await agent.clock.advance(10_000);
@@ -236,7 +239,10 @@ describe("a child that stays declared", () => {
   test("prunes as usual while a claim that it left behind is kept", async () => {
     const agent = await runDatabase({ ...child("db"), "db/claim.yaml": CLAIM });
     const files = { "x/x.yaml": configMapText("x", "1"), "x/z.yaml": configMapText("z", "1") };
-    await agent.push({ ...child("db", { source: { path: "x" } }), ...files }, CONFIRMATION);
+    await agent.push(
+      { ...child("db", { source: { path: "x" } }), ...files },
+      CONFIRM_PRUNE_COMMIT_MESSAGE,
+    );
     await agent.push({ "x/z.yaml": null });
     expect(agent.statusOf("db")?.orphans).toMatchObject([{ action: "keep" }]);
     expect(agent.deletes()).toEqual(["ConfigMap/shop/db", "ConfigMap/shop/z"]);

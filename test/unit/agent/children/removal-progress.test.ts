@@ -4,7 +4,7 @@ import { ClusterError, SourceError } from "../../../../src/core/model/base/error
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   CLAIM,
-  CONFIRMATION,
+  CONFIRM_PRUNE_COMMIT_MESSAGE,
   child,
   live,
   PARENT,
@@ -52,7 +52,7 @@ describe("after a failover", () => {
     leader.cluster.onRequest = (line) => {
       if (line === request) throw new ClusterError("unreachable", "down");
     };
-    await leader.push(WITHOUT_DB, CONFIRMATION);
+    await leader.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(leader.cluster.requests).toContain(request);
     expect([leader, standby].map((each) => each.statusOf("prod")?.inSync)).toEqual([false, false]);
     await failOver();
@@ -195,7 +195,7 @@ describe("a removal", () => {
   test("is undone by a revert, which takes back the released objects", async () => {
     const agent = await runParent({ ...child("db"), "db/claim.yaml": CLAIM });
     const uid = uidOf(live(agent, CLAIM_ID));
-    await agent.push(WITHOUT_DB, CONFIRMATION);
+    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     await agent.push(child("db"), "Revert");
     const claim = live(agent, CLAIM_ID);
     expect([uidOf(claim), labelOf(claim, "lockstep.dev/stack")]).toEqual([uid, "db"]);

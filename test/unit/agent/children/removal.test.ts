@@ -4,7 +4,7 @@ import { type JsonObject, objectAt } from "../../../../src/core/model/object/jso
 import { labelOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import {
   CLAIM,
-  CONFIRMATION,
+  CONFIRM_PRUNE_COMMIT_MESSAGE,
   child,
   live,
   PARENT,
@@ -317,7 +317,7 @@ describe("the prune limit of a parent", () => {
     await agent.push(apps(text));
     expect(agent.deletes()).toEqual([]);
     expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(/4 objects of \d.*Prune: prod"/);
-    await agent.push({}, CONFIRMATION);
+    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.deletes().filter((id) => id.endsWith("/a"))).toHaveLength(4);
   });
 
@@ -342,7 +342,7 @@ describe("the prune limit of a parent", () => {
     expect(agent.statusOf("a")?.orphans[0]?.reason).toContain(
       "PersistentVolumeClaim/a/data holds data",
     );
-    await agent.push({}, CONFIRMATION);
+    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
   });
 });

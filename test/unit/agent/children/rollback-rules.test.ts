@@ -4,7 +4,12 @@ import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-tar
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../../src/core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../../../src/core/plan/inventory/stored-status.ts";
-import { CLAIM, CONFIRMATION, child, live } from "../../../support/agent/child-removal.ts";
+import {
+  CLAIM,
+  CONFIRM_PRUNE_COMMIT_MESSAGE,
+  child,
+  live,
+} from "../../../support/agent/child-removal.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
@@ -47,7 +52,7 @@ test("a rollback removes a new child, unless it has data or such a child needs i
 
 test("a trailer of the commit that a rollback returns to confirms no prune", async () => {
   const parent = await runParent(child("web"));
-  await parent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRMATION);
+  await parent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRM_PRUNE_COMMIT_MESSAGE);
   const names = Array.from({ length: 11 }, (_, at) => "abcdefghijk"[at] ?? "");
   await parent.push(
     Object.fromEntries(names.map((each) => [`web/x${each}.yaml`, configMapText(each, "1")])),

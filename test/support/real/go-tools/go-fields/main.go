@@ -1,4 +1,4 @@
-// Prints, as JSON, what OpenAPI does not say of the fields of Kubernetes' types: whether a field is a pointer, whether
+// Prints, as JSON, facts about the fields of Kubernetes types that OpenAPI lacks: whether a field is a pointer, whether
 // its zero value is left out, and the name of its Go type. Used by `npm run type-table`.
 package main
 
@@ -28,12 +28,12 @@ type fieldFacts struct {
 }
 
 func main() {
-	known := runtime.NewScheme()
-	utilruntime.Must(scheme.AddToScheme(known))
-	utilruntime.Must(apiextensions.AddToScheme(known))
-	utilruntime.Must(apiregistration.AddToScheme(known))
+	knownTypes := runtime.NewScheme()
+	utilruntime.Must(scheme.AddToScheme(knownTypes))
+	utilruntime.Must(apiextensions.AddToScheme(knownTypes))
+	utilruntime.Must(apiregistration.AddToScheme(knownTypes))
 	facts := map[string][]fieldFacts{}
-	for _, goType := range known.AllKnownTypes() {
+	for _, goType := range knownTypes.AllKnownTypes() {
 		visit(goType, facts)
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(facts); err != nil {
@@ -72,17 +72,17 @@ func fieldsOf(goType reflect.Type, facts map[string][]fieldFacts) []fieldFacts {
 			fields = append(fields, fieldsOf(field.Type, facts)...)
 			continue
 		}
-		held := field.Type
-		isPointer := held.Kind() == reflect.Pointer
+		valueType := field.Type
+		isPointer := valueType.Kind() == reflect.Pointer
 		if isPointer {
-			held = held.Elem()
+			valueType = valueType.Elem()
 		}
-		visit(held, facts)
+		visit(valueType, facts)
 		fields = append(fields, fieldFacts{
 			Name:      name,
-			GoType:    held.String(),
+			GoType:    valueType.String(),
 			Pointer:   isPointer,
-			Kind:      held.Kind().String(),
+			Kind:      valueType.Kind().String(),
 			OmitEmpty: hasOption(options, "omitempty"),
 			OmitZero:  hasOption(options, "omitzero"),
 		})

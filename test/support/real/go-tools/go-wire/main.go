@@ -1,5 +1,5 @@
 // Prints, as JSON, the field numbers that Kubernetes' types have in Protocol Buffers. Used by `npm run wire-table`.
-// A row is `NUMBER:NAME` for each field; a field of a struct that JSON writes in place is `NUMBER:>TYPE`.
+// A row is `NUMBER:NAME` for each field; an embedded struct, whose fields JSON inlines, is `NUMBER:>TYPE`.
 package main
 
 import (
@@ -15,10 +15,10 @@ import (
 )
 
 func main() {
-	known := runtime.NewScheme()
-	utilruntime.Must(scheme.AddToScheme(known))
+	knownTypes := runtime.NewScheme()
+	utilruntime.Must(scheme.AddToScheme(knownTypes))
 	rows := map[string]string{}
-	for _, goType := range known.AllKnownTypes() {
+	for _, goType := range knownTypes.AllKnownTypes() {
 		visit(goType, rows)
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(rows); err != nil {
@@ -50,11 +50,11 @@ func visit(goType reflect.Type, rows map[string]string) {
 			continue
 		}
 		visit(field.Type, rows)
-		shown, _, _ := strings.Cut(field.Tag.Get("json"), ",")
-		if shown == "" {
-			shown = ">" + openAPIName(field.Type)
+		jsonName, _, _ := strings.Cut(field.Tag.Get("json"), ",")
+		if jsonName == "" {
+			jsonName = ">" + openAPIName(field.Type)
 		}
-		fields = append(fields, parts[1]+":"+shown)
+		fields = append(fields, parts[1]+":"+jsonName)
 	}
 	rows[name] = strings.Join(fields, " ")
 }
