@@ -13,7 +13,7 @@ function open(data: JsonObject): ContentKeys {
 
 const K1 = { k1: randomBytes(32).toString("base64") };
 const K2 = { k2: randomBytes(32).toString("base64") };
-const KEYS = open(K1);
+const KEY_RING = open(K1);
 
 function secret(data: Readonly<Record<string, string>>, overrides: JsonObject = {}): JsonObject {
   const encoded = Object.entries(data).map(([key, text]) => [key, base64(text)] as const);
@@ -60,8 +60,8 @@ describe("the content digest", () => {
       { kind: "ConfigMap" },
     ],
   ])("changes with %s", (_what, one, other) => {
-    expect(KEYS.digest(one)).not.toBe(KEYS.digest(other));
-    expect(KEYS.isSame(one, KEYS.digest(other))).toBe(false);
+    expect(KEY_RING.digest(one)).not.toBe(KEY_RING.digest(other));
+    expect(KEY_RING.isSame(one, KEY_RING.digest(other))).toBe(false);
   });
 
   test.each<[string, JsonObject, JsonObject]>([
@@ -74,8 +74,8 @@ describe("the content digest", () => {
     ],
     ["an omitted default type", secret({ a: "b" }), { kind: "Secret", data: { a: base64("b") } }],
     ["empty data", { kind: "ConfigMap" }, { kind: "ConfigMap", data: {} }],
-  ])("ignores %s", (_what, one, other) => {
-    expect(KEYS.digest(one)).toBe(KEYS.digest(other));
+  ])("the content digest ignores %s", (_what, one, other) => {
+    expect(KEY_RING.digest(one)).toBe(KEY_RING.digest(other));
   });
 
   test("differs for different contents, and ignores the order of keys", () => {
@@ -83,9 +83,9 @@ describe("the content digest", () => {
     assert(
       property(data, data, (one, other) => {
         const reversed = Object.fromEntries(Object.entries(one).toReversed());
-        expect(KEYS.digest(secret(reversed))).toBe(KEYS.digest(secret(one)));
+        expect(KEY_RING.digest(secret(reversed))).toBe(KEY_RING.digest(secret(one)));
         const isSame = JSON.stringify(sorted(one)) === JSON.stringify(sorted(other));
-        expect(KEYS.digest(secret(one)) === KEYS.digest(secret(other))).toBe(isSame);
+        expect(KEY_RING.digest(secret(one)) === KEY_RING.digest(secret(other))).toBe(isSame);
       }),
       { numRuns: 300 },
     );
@@ -99,14 +99,14 @@ function sorted(data: Readonly<Record<string, string>>): readonly (readonly [str
 describe("the key ring", () => {
   test("verifies digests of an older key, and creates new ones with the newest key", () => {
     const bothKeys = open({ ...K1, ...K2 });
-    expect(bothKeys.isSame(BASE_SECRET, KEYS.digest(BASE_SECRET))).toBe(true);
-    expect(bothKeys.isSame(secret({ a: "c" }), KEYS.digest(BASE_SECRET))).toBe(false);
+    expect(bothKeys.isSame(BASE_SECRET, KEY_RING.digest(BASE_SECRET))).toBe(true);
+    expect(bothKeys.isSame(secret({ a: "c" }), KEY_RING.digest(BASE_SECRET))).toBe(false);
     expect(bothKeys.digest(BASE_SECRET)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
   test("does not recognize a digest of a different key with the same name", () => {
     const regeneratedKeys = open({ k1: randomBytes(32).toString("base64") });
-    expect(regeneratedKeys.isSame(BASE_SECRET, KEYS.digest(BASE_SECRET))).toBeUndefined();
+    expect(regeneratedKeys.isSame(BASE_SECRET, KEY_RING.digest(BASE_SECRET))).toBeUndefined();
   });
 
   test("k10 is newer than k9", () => {

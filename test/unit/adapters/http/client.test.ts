@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { ClientClosedError, HttpClient } from "../../../../src/adapters/http/client.ts";
 import { CaFileError } from "../../../../src/adapters/http/connections.ts";
 
-const GET = { method: "GET", headers: {}, signal: new AbortController().signal } as const;
+const GET_REQUEST = { method: "GET", headers: {}, signal: new AbortController().signal } as const;
 
 test("a redirect is followed only with followRedirect, and gets its target's headers", async () => {
   const target = await serve((request, response) => response.end(request.headers["x-host"]));
@@ -15,10 +15,10 @@ test("a redirect is followed only with followRedirect, and gets its target's hea
     response.writeHead(307, { location: target.href }).end(),
   );
   const client = openClient();
-  expect((await client.send({ ...GET, url })).status).toBe(307);
+  expect((await client.send({ ...GET_REQUEST, url })).status).toBe(307);
 
   const response = await client.send({
-    ...GET,
+    ...GET_REQUEST,
     url,
     headers: async ({ host }) => ({ "x-host": host }),
     async followRedirect(each) {
@@ -33,8 +33,8 @@ test("a redirect is followed only with followRedirect, and gets its target's hea
 test("a body may reach the size limit, but not exceed it", async () => {
   const url = await serve((_, response) => response.end("12345"));
   const client = openClient();
-  expect(String(await (await client.send({ ...GET, url })).read(5))).toBe("12345");
-  expect(await (await client.send({ ...GET, url })).read(4)).toBeUndefined();
+  expect(String(await (await client.send({ ...GET_REQUEST, url })).read(5))).toBe("12345");
+  expect(await (await client.send({ ...GET_REQUEST, url })).read(4)).toBeUndefined();
 });
 
 test("a CA file that was missing is read again for the next request", async () => {
@@ -42,17 +42,17 @@ test("a CA file that was missing is read again for the next request", async () =
   onTestFinished(async () => await rm(folder, { recursive: true }));
   const url = await serve((_, response) => response.end());
   const client = openClient(join(folder, "ca.pem"));
-  await expect(client.send({ ...GET, url })).rejects.toThrow(CaFileError);
+  await expect(client.send({ ...GET_REQUEST, url })).rejects.toThrow(CaFileError);
   await writeFile(join(folder, "ca.pem"), "");
-  expect((await client.send({ ...GET, url })).status).toBe(200);
+  expect((await client.send({ ...GET_REQUEST, url })).status).toBe(200);
 });
 
 test("closing aborts an unread body and rejects later requests", async () => {
   const url = await serve((_, response) => response.write("unfinished"));
   const client = openClient();
-  await client.send({ ...GET, url });
+  await client.send({ ...GET_REQUEST, url });
   await client.close();
-  await expect(client.send({ ...GET, url })).rejects.toThrow(ClientClosedError);
+  await expect(client.send({ ...GET_REQUEST, url })).rejects.toThrow(ClientClosedError);
 });
 
 function openClient(caFile?: string): HttpClient {

@@ -2,9 +2,9 @@ import { describe, expect, test } from "vitest";
 import { RemoteAccess } from "../../../../src/adapters/render/remote/access.ts";
 import { checkHostPattern } from "../../../../src/core/config/values/network.ts";
 
-/** An address for documentation, which counts as public. */
-const PUBLIC = "203.0.113.7";
-const CHARTS = new URL("https://charts.example.org");
+/** An address from the range reserved for documentation (RFC 5737), which counts as public. */
+const PUBLIC_ADDRESS = "203.0.113.7";
+const CHARTS_URL = new URL("https://charts.example.org");
 
 /** Access to these hosts, where every name resolves to `addresses`. It opens no connection. */
 function accessTo(hosts: string, ...addresses: readonly string[]): RemoteAccess {
@@ -26,7 +26,7 @@ test.each(["*example.org", "a.*.org", "*.*.org", "*.", "**", "*.0.0.1", "*:0", "
   },
 );
 
-describe("wildcards", () => {
+describe("wildcards in allowHosts", () => {
   test.each([
     ["*.Example.org", "https://a.example.org", true],
     ["*.example.org", "https://a.b.example.org.:8443", true],
@@ -38,13 +38,13 @@ describe("wildcards", () => {
     ["*.example.org:443", "https://a.example.org", true],
     ["*.example.org:443", "http://a.example.org", false],
     ["*", "https://example.org", true],
-    ["*", `https://${PUBLIC}`, true],
+    ["*", `https://${PUBLIC_ADDRESS}`, true],
     ["*", "https://localhost.", false],
     ["*", "https://a.localhost", false],
     ["*", "https://0x7f.1", false],
     ["*", "https://[::ffff:10.0.0.1]", false],
     ["* 10.0.0.1", "https://10.0.0.1", true],
-  ])("%s allows %s: %s", (hosts, url, expected) => {
+  ])("the allowHosts entry %s allows %s: %s", (hosts, url, expected) => {
     expect(accessTo(hosts).allows(new URL(url))).toBe(expected);
   });
 
@@ -54,25 +54,25 @@ describe("wildcards", () => {
   ])("reject a name that also resolves to %s", async (address) => {
     for (const route of ["direct", "proxy"] as const) {
       await expect(
-        accessTo("*", PUBLIC, address).checkAddresses(CHARTS, route),
+        accessTo("*", PUBLIC_ADDRESS, address).checkAddresses(CHARTS_URL, route),
       ).rejects.toMatchObject({ code: "forbidden" });
     }
   });
 
-  test.each([PUBLIC, "172.32.0.1", "2001:db8::1"])("pin a name to %s", async (address) => {
-    expect(await accessTo("*", address).checkAddresses(CHARTS, "direct")).toMatchObject([
+  test.each([PUBLIC_ADDRESS, "172.32.0.1", "2001:db8::1"])("pin a name to %s", async (address) => {
+    expect(await accessTo("*", address).checkAddresses(CHARTS_URL, "direct")).toMatchObject([
       { address },
     ]);
   });
 
   test("do not restrict a host that is also listed by name", async () => {
     const access = accessTo("* charts.example.org", "10.0.0.1");
-    expect(await access.checkAddresses(CHARTS, "direct")).toBeUndefined();
+    expect(await access.checkAddresses(CHARTS_URL, "direct")).toBeUndefined();
   });
 
-  test("leave a name that does not resolve only to a proxy", async () => {
-    expect(await accessTo("*").checkAddresses(CHARTS, "proxy")).toBeUndefined();
-    await expect(accessTo("*").checkAddresses(CHARTS, "direct")).rejects.toMatchObject({
+  test("allow a name that does not resolve only if the request goes through a proxy", async () => {
+    expect(await accessTo("*").checkAddresses(CHARTS_URL, "proxy")).toBeUndefined();
+    await expect(accessTo("*").checkAddresses(CHARTS_URL, "direct")).rejects.toMatchObject({
       code: "unreachable",
     });
   });
@@ -99,7 +99,7 @@ describe("public registries", () => {
     expect(accessTo("quay.io").allows(new URL("https://registry-1.docker.io"))).toBe(false);
   });
 
-  test("storage is allowed only over HTTPS, from its own registry and at a public address", async () => {
+  test("a registry's storage host is allowed only over HTTPS, from that registry and at a public address", async () => {
     const access = accessTo("registry.k8s.io ghcr.io", "10.0.0.1");
     const storage = new URL("https://us-west2-docker.pkg.dev");
     expect(access.allows(storage)).toBe(false);

@@ -10,9 +10,9 @@ import { archiveOf } from "../../../support/network/registry.ts";
 import { folderWith } from "../../../support/stack/render-stack.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
-const ALLOWED = [{ host: "127.0.0.1", port: undefined }];
+const ALLOWED_HOSTS = [{ host: "127.0.0.1", port: undefined }];
 
-async function open(
+async function openArtifactSource(
   host: string,
   fields: object = {},
   overrides: object = {},
@@ -27,7 +27,7 @@ async function open(
     token: undefined,
     httpsProxy: undefined,
     noProxy: undefined,
-    remotes: { allowHosts: ALLOWED, credentials: [] },
+    remotes: { allowHosts: ALLOWED_HOSTS, credentials: [] },
     ...overrides,
   };
   return openArtifactOrRepository({ url: ".", branch: "main", path: "app", artifact }, options, {});
@@ -35,7 +35,7 @@ async function open(
 
 test("lists the regular files under the stack's path", async () => {
   const files = { "app/a.yaml": "a", "app/link": { symlink: "a.yaml" }, "other/b.yaml": "b" };
-  const source = await open((await serve(registryOf(await archiveOf(files)))).host);
+  const source = await openArtifactSource((await serve(registryOf(await archiveOf(files)))).host);
   const tip = await source.findTip();
   expect(summarizeTree(await source.readTree(tip))).toEqual(["file app/a.yaml"]);
   expect(await source.findFile(tip, "other/b.yaml")).toMatchObject({ kind: "file" });
@@ -45,21 +45,21 @@ test("follows a moving tag, and reads earlier revisions after a restart during a
   let registry: RequestListener;
   const { host } = await serve((request, response) => registry(request, response));
   const options = { workDir: await folderWith({}) };
-  const source = await open(host, {}, options);
+  const source = await openArtifactSource(host, {}, options);
   const tips: string[] = [];
   for (const text of ["0", "1", "2"]) {
     registry = registryOf(await archiveOf({ "app/a": text }));
     tips.push(await source.findTip());
   }
   registry = (_, response) => response.writeHead(503).end();
-  const restarted = await open(host, {}, options);
+  const restarted = await openArtifactSource(host, {}, options);
   expect(await errorOf(restarted.findTip())).toMatch(/^unreachable: /);
   for (const [index, tip] of tips.entries()) {
     expect(await readFileAt(source, tip, "app/a")).toBe(String(index));
     expect(await readFileAt(restarted, tip, "app/a")).toBe(String(index));
   }
   const secretRef = { name: "other", namespace: "store" };
-  const other = await open(host, { secretRef }, options);
+  const other = await openArtifactSource(host, { secretRef }, options);
   expect(await errorOf(other.readTree(tips[0] ?? ""))).toMatch(/^unreachable: /);
 });
 
@@ -75,16 +75,20 @@ test("chooses the highest tag of a range from all pages", async () => {
     } else if (url.endsWith("?last=x")) response.end('{"tags":["1.10.0","2.0.0"]}');
     else registry(request, response);
   });
-  await (await open(host, { semver: ">=1.0.0, <2" })).findTip();
+  await (await openArtifactSource(host, { semver: ">=1.0.0, <2" })).findTip();
   expect(paths).toContain("/v2/team/config/manifests/1.10.0");
-  expect(await errorOf((await open(host, { semver: "3.x" })).findTip())).toContain(
+  expect(await errorOf((await openArtifactSource(host, { semver: "3.x" })).findTip())).toContain(
     "no tag matches",
   );
 });
 
 test("sends nothing to a host that is not allowed", async () => {
   const { host, authorizations } = await serve(registryOf(await archiveOf({ "app/a": "a" })));
-  const source = await open(host, {}, { remotes: { allowHosts: [], credentials: [] } });
+  const source = await openArtifactSource(
+    host,
+    {},
+    { remotes: { allowHosts: [], credentials: [] } },
+  );
   expect(await errorOf(source.findTip())).toContain("in the stack's source.allowHosts");
   expect(authorizations).toEqual([]);
 });
@@ -100,6 +104,6 @@ test.each([
   ["invalid artifact archive", Buffer.from("plain text"), {}],
   ["has no layer of the type text/plain", archiveWithPath("app/a"), { mediaType: "text/plain" }],
 ])("reports that %s", async (message, archive, fields) => {
-  const source = await open((await serve(registryOf(archive))).host, fields);
+  const source = await openArtifactSource((await serve(registryOf(archive))).host, fields);
   expect(await errorOf(source.findTip())).toContain(message);
 });

@@ -14,7 +14,7 @@ test.each([
 });
 
 test.each(["../base", "system:reader.yaml", "vendor/github.com/a/b", "logo@2x.png"])(
-  "%s is local",
+  "%s is a local reference",
   (entry) => {
     expect(isRemote(entry)).toBe(false);
   },

@@ -9,22 +9,25 @@ test.each([
   [".", "app/values.yaml", true],
   ["other", "/app/values.yaml", true],
   ["other", "values.yaml", false],
-])("a published chart at %s with %s shares app/values.yaml: %s", async (path, file, isShared) => {
-  const { config } = openFakeStack().stack.setup;
-  const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
-  const other = {
-    ...config,
-    source: { ...config.source, path },
-    helm: { ...config.helm, chart, valuesFiles: [file] },
-  };
-  const files = await SharedFiles.read([], new FakeSource(), [other]);
-  expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
-});
+])(
+  "a stack at %s with helm.chart and the values file %s also reads app/values.yaml: %s",
+  async (path, file, isShared) => {
+    const { config } = openFakeStack().stack.setup;
+    const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
+    const other = {
+      ...config,
+      source: { ...config.source, path },
+      helm: { ...config.helm, chart, valuesFiles: [file] },
+    };
+    const files = await SharedFiles.read([], new FakeSource(), [other]);
+    expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
+  },
+);
 
 test.each([
   [".", false],
   ["apps/web", true],
-])("a parent at %s shares the chart of its child at apps/web: %s", async (path, isShared) => {
+])("a parent at %s also builds the chart of its child at apps/web: %s", async (path, isShared) => {
   const { config } = openFakeStack().stack.setup;
   const parent = { ...config, source: { ...config.source, path } };
   const child = {

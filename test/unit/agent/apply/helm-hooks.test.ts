@@ -14,8 +14,8 @@ import {
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 
-const ALWAYS = helmHook("pre-install,pre-upgrade");
-const OUT_OF_SYNC = { inSync: false };
+const PRE_INSTALL_AND_UPGRADE = helmHook("pre-install,pre-upgrade");
+const EXPECT_OUT_OF_SYNC = { inSync: false };
 const DEADLINE_MS = 600_000;
 const COMPLETE = { conditions: [{ type: "Complete", status: "True" }] };
 
@@ -33,22 +33,25 @@ function podUsing(name: string): JsonObject {
   };
 }
 
-describe("hooks that share a name", () => {
+describe("hooks that share a name with another object", () => {
   const temporary = helmHook("pre-install", "hook-succeeded");
 
-  test("a main object stands in for its hook, in time and without being deleted", async () => {
+  test("a non-hook object replaces the hook of the same name: it is applied before the hook Job, and not deleted", async () => {
     const stack = new FakeHookStack();
-    const hooks = [withMetadata(app(1), { annotations: temporary }), hookJob("setup", ALWAYS)];
+    const hooks = [
+      withMetadata(app(1), { annotations: temporary }),
+      hookJob("setup", PRE_INSTALL_AND_UPGRADE),
+    ];
     stack.commit(...hooks, app(1), secret("late", {}));
     expect(await stack.sync()).toEqual(["+configmaps/app", "+jobs/setup", "+secrets/late"]);
     expect(stack.find(app(1))).not.toHaveProperty(["metadata", "annotations", "helm.sh/hook"]);
   });
 
-  test("a Job gets the content of the hook for its event, and of the main object otherwise", async () => {
+  test("a hook Job reads the hook's copy of a ConfigMap during that hook's event, and the non-hook copy otherwise", async () => {
     const stack = new FakeHookStack();
     const hooks = [
       withMetadata(app(0), { annotations: helmHook("pre-install") }),
-      hookJob("migrate", ALWAYS, { pod: podUsing("app") }),
+      hookJob("migrate", PRE_INSTALL_AND_UPGRADE, { pod: podUsing("app") }),
     ];
     stack.commit(...hooks, app(1));
     expect(await stack.sync()).toEqual(expect.arrayContaining(["+jobs/migrate-pre"]));
@@ -61,14 +64,14 @@ describe("hooks that share a name", () => {
     expect(await stack.sync()).toEqual(["~configmaps/app", "+jobs/migrate"]);
   });
 
-  test("content that cannot be applied gets a warning", async () => {
+  test("a hook that differs from the non-hook object of the same name is not applied, and gets a warning", async () => {
     const stack = new FakeHookStack();
     stack.commit(withMetadata(app(0), { annotations: temporary }), app(1));
     expect(await stack.sync()).toEqual(["+configmaps/app"]);
     expect(JSON.stringify(stack.reconciler.status.lints)).toContain("differs from the main object");
   });
 
-  test("each of two Jobs runs for its own event", async () => {
+  test("two hook Jobs with one name each run for their own event", async () => {
     const stack = new FakeHookStack();
     const hooks = ["post-install", "pre-upgrade"].map((event) =>
       hookJob("migrate", helmHook(event)),
@@ -79,19 +82,19 @@ describe("hooks that share a name", () => {
     expect(await stack.sync()).toEqual(["+jobs/migrate-pre", "~configmaps/app"]);
   });
 
-  test("two support hooks become one that serves both events", async () => {
+  test("two hook Secrets with one name are merged into one that serves both events", async () => {
     const stack = new FakeHookStack();
     const hooks = [secret("login", helmHook("post-upgrade")), secret("login", temporary)];
-    stack.commit(...hooks, hookJob("setup", ALWAYS), app(1));
+    stack.commit(...hooks, hookJob("setup", PRE_INSTALL_AND_UPGRADE), app(1));
     expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
   });
 });
 
-describe("a post hook that the pods need", () => {
+describe("a post hook that a workload's pods need in order to become ready", () => {
   const migrate = hookJob("migrate", helmHook("post-install,post-upgrade"));
   const web = deployment("web");
 
-  test("starts on an install after 30 seconds without progress", async () => {
+  test("starts during an install once the workload has made no progress for 30 seconds", async () => {
     const stack = new FakeHookStack();
     stack.commit(web, migrate);
     await stack.passes(20);
@@ -120,7 +123,7 @@ describe("a post hook that the pods need", () => {
     expect(stack.writes()).toContain("+jobs/migrate");
   });
 
-  test("keeps waiting on an upgrade, and the status names the way out", async () => {
+  test("keeps waiting during an upgrade, and the status suggests helm.wait: false", async () => {
     const stack = new FakeHookStack();
     stack.commit(app(1));
     await stack.sync();
@@ -140,7 +143,7 @@ describe("a post hook that the pods need", () => {
   });
 
   test.each([
-    ["is Argo CD's", argoHook("PostSync")],
+    ["is an Argo CD hook", argoHook("PostSync")],
     [
       "names the workload",
       { ...helmHook("post-install"), "lockstep.dev/after": "Deployment.apps/web" },
@@ -154,7 +157,7 @@ describe("a post hook that the pods need", () => {
 });
 
 /** A stack whose hook `migrate` has just started, and never finishes. */
-async function hang(
+async function openWithHangingHook(
   annotations: JsonObject,
   config: readonly string[] = [],
 ): Promise<FakeHookStack> {
@@ -171,45 +174,55 @@ async function hang(
 
 describe("a hook that hangs", () => {
   test.each([
-    ["changes the hook", ALWAYS, hookJob("migrate", ALWAYS, { tag: "2" }), "migrate"],
-    ["renames the hook", ALWAYS, hookJob("migrate-2", ALWAYS), "migrate-2"],
     [
-      "changes only a main object",
+      "changes the hook",
+      PRE_INSTALL_AND_UPGRADE,
+      hookJob("migrate", PRE_INSTALL_AND_UPGRADE, { tag: "2" }),
+      "migrate",
+    ],
+    [
+      "renames the hook",
+      PRE_INSTALL_AND_UPGRADE,
+      hookJob("migrate-2", PRE_INSTALL_AND_UPGRADE),
+      "migrate-2",
+    ],
+    [
+      "changes only a non-hook object",
       helmHook("pre-install"),
       hookJob("migrate", helmHook("pre-install")),
       "migrate",
     ],
   ])("is replaced at the deadline by a commit that %s", async (_, annotations, fixed, name) => {
-    const stack = await hang(annotations);
+    const stack = await openWithHangingHook(annotations);
     stack.commit(fixed, app(2));
     await stack.passes(1);
     await stack.clock.advance(DEADLINE_MS - 20_000);
-    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
     stack.restart();
     expect(await stack.sync()).toEqual(["-jobs/migrate", `+jobs/${name}`, "+configmaps/app"]);
   });
 
   test("is left alone without a newer commit", async () => {
-    const stack = await hang(ALWAYS);
+    const stack = await openWithHangingHook(PRE_INSTALL_AND_UPGRADE);
     await stack.clock.advance(2 * DEADLINE_MS);
-    expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+    expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   });
 
-  test("does not hold a renamed hook for ever if pruning is off", async () => {
-    const stack = await hang(ALWAYS, ["prune: { enabled: false }"]);
-    stack.commit(hookJob("migrate-2", ALWAYS), app(1));
+  test("does not block its renamed successor past the deadline, even if pruning is off", async () => {
+    const stack = await openWithHangingHook(PRE_INSTALL_AND_UPGRADE, ["prune: { enabled: false }"]);
+    stack.commit(hookJob("migrate-2", PRE_INSTALL_AND_UPGRADE), app(1));
     await stack.clock.advance(DEADLINE_MS);
     expect(await stack.sync()).toEqual(["+jobs/migrate-2", "+configmaps/app"]);
   });
 });
 
-describe("a render that differs between revisions", () => {
+describe("a chart whose output differs between Helm revisions", () => {
   test("each hook runs once, and install-only objects survive", async () => {
     const stack = new FakeHookStack(["prune: { allowKinds: [PersistentVolumeClaim] }"]);
     const annotations = helmHook("pre-install");
     stack.commit(
       secret("login", helmHook("pre-install", "hook-succeeded")),
-      secret("key", ALWAYS),
+      secret("key", PRE_INSTALL_AND_UPGRADE),
       configMapManifest("identity", {}, { annotations }),
       { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data", annotations } },
       hookJob("setup", annotations),
@@ -223,25 +236,29 @@ describe("a render that differs between revisions", () => {
     expect(await stack.sync()).toEqual(["+jobs/migrate-3", "~configmaps/app", "-jobs/migrate-2"]);
   });
 
-  test("a hook that returns with the same content runs again", async () => {
+  test("a hook that is removed and added again with the same content runs again", async () => {
     const stack = new FakeHookStack(["prune: { enabled: false }"]);
-    stack.commit(hookJob("migrate", ALWAYS), app(1));
+    stack.commit(hookJob("migrate", PRE_INSTALL_AND_UPGRADE), app(1));
     await stack.sync();
     stack.commit(app(2));
     await stack.sync();
-    stack.commit(hookJob("migrate", ALWAYS), app(1));
+    stack.commit(hookJob("migrate", PRE_INSTALL_AND_UPGRADE), app(1));
     expect(await stack.sync()).toEqual(["-jobs/migrate", "+jobs/migrate", "~configmaps/app"]);
   });
 
-  test("earlier hooks do not count towards the prune limit", async () => {
+  test("hooks of earlier revisions do not count towards the prune limit", async () => {
     const stack = new FakeHookStack(["prune: { limit: { objects: 1, percent: 1 } }"]);
-    stack.commit(...runnerAccount(ALWAYS), hookJob("migrate", ALWAYS), app(1));
+    stack.commit(
+      ...runnerAccount(PRE_INSTALL_AND_UPGRADE),
+      hookJob("migrate", PRE_INSTALL_AND_UPGRADE),
+      app(1),
+    );
     await stack.sync();
     stack.commit(app(1));
     expect(await stack.sync()).toHaveLength(4);
   });
 
-  test("a main Job is pruned only when it has finished", async () => {
+  test("a non-hook Job is pruned only when it has finished", async () => {
     const stack = new FakeHookStack();
     const job = hookJob("import-1", {});
     stack.commit(job, app(1));
@@ -251,7 +268,7 @@ describe("a render that differs between revisions", () => {
     stack.writes();
     stack.commit(hookJob("import-2", {}), app(1));
     await stack.clock.advance(2 * DEADLINE_MS);
-    expect(await stack.sync(OUT_OF_SYNC)).toEqual(["+jobs/import-2"]);
+    expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual(["+jobs/import-2"]);
     stack.setStatus(stack.find(job), COMPLETE);
     expect(await stack.sync()).toEqual(["-jobs/import-1"]);
   });

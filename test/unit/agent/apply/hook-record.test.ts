@@ -4,7 +4,7 @@ import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack
 import { argoHook, helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
-const KILLED = new Error("killed");
+const KILL_ERROR = new Error("killed");
 
 const HOOKS = [
   hookJob("migrate", argoHook("PreSync")),
@@ -12,15 +12,15 @@ const HOOKS = [
   hookJob("notify", helmHook("post-upgrade", "hook-succeeded")),
 ];
 
-const UPGRADE = ["migrate", "migrate done", "app", "notify", "notify done"];
+const UPGRADE_EVENTS = ["migrate", "migrate done", "app", "notify", "notify done"];
 const EXPECTED_EVENTS = [
   "migrate",
   "migrate done",
   "setup",
   "setup done",
   "app",
-  ...UPGRADE,
-  ...UPGRADE,
+  ...UPGRADE_EVENTS,
+  ...UPGRADE_EVENTS,
 ];
 
 function finishJobs({ cluster }: FakeStack, events: string[]): void {
@@ -38,7 +38,7 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
     await fake.stack.pass();
     return fake;
   } catch (error) {
-    if (error !== KILLED) throw error;
+    if (error !== KILL_ERROR) throw error;
     return openFakeStack({ reuseFrom: fake });
   }
 }
@@ -53,7 +53,7 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
   fake.cluster.onRequest = (line) => {
     if (!/^(?:apply|delete) /.test(line)) return;
     log.writes += 1;
-    if (log.writes === killAt) throw KILLED;
+    if (log.writes === killAt) throw KILL_ERROR;
     if (line.startsWith("apply") && !line.includes("lockstep-")) {
       log.events.push(line.replace(/.*\//, ""));
     }

@@ -9,9 +9,9 @@ import { configMapManifest } from "../../../support/manifests/kube-manifests.ts"
 const SETUP = hookJob("setup", helmHook("pre-install"));
 const SEED = hookJob("seed", helmHook("post-install"));
 const HOOKS = [SETUP, hookJob("migrate", helmHook("pre-upgrade")), SEED];
-const INSTALL = ["+jobs/setup", "+configmaps/app", "+jobs/seed"];
-const OTHER = configMapManifest("other", {});
-const LOGIN = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" } };
+const INSTALL_WRITES = ["+jobs/setup", "+configmaps/app", "+jobs/seed"];
+const OTHER_CONFIG_MAP = configMapManifest("other", {});
+const LOGIN_SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" } };
 const CLAIM = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "data-db-0" } };
 const ROLE = {
   apiVersion: "rbac.authorization.k8s.io/v1",
@@ -29,7 +29,7 @@ function app(version: number): JsonObject {
   return configMapManifest("app", { version: String(version) });
 }
 
-async function install(...objects: readonly JsonObject[]): Promise<FakeHookStack> {
+async function installStack(...objects: readonly JsonObject[]): Promise<FakeHookStack> {
   const stack = new FakeHookStack();
   stack.commit(...objects);
   await stack.passes(8);
@@ -37,7 +37,7 @@ async function install(...objects: readonly JsonObject[]): Promise<FakeHookStack
   return stack;
 }
 
-async function isRemoved(stack: FakeHookStack): Promise<boolean | undefined> {
+async function isDetectedAsRemoved(stack: FakeHookStack): Promise<boolean | undefined> {
   const { planned } = await stack.reconciler.pass({ isPreview: true });
   return planned && wasRemoved(planned.snapshot);
 }
@@ -47,21 +47,24 @@ test.each([
   ["a running agent and a new commit", false, true],
   ["a new agent", true, false],
   ["a new agent and a new commit", true, true],
-])("a removed stack is installed again in hook order by %s", async (_, restarts, commits) => {
-  const stack = await install(...HOOKS, app(1));
-  for (const version of [2, 3]) {
-    stack.emptyNamespace();
-    if (restarts) stack.restart();
-    if (commits) stack.commit(...HOOKS, app(version));
-    expect(await stack.sync()).toEqual(INSTALL);
-  }
-  stack.commit(...HOOKS, app(4));
-  expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app"]);
-});
+])(
+  "a stack whose objects were all deleted is reinstalled in hook order by %s",
+  async (_, restarts, commits) => {
+    const stack = await installStack(...HOOKS, app(1));
+    for (const version of [2, 3]) {
+      stack.emptyNamespace();
+      if (restarts) stack.restart();
+      if (commits) stack.commit(...HOOKS, app(version));
+      expect(await stack.sync()).toEqual(INSTALL_WRITES);
+    }
+    stack.commit(...HOOKS, app(4));
+    expect(await stack.sync()).toEqual(["+jobs/migrate", "~configmaps/app"]);
+  },
+);
 
 test("a reinstall runs each hook once, although the agent restarts after every pass", async () => {
   const setup = hookJob("setup", helmHook("pre-install", "hook-succeeded"));
-  const stack = await install(setup, app(1));
+  const stack = await installStack(setup, app(1));
   stack.emptyNamespace();
   for (let pass = 0; pass < 6; pass += 1) {
     stack.restart();
@@ -70,8 +73,8 @@ test("a reinstall runs each hook once, although the agent restarts after every p
   expect(await stack.sync()).toEqual(["+jobs/setup", "+configmaps/app", "-jobs/setup"]);
 });
 
-test("main objects wait for the install hook of a reinstall", async () => {
-  const stack = await install(hookJob("setup", helmHook("pre-install")), app(1));
+test("during a reinstall, non-hook objects wait for the install hook", async () => {
+  const stack = await installStack(hookJob("setup", helmHook("pre-install")), app(1));
   stack.emptyNamespace();
   stack.commit(hookJob("setup", helmHook("pre-install"), { spec: { suspend: true } }), app(1));
   await stack.passes(1);
@@ -81,81 +84,92 @@ test("main objects wait for the install hook of a reinstall", async () => {
 
 test("a commit during a reinstall is still an install, although a ClusterRole survived", async () => {
   const paused = hookJob("setup", helmHook("pre-install"), { spec: { suspend: true } });
-  const stack = await install(...HOOKS, app(1), ROLE);
+  const stack = await installStack(...HOOKS, app(1), ROLE);
   stack.emptyNamespace();
   stack.commit(paused, ...HOOKS.slice(1), app(1), ROLE);
   await stack.passes(3);
   stack.commit(paused, ...HOOKS.slice(1), app(2), ROLE);
   await stack.passes(1);
   stack.patch(paused, { spec: { suspend: false } });
-  expect(await stack.sync()).toEqual(INSTALL);
+  expect(await stack.sync()).toEqual(INSTALL_WRITES);
 });
 
-test("a stack that is removed while suspended is installed again when it resumes", async () => {
-  const stack = await install(...HOOKS, app(1));
+test("a stack whose objects are deleted while it is suspended is reinstalled when it resumes", async () => {
+  const stack = await installStack(...HOOKS, app(1));
   await suspendStack(stack.reconciler, { reason: "freeze", until: "" });
   stack.emptyNamespace();
   expect(await stack.sync({ inSync: false })).toEqual([]);
   stack.restart();
   await suspendStack(stack.reconciler, undefined);
-  expect(await stack.sync()).toEqual(INSTALL);
+  expect(await stack.sync()).toEqual(INSTALL_WRITES);
 });
 
-test("nothing is restored while an unreadable object may be all that is left", async () => {
-  const stack = await install(SEED, app(1), LOGIN);
+test("nothing is restored while an unreadable object may be the stack's only remaining one", async () => {
+  const stack = await installStack(SEED, app(1), LOGIN_SECRET);
   stack.cluster.unlistableKinds.add("Secret");
   stack.emptyNamespace();
-  expect(await isRemoved(stack)).toBe(false);
+  expect(await isDetectedAsRemoved(stack)).toBe(false);
   expect(await stack.sync({ inSync: false })).toEqual([]);
   stack.cluster.unlistableKinds.delete("Secret");
   expect(await stack.sync()).toEqual(["+configmaps/app", "+secrets/login", "+jobs/seed"]);
 });
 
-test("deleting the only main object is drift while a hook's Job is left", async () => {
-  const stack = await install(...HOOKS, app(1));
+test("deleting the only non-hook object is drift, not a reinstall, while a hook's Job still exists", async () => {
+  const stack = await installStack(...HOOKS, app(1));
   stack.delete(app(1));
   expect(await stack.sync()).toEqual(["+configmaps/app"]);
 });
 
 test("Jobs that are deleted after they finish cause no reinstall", async () => {
   const report = hookJob("report", {});
-  const stack = await install(hookJob("setup", helmHook("pre-install", "hook-succeeded")), report);
+  const stack = await installStack(
+    hookJob("setup", helmHook("pre-install", "hook-succeeded")),
+    report,
+  );
   stack.delete(report);
   expect(await stack.sync()).toEqual([]);
 });
 
-test("a stack that is removed again and again is restored as drift", async () => {
-  const stack = await install(...HOOKS, app(1));
+test("a stack whose objects are deleted repeatedly is restored as drift, not reinstalled", async () => {
+  const stack = await installStack(...HOOKS, app(1));
   for (let count = 0; count < 5; count += 1) {
     stack.emptyNamespace();
-    expect(await stack.sync()).toEqual(INSTALL);
+    expect(await stack.sync()).toEqual(INSTALL_WRITES);
   }
   stack.emptyNamespace();
   expect(await stack.sync()).toEqual(["+configmaps/app"]);
 });
 
 test.each([
-  ["two objects", [app(1), OTHER], undefined, true],
+  ["two objects", [app(1), OTHER_CONFIG_MAP], undefined, true],
   ["a single object", [app(1)], undefined, false],
-  ["a surviving ClusterRole", [app(1), OTHER, ROLE], undefined, true],
-  ["an object that was recreated without our label", [app(1), OTHER], OTHER, false],
+  ["a surviving ClusterRole", [app(1), OTHER_CONFIG_MAP, ROLE], undefined, true],
+  [
+    "an object that was recreated without our label",
+    [app(1), OTHER_CONFIG_MAP],
+    OTHER_CONFIG_MAP,
+    false,
+  ],
   ["a surviving claim", [app(1), CLAIM], CLAIM, false],
   ["a StatefulSet without claims left", [app(1), DATABASE], undefined, true],
   ["a StatefulSet whose claim survives", [app(1), DATABASE], CLAIM, false],
-])("whether a stack without hooks was removed: %s", async (_, objects, survivor, expected) => {
-  const stack = await install(...objects);
-  expect(await isRemoved(stack)).toBe(false);
-  stack.emptyNamespace();
-  if (survivor !== undefined) stack.create(survivor);
-  expect(await isRemoved(stack)).toBe(expected);
-});
+])(
+  "decides whether an emptied namespace means that a stack without hooks was uninstalled: %s",
+  async (_, objects, survivor, expected) => {
+    const stack = await installStack(...objects);
+    expect(await isDetectedAsRemoved(stack)).toBe(false);
+    stack.emptyNamespace();
+    if (survivor !== undefined) stack.create(survivor);
+    expect(await isDetectedAsRemoved(stack)).toBe(expected);
+  },
+);
 
-test("a single object was removed if an earlier revision had hooks", async () => {
-  const stack = await install(SETUP, app(1));
+test("a stack whose only object is deleted counts as uninstalled if an earlier revision had hooks", async () => {
+  const stack = await installStack(SETUP, app(1));
   stack.commit(app(2));
   await stack.sync();
   stack.emptyNamespace();
-  expect(await isRemoved(stack)).toBe(true);
+  expect(await isDetectedAsRemoved(stack)).toBe(true);
   stack.commit(SETUP, app(2));
   expect(await stack.sync()).toEqual(["+jobs/setup", "+configmaps/app"]);
 });

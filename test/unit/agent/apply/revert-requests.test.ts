@@ -11,11 +11,11 @@ import { objectPlan, planOf, writeStep } from "../../../support/plan/plan-builde
 import { appliedAt, NEW } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const REVERT = "lockstep.dev/revert";
+const REVERT_ANNOTATION = "lockstep.dev/revert";
 
 function withRevertRequest(): JsonObject {
   const applied = appliedAt(manifest(ID), NEW);
-  const annotations = { [REVERT]: "all" };
+  const annotations = { [REVERT_ANNOTATION]: "all" };
   return editObject(applied, "kubectl-annotate", { metadata: { annotations } });
 }
 
@@ -42,7 +42,7 @@ async function acknowledge({
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
   const step = outcome === undefined ? {} : { step: writeStep(ID) };
   const plan = planOf(
-    objectPlan(ID, { ...step, acknowledge: { ref, live, annotations: [REVERT] } }),
+    objectPlan(ID, { ...step, acknowledge: { ref, live, annotations: [REVERT_ANNOTATION] } }),
   );
   const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
@@ -88,7 +88,9 @@ test("removes only the annotation, and only from the version that was read", asy
   const live = withRevertRequest();
   cluster.put(live);
   const ref = { id: objectPlan(ID).ref.id, apiVersion: "v1" };
-  const plan = planOf(objectPlan(ID, { acknowledge: { ref, live, annotations: [REVERT] } }));
+  const plan = planOf(
+    objectPlan(ID, { acknowledge: { ref, live, annotations: [REVERT_ANNOTATION] } }),
+  );
   const options = { cluster, concurrency: 1, mayWrite: () => true };
   const [firstOutcome] = (
     await acknowledgeRevertRequests(plan.objects, new Map(), options)

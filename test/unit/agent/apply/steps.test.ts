@@ -13,7 +13,7 @@ import { writeStep } from "../../../support/plan/plan-builder.ts";
 import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
 
 /** A step that creates the ConfigMap `name` after the ConfigMaps in `after`. */
-function create(name: string, ...after: readonly string[]): WriteStep {
+function createStep(name: string, ...after: readonly string[]): WriteStep {
   return writeStep(`ConfigMap/shop/${name}`, {
     why: "create",
     live: undefined,
@@ -65,7 +65,7 @@ function clusterRejecting(
 describe("executeSteps, order", () => {
   test("a step starts only after its predecessors are written, at any concurrency", async () => {
     const cluster = new FakeCluster();
-    const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
+    const steps = [createStep("a"), createStep("b", "a"), createStep("c", "b"), createStep("d")];
     expect(await execute(steps, { cluster, concurrency: 1 })).toEqual([
       "a written",
       "b written",
@@ -83,11 +83,9 @@ describe("executeSteps, order", () => {
       if (line.endsWith("/a")) await trigger.wait();
       if (line.endsWith("/c")) trigger.fire();
     };
-    expect(await execute([create("a"), create("b", "a"), create("c")], { cluster })).toEqual([
-      "a written",
-      "b written",
-      "c written",
-    ]);
+    expect(
+      await execute([createStep("a"), createStep("b", "a"), createStep("c")], { cluster }),
+    ).toEqual(["a written", "b written", "c written"]);
     expect(cluster.requests.at(-1)).toBe("apply ConfigMap/shop/b");
   });
 
@@ -104,19 +102,19 @@ describe("executeSteps, order", () => {
       running -= 1;
     };
     await execute(
-      ["a", "b", "c", "d", "e"].map((name) => create(name)),
+      ["a", "b", "c", "d", "e"].map((name) => createStep(name)),
       { cluster, concurrency: 2 },
     );
     expect(maxRunning).toBe(2);
   });
 
   test("a step does not wait for an object that the plan does not write", async () => {
-    expect(await execute([create("b", "elsewhere")])).toEqual(["b written"]);
+    expect(await execute([createStep("b", "elsewhere")])).toEqual(["b written"]);
   });
 });
 
 describe("executeSteps, API errors", () => {
-  const steps = [create("a"), create("b", "a"), create("c", "b"), create("d")];
+  const steps = [createStep("a"), createStep("b", "a"), createStep("c", "b"), createStep("d")];
 
   test.each([
     { code: "forbidden", outcomeOfA: "a refused forbidden" },
@@ -141,20 +139,23 @@ describe("executeSteps, API errors", () => {
     cluster.onRequest = () => {
       throw new TypeError("a bug");
     };
-    await expect(execute([create("a")], { cluster })).rejects.toThrow("a bug");
+    await expect(execute([createStep("a")], { cluster })).rejects.toThrow("a bug");
   });
 });
 
 describe("executeSteps, mayWrite", () => {
   test("no step starts while mayWrite is false", async () => {
     const cluster = new FakeCluster();
-    const outcomes = await execute([create("a"), create("b")], { cluster, mayWrite: () => false });
+    const outcomes = await execute([createStep("a"), createStep("b")], {
+      cluster,
+      mayWrite: () => false,
+    });
     expect([outcomes, cluster.requests]).toEqual([["a skipped", "b skipped"], []]);
   });
 
   test("the second step does not start if mayWrite turns false after the first", async () => {
     const cluster = new FakeCluster();
-    const steps = [create("a"), create("b", "a")];
+    const steps = [createStep("a"), createStep("b", "a")];
     const outcomes = await execute(steps, { cluster, mayWrite: () => cluster.objects.size === 0 });
     expect(outcomes).toEqual(["a written", "b skipped"]);
   });

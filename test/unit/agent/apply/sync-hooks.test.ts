@@ -20,7 +20,7 @@ const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const EXPECT_OUT_OF_SYNC = { inSync: false };
 /** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
-const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
+const RERUN_WRITES = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
   return configMapManifest("app", { version: String(version) });
@@ -142,7 +142,7 @@ test("install hooks run on the install only, and upgrade hooks on upgrades only"
   stack.restart();
   expect(await stack.sync()).toEqual([]);
   stack.commit(ON_INSTALL, ON_UPGRADE, secret("b", deleteAfterSuccess), app(2));
-  expect(await stack.sync()).toEqual(RERUN.slice(1));
+  expect(await stack.sync()).toEqual(RERUN_WRITES.slice(1));
 });
 
 test("taking over a Helm release is an upgrade", async () => {
@@ -150,10 +150,10 @@ test("taking over a Helm release is an upgrade", async () => {
   stack.create(withMetadata(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
   stack.create(ON_UPGRADE);
   stack.commit(ON_INSTALL, ON_UPGRADE, app(2));
-  expect(await stack.sync()).toEqual(RERUN);
+  expect(await stack.sync()).toEqual(RERUN_WRITES);
 });
 
-test("a Job that was applied without a recorded run does not run again", async () => {
+test("a hook Job that is live but has no recorded run does not run again", async () => {
   const stack = new FakeHookStack();
   stack.commit(MIGRATE, app(1));
   await stack.sync();
@@ -162,7 +162,7 @@ test("a Job that was applied without a recorded run does not run again", async (
   stack.restart();
   expect(await stack.sync()).toEqual([]);
   stack.commit(MIGRATE, app(2));
-  expect(await stack.sync()).toEqual(RERUN);
+  expect(await stack.sync()).toEqual(RERUN_WRITES);
 });
 
 test.each(["observe", "off"])(
@@ -182,7 +182,7 @@ test("a suspended stack runs its hooks when it resumes", async () => {
   stack.commit(MIGRATE, app(2));
   expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   await suspendStack(stack.reconciler, undefined);
-  expect(await stack.sync()).toEqual(RERUN);
+  expect(await stack.sync()).toEqual(RERUN_WRITES);
 });
 
 test("the overview names the pod of a hook whose image cannot be pulled", async () => {

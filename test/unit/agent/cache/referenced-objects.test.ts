@@ -6,7 +6,7 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { desiredOf } from "../../../support/plan/snapshot-builder.ts";
 
-const NO_KEYS = { keys: undefined, reason: "" };
+const NO_DIGEST_KEYS = { keys: undefined, reason: "" };
 
 /** Workloads that opt in to restarts, each with 100 Secrets of its own. */
 function optedInWorkloads(count: number): ReturnType<typeof desiredOf> {
@@ -40,7 +40,7 @@ test.each([
     references.select(indexRevision(desired, stack.setup));
     const namedSelections = references.selections.filter(({ name }) => name !== "");
     expect(namedSelections).toHaveLength(watchedCount);
-    const lints = warnOfUnwatchedSources(references.view(NO_KEYS));
+    const lints = warnOfUnwatchedSources(references.view(NO_DIGEST_KEYS));
     expect(
       lints.map(({ what }) => what).filter((what) => what.includes("to watch individually")),
     ).toEqual(expectedWarnings);

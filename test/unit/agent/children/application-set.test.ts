@@ -14,7 +14,7 @@ import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
 
 const SET = "clusters/prod/set.yaml";
 
-async function run(spec: JsonObject = {}) {
+async function runWithApplicationSet(spec: JsonObject = {}) {
   const files = {
     [SET]: applicationSet(spec),
     "clusters/prod/own.yaml": configMapText("own", "1"),
@@ -34,8 +34,8 @@ async function run(spec: JsonObject = {}) {
 }
 
 describe("an ApplicationSet", () => {
-  test("follows its folders, and restarts no other child for that", async () => {
-    const agent = await run();
+  test("adds and removes children as its folders change, without restarting the other children", async () => {
+    const agent = await runWithApplicationSet();
     expect(agent.has("ConfigMap/shop/a")).toBe(true);
     agent.events.length = 0;
     await agent.push({ "apps/c/c.yaml": configMapText("c", "1") });
@@ -55,9 +55,9 @@ describe("an ApplicationSet", () => {
     [{ preserveResourcesOnDeletion: true }, true],
     [{ applicationsSync: "create-update" }, true],
   ])(
-    "with the syncPolicy %j keeps the objects of what is removed: %s",
+    "with the syncPolicy %j, the objects of a removed Application are kept: %s",
     async (syncPolicy, isKept) => {
-      const agent = await run({ syncPolicy });
+      const agent = await runWithApplicationSet({ syncPolicy });
       expect(agent.has("ConfigMap/shop/b")).toBe(true);
       await agent.push({ "apps/b/b.yaml": null });
       expect(agent.has("ConfigMap/shop/b")).toBe(isKept);
@@ -84,7 +84,7 @@ describe("an ApplicationSet", () => {
     ])(
       "with %s has one error, deletes nothing, and still reverts drift",
       async (_, changes, error) => {
-        const agent = await run();
+        const agent = await runWithApplicationSet();
         await agent[step](changes);
         await agent.clock.advance(120_000);
         expect(agent.errorsOf("apps-set")).toEqual([error]);
@@ -97,8 +97,8 @@ describe("an ApplicationSet", () => {
     );
   });
 
-  test("that yields nothing can still be removed with all its Applications", async () => {
-    const agent = await run();
+  test("that generates no Application any more can still be removed, which prunes its earlier ones", async () => {
+    const agent = await runWithApplicationSet();
     await agent.push({ [SET]: applicationSet({ generators: [list()] }) });
     expect(agent.has("ConfigMap/shop/a")).toBe(true);
     await agent.push({ [SET]: null });
@@ -119,23 +119,23 @@ describe("an ApplicationSet", () => {
     [{ jqPathExpressions: ['.metadata.labels["tier"]'] }, true],
     [{ jsonPointers: ["/metadata/labels", "/spec/source/targetRevision"] }, false],
     [{ jqPathExpressions: [".metadata.labels, .spec"] }, false],
-  ])("with ignoreApplicationDifferences %j runs: %s", async (rule, runs) => {
-    const agent = await run({ ignoreApplicationDifferences: [rule] });
+  ])("with ignoreApplicationDifferences %j starts its Applications: %s", async (rule, runs) => {
+    const agent = await runWithApplicationSet({ ignoreApplicationDifferences: [rule] });
     expect(agent.has("ConfigMap/shop/a")).toBe(runs);
     expect(JSON.stringify(agent.statusOf(runs ? "prod" : "apps-set"))).toContain(
       "ignoreApplicationDifferences",
     );
   });
 
-  test("that never yielded anything is in sync", async () => {
-    const agent = await run({ generators: [folders("later/*")] });
+  test("that has never generated an Application is in sync", async () => {
+    const agent = await runWithApplicationSet({ generators: [folders("later/*")] });
     expect(agent.statusOf("prod").inSync).toBe(true);
     await agent.push({ "later/c/c.yaml": configMapText("c", "1") });
     expect(agent.has("ConfigMap/shop/c")).toBe(true);
   });
 
   test("names the line of an unknown field in its template", async () => {
-    const agent = await run();
+    const agent = await runWithApplicationSet();
     const template = templateFor("{{path.basename}}", "{{path}}", { typo: 1 });
     const text = stringify(parse(applicationSet({ template })));
     const line = text.split("\n").findIndex((each) => each.includes("typo")) + 1;
@@ -175,7 +175,7 @@ describe("an ApplicationSet", () => {
       "another repository or revision",
     ],
   ])("reports %s in its own file", async (_, spec, stack, message) => {
-    const agent = await run(spec);
+    const agent = await runWithApplicationSet(spec);
     expect(agent.errorsOf(stack)).toEqual([expect.stringMatching(`^${SET}.*${message}`)]);
     expect(agent.has("ConfigMap/shop/a")).toBe(false);
   });

@@ -44,9 +44,9 @@ async function runChart() {
   return runParent(files, {}, manager);
 }
 
-describe("a parent that is a chart of only Stack documents", () => {
+describe("a parent whose chart renders only Stack documents", () => {
   test.each(["push", "restart"] as const)(
-    "adds and removes children after a %s, and then rests",
+    "adds and removes children after a %s, and then runs no more passes",
     async (step) => {
       const agent = await runChart();
       await agent[step]({ [VALUES]: "db cache" });

@@ -22,8 +22,8 @@ const DB = {
   "db/db.yaml": configMapText("db", "1"),
 };
 
-describe("a parent", () => {
-  test("runs a child for each folder and each document, and applies neither itself", async () => {
+describe("a parent stack", () => {
+  test("runs a child for each folder and each Stack document, and applies neither to the cluster itself", async () => {
     const agent = await runParent({
       ...APPS,
       ...DB,
@@ -56,7 +56,7 @@ describe("a parent", () => {
     expect(new Set(agent.passes)).toEqual(new Set(["prod", "db"]));
   });
 
-  test("reports its own last fetch and pass times for an idle child", async () => {
+  test("reports its own last fetch and pass times as those of an idle child", async () => {
     const agent = await runParent(APPS);
     const beforeMs = agent.clock.now();
     await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
@@ -89,7 +89,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
   });
 
-  test("forwards a commit to a grandchild, and skips its parent for an unrelated commit", async () => {
+  test("forwards a commit to a grandchild, and gives the stack between them no pass for an unrelated commit", async () => {
     const agent = await runParent({
       ...APPS,
       "clusters/prod/team.yaml": stackDocument("team", {
@@ -106,7 +106,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("never applies a commit with the declaration of an earlier one", async () => {
+  test("never applies a child's new commit with the declaration from an earlier commit", async () => {
     const agent = await runParent(DB);
     await agent.push({
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, mode: "observe" }),
@@ -136,7 +136,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("writes nothing below it in observe mode", async () => {
+  test("in observe mode lets none of its descendants write", async () => {
     const agent = await runParent(
       {
         ...APPS,
@@ -156,20 +156,23 @@ describe("a parent", () => {
     ["observe", "create-only", [undefined, undefined]],
     ["create-only", "enforce", ["1", "1"]],
     ["enforce", "enforce", ["1", "2"]],
-  ])("in mode %s limits a child's annotation %s", async (mode, annotated, values) => {
-    const annotations = `{ lockstep.dev/mode: ${annotated} }`;
-    const spec = { source: { path: "db" }, ...(mode === "enforce" && { mode: "observe" }) };
-    const agent = await runParent(
-      {
-        "clusters/prod/db.yaml": stackDocument("db", spec),
-        "db/db.yaml": configMapText("db", "1", annotations),
-      },
-      { mode },
-    );
-    const first = liveValue(agent, "shop/db");
-    await agent.push({ "db/db.yaml": configMapText("db", "2", annotations) });
-    expect([first, liveValue(agent, "shop/db")]).toEqual(values);
-  });
+  ])(
+    "in mode %s limits the effect of the mode annotation %s on a child's object",
+    async (mode, annotated, values) => {
+      const annotations = `{ lockstep.dev/mode: ${annotated} }`;
+      const spec = { source: { path: "db" }, ...(mode === "enforce" && { mode: "observe" }) };
+      const agent = await runParent(
+        {
+          "clusters/prod/db.yaml": stackDocument("db", spec),
+          "db/db.yaml": configMapText("db", "1", annotations),
+        },
+        { mode },
+      );
+      const first = liveValue(agent, "shop/db");
+      await agent.push({ "db/db.yaml": configMapText("db", "2", annotations) });
+      expect([first, liveValue(agent, "shop/db")]).toEqual(values);
+    },
+  );
 
   test("is out of sync during a child's slow revert", async () => {
     const agent = await runParent(DB);
@@ -193,7 +196,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("does not count a child that cannot start as progressing", async () => {
+  test("does not report a child as progressing if the child cannot start", async () => {
     const agent = await runParent({});
     agent.hooks.onOpen = async () => {
       await new Promise<void>((resolve) => void agent.clock.after(3_000, resolve));
@@ -208,7 +211,7 @@ describe("a parent", () => {
   test.each([
     ["keeps the folder's namespace", { dependsOn: ["b"] }, "a/a"],
     ["may set another namespace", { namespace: "x", createNamespace: true }, "x/a"],
-  ])("takes a document for a folder, which %s", async (_, spec, id) => {
+  ])("lets a Stack document configure a folder's child; the document %s", async (_, spec, id) => {
     const agent = await runParent(APPS);
     await agent.push({
       "clusters/prod/a.yaml": stackDocument("a", { source: { path: "apps/a" }, ...spec }),
@@ -217,7 +220,7 @@ describe("a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
   });
 
-  test("does not create the namespace that a folder's document sets", async () => {
+  test("does not create a namespace that a folder's Stack document names", async () => {
     const document = stackDocument("a", { source: { path: "apps/a" }, namespace: "x" });
     const agent = await runParent({ ...APPS, "clusters/prod/a.yaml": document });
     expect([agent.has("Namespace/b"), agent.has("Namespace/x")]).toEqual([true, false]);
@@ -227,7 +230,7 @@ describe("a parent", () => {
 describe("a child with an invalid declaration", () => {
   const BROKEN = { "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) };
 
-  test("holds only itself, and still reverts drift", async () => {
+  test("applies no new commit but still reverts drift, while its siblings proceed", async () => {
     const agent = await runParent({ ...APPS, ...DB });
     await agent.push({
       ...BROKEN,
@@ -243,7 +246,7 @@ describe("a child with an invalid declaration", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(false);
   });
 
-  test("applies nothing if it never had a valid one", async () => {
+  test("applies nothing if it never had a valid declaration", async () => {
     const agent = await runParent({ ...DB, ...BROKEN });
     expect(agent.statusOf("db")).toMatchObject({ inSync: false, objects: [] });
     await agent.push(DB);
@@ -283,7 +286,7 @@ describe("dependsOn of a child", () => {
     ["an unknown stack", ["cache"], [], "TargetNotFound"],
     ["a cycle", ["web"], ["db"], "Cycle"],
     ["itself", ["db"], [], "Cycle"],
-  ])("holds it for %s", async (_, db, web, reason) => {
+  ])("holds the child if it has %s", async (_, db, web, reason) => {
     const agent = await runParent(withDependencies(db, web));
     expect(liveValue(agent, "shop/db")).toBeUndefined();
     expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason }]);

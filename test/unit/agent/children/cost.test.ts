@@ -13,7 +13,7 @@ function appsAt(value: string, names = NAMES): Record<string, string> {
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
-/** Stops all stacks, makes a commit, and starts them again. @returns their requests. */
+/** Stops all stacks, makes a commit, and starts them again. Returns their API requests. */
 async function restart(agent: Agent, changes: Record<string, string>): Promise<readonly string[]> {
   await agent.install({ prod: agent.prod }, []);
   agent.commit(changes);
@@ -29,14 +29,14 @@ function stateWrites(requests: readonly string[]): readonly string[] {
   );
 }
 
-test("a restart shares the reads of the state, and writes nothing for a child that no commit touched", async () => {
+test("after a restart, children share the reads of their state ConfigMaps, and an unchanged child writes nothing", async () => {
   const agent = await runParent(appsAt("1"));
   const requests = await restart(agent, appsAt("2", ["app7"]));
   expect(stateWrites(requests)).toEqual(["app7", "app7"]);
   expect(requests.filter((line) => !/app7|lockstep-prod/.test(line)).length).toBeLessThan(15);
 });
 
-test("each child reads its own state if the list is forbidden", async () => {
+test("each child reads its own state ConfigMap if listing ConfigMaps is forbidden", async () => {
   const agent = await runParent(appsAt("1"));
   agent.cluster.onRequest = (line) => {
     if (line === "list ConfigMap") throw new ClusterError("forbidden", "no");
@@ -48,7 +48,7 @@ test("each child reads its own state if the list is forbidden", async () => {
   expect(stateWrites(requests)).toEqual([]);
 });
 
-test("a new child writes its state twice, and records no Event", async () => {
+test("a new child writes its state ConfigMap twice, and records no Event", async () => {
   const agent = await runParent(appsAt("1", ["app0"]));
   await agent.push(appsAt("1", ["app1"]));
   expect(stateWrites(agent.cluster.requests)).toEqual(["app1", "app1"]);

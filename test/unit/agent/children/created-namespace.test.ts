@@ -16,7 +16,7 @@ test.each([
   [[], "a Namespace is only pruned when prune.allowKinds lists Namespace"],
   [["Namespace"], "stack a needs it (createNamespace)"],
 ])(
-  "a Namespace that a child would only create is kept, and does not move (allowKinds: %j)",
+  "a parent's orphaned Namespace is kept, not moved, if a child needs it only for createNamespace (allowKinds: %j)",
   async (allowKinds, reason) => {
     const agent = await runParent({ "clusters/prod/a.yaml": NAMESPACE }, { prune: { allowKinds } });
     await agent.push(FILES);
@@ -29,7 +29,7 @@ test.each([
   },
 );
 
-test("a Namespace moves out of a child that keeps using it", async () => {
+test("a Namespace moves from a child to its parent, although the child keeps using it", async () => {
   const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
   await agent.push({ "apps/a/namespace.yaml": null, "clusters/prod/a.yaml": NAMESPACE });
   const live = agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {};
@@ -46,7 +46,7 @@ test("a child whose Namespace leaves Git sends no requests while it is idle", as
   expect(agent.cluster.requests).toEqual([]);
 });
 
-test("a child that has created its namespace needs no right to list Namespaces afterwards", async () => {
+test("a child that has created its namespace needs no permission to list Namespaces afterwards", async () => {
   const agent = await runParent(FILES);
   expect(agent.has("Namespace/a")).toBe(true);
   await agent.uninstall();

@@ -8,7 +8,7 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { fluxObject, kustomization } from "../../../support/stack/flux-objects.ts";
 
 const SETTINGS = { children: { from: ["flux"] } };
-const OBJECTS = ["apps", "team", "web"].map((name) => `ConfigMap/shop/${name}`);
+const OBJECT_IDS = ["apps", "team", "web"].map((name) => `ConfigMap/shop/${name}`);
 const ORIGIN = { url: "https://git.example/team/prod.git", ref: { branch: "main" } };
 const FROM_ORIGIN = { sourceRef: { kind: "GitRepository", name: "origin" } };
 
@@ -43,7 +43,7 @@ function errorsOf(agent: Agent): readonly string[] {
 test("runs Kustomizations three levels deep, and applies none of them", async () => {
   const agent = await runParent(REPOSITORY, SETTINGS);
   expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "apps", "team"]);
-  expect(OBJECTS.filter((id) => agent.has(id))).toEqual(OBJECTS);
+  expect(OBJECT_IDS.filter((id) => agent.has(id))).toEqual(OBJECT_IDS);
   expect([...agent.cluster.objects.keys()].filter((key) => key.includes("fluxcd"))).toEqual([]);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
@@ -92,7 +92,7 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
   expect(agent.statusOf("prod")?.inSync).toBe(false);
   await agent.restart();
   expect(agent.deletes()).toEqual([]);
-  expect(OBJECTS.filter((id) => agent.has(id))).toEqual(OBJECTS);
+  expect(OBJECT_IDS.filter((id) => agent.has(id))).toEqual(OBJECT_IDS);
 });
 
 test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {
@@ -126,14 +126,17 @@ test("deletes nothing of a child that moves to a new Kustomization, which is slo
   expect(agent.deletes()).toEqual([]);
 });
 
-test("leaves out a ResourceSet that the administrator accepts", async () => {
+test("skips a ResourceSet without an error if children.accept lists it", async () => {
   const set = yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] }));
   const children = { ...SETTINGS.children, accept: ["ResourceSet.spec"] };
   const agent = await runParent({ ...REPOSITORY, "team/set.yaml": set }, { children });
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
-/** The errors of a build that reads `sources` from `base/<index>.yaml`, and yields `built`. */
+/**
+ * The errors of a kustomize build that reads `sources` from `base/<index>.yaml` and outputs
+ * `built`.
+ */
 async function errorsOfBuild(sources: readonly JsonObject[], built: JsonObject) {
   const files = Object.fromEntries(
     sources.map((each, index) => [`base/${index}.yaml`, yaml(each)]),
@@ -157,15 +160,23 @@ describe("an unknown field in the output of a build", () => {
   const patch = fluxObject("Kustomization", "a-web", { colour: "red" });
 
   test.each<[string, readonly JsonObject[], string]>([
-    ["its file", [kustomization("a-web", { colour: "red" })], "base/0.yaml:14:3"],
-    ["a file with a shorter name", [kustomization("web", { colour: "red" })], "base/0.yaml:14:3"],
-    ["a patch's file", [kustomization("a-web", { colour: "blue" }), patch], "base/1.yaml:7:3"],
+    ["the object's own file", [kustomization("a-web", { colour: "red" })], "base/0.yaml:14:3"],
+    [
+      "a file that has the object without the build's name prefix",
+      [kustomization("web", { colour: "red" })],
+      "base/0.yaml:14:3",
+    ],
+    [
+      "the file of the patch that sets it",
+      [kustomization("a-web", { colour: "blue" }), patch],
+      "base/1.yaml:7:3",
+    ],
     [
       "the build, if no file has it",
       [kustomization("a-web"), kustomization("db", { colour: "red" })],
       "clusters/prod/kustomization.yaml (",
     ],
-  ])("is located in %s", async (_, sources, where) => {
+  ])("is reported at %s", async (_, sources, where) => {
     const errors = await errorsOfBuild(sources, built);
     expect(errors.map((each) => each.slice(0, where.length))).toEqual([where]);
   });
@@ -178,7 +189,7 @@ describe("a missing source in the output of a build", () => {
     ["another object", [kustomization("db"), web]],
     ["its patch", [fluxObject("Kustomization", "web", { prune: true }), web]],
     ["an object of the same name", [kustomization("web", { path: "./other" }), web]],
-  ])("is located in its own file, not in that of %s", async (_, sources) => {
+  ])("is reported at the referring object's file, not at that of %s", async (_, sources) => {
     expect(await errorsOfBuild(sources, web)).toEqual([
       expect.stringMatching(/^base\/1.yaml:1:1: .* refers to GitRepository flux-system\/origin/),
     ]);

@@ -53,7 +53,7 @@ describe("after a restart, a child with an invalid declaration", () => {
   test.each([
     ["a misspelled key", MISSPELLED],
     ["a syntax error", UNPARSABLE],
-  ])("still enforces its revision with its settings: %s", async (_, broken) => {
+  ])("still enforces its last revision with its last valid settings: %s", async (_, broken) => {
     const spec = { namespace: "x", createNamespace: true };
     const agent = await runParent(child("db", spec));
     await agent.push({ ...broken, ...NEW_VALUE });
@@ -88,7 +88,7 @@ describe("after a restart, a child with an invalid declaration", () => {
     expect(agent.deletes()).toEqual([]);
   });
 
-  test("does not keep rights that its parent has lost", async () => {
+  test("does not keep permissions that its parent has lost", async () => {
     const agent = await runParent(child("db", { allow: { namespaces: ["shop"] } }));
     await agent.uninstall();
     await agent.install({ prod: { ...agent.prod, allow: { namespaces: ["other"] } } });
@@ -109,12 +109,12 @@ test.each(["push", "restart"] as const)(
   },
 );
 
-describe("an invalid commit does not apply the previous one with", () => {
+describe("an invalid commit that changes a child's settings applies nothing", () => {
   test.each<[string, JsonObject, JsonObject]>([
     ["a new namespace", {}, { namespace: "x", createNamespace: true }],
     ["a new path", {}, { source: { path: "next" } }],
     ["a stronger mode", { mode: "observe" }, {}],
-  ])("%s, also after a restart", async (_, before, after) => {
+  ])("if it sets %s, even after a restart", async (_, before, after) => {
     const agent = await runParent({
       ...child("db", before),
       "next/a.yaml": configMapText("next", "1"),

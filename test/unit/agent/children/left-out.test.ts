@@ -13,7 +13,7 @@ import { kustomization } from "../../../support/stack/flux-objects.ts";
 const FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
 const ELSEWHERE = { destination: { name: "edge", namespace: "shop" } };
 const KUBECONFIG = { kubeConfig: { secretRef: { name: "edge" } } };
-const FILE = "clusters/prod/web.yaml";
+const APPLICATION_PATH = "clusters/prod/web.yaml";
 const FILES = {
   "clusters/prod/own.yaml": configMapText("own", "1"),
   "web/a.yaml": configMapText("a", "1"),
@@ -52,9 +52,9 @@ describe.each(["push", "restart"] as const)("after a %s", (step) => {
   ])(
     "%s that moves to another cluster is released with its children",
     async (...[, tool, before, after, child]) => {
-      const files = { ...FILES, [FILE]: before, "web/inner.yaml": child };
+      const files = { ...FILES, [APPLICATION_PATH]: before, "web/inner.yaml": child };
       const agent = await runArgoParent(files, { children: { from: [tool] } });
-      await agent[step]({ [FILE]: after });
+      await agent[step]({ [APPLICATION_PATH]: after });
       await agent.clock.advance(120_000);
       expect(agent.values()).toEqual({ own: "1", a: "1", b: "1" });
       expect([agent.configOf("web"), agent.configOf("inner")]).toEqual([undefined, undefined]);
@@ -67,8 +67,11 @@ test.each([
   [AUTOMATED, false],
   [{ automated: {} }, true],
 ])("an Application with %j that loses a source keeps its objects: %s", async (policy, isKept) => {
-  const agent = await runArgoParent({ ...FILES, [FILE]: webWith(["web", "inner"], policy) });
-  await agent.push({ [FILE]: webWith(["web"], policy) });
+  const agent = await runArgoParent({
+    ...FILES,
+    [APPLICATION_PATH]: webWith(["web", "inner"], policy),
+  });
+  await agent.push({ [APPLICATION_PATH]: webWith(["web"], policy) });
   await agent.clock.advance(120_000);
   expect([agent.has("ConfigMap/shop/b"), agent.configOf("web-inner")]).toEqual([isKept, undefined]);
 });
@@ -77,9 +80,12 @@ test.each([
   [FINALIZER, false],
   [{}, true],
 ])("a removed manual Application with %j keeps its objects: %s", async (metadata, isKept) => {
-  const agent = await runArgoParent({ ...FILES, [FILE]: application("web", {}, metadata) });
-  await agent.push({ [FILE]: application("web", { syncPolicy: {} }, metadata) });
-  await agent.push({ [FILE]: null });
+  const agent = await runArgoParent({
+    ...FILES,
+    [APPLICATION_PATH]: application("web", {}, metadata),
+  });
+  await agent.push({ [APPLICATION_PATH]: application("web", { syncPolicy: {} }, metadata) });
+  await agent.push({ [APPLICATION_PATH]: null });
   await agent.clock.advance(120_000);
   expect([agent.has("ConfigMap/shop/a"), agent.configOf("web")]).toEqual([isKept, undefined]);
 });

@@ -28,7 +28,7 @@ async function runWithEndedJob() {
   return agent;
 }
 
-const MOVES = [
+const MOVE_CASES = [
   [
     "its child is renamed",
     { "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) },
@@ -39,7 +39,7 @@ const MOVES = [
 
 describe("a Job that its TTL has deleted", () => {
   describe.each(["push", "restart"] as const)("does not run again after a %s", (step) => {
-    test.each(MOVES)("in which %s", async (_, changes) => {
+    test.each(MOVE_CASES)("in which %s", async (_, changes) => {
       const agent = await runWithEndedJob();
       await agent[step](changes);
       await agent.restart();

@@ -10,19 +10,19 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 type Agent = Awaited<ReturnType<typeof runParent>>;
 type Files = Readonly<Record<string, string>>;
 
-const MOVED = JSON.stringify({
+const MOVED_CONFIG_MAP = JSON.stringify({
   apiVersion: "v1",
   kind: "ConfigMap",
   metadata: { name: "moved", namespace: "common" },
 });
 
-const INVALID = "apiVersion: v1\nkind: Secret\ndata: [";
+const INVALID_MANIFEST = "apiVersion: v1\nkind: Secret\ndata: [";
 
-function declare(name: string, spec: JsonObject = {}, folder = "clusters/prod"): Files {
+function declareChild(name: string, spec: JsonObject = {}, folder = "clusters/prod"): Files {
   return { [`${folder}/${name}.yaml`]: stackDocument(name, { source: { path: name }, ...spec }) };
 }
 
-const PARENT = { children: { from: ["lockstep"] } };
+const PARENT_SPEC = { children: { from: ["lockstep"] } };
 
 const FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
@@ -35,7 +35,7 @@ const FILES = {
 const FOLDERS: Files = { prod: "clusters/prod", infra: "infra", a: "apps/a", b: "apps/b" };
 
 /** Runs `prod` and the configured stack `infra`, which reads the same repository. */
-async function run(files: Files, selected?: readonly string[]): Promise<Agent> {
+async function runProdAndInfra(files: Files, selected?: readonly string[]): Promise<Agent> {
   const agent = await runParent({ ...FILES, ...files });
   const infra = { source: { ...agent.prod.source, path: "infra" } };
   await agent.install({ prod: agent.prod, infra }, selected);
@@ -53,22 +53,30 @@ function deletesOf({ cluster }: Agent): readonly string[] {
 }
 
 const DESTINATIONS: readonly (readonly [string, string, Files])[] = [
-  ["the parent", "prod", { "clusters/prod/moved.yaml": MOVED }],
-  ["a configured stack", "infra", { "infra/moved.yaml": MOVED }],
-  ["a child", "b", { "apps/b/moved.yaml": MOVED }],
-  ["a new child", "c", { "apps/c/moved.yaml": MOVED }],
+  ["the parent", "prod", { "clusters/prod/moved.yaml": MOVED_CONFIG_MAP }],
+  ["a configured stack", "infra", { "infra/moved.yaml": MOVED_CONFIG_MAP }],
+  ["a child", "b", { "apps/b/moved.yaml": MOVED_CONFIG_MAP }],
+  ["a new child", "c", { "apps/c/moved.yaml": MOVED_CONFIG_MAP }],
   [
     "a new grandchild",
     "db",
-    { ...declare("team", PARENT), ...declare("db", {}, "team"), "db/moved.yaml": MOVED },
+    {
+      ...declareChild("team", PARENT_SPEC),
+      ...declareChild("db", {}, "team"),
+      "db/moved.yaml": MOVED_CONFIG_MAP,
+    },
   ],
 ];
 
-const DB = { ...declare("db", { namespace: "db" }), "db/moved.yaml": MOVED };
+const DB = { ...declareChild("db", { namespace: "db" }), "db/moved.yaml": MOVED_CONFIG_MAP };
 
-/** Each is fixed by deleting `db/x.yaml` and committing `DB`. */
-const BROKEN: readonly (readonly [string, Files, string])[] = [
-  ["an invalid file", { ...DB, "db/x.yaml": INVALID }, "db, whose newest commit is invalid"],
+/** Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB` repairs each. */
+const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
+  [
+    "an invalid file",
+    { ...DB, "db/x.yaml": INVALID_MANIFEST },
+    "db, whose newest commit is invalid",
+  ],
   [
     "a misspelled key",
     { ...DB, "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) },
@@ -112,7 +120,7 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
   test.each(DESTINATIONS.filter(([, to]) => to !== from))(
     "is taken over by %s",
     async (_, to, files) => {
-      const agent = await run({ [path]: MOVED });
+      const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
       await agent.push({ [path]: null, ...files });
       expect(deletesOf(agent)).toEqual([]);
       expect(ownerOf(agent)).toBe(to);
@@ -120,20 +128,23 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
     },
   );
 
-  test.each(BROKEN)("waits for a new child with %s", async (_, files, reason) => {
-    const agent = await run({ [path]: MOVED });
-    await agent.push({ [path]: null, ...files });
-    // A stack's own unparsed file holds its prunes before any other stack is checked.
-    const expected = reason.startsWith(`${from}, which has a file`)
-      ? "db.yaml was not read"
-      : `it may be moving to stack ${reason}`;
-    expect(agent.statusOf(from)?.orphans).toMatchObject([
-      { action: "hold", reason: expect.stringContaining(expected) },
-    ]);
-    await agent.push({ ...DB, "db/x.yaml": null });
-    expect(deletesOf(agent)).toEqual([]);
-    expect(ownerOf(agent)).toBe("db");
-  });
+  test.each(BROKEN_CHILDREN)(
+    "is not pruned while it may be moving to a new child with %s",
+    async (_, files, reason) => {
+      const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
+      await agent.push({ [path]: null, ...files });
+      // A stack's own unparsed file holds its prunes before any other stack is checked.
+      const expected = reason.startsWith(`${from}, which has a file`)
+        ? "db.yaml was not read"
+        : `it may be moving to stack ${reason}`;
+      expect(agent.statusOf(from)?.orphans).toMatchObject([
+        { action: "hold", reason: expect.stringContaining(expected) },
+      ]);
+      await agent.push({ ...DB, "db/x.yaml": null });
+      expect(deletesOf(agent)).toEqual([]);
+      expect(ownerOf(agent)).toBe("db");
+    },
+  );
 });
 
 describe("a parent that this process does not run", () => {
@@ -143,23 +154,25 @@ describe("a parent that this process does not run", () => {
     ...DESTINATIONS.filter(([, to]) => to !== "infra").map(
       ([title, , files]) => [title, files] as const,
     ),
-    ...BROKEN.slice(0, 3).map(([title, files]) => [`a child with ${title}`, files] as const),
+    ...BROKEN_CHILDREN.slice(0, 3).map(
+      ([title, files]) => [`a child with ${title}`, files] as const,
+    ),
   ])("keeps an object that moves to %s", async (_, files) => {
-    const agent = await run({ "infra/moved.yaml": MOVED }, ["infra"]);
+    const agent = await runProdAndInfra({ "infra/moved.yaml": MOVED_CONFIG_MAP }, ["infra"]);
     await agent.push({ "infra/moved.yaml": null, ...files });
     expect(deletesOf(agent)).toEqual([]);
     expect(agent.statusOf("infra")?.orphans[0]?.reason).toMatch(/moving to stack/);
   });
 
   test("does not hold the prune of an object that moves nowhere", async () => {
-    const agent = await run(GONE, ["infra"]);
+    const agent = await runProdAndInfra(GONE, ["infra"]);
     await agent.push({ "infra/gone.yaml": null });
     expect(ownerOf(agent, "shop/gone")).toBeUndefined();
   });
 
   test("lets another stack take over an object that leaves its child", async () => {
-    const agent = await run({ "apps/a/moved.yaml": MOVED }, ["infra"]);
-    await agent.push({ "apps/a/moved.yaml": null, "infra/moved.yaml": MOVED });
+    const agent = await runProdAndInfra({ "apps/a/moved.yaml": MOVED_CONFIG_MAP }, ["infra"]);
+    await agent.push({ "apps/a/moved.yaml": null, "infra/moved.yaml": MOVED_CONFIG_MAP });
     expect(ownerOf(agent)).toBe("infra");
   });
 });
@@ -168,24 +181,27 @@ describe("a broken child", () => {
   const GONE = { "apps/a/gone.yaml": configMapText("gone", "1") };
   const REMOVED = { "apps/a/gone.yaml": null };
 
-  test.each(BROKEN)("with %s does not hold the prune of an unrelated object", async (_, files) => {
-    const agent = await run({ ...GONE });
-    await agent.push({ ...files, ...REMOVED });
-    expect(ownerOf(agent, "a/gone")).toBeUndefined();
-  });
+  test.each(BROKEN_CHILDREN)(
+    "with %s does not hold the prune of an unrelated object",
+    async (_, files) => {
+      const agent = await runProdAndInfra({ ...GONE });
+      await agent.push({ ...files, ...REMOVED });
+      expect(ownerOf(agent, "a/gone")).toBeUndefined();
+    },
+  );
 
   test.each<[string, Files]>([
-    ["is in its namespace", declare("db", { namespace: "a" })],
+    ["is in its namespace", declareChild("db", { namespace: "a" })],
     ["is in a namespace that it names", { "db/y.tpl": "namespace: a" }],
     ["is named in its files", { "db/y.tpl": "url: http://gone.a.svc" }],
     [
       "is named in a base of its kustomization",
       { "db/x/kustomization.yaml": "resources: [../../base]", "base/y.tpl": "name: gone" },
     ],
-    ["may move to a child of its own", declare("db", { namespace: "db", ...PARENT })],
+    ["may move to a child of its own", declareChild("db", { namespace: "db", ...PARENT_SPEC })],
   ])("holds an orphan that %s", async (_, files) => {
-    const agent = await run(GONE);
-    await agent.push({ ...DB, ...REMOVED, "db/x.yaml": INVALID, ...files });
+    const agent = await runProdAndInfra(GONE);
+    await agent.push({ ...DB, ...REMOVED, "db/x.yaml": INVALID_MANIFEST, ...files });
     expect(agent.statusOf("a")?.orphans[0]?.reason).toMatch(/moving to stack db, whose/);
   });
 
@@ -202,7 +218,7 @@ describe("a broken child", () => {
     );
     agent.repository("db").error = new SourceError("unreachable", "no route");
     await agent.push({
-      ...declare("db", { namespace: "b", source }),
+      ...declareChild("db", { namespace: "b", source }),
       ...REMOVED,
       "apps/b/gone.yaml": null,
     });
@@ -214,8 +230,8 @@ describe("a broken child", () => {
 });
 
 test("a broken configured stack holds every prune, and says why", async () => {
-  const agent = await run({ "apps/a/gone.yaml": configMapText("gone", "1") });
-  await agent.push({ "apps/a/gone.yaml": null, "infra/x.yaml": INVALID });
+  const agent = await runProdAndInfra({ "apps/a/gone.yaml": configMapText("gone", "1") });
+  await agent.push({ "apps/a/gone.yaml": null, "infra/x.yaml": INVALID_MANIFEST });
   expect(agent.statusOf("a")?.orphans[0]?.reason).toBe(
     "it may be moving to stack infra, whose newest commit is invalid",
   );
@@ -225,10 +241,10 @@ test.each(["infra", "a"])(
   "stack %s prunes a moved object if the destination stack drops it before the takeover",
   async (from) => {
     const path = `${FOLDERS[from]}/moved.yaml`;
-    const agent = await run({ [path]: MOVED });
+    const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
     const db = {
       ...DB,
-      ...declare("db", { mode: "observe" }),
+      ...declareChild("db", { mode: "observe" }),
       "db/db.yaml": configMapText("db", "1"),
     };
     await agent.push({ [path]: null, ...db });

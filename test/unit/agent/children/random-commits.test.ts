@@ -12,24 +12,24 @@ type Agent = Awaited<ReturnType<typeof runParent>>;
 const STACKS = ["prod", "a", "b", "db", "team", "web"] as const;
 type Name = (typeof STACKS)[number];
 
-const STEPS = 14;
+const STEP_COUNT = 14;
 
-/** What one commit says. */
-interface Git {
+/** The content of one commit. */
+interface CommitModel {
   readonly objects: ReadonlyMap<string, { readonly stack: Name; readonly value: string }>;
-  /** `db` and `web` are in a new folder after each change of this. */
+  /** Part of the folder names of `db` and `web`, so changing it moves their files. */
   readonly layout: number;
   readonly broken?: { readonly stack: Name; readonly part: "file" | "declaration" } | undefined;
 }
 
-function folderOf(stack: Name, { layout }: Git): string {
+function folderOf(stack: Name, { layout }: CommitModel): string {
   if (stack === "prod") return "clusters/prod";
   if (stack === "a" || stack === "b") return `apps/${stack}`;
   return stack === "team" ? stack : `${stack}-${layout}`;
 }
 
-/** A child exists while it has objects. `team` also exists for `web`. */
-function filesOf(git: Git): Record<string, string> {
+/** A child is declared while it has objects. `team` is also declared while its child `web` is. */
+function filesOf(git: CommitModel): Record<string, string> {
   const files: Record<string, string> = {};
   const stacks = new Set([...git.objects.values()].map(({ stack }) => stack));
   if (stacks.has("web")) stacks.add("team");
@@ -51,7 +51,7 @@ function filesOf(git: Git): Record<string, string> {
   return files;
 }
 
-function change(git: Git, random: Random, step: number): Git {
+function randomChange(git: CommitModel, random: Random, step: number): CommitModel {
   const objects = new Map(git.objects);
   // Each child keeps its first object, so that it is removed as a whole or not at all.
   const names = [...objects.keys()].filter((each) => !each.endsWith("-first"));
@@ -61,7 +61,7 @@ function change(git: Git, random: Random, step: number): Git {
   if (![...objects.values()].some((each) => each.stack === stack)) {
     objects.set(`${stack}-first`, { stack, value });
   }
-  return random.pick<() => Git>([
+  return random.pick<() => CommitModel>([
     () => ({ ...git, objects: objects.set(`new-${step}`, { stack, value }) }),
     () => ({ ...git, objects: objects.set(name, { stack, value }) }),
     () => ({ ...git, objects: objects.set(name, { value, ...objects.get(name), stack }) }),
@@ -74,7 +74,7 @@ function change(git: Git, random: Random, step: number): Git {
   ])();
 }
 
-function withoutChild(objects: Git["objects"], child: Name): Git["objects"] {
+function withoutChild(objects: CommitModel["objects"], child: Name): CommitModel["objects"] {
   return new Map([...objects].filter(([, { stack }]) => stack !== child));
 }
 
@@ -85,12 +85,19 @@ function liveValues({ cluster }: Agent): Record<string, string | undefined> {
   );
 }
 
-function valuesOf({ objects }: Git): Record<string, string> {
+function valuesOf({ objects }: CommitModel): Record<string, string> {
   return Object.fromEntries([...objects].map(([name, { value }]) => [name, value]));
 }
 
-/** Checks that each object only moves forward through the history. An absent one has no value. */
-function followHistory(agent: Agent, history: readonly Git[], errors: string[]): () => void {
+/**
+ * Checks that each object's live value only moves forward through the commits. A deleted object has
+ * no value.
+ */
+function followHistory(
+  agent: Agent,
+  history: readonly CommitModel[],
+  errors: string[],
+): () => void {
   const positions = new Map<string, number>();
   return () => {
     const live = liveValues(agent);
@@ -107,9 +114,9 @@ function followHistory(agent: Agent, history: readonly Git[], errors: string[]):
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 4, soak: 150 }) }, (_, index) => index);
 
-test.each(SEEDS)("random commits, restarts and failovers lose nothing: seed %i", async (seed) => {
+test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i", async (seed) => {
   const random = seededRandom(seed);
-  let git: Git = {
+  let git: CommitModel = {
     layout: 0,
     objects: new Map([
       ["prod-first", { stack: "prod", value: "0" }],
@@ -129,7 +136,7 @@ test.each(SEEDS)("random commits, restarts and failovers lose nothing: seed %i",
     check();
     if (random.chance(0.1)) await pause(clock, random.int(200));
   }
-  function commit(next: Git): void {
+  function commit(next: CommitModel): void {
     const removed = Object.keys(filesOf(git)).map((path) => [path, null] as const);
     git = next;
     history.push(git);
@@ -138,11 +145,11 @@ test.each(SEEDS)("random commits, restarts and failovers lose nothing: seed %i",
   cluster.onRequest = delay;
   source.onRequest = delay;
 
-  for (let step = 1; step <= STEPS; step += 1) {
-    // An earlier tree has its earlier commit id, as after a force-push.
+  for (let step = 1; step <= STEP_COUNT; step += 1) {
+    // Committing an earlier tree gives its earlier commit id, which simulates a force-push.
     const earlier = random.chance(0.1) ? history.at(-2) : undefined;
     const isReset = earlier !== undefined && earlier.objects.size === git.objects.size;
-    commit(isReset ? earlier : change(change(git, random, step), random, step));
+    commit(isReset ? earlier : randomChange(randomChange(git, random, step), random, step));
     if (random.chance(0.15)) agent.heldLeases.clear();
     if (random.chance(0.15)) {
       agent.declare({ prod: { ...agent.prod, gates: { progressDeadline: `${step + 10}m` } } });

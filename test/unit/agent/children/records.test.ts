@@ -30,8 +30,8 @@ const FILES = {
   "db/db.yaml": configMapText("db", "1"),
 };
 
-describe("the state of a child", () => {
-  test("names its parent and root, which that of a configured stack does not", async () => {
+describe("the state ConfigMap of a child", () => {
+  test("names its parent and root, unlike the state ConfigMap of a configured stack", async () => {
     const agent = await runParent(FILES);
     expect(objectAt(stateOf(agent, "a"), "metadata", "labels")).toMatchObject({
       "lockstep.dev/child-of": "prod",
@@ -40,7 +40,7 @@ describe("the state of a child", () => {
     expect(JSON.stringify(stateOf(agent, "prod"))).not.toMatch(/child-of|child\.json/);
   });
 
-  test("gives the settings for a prune, without Helm values", async () => {
+  test("holds the settings needed to prune the child later, but no Helm values", async () => {
     const agent = await runParent(FILES);
     expect(recordedConfig(agent, "a")).toMatchObject({
       namespace: "a",

@@ -3,18 +3,18 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
-function folder(name: string, objects: readonly string[] | null) {
+function folderFiles(name: string, objects: readonly string[] | null) {
   const text = objects?.map((each) => configMapText(each, "1")).join("---\n") ?? null;
   return { [`apps/${name}/a.yaml`]: text };
 }
 
 /** Replaces the folder `old` with `new`, while the server refuses the writes that match. */
-async function rename(before: readonly string[], after: readonly string[], refused: RegExp) {
-  const agent = await runParent(folder("old", before));
+async function renameFolder(before: readonly string[], after: readonly string[], refused: RegExp) {
+  const agent = await runParent(folderFiles("old", before));
   agent.cluster.onRequest = (line) => {
     if (refused.test(line)) throw new ClusterError("forbidden", "no");
   };
-  await agent.push({ ...folder("old", null), ...folder("new", after) });
+  await agent.push({ ...folderFiles("old", null), ...folderFiles("new", after) });
   return agent;
 }
 
@@ -22,23 +22,26 @@ describe("a renamed folder", () => {
   test.each([
     ["the same names", ["a", "b"], ["a", "b"]],
     ["the stack's name", ["old-a", "old-b"], ["new-a", "new-b"]],
-  ])("whose objects have %s keeps the old ones until the new exist", async (_, before, after) => {
-    const agent = await rename(before, after, /ConfigMap\/new\//);
-    expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
-    agent.cluster.onRequest = () => undefined;
-    for (const tick of agent.schedules) tick();
-    await agent.clock.advance(120_000);
-    expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
-  });
+  ])(
+    "whose objects have %s keeps the old objects until the new ones exist",
+    async (_, before, after) => {
+      const agent = await renameFolder(before, after, /ConfigMap\/new\//);
+      expect(agent.deletes()).toEqual([]);
+      expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
+      agent.cluster.onRequest = () => undefined;
+      for (const tick of agent.schedules) tick();
+      await agent.clock.advance(120_000);
+      expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
+    },
+  );
 
-  test("loses the old objects if one of the new is refused, as for a port in use", async () => {
-    const agent = await rename(["a", "b"], ["a", "b"], /apply ConfigMap\/new\/b/);
+  test("has its old objects deleted if a new one is rejected, as happens when a port is still in use", async () => {
+    const agent = await renameFolder(["a", "b"], ["a", "b"], /apply ConfigMap\/new\/b/);
     expect(agent.has("ConfigMap/old/b")).toBe(false);
   });
 });
 
 test("a removal does not wait for an unrelated child that cannot be applied", async () => {
-  const agent = await rename(["a", "b"], ["a", "c"], /ConfigMap\/new\//);
+  const agent = await renameFolder(["a", "b"], ["a", "c"], /ConfigMap\/new\//);
   expect(agent.has("ConfigMap/old/a")).toBe(false);
 });

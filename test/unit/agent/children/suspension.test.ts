@@ -45,11 +45,11 @@ async function runParentWithChildren() {
   };
 }
 
-const FREEZE = { reason: "freeze", until: "" };
+const SUSPENSION = { reason: "freeze", until: "" };
 
 test("a suspended parent stops all its descendants, including new ones, until it is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("prod", FREEZE);
+  await agent.suspend("prod", SUSPENSION);
   expect(agent.statusOf("db")?.suspended?.reason).toBe("stack prod above it is suspended (freeze)");
   await agent.push(CHANGES);
   expect(agent.values()).toEqual(["1", undefined, "1"]);
@@ -63,8 +63,8 @@ test("a suspended parent stops all its descendants, including new ones, until it
 
 test("a child with its own suspension stays suspended when its parent is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("team", FREEZE);
-  await agent.suspend("prod", FREEZE);
+  await agent.suspend("team", SUSPENSION);
+  await agent.suspend("prod", SUSPENSION);
   await agent.suspend("prod");
   await agent.push(CHANGES);
   expect(agent.values()).toEqual(["2", "2", "1"]);
@@ -80,9 +80,9 @@ test("the children resume when the parent's suspension expires", async () => {
   expect(agent.values()).toEqual(["2", "2", "2"]);
 });
 
-test("a suspended child stays suspended under a new name, until the former one is resumed", async () => {
+test("a suspended child stays suspended after a rename, until its former name is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("db", FREEZE);
+  await agent.suspend("db", SUSPENSION);
   await agent.push({ ...CHANGES, "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
   expect(agent.values()).toEqual(["2", "2", "1"]);
   expect(agent.statusOf("pg")?.suspended?.reason).toContain("stack db, which it replaces");

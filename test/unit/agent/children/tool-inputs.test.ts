@@ -18,9 +18,14 @@ import { findLeaks, needlesOf } from "../../../support/cli/leaks.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const [SECRET, ROTATED] = ["k7Qw2mZx9pLr4vTn", "Hs8dYc3uJe6bNa1f"];
+/** The forms of both secrets that must not appear in any output. */
 const NEEDLES = [...needlesOf("secret", SECRET), ...needlesOf("rotated", ROTATED)];
 
-async function run(files: Record<string, string>, live: readonly JsonObject[] = [], settings = {}) {
+async function runWithInputs(
+  files: Record<string, string>,
+  live: readonly JsonObject[] = [],
+  settings = {},
+) {
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   for (const each of [dataObject("Secret", "vars", { TOKEN: SECRET }), ...live]) {
@@ -57,8 +62,8 @@ const SECRET_USERS = {
   "team/deep.yaml": helmRelease("deep", { values: { x: "b-${PASS^^}" } }),
 };
 
-test("a secret reaches children and grandchildren, and no output, even after a rotation and a restart", async () => {
-  const agent = await run(SECRET_USERS);
+test("a secret reaches children and grandchildren, but appears in no output, even after a rotation and a restart", async () => {
+  const agent = await runWithInputs(SECRET_USERS);
   const names = ["db", "plain", "deep"];
   expect(names.map(agent.valueOf)).toEqual([`a-${SECRET}`, SECRET, `b-${SECRET.toUpperCase()}`]);
   expect(names.map(agent.digestOf)).toEqual(names.map(() => expect.stringMatching(/^secret-/)));
@@ -80,7 +85,7 @@ test("a secret reaches children and grandchildren, and no output, even after a r
 });
 
 test("a child that restarts with an invalid declaration still masks the secret of its stored inputs", async () => {
-  const agent = await run(SECRET_USERS);
+  const agent = await runWithInputs(SECRET_USERS);
   const digest = agent.digestOf("db");
   await agent.restart({ "clusters/prod/db.yaml": helmRelease("db", { bogus: 1 }) });
   await agent.put({ ...agent.liveOf("db"), data: { x: "edited" } });
@@ -111,14 +116,14 @@ test.each([
     },
   ],
 ])("%s is held if %s has a secret", async (stack, field, files) => {
-  const agent = await run(files);
+  const agent = await runWithInputs(files);
   expect(agent.errorsOf(stack)).toEqual([`${field} contains a secret value`]);
   expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
 });
 
 test("a secret in commonMetadata makes the objects sensitive", async () => {
   const commonMetadata = { annotations: { a: "${TOKEN}" } };
-  const agent = await run({
+  const agent = await runWithInputs({
     "clusters/prod/team.yaml": kustomization("team", { commonMetadata }),
     "team/a.yaml": JSON.stringify(dataObject("ConfigMap", "a", { x: "x" })),
   });
@@ -134,7 +139,7 @@ function valuesFile(x: string): string {
 
 test("values from a Secret in the cluster are watched and masked, and stay while it is missing", async () => {
   const valuesFrom = [{ kind: "Secret", name: "db", valuesKey: "password", targetPath: "x" }];
-  const agent = await run({ "clusters/prod/db.yaml": helmRelease("db", { valuesFrom }) });
+  const agent = await runWithInputs({ "clusters/prod/db.yaml": helmRelease("db", { valuesFrom }) });
   expect(agent.errorsOf("shop-db-helm")).toEqual(["this source of values does not exist"]);
   await agent.put(dataObject("Secret", "db", { password: ROTATED }));
   expect([agent.valueOf("db"), agent.digestOf("db")]).toEqual([
@@ -151,7 +156,7 @@ test("values from a Secret in the cluster are watched and masked, and stay while
 });
 
 test("a commit that changes a chart and its values in Git is written once", async () => {
-  const agent = await run({
+  const agent = await runWithInputs({
     "clusters/prod/db.yaml": helmRelease("db", VALUES_FROM),
     "clusters/prod/values.yaml": valuesFile("one"),
   });
@@ -174,13 +179,13 @@ test("an observed child reads values and variables from Git, although the cluste
     "team/db.yaml": helmRelease("db", VALUES_FROM),
     "team/values.yaml": valuesFile("${A}"),
   };
-  const agent = await run(files, [], { mode: "observe" });
+  const agent = await runWithInputs(files, [], { mode: "observe" });
   const [manifest] = agent.stackOf("shop-db-helm")?.source.desired?.manifests ?? [];
   expect([manifest?.body["data"], agent.liveOf("values")]).toEqual([{ x: "a" }, undefined]);
 });
 
 test("a secret that is filled into values in Git stays masked", async () => {
-  const agent = await run({
+  const agent = await runWithInputs({
     "clusters/prod/db.yaml": helmRelease("db", VALUES_FROM),
     "clusters/prod/values.yaml": valuesFile("${TOKEN}"),
   });
@@ -190,18 +195,20 @@ test("a secret that is filled into values in Git stays masked", async () => {
   ]);
 });
 
-test("a child may not read values outside its allow", async () => {
+test("a child may not read values from outside its `allow` limits", async () => {
   const files = {
     "clusters/prod/db.yaml": helmRelease("db", { valuesFrom: [{ kind: "Secret", name: "vars" }] }),
   };
-  const agent = await run(files, [], { allow: { namespaces: ["shop"], kinds: ["ConfigMap"] } });
+  const agent = await runWithInputs(files, [], {
+    allow: { namespaces: ["shop"], kinds: ["ConfigMap"] },
+  });
   expect(agent.errorsOf("shop-db-helm")).toEqual([
     "spec.helm.valuesFrom may not read the Secret vars",
   ]);
 });
 
 test("a release is removed together with the ConfigMap of its values", async () => {
-  const agent = await run({
+  const agent = await runWithInputs({
     "clusters/prod/db.yaml": helmRelease("db", VALUES_FROM),
     "clusters/prod/values.yaml": valuesFile("one"),
   });
@@ -209,17 +216,20 @@ test("a release is removed together with the ConfigMap of its values", async () 
   expect(agent.liveOf("db")).toBeUndefined();
 });
 
-const MISSING = [{ kind: "ConfigMap", name: "missing", optional: true }];
+const MISSING_OPTIONAL_SOURCE = [{ kind: "ConfigMap", name: "missing", optional: true }];
 
 test.each([
   ["${A:=default}", {}],
-  ["${A:=default}", { substituteFrom: MISSING }],
-  ["default", { substituteFrom: MISSING, substituteStrategy: "Always" }],
+  ["${A:=default}", { substituteFrom: MISSING_OPTIONAL_SOURCE }],
+  ["default", { substituteFrom: MISSING_OPTIONAL_SOURCE, substituteStrategy: "Always" }],
   ["default", { substitute: { B: "b" } }],
-])("a default becomes %s with the postBuild %j, as in Flux", async (expected, postBuild) => {
-  const agent = await run({
-    "clusters/prod/team.yaml": kustomization("team", { postBuild }),
-    "team/a.yaml": JSON.stringify(dataObject("ConfigMap", "a", { x: "${A:=default}" })),
-  });
-  expect(agent.valueOf("a")).toBe(expected);
-});
+])(
+  "a variable with a default becomes %s with the postBuild %j, as in Flux",
+  async (expected, postBuild) => {
+    const agent = await runWithInputs({
+      "clusters/prod/team.yaml": kustomization("team", { postBuild }),
+      "team/a.yaml": JSON.stringify(dataObject("ConfigMap", "a", { x: "${A:=default}" })),
+    });
+    expect(agent.valueOf("a")).toBe(expected);
+  },
+);

@@ -130,22 +130,25 @@ test("a suspended Kustomization applies no commit until it is resumed", async ()
 test.each([
   ["web", "./web", ["web", "deep"]],
   ["flux-system", "./clusters/prod", ["prod", "web", "deep"]],
-])("suspending Kustomization %s shows as such in all stacks below", async (name, path, stacks) => {
-  const below = {
-    "web/deep.yaml": yaml(kustomization("deep")),
-    "deep/a.yaml": configMapText("a", "1"),
-  };
-  const agent = await runParent({ ...REPOSITORY, ...below }, SETTINGS);
-  await agent.push({
-    [`clusters/prod/${name}.yaml`]: yaml(kustomization(name, { path, suspend: true })),
-    "web/a.yaml": configMapIn("shop", "first", "2"),
-  });
-  for (const stack of stacks) {
-    const { group, state } = assessStack({ status: agent.statusOf(stack) });
-    expect(group).toBe("paused");
-    expect(state).toMatch(new RegExp(`suspended in Git.*flux-system/${name} .*spec.suspend$`));
-  }
-});
+])(
+  "suspending Kustomization %s shows its stack and all descendants as suspended in Git",
+  async (name, path, stacks) => {
+    const below = {
+      "web/deep.yaml": yaml(kustomization("deep")),
+      "deep/a.yaml": configMapText("a", "1"),
+    };
+    const agent = await runParent({ ...REPOSITORY, ...below }, SETTINGS);
+    await agent.push({
+      [`clusters/prod/${name}.yaml`]: yaml(kustomization(name, { path, suspend: true })),
+      "web/a.yaml": configMapIn("shop", "first", "2"),
+    });
+    for (const stack of stacks) {
+      const { group, state } = assessStack({ status: agent.statusOf(stack) });
+      expect(group).toBe("paused");
+      expect(state).toMatch(new RegExp(`suspended in Git.*flux-system/${name} .*spec.suspend$`));
+    }
+  },
+);
 
 test.each([
   [{ prune: false }, {}, "Kustomization flux-system/web does not set spec.prune: true"],
@@ -157,7 +160,7 @@ test.each([
   expect(agent.statusOf("web").orphans).toMatchObject([{ reason: `pruning is off (${cause})` }]);
 });
 
-test("an object for another cluster is listed, and keeps nothing out of sync", async () => {
+test("a Kustomization for another cluster gets a warning, and leaves the parent in sync", async () => {
   const remote = kustomization("db", { kubeConfig: { secretRef: { name: "edge" } } });
   const agent = await runParent({ ...REPOSITORY, "clusters/prod/db.yaml": yaml(remote) }, SETTINGS);
   expect(agent.has("ConfigMap/data/db")).toBe(false);
@@ -173,7 +176,7 @@ test.each([
   [{}, false],
   [{ substitute: { vars: { TIER: "gold" } } }, true],
 ])(
-  "the stack's own Kustomization with variables, and the settings %j, runs: %s",
+  "a stack whose own Kustomization has variables runs its children with the settings %j: %s",
   async (settings, runs) => {
     const own = kustomization("flux-system", {
       path: "./clusters/prod",

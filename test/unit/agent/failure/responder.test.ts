@@ -13,7 +13,7 @@ const FILES = {
 };
 const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
 
-test("only the failed child goes back, once its stall has lasted, and one pull request opens", async () => {
+test("only the failed child is rolled back, after onFailure.after, and one revert pull request opens", async () => {
   const agent = await runFailingParent(FILES);
   const bad = await agent.push({ ...BAD, "apps/db/a.yaml": configMapText("a", "2") });
   expect(agent.statusOf("web")?.onFailure).toEqual({ actsAt: expect.any(String) });
@@ -47,7 +47,7 @@ test("only the failed child goes back, once its stall has lasted, and one pull r
   expect(agent.stackOf("prod")?.state.current?.content.failure ?? "").toBe("");
 });
 
-test("a stall that ends in time has no consequences", async () => {
+test("a stall that ends before onFailure.after causes no rollback or pull request", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, rollback: true } });
   await agent.push(BAD);
   agent.rejected.clear();
@@ -68,7 +68,7 @@ test("two children that fail share one pull request", async () => {
   ]);
 });
 
-test("after resume, the same content is not rolled back again, but the next failure is", async () => {
+test("after `lockstep resume`, the same content is not rolled back again, but the next failure is", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait(BAD);
   await agent.pushAndWait({ "apps/web/README.md": "unrelated" });
@@ -85,7 +85,7 @@ test("after resume, the same content is not rolled back again, but the next fail
   expect(agent.pulls()).toHaveLength(1);
 });
 
-test("a rollback that stalls starts no other", async () => {
+test("a rollback that stalls does not start another rollback", async () => {
   const agent = await runFailingParent(FILES);
   const good = await agent.push({ "apps/web/a.yaml": configMapText("a", "2") });
   await agent.push({
@@ -114,7 +114,7 @@ test("a closed pull request stays closed, and the next failed commit gets a new 
   expect(agent.pulls().map(({ state }) => state)).toEqual(["closed", "open"]);
 });
 
-test("the rollback does not wait for the forge, and the pull request opens when that is back", async () => {
+test("the rollback does not wait for the forge, and the pull request opens when the forge recovers", async () => {
   const agent = await runFailingParent(FILES);
   agent.forge.error = new ForgeError("unreachable", "down");
   await agent.pushAndWait(BAD);
@@ -159,7 +159,7 @@ test("a declaration may turn the rollback off, and keeps the pull request", asyn
   ]);
 });
 
-test("a first rollout that fails has nothing to return to", async () => {
+test("a failed first rollout is not rolled back, because there is no earlier one", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait({ "apps/new/a.yaml": configMapText("a", "bad") });
   const reason = "no earlier rollout succeeded";
@@ -167,7 +167,7 @@ test("a first rollout that fails has nothing to return to", async () => {
   expect(agent.pulls()).toEqual([]);
 });
 
-test("a parent whose own object fails goes back, and its children start no rollback", async () => {
+test("a parent whose own object fails is rolled back, and its children start no rollback of their own", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait({
     "clusters/prod/own.yaml": configMapText("own", "bad"),
@@ -179,7 +179,7 @@ test("a parent whose own object fails goes back, and its children start no rollb
   expect(Object.keys(agent.proposed())).toEqual(["clusters/prod/own.yaml"]);
 });
 
-test("a restart does not start the wait again", async () => {
+test("a restart does not reset the wait of onFailure.after", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after: "2m" } });
   await agent.pushAndWait(BAD);
   const before = agent.statusOf("web")?.onFailure;

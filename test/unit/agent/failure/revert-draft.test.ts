@@ -7,13 +7,13 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { dataObject, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 
-const FLUX = { source: SOURCE_WITH_CHARTS, children: { from: ["flux"] } };
+const FLUX_SETTINGS = { source: SOURCE_WITH_CHARTS, children: { from: ["flux"] } };
 
-function release(name: string, version: string): string {
+function releaseText(name: string, version: string): string {
   return stringify(JSON.parse(helmRelease(name, { values: { x: "{{version}}" } }, version)));
 }
 
-test("restores changed, added and removed files, but no other stack's", async () => {
+test("the revert pull request restores changed, added and removed files, but none of another stack", async () => {
   const agent = await runFailingParent({
     "apps/web/a.yaml": configMapText("a", "1"),
     "apps/web/old.yaml": configMapText("old", "1"),
@@ -30,7 +30,7 @@ test("restores changed, added and removed files, but no other stack's", async ()
   expect(Object.keys(agent.proposed()).toSorted()).toEqual(restored);
 });
 
-test("restores a HelmRelease's version, and not that of another release", async () => {
+test("the revert pull request restores the failed HelmRelease's version, and not that of another release", async () => {
   const others = Array.from({ length: 30 }, (_, index) => `clusters/prod/c${index}.yaml`);
   function configMaps(value: string): Record<string, string> {
     return Object.fromEntries(others.map((path, at) => [path, configMapText(`c${at}`, value)]));
@@ -39,60 +39,64 @@ test("restores a HelmRelease's version, and not that of another release", async 
     {
       ...FLUX_SOURCES,
       ...configMaps("1"),
-      "clusters/prod/web.yaml": release("web", "1.0.0"),
-      "clusters/prod/db.yaml": release("db", "1.0.0"),
+      "clusters/prod/web.yaml": releaseText("web", "1.0.0"),
+      "clusters/prod/db.yaml": releaseText("db", "1.0.0"),
     },
-    FLUX,
+    FLUX_SETTINGS,
   );
   await agent.pushAndWait({
     ...configMaps("2"),
-    "clusters/prod/web.yaml": release("web", "2.0.0"),
-    "clusters/prod/db.yaml": release("db", "1.1.0"),
+    "clusters/prod/web.yaml": releaseText("web", "2.0.0"),
+    "clusters/prod/db.yaml": releaseText("db", "1.1.0"),
   });
   expect(agent.proposed()).toEqual({ "clusters/prod/web.yaml": { from: agent.firstCommit } });
   expect(agent.statusOf("shop-web-helm")?.rollback).toMatchObject({ automatic: true });
   expect(["web", "db"].map((name) => agent.valueOf(`shop/${name}`))).toEqual(["1.0.0", "1.1.0"]);
 
-  await agent.pushAndWait({ "clusters/prod/web.yaml": release("web", "1.0.0") });
+  await agent.pushAndWait({ "clusters/prod/web.yaml": releaseText("web", "1.0.0") });
   expect([agent.statusOf("prod")?.inSync, agent.pulls()[0]?.state]).toEqual([true, "closed"]);
 });
 
-function file(...versions: readonly string[]): string {
-  return versions.map((version, at) => release(`r${at}`, version)).join("---\n");
+function releasesText(...versions: readonly string[]): string {
+  return versions.map((version, at) => releaseText(`r${at}`, version)).join("---\n");
 }
 
-test("restores only the failed releases in a file that declares several", async () => {
+test("the revert pull request restores only the failed releases in a file that declares several", async () => {
   const path = "clusters/prod/releases.yaml";
   const agent = await runFailingParent(
-    { ...FLUX_SOURCES, [path]: file("1.0.0", "1.0.0", "1.0.0") },
-    FLUX,
+    { ...FLUX_SOURCES, [path]: releasesText("1.0.0", "1.0.0", "1.0.0") },
+    FLUX_SETTINGS,
   );
-  await agent.pushAndWait({ [path]: file("2.0.0", "1.1.0", "2.0.0") });
-  expect(agent.proposed()).toEqual({ [path]: file("1.0.0", "1.1.0", "1.0.0") });
+  await agent.pushAndWait({ [path]: releasesText("2.0.0", "1.1.0", "2.0.0") });
+  expect(agent.proposed()).toEqual({ [path]: releasesText("1.0.0", "1.1.0", "1.0.0") });
 });
 
 const FROM_CONFIG_MAP = helmRelease("web", { valuesFrom: [{ kind: "ConfigMap", name: "values" }] });
 
-function values(x: string) {
+function valuesConfigMap(x: string) {
   return dataObject("ConfigMap", "values", { "values.yaml": `x: "${x}"` });
 }
 
-test("restores the ConfigMap in the parent from which a release takes its values", async () => {
+test("the revert pull request restores the parent's ConfigMap from which a release takes its values", async () => {
   const path = "clusters/prod/values.yaml";
   const agent = await runFailingParent(
-    { ...FLUX_SOURCES, "clusters/prod/web.yaml": FROM_CONFIG_MAP, [path]: stringify(values("1")) },
-    FLUX,
+    {
+      ...FLUX_SOURCES,
+      "clusters/prod/web.yaml": FROM_CONFIG_MAP,
+      [path]: stringify(valuesConfigMap("1")),
+    },
+    FLUX_SETTINGS,
   );
-  await agent.pushAndWait({ [path]: stringify(values("bad")) });
+  await agent.pushAndWait({ [path]: stringify(valuesConfigMap("bad")) });
   expect(Object.keys(agent.proposed())).toEqual([path]);
 });
 
 test("a failure from values in the cluster opens no pull request, and says why", async () => {
-  const agent = await runFailingParent({ ...FLUX_SOURCES }, FLUX);
-  const first = applyObject(undefined, values("1"));
+  const agent = await runFailingParent({ ...FLUX_SOURCES }, FLUX_SETTINGS);
+  const first = applyObject(undefined, valuesConfigMap("1"));
   agent.cluster.put(first);
   await agent.push({ "clusters/prod/web.yaml": FROM_CONFIG_MAP });
-  agent.cluster.put(applyObject(first, values("bad")));
+  agent.cluster.put(applyObject(first, valuesConfigMap("bad")));
   await agent.clock.advance(60_000);
   expect(agent.statusOf("shop-web-helm")).toMatchObject({
     rollback: { automatic: true },

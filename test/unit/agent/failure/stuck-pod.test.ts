@@ -11,7 +11,7 @@ import { runWorkloadParent, workload } from "../../../support/agent/workload-par
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 test.each(["web", "prod"])(
-  "a rollback of %s is unfinished while a pod has the bad revision, and names the command",
+  "a rollback of %s is unfinished while a pod has the bad revision, and names the command that deletes the pod",
   async (name) => {
     const agent = await runWorkloadParent(
       { "apps/web/a.yaml": workload("db", "1.0.0") },

@@ -13,7 +13,7 @@ async function runWithHotfix() {
   return agent;
 }
 
-test("added environment variables are proposed in their live order", async () => {
+test("environment variables that a hot-fix adds are proposed in their live order", async () => {
   const agent = await runWorkloadParent({ [WEB]: workload("web", "1.0.0") });
   await agent.hotfix("web/web");
   const env = ["HOST", "DEBUG", "API_URL"].map((name) => ({ name, value: "x" }));

@@ -33,7 +33,7 @@ async function runShop(settings = {}) {
     ...agent,
     recordsOf,
     breakWeb: async () => agent.deploy({ [WEB]: workload("web", "1.0.9"), ...later2 }),
-    /** Everything that follows from a success. */
+    /** Everything that changes when a rollout counts as successful. */
     verdicts: () => ({
       outcomes: ["web", "prod"].map((name) => recordsOf(name)[0]?.outcome),
       lastGood: ["web", "prod"].map((name) => findLastGood(recordsOf(name))?.commit),
@@ -93,7 +93,7 @@ describe("a failed rollout that is repaired by hand stays failed until Git has t
   });
 });
 
-test("a hot-fix before the stall fails the rollout, and its expiry lets onFailure roll back", async () => {
+test("a rollout that a hot-fix repairs before it stalls counts as failed, and is rolled back when the hot-fix expires", async () => {
   const shop = await runShop({ onFailure: { rollback: true } });
   await shop.hotfix("web/web", "3m");
   await shop.push({ [WEB]: workload("web", "1.0.9") });
@@ -103,7 +103,7 @@ test("a hot-fix before the stall fails the rollout, and its expiry lets onFailur
   expect(shop.statusOf("web")?.rollback).toMatchObject({ to: shop.firstCommit, automatic: true });
 });
 
-test("an edit from before the rollout does not keep it from succeeding", async () => {
+test("a hot-fix edit from before a rollout does not keep that rollout from succeeding", async () => {
   const shop = await runShop();
   await shop.hotfix("web/a");
   await shop.edit("web/a", { data: { x: "fix" } });
@@ -114,7 +114,7 @@ test("an edit from before the rollout does not keep it from succeeding", async (
 test.each([
   ["a rollback", (shop: Shop) => requestRollback(shop.cluster, "web", shop.clock.now())],
   ["a revert", (shop: Shop) => shop.commit({ [WEB]: workload("web", "1.0.0") })],
-])("%s succeeds although an edit of the incident is live", async (_, goBack) => {
+])("%s succeeds although a hot-fix edit from the incident is still live", async (_, goBack) => {
   const shop = await runShop();
   await shop.breakWeb();
   await shop.hotfix("web/a");

@@ -30,17 +30,20 @@ function gatedFiles(tag: string, gate: string): Record<string, string> {
 }
 
 describe("with version gates", () => {
-  test.each(["", "@lockstep"])("an undone target holds its dependent (gate '%s')", async (gate) => {
-    const agent = await runWorkloadParent(gatedFiles("1.0.0", gate), { onFailure: {} });
-    await agent.deploy(gatedFiles("1.0.9", gate));
-    await agent.hotfix("web/db");
-    await agent.setTag("web/db", "1.0.0");
-    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.0.0", "1.0.0"]);
-    await agent.deploy(gatedFiles("1.1.0", gate));
-    expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.1.0", "1.1.0"]);
-  });
+  test.each(["", "@lockstep"])(
+    "a target that a hot-fix returned to its old version holds its dependent (gate '%s')",
+    async (gate) => {
+      const agent = await runWorkloadParent(gatedFiles("1.0.0", gate), { onFailure: {} });
+      await agent.deploy(gatedFiles("1.0.9", gate));
+      await agent.hotfix("web/db");
+      await agent.setTag("web/db", "1.0.0");
+      expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.0.0", "1.0.0"]);
+      await agent.deploy(gatedFiles("1.1.0", gate));
+      expect([agent.tagOf("web/db"), agent.tagOf("web/api")]).toEqual(["1.1.0", "1.1.0"]);
+    },
+  );
 
-  test("the end of a target's hot-fix does not take it below a hot-fixed dependent", async () => {
+  test("the end of a target's hot-fix does not downgrade it below a hot-fixed dependent", async () => {
     const agent = await runWorkloadParent(gatedFiles("1.0.0", "@lockstep"), { onFailure: {} });
     for (const id of ["web/db", "web/api"]) {
       await agent.hotfix(id);
@@ -88,7 +91,7 @@ describe("while the stack is rolled back", () => {
   });
 });
 
-test("a merged hot-fix stays live until the window opens", async () => {
+test("a merged hot-fix stays live until the deployment window opens", async () => {
   const path = "clusters/prod/a.yaml";
   const agent = await runWorkloadParent({ [path]: manifest("old") }, FREEZE);
   await agent.wait(60_000);

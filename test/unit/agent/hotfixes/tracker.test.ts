@@ -10,11 +10,11 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
-const KEY = "lockstep.dev/hotfix";
+const HOTFIX_ANNOTATION = "lockstep.dev/hotfix";
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const DAY_MS = 24 * HOUR_MS;
-const FORGE = "reports: { pullRequest: { forge: gitea, tokenFile: token } }";
+const PULL_REQUEST_CONFIG = "reports: { pullRequest: { forge: gitea, tokenFile: token } }";
 
 function manifest(name: string, data: JsonObject): string {
   const lines = Object.entries(data).map(([key, value]) => `  ${key}: ${JSON.stringify(value)}\n`);
@@ -25,14 +25,17 @@ function filesWith(a: JsonObject, b: JsonObject = { x: "git" }): Record<string, 
   return { "a.yaml": manifest("a", a), "b.yaml": manifest("b", b) };
 }
 
-function annotated(text: string, data: JsonObject = {}): JsonObject {
-  return { metadata: { annotations: { [KEY]: text } }, data };
+function withHotfixAnnotation(text: string, data: JsonObject = {}): JsonObject {
+  return { metadata: { annotations: { [HOTFIX_ANNOTATION]: text } }, data };
 }
 
 /** A running stack with the ConfigMaps `a` and `b`. */
 async function openShop(config: readonly string[] = []) {
   const pulls = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
-  const options = { config, ports: config.includes(FORGE) ? { pullRequests: pulls } : {} };
+  const options = {
+    config,
+    ports: config.includes(PULL_REQUEST_CONFIG) ? { pullRequests: pulls } : {},
+  };
   let fake: FakeStack = openFakeStack(options);
   const { clock, cluster, source } = fake;
   source.commit(filesWith({ x: "git", w: "git" }));
@@ -73,7 +76,7 @@ async function openShop(config: readonly string[] = []) {
 
 async function openHotfixed(config: readonly string[] = []) {
   const shop = await openShop(config);
-  shop.edit("kubectl-edit", annotated("1h INC-43", { x: "fix" }));
+  shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
   await shop.wait();
   return shop;
 }
@@ -85,7 +88,7 @@ describe("a hot-fix", () => {
     await shop.restart();
     await shop.wait(HOUR_MS - MINUTE_MS);
     expect(shop.data()).toEqual({ x: "fix", z: "added" });
-    expect(annotationOf(shop.live(), KEY)).toBeUndefined();
+    expect(annotationOf(shop.live(), HOTFIX_ANNOTATION)).toBeUndefined();
     expect(shop.status()).toMatchObject({
       inSync: false,
       rollout: "complete",
@@ -116,7 +119,7 @@ describe("a hot-fix", () => {
     expect(requests).toEqual([]);
   });
 
-  test("still reverts a controller's edit of the object, and any edit of another", async () => {
+  test("still reverts a controller's edit of the object, and any edit of another object", async () => {
     const shop = await openHotfixed();
     shop.edit("tuner", { data: { w: "tuned", z: "tuned" } });
     shop.edit("kubectl-edit", { data: { x: "edited" } }, "ConfigMap/shop/b");
@@ -125,7 +128,7 @@ describe("a hot-fix", () => {
     expect(shop.data("ConfigMap/shop/b")).toEqual({ x: "git" });
   });
 
-  test("counts the managers of reports.people as people", async () => {
+  test("keeps the edits of the field managers that reports.people lists", async () => {
     const shop = await openHotfixed(["reports: { people: [tuner] }"]);
     shop.edit("tuner", { data: { w: "tuned" } });
     await shop.wait();
@@ -170,32 +173,35 @@ describe("a hot-fix", () => {
   });
 });
 
-describe("the annotation", () => {
-  test("counts although the next write removes it before any pass", async () => {
+describe("the hot-fix annotation", () => {
+  test("starts a hot-fix even if the next write removes it before any pass", async () => {
     const shop = await openShop();
-    shop.edit("kubectl-annotate", annotated("1h"));
-    shop.edit("kubectl", { metadata: { annotations: { [KEY]: null } }, data: { x: "fix" } });
+    shop.edit("kubectl-annotate", withHotfixAnnotation("1h"));
+    shop.edit("kubectl", {
+      metadata: { annotations: { [HOTFIX_ANNOTATION]: null } },
+      data: { x: "fix" },
+    });
     await shop.wait();
     expect(shop.data()).toEqual({ x: "fix", w: "git" });
   });
 
-  test("counts if it was set while the agent was down", async () => {
+  test("starts a hot-fix even if it was set while the agent was down", async () => {
     const shop = await openShop();
-    await shop.restart(() => shop.edit("kubectl-edit", annotated("1h", { x: "fix" })));
+    await shop.restart(() => shop.edit("kubectl-edit", withHotfixAnnotation("1h", { x: "fix" })));
     expect(shop.data()).toEqual({ x: "fix", w: "git" });
     expect(shop.status().hotfixes).toHaveLength(1);
   });
 
-  test("ends a hot-fix, and a saved copy of the first one starts none", async () => {
+  test("with the value `end` ends a hot-fix, and reapplying the original annotation starts no new one", async () => {
     const shop = await openHotfixed();
-    shop.edit("kubectl-annotate", annotated("end"));
+    shop.edit("kubectl-annotate", withHotfixAnnotation("end"));
     await shop.wait();
     expect(shop.status().endedHotfixes).toMatchObject([{ why: "ended" }]);
     await shop.restart();
-    shop.edit("kubectl-replace", annotated("1h INC-43", { x: "again" }));
+    shop.edit("kubectl-replace", withHotfixAnnotation("1h INC-43", { x: "again" }));
     await shop.wait();
     expect(shop.data()).toEqual({ x: "git", w: "git" });
-    expect(annotationOf(shop.live(), KEY)).toBeUndefined();
+    expect(annotationOf(shop.live(), HOTFIX_ANNOTATION)).toBeUndefined();
     expect(shop.fake().warnings).toContainEqual(expect.stringContaining("starts no hot-fix"));
   });
 
@@ -208,7 +214,7 @@ describe("the annotation", () => {
     { text: "1h", config: ["allowSkip: false"], type: "SkipIgnored" },
   ])("$text with $config gives the condition $type", async ({ text, config, type }) => {
     const shop = await openShop(config);
-    shop.edit("kubectl-edit", annotated(text, { x: "fix" }));
+    shop.edit("kubectl-edit", withHotfixAnnotation(text, { x: "fix" }));
     await shop.wait();
     expect(shop.data()).toMatchObject({ x: type === undefined ? "fix" : "git" });
     expect(shop.status().objects[0]?.conditions.map((each) => each.type)).toEqual(
@@ -220,15 +226,17 @@ describe("the annotation", () => {
     const shop = await openShop();
     const text = manifest("a", { x: "git" }).replace(
       "data:\n  x",
-      `  annotations: { ${KEY}: 1h }\n$&`,
+      `  annotations: { ${HOTFIX_ANNOTATION}: 1h }\n$&`,
     );
     await shop.commit({ ...filesWith({}), "a.yaml": text });
     expect(shop.status().hotfixes).toBeUndefined();
-    expect(shop.status().lints).toMatchObject([{ what: expect.stringContaining(KEY) }]);
+    expect(shop.status().lints).toMatchObject([
+      { what: expect.stringContaining(HOTFIX_ANNOTATION) },
+    ]);
   });
 });
 
-describe("a request in the state", () => {
+describe("a hot-fix request in the state ConfigMap", () => {
   test("is extended up to 7 days from its start", async () => {
     const shop = await openShop();
     const { stack } = openFakeStack({ reuseFrom: shop.fake() });
@@ -264,12 +272,12 @@ describe("a request in the state", () => {
 
 describe("the pull request of a hot-fix", () => {
   test("opens at once, follows edits, and replaces an earlier proposal in the drift pull request", async () => {
-    const shop = await openShop([FORGE]);
+    const shop = await openShop([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "fix" } });
     await shop.wait();
     const { pullRequestState } = shop.fake().stack.pullRequests;
     expect(pullRequestState.proposals).toHaveLength(1);
-    shop.edit("kubectl-edit", annotated("1h INC-43", { x: "fix" }));
+    shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
     await shop.wait(1_000);
     shop.edit("kubectl-edit", { data: { w: "fix" } });
     await shop.wait(1_000);
@@ -280,7 +288,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("reverts the edits when a user closes it, and they are not proposed again", async () => {
-    const shop = await openHotfixed([FORGE]);
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     await shop.restart(() => shop.setState("closed"));
     expect(shop.data()).toEqual({ x: "git", w: "git" });
     expect(shop.status().endedHotfixes).toMatchObject([
@@ -289,8 +297,8 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.fake().stack.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
-  test("is closed at the expiry, or when the forge is back", async () => {
-    const shop = await openHotfixed([FORGE]);
+  test("is closed when the hot-fix expires, or later when the forge recovers", async () => {
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     await shop.wait(HOUR_MS - MINUTE_MS);
     shop.pulls.error = new ForgeError("unreachable", "the forge is down");
     await shop.wait(MINUTE_MS);
@@ -305,7 +313,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("that is merged while the agent is down keeps the fix past the expiry, until its commit is applied", async () => {
-    const shop = await openHotfixed([FORGE]);
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     await shop.restart(async () => {
       shop.setState("merged");
       await shop.wait(2 * HOUR_MS);
@@ -318,7 +326,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("that is merged and never applied keeps the fix for 7 days", async () => {
-    const shop = await openHotfixed([FORGE]);
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     shop.setState("merged");
     await shop.wait(7 * DAY_MS - MINUTE_MS);
     expect(shop.data()).toMatchObject({ x: "fix" });
@@ -327,7 +335,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("is closed when the edit is undone, and a later edit opens another", async () => {
-    const shop = await openHotfixed([FORGE]);
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "git" } });
     await shop.wait();
     shop.edit("kubectl-edit", { data: { x: "second" } });
@@ -338,7 +346,7 @@ describe("the pull request of a hot-fix", () => {
   });
 
   test("leaves out a credential, which stays live after the merge until the expiry", async () => {
-    const shop = await openHotfixed([FORGE]);
+    const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { password: "hunter2-hunter2" } });
     await shop.wait();
     const [branch] = shop.pulls.branches.values();

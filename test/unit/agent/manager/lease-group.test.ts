@@ -46,7 +46,7 @@ describe("children", () => {
     expect([...new Set(agent.heartbeatGroups)]).toEqual([expect.any(String)]);
   });
 
-  test("keep their Leases through a restart, and release them when the agent stops", async () => {
+  test("keep their Leases when a configuration change restarts them, and release them when the agent stops", async () => {
     const agent = await runParent(apps(4));
     agent.declare({ prod: { ...agent.prod, mode: "observe" } });
     await agent.clock.advance(10_000);
@@ -56,7 +56,7 @@ describe("children", () => {
     expect([...agent.heldLeases]).toEqual([]);
   });
 
-  test("write nothing while another replica holds their group, and catch up when it is free", async () => {
+  test("write nothing while another replica holds the Lease of their group, and catch up when it is free", async () => {
     const agent = await runParent(apps(6));
     agent.foreignLeases.add(GROUPS[0]);
     await agent.clock.advance(5_000);

@@ -53,7 +53,7 @@ function formatPassRecord({ revision, inSync, steps, counts, quietPasses }: Pass
   return `${revision} ${inSync ? "in sync" : "out of sync"} [${stepList}] ${applied}/${reverted}/${refused}/${held} +${quietPasses}`;
 }
 
-function history(...passes: readonly Pass[]): readonly string[] {
+function formatHistory(...passes: readonly Pass[]): readonly string[] {
   return passes
     .reduce((records: readonly PassRecord[], pass) => recordHistory(records, outcome(pass)), [])
     .map(formatPassRecord);
@@ -99,7 +99,7 @@ test.each<[string, readonly Pass[], readonly string[]]>([
     ["c1 in sync [a reverted] 0/1/0/0 +0", "c1 in sync [a reverted] 0/1/0/0 +0"],
   ],
 ])("%s", (_, passes, records) => {
-  expect(history(...passes)).toEqual(records);
+  expect(formatHistory(...passes)).toEqual(records);
 });
 
 test("fifty records are kept, and fifty steps of each", () => {

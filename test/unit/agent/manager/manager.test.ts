@@ -26,11 +26,11 @@ function ownerOf({ cluster }: FakeManager, name: string): string | undefined {
   return live && labelOf(live, "lockstep.dev/stack");
 }
 
-function deletes({ cluster }: FakeManager): readonly string[] {
+function deleteRequests({ cluster }: FakeManager): readonly string[] {
   return cluster.writes().filter((line) => /^delete \w+\/shop\//.test(line));
 }
 
-function shown({ manager }: FakeManager): readonly (readonly string[])[] {
+function stackNamesInViewAndHealth({ manager }: FakeManager): readonly (readonly string[])[] {
   return [
     manager.view.read().stacks.map(({ status }) => status.name),
     manager.health.map(({ name }) => name).toSorted(),
@@ -64,13 +64,13 @@ function failStart({ hooks }: FakeManager, stack: string): void {
   };
 }
 
-const CHANGED = { schedule: "*/5 * * * *" };
+const CHANGED_SETTINGS = { schedule: "*/5 * * * *" };
 
-describe("a change of the stacks", () => {
+describe("a change of the configured stacks", () => {
   test("starts and stops only those that differ, and causes no pass in the others", async () => {
     const fake = openWith({ a: "a", b: "b", c: "c", d: "d" });
     await fake.install({ a: {}, b: {}, c: {} });
-    fake.declare({ d: {}, b: CHANGED, a: {} });
+    fake.declare({ d: {}, b: CHANGED_SETTINGS, a: {} });
     await fake.clock.advance(10_000);
     expect(fake.events.toSorted()).toEqual([
       "release lockstep-c",
@@ -80,7 +80,7 @@ describe("a change of the stacks", () => {
       "stopped c",
     ]);
     expect(new Set(fake.passes)).toEqual(new Set(["b", "d"]));
-    expect(shown(fake)).toEqual([
+    expect(stackNamesInViewAndHealth(fake)).toEqual([
       ["d", "b", "a"],
       ["a", "b", "d"],
     ]);
@@ -101,10 +101,10 @@ describe("a change of the stacks", () => {
   });
 
   test.each([
-    ["changed", [{ a: CHANGED }], ["stopped a", "start a"]],
+    ["changed", [{ a: CHANGED_SETTINGS }], ["stopped a", "start a"]],
     [
       "changed twice",
-      [{ a: CHANGED }, { a: { mode: "observe" } }],
+      [{ a: CHANGED_SETTINGS }, { a: { mode: "observe" } }],
       ["stopped a", "stopped a", "start a"],
     ],
     [
@@ -131,7 +131,7 @@ describe("a change of the stacks", () => {
   test("a stack that is changed and then removed releases its Lease", async () => {
     const fake = openWith({ a: "a", b: "b" });
     await fake.install({ a: {}, b: {} });
-    fake.declare({ a: {}, b: CHANGED });
+    fake.declare({ a: {}, b: CHANGED_SETTINGS });
     fake.declare({ a: {} });
     await fake.clock.advance(10_000);
     expect([...fake.heldLeases]).toEqual(["lockstep-a"]);
@@ -188,7 +188,10 @@ describe("a stack that cannot start", () => {
     await fake.install({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
     await fake.clock.advance(2_000);
-    expect([deletes(fake), fake.manager.isReady]).toEqual([["delete ConfigMap/shop/x"], true]);
+    expect([deleteRequests(fake), fake.manager.isReady]).toEqual([
+      ["delete ConfigMap/shop/x"],
+      true,
+    ]);
     expect(fake.manager.view.read().stacks[1]?.status.refusals).toEqual([
       { id: "", code: "unsupported", message: "the stack cannot start: no such scheme" },
     ]);
@@ -201,7 +204,7 @@ describe("a stack that cannot start", () => {
     const fake = openWith({ a: "a" });
     await fake.install({ a: {} });
     failStart(fake, "a");
-    await fake.install({ a: CHANGED });
+    await fake.install({ a: CHANGED_SETTINGS });
     expect([...fake.heldLeases]).toEqual([]);
   });
 
@@ -232,17 +235,17 @@ describe("a stack that cannot start", () => {
 async function settleMove(fake: FakeManager): Promise<object> {
   await fake.clock.advance(15_000);
   const inSync = ["a", "b"].map((name) => fake.statusOf(name)?.inSync);
-  return { deletes: deletes(fake), owner: ownerOf(fake, "x"), inSync };
+  return { deletes: deleteRequests(fake), owner: ownerOf(fake, "x"), inSync };
 }
 
-const MOVED = { deletes: [], owner: "b", inSync: [true, true] };
+const MOVED_OUTCOME = { deletes: [], owner: "b", inSync: [true, true] };
 
 describe("an object that moves to another stack is not deleted", () => {
   test("if one edit narrows its stack and adds the other", async () => {
     const fake = openWith({ a: "a x", narrow: "a", b: "x" });
     await fake.install({ a: {} });
     fake.declare({ a: { repository: "narrow" }, b: {} });
-    expect(await settleMove(fake)).toEqual(MOVED);
+    expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
   test("if its stack keeps running, and the new one is slow to start", async () => {
@@ -253,7 +256,7 @@ describe("an object that moves to another stack is not deleted", () => {
     fake.repository("a").commit(files("a"));
     await fake.clock.advance(60_000);
     start.fire();
-    expect(await settleMove(fake)).toEqual(MOVED);
+    expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
   test("if the other stack still runs with its previous settings", async () => {
@@ -265,7 +268,7 @@ describe("an object that moves to another stack is not deleted", () => {
     fake.declare({ a: { repository: "narrow" }, b: { repository: "wide" } });
     await fake.clock.advance(40_000);
     write.fire();
-    expect(await settleMove(fake)).toEqual(MOVED);
+    expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
   test("if the edit is noticed only after the prune was planned", async () => {
@@ -273,7 +276,7 @@ describe("an object that moves to another stack is not deleted", () => {
     await fake.install({ a: {} });
     fake.hooks.onRefresh = () => fake.declare({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
-    expect(await settleMove(fake)).toEqual(MOVED);
+    expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
   test("if the other stack runs elsewhere and its repository changes", async () => {
@@ -281,28 +284,28 @@ describe("an object that moves to another stack is not deleted", () => {
     await fake.install({ a: {}, b: {} }, ["a"]);
     fake.repository("a").commit(files("a x"));
     await fake.clock.advance(10_000);
-    expect(deletes(fake)).toEqual(["delete ConfigMap/shop/z"]);
+    expect(deleteRequests(fake)).toEqual(["delete ConfigMap/shop/z"]);
     await fake.install({ a: {}, b: { repository: "wide" } }, ["a"]);
     fake.repository("a").commit(files("a"));
     await fake.clock.advance(60_000);
-    expect(deletes(fake)).toEqual([]);
+    expect(deleteRequests(fake)).toEqual([]);
   });
 });
 
 describe("a stack that keeps running", () => {
-  test("prunes once the broken stack that held it is removed", async () => {
+  test("prunes once the broken stack that held its prune is removed", async () => {
     const fake = openWith({ a: "a x" });
     fake.repository("b").commit({ "broken.yaml": "kind: [" });
     await fake.install({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
     await fake.clock.advance(5_000);
-    expect(deletes(fake)).toEqual([]);
+    expect(deleteRequests(fake)).toEqual([]);
     fake.declare({ a: {} });
     await fake.clock.advance(1_000);
-    expect(deletes(fake)).toEqual(["delete ConfigMap/shop/x"]);
+    expect(deleteRequests(fake)).toEqual(["delete ConfigMap/shop/x"]);
   });
 
-  test("may not manage the state of another stack while that one is configured", async () => {
+  test("may not manage another stack's state ConfigMap while that stack is configured", async () => {
     const fake = openWith({ a: "lockstep-b", b: "b" });
     const a = { namespace: "agents" };
     const problems = [];
@@ -314,7 +317,7 @@ describe("a stack that keeps running", () => {
   });
 
   test.each([
-    ["restarts", { b: CHANGED }, "b"],
+    ["restarts", { b: CHANGED_SETTINGS }, "b"],
     ["gains a dependency", { b: { dependsOn: ["c"] }, c: {} }, "c"],
   ])("waits while its dependency %s", async (_, stacks, slowStack) => {
     const fake = openWith({ a: "a", b: "b", c: "c" });

@@ -4,7 +4,7 @@ import { fakeLease } from "../../../support/agent/fake-lease.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 
-test("an interrupted release starts no work, and gives the Lease back", async () => {
+test("an interrupted `lockstep release` starts no work, and releases the Lease", async () => {
   const { stack } = openFakeStack();
   const lease = fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } });
   const options = {

@@ -4,7 +4,7 @@ import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { configMapText, type FakeStack, openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 /** Syncs a stack, and reopens it as after a restart. */
-async function reopen(): Promise<FakeStack> {
+async function syncAndReopen(): Promise<FakeStack> {
   const before = openFakeStack();
   before.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
@@ -16,14 +16,14 @@ async function reopen(): Promise<FakeStack> {
 }
 
 test("a preview plans the active revision", async () => {
-  const fake = await reopen();
+  const fake = await syncAndReopen();
   const { objects, revision } = await previewStack(fake.stack);
   expect(objects.map(({ id, action }) => `${id} ${action}`)).toEqual(["ConfigMap/shop/a keep"]);
   expect(revision).not.toBe("");
 });
 
 test("a preview that cannot read Git lists no objects, rather than those of an earlier run", async () => {
-  const fake = await reopen();
+  const fake = await syncAndReopen();
   fake.source.onRequest = () => {
     throw new SourceError("unreachable", "down");
   };
@@ -34,7 +34,7 @@ test("a preview that cannot read Git lists no objects, rather than those of an e
 });
 
 test("a preview of a missing ref lists no objects, even if a revision is active", async () => {
-  const fake = await reopen();
+  const fake = await syncAndReopen();
   fake.source.onRequest = (line) => {
     // "tip" is the request for the newest commit of the branch.
     if (line === "tip") throw new SourceError("no-such-branch", "no branch topic");

@@ -99,7 +99,10 @@ test("50 unchanged pull requests are not rendered again, even after a restart or
   expect([shop.comments.size, shop.countRenders()]).toEqual([25, 25]);
 });
 
-/** Renders each file as a chart, with `REVISION` and `LOOKUP` replaced. `REQUIRED` fails an upgrade without the latter. */
+/**
+ * Renders each file as a chart, with `REVISION` and `LOOKUP` replaced. A file that contains
+ * `REQUIRED` fails to render as an upgrade if its lookup finds nothing.
+ */
 const CHART_RENDERER = {
   markers: [],
   prepare: async ({ path, entry }, { source }) => ({
@@ -185,7 +188,7 @@ test("only the leader posts", async () => {
   expect(shop.comments.size).toBe(0);
 });
 
-test("a pull request is not blamed for the errors of its base, and its fix of them is previewed", async () => {
+test("a pull request is not blamed for the errors of its base, and one that fixes them is previewed", async () => {
   const shop = await openPreviewFixture();
   const broken = { "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" };
   const base = await shop.sync(broken);

@@ -4,7 +4,7 @@ import { ForgeError } from "../../../../src/core/model/base/errors.ts";
 import { FakePullRequests } from "../../../support/agent/fake-pull-requests.ts";
 import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
-function open() {
+function openFixture() {
   const forge = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
   const { stack, clock } = openFakeStack({ ports: { pullRequests: forge } });
   const elector = { isLeader: true };
@@ -31,8 +31,8 @@ async function close(request: BranchPullRequest): Promise<void> {
   await request.settle();
 }
 
-test("opens once, sends nothing for the same key, and updates for another", async () => {
-  const { branch, start } = open();
+test("opens one pull request, sends nothing while the proposal's key is unchanged, and updates it for a new key", async () => {
+  const { branch, start } = openFixture();
   const request = start();
   await propose(request, "one");
   const { requestCount } = branch;
@@ -45,7 +45,7 @@ test("opens once, sends nothing for the same key, and updates for another", asyn
 test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
   "a restart before request %i repeats no write",
   async (stopAt) => {
-    const { branch, forge, start } = open();
+    const { branch, forge, start } = openFixture();
     let count = 0;
     forge.onRequest = () => {
       count += 1;
@@ -63,9 +63,9 @@ test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
 );
 
 test.each(["merged", "closed"] as const)(
-  "notices that it was %s, and opens no other",
+  "notices that the pull request was %s, and opens no other",
   async (state) => {
-    const { branch, clock, start } = open();
+    const { branch, clock, start } = openFixture();
     const request = start();
     await propose(request, "one");
     branch.editPullRequest(1, { state });
@@ -78,7 +78,7 @@ test.each(["merged", "closed"] as const)(
 );
 
 test("leaves a branch alone that a user has pushed to", async () => {
-  const { branch, errors, start } = open();
+  const { branch, errors, start } = openFixture();
   const request = start();
   await propose(request, "one");
   branch.branchTip = branch.branchTip && { ...branch.branchTip, commit: "theirs", isOurs: false };
@@ -87,7 +87,7 @@ test("leaves a branch alone that a user has pushed to", async () => {
 });
 
 test("backs off while the forge is down, also if the proposal changes", async () => {
-  const { branch, clock, errors, forge, start } = open();
+  const { branch, clock, errors, forge, start } = openFixture();
   const request = start();
   forge.error = new ForgeError("unreachable", "down");
   for (let second = 0; second < 60; second += 1) {
@@ -101,7 +101,7 @@ test("backs off while the forge is down, also if the proposal changes", async ()
 });
 
 test("writes nothing after the Lease is lost", async () => {
-  const { branch, elector, forge, start } = open();
+  const { branch, elector, forge, start } = openFixture();
   forge.onRequest = () => {
     elector.isLeader = false;
   };

@@ -14,7 +14,7 @@ const FOLDER = "drift-reports/demo/history";
 const LOCATION = { path: "drift-reports", cluster: "demo", stack: "shop" };
 const LINKS = { source: { url: "https://github.com/team/shop" } };
 
-function reported(branch: FakeReportBranch, stack = "shop"): readonly RolloutRecord[] {
+function reportedRollouts(branch: FakeReportBranch, stack = "shop"): readonly RolloutRecord[] {
   return parseRollouts(branch.files.get(`${FOLDER}/${stack}/0001.jsonl`));
 }
 
@@ -62,7 +62,7 @@ test("an outage of the report branch and a restart lose none of 30 rollouts", as
   const next = openFakeStack({ config: CONFIG, reuseFrom: fake });
   runFakeStack(next);
   await fake.clock.advance(5_000);
-  expect(reported(fake.reportBranch).map(({ number }) => number)).toEqual(numbersUpTo(30));
+  expect(reportedRollouts(fake.reportBranch).map(({ number }) => number)).toEqual(numbersUpTo(30));
   await rollOut(fake, [31]);
   expect(next.stack.rollouts.records).toHaveLength(20);
   expect(next.stack.status.inSync).toBe(true);
@@ -81,7 +81,7 @@ test.each([
   await fake.clock.advance(3_000);
   await rollOut(fake, [1]);
   expect(fake.stack.rollouts.records.at(-1)?.versions).toMatchObject([{ after: "private-7" }]);
-  expect(reported(fake.reportBranch)[0]?.versions).toMatchObject([{ after: "(hidden)" }]);
+  expect(reportedRollouts(fake.reportBranch)[0]?.versions).toMatchObject([{ after: "(hidden)" }]);
 });
 
 test("children share commits on their parent's branch, and a removed one keeps its history", async () => {
@@ -94,10 +94,10 @@ test("children share commits on their parent's branch, and a removed one keeps i
   await agent.push({ "apps/a/x.yaml": null });
   await agent.clock.advance(10_000);
   expect(agent.has("ConfigMap/agents/lockstep-a")).toBe(false);
-  expect(reported(agent.reportBranch, "a").map(({ number }) => number)).toEqual([1, 2]);
+  expect(reportedRollouts(agent.reportBranch, "a").map(({ number }) => number)).toEqual([1, 2]);
 });
 
-test("the branch only grows, in pages, whatever is sent again", async () => {
+test("the history on the report branch is append-only and paged, even if records are sent again", async () => {
   const branch = new FakeReportBranch();
   const history = new HistoryBranch(branch, LOCATION);
   const records = rolloutRecords(250);
@@ -109,12 +109,12 @@ test("the branch only grows, in pages, whatever is sent again", async () => {
   }
   branch.files.delete(`${FOLDER}/shop/index.json`);
   expect(await history.append(records.slice(0, 100), LINKS)).toBeUndefined();
-  expect(reported(branch)).toHaveLength(100);
+  expect(reportedRollouts(branch)).toHaveLength(100);
   expect(await history.read(1_000)).toEqual(records);
   expect(await history.read(51)).toEqual(records.slice(0, 51));
 });
 
-test("a recovery adds a row, and a history that starts again follows the old one", async () => {
+test("a recovery adds a row, and a history whose numbering restarts is appended to the old one", async () => {
   const branch = new FakeReportBranch();
   const history = new HistoryBranch(branch, LOCATION);
   const [second, first] = rolloutRecords(2);

@@ -9,14 +9,14 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const DEADLINE_MS = 60_000;
-const REVOKED = new SourceError("unauthorized", "the token was rejected");
-const SKY = "clusters/prod/sky.yaml";
+const TOKEN_REVOKED = new SourceError("unauthorized", "the token was rejected");
+const SKY_PATH = "clusters/prod/sky.yaml";
 const FILES = {
-  [SKY]: configMapText("sky", "blue"),
+  [SKY_PATH]: configMapText("sky", "blue"),
   "apps/a/x.yaml": configMapText("a", "1"),
   "apps/b/x.yaml": configMapText("b", "1"),
 };
-const WAITS = '{ lockstep.dev/after: "ConfigMap/shop/missing" }';
+const WAITS_FOR_MISSING_TARGET = '{ lockstep.dev/after: "ConfigMap/shop/missing" }';
 const SUSPENSION = { suspendedSince: "1970-01-01T00:10:00.000Z", suspendedReason: "INC-1" };
 
 async function runAgent(settings: JsonObject = {}, files = {}) {
@@ -25,7 +25,7 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
   agent.notifications.length = 0;
   return {
     ...agent,
-    /** Lets time pass, with a fetch first. @returns the notifications since the last call. */
+    /** Triggers a fetch and advances the clock. Returns the notifications since the last call. */
     async sentWithin(durationMs: number) {
       for (const fetch of agent.schedules) fetch();
       await agent.clock.advance(durationMs);
@@ -35,7 +35,7 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
       const live = agent.cluster.objects.get(keyFrom(id)) ?? {};
       agent.cluster.put(editObject(live, "kubectl-edit", fields));
     },
-    /** Removes what only this release stores, as an upgrade finds it. */
+    /** Removes `notified` from the state ConfigMaps, to simulate state from an earlier release. */
     forgetNotified(): void {
       for (const [key, live] of agent.cluster.objects) {
         const { notified, ...data } = objectAt(live, "data") ?? {};
@@ -56,14 +56,17 @@ function rejectWrites(agent: Agent): void {
   agent.cluster.onRequest = (line) => {
     if (/^apply .*shop\/sky/.test(line)) throw new ClusterError("quota", "exceeded quota");
   };
-  agent.commit({ [SKY]: configMapText("sky", "red"), "apps/a/x.yaml": configMapText("a", "2") });
+  agent.commit({
+    [SKY_PATH]: configMapText("sky", "red"),
+    "apps/a/x.yaml": configMapText("a", "2"),
+  });
 }
 
-function fail(): never {
+function throwUnreachable(): never {
   throw new ClusterError("unreachable", "connection refused");
 }
 
-describe("drift that stays is reported once", () => {
+describe("drift that stays is notified once", () => {
   test.each([
     ["under the skip label", "shop/sky", {}, async (agent: Agent) => skip(agent, "shop/sky")],
     ["under a child's skip label", "a/a", {}, async (agent: Agent) => skip(agent, "a/a")],
@@ -94,7 +97,7 @@ describe("drift that stays is reported once", () => {
     ]);
   });
 
-  test("and again when it returns, or another field drifts", async () => {
+  test("and again when it recurs or another field drifts", async () => {
     const agent = await runAgent();
     agent.edit("shop/sky", "red");
     expect(await agent.sentWithin(5_000)).toMatchObject([{ event: "drift" }]);
@@ -108,30 +111,32 @@ describe("drift that stays is reported once", () => {
   });
 });
 
-describe("a stack that cannot deploy for its progress deadline says so once, and once that it recovered", () => {
+describe("a stack that cannot deploy within its progress deadline sends one `blocked` and one `recovered` notification", () => {
   test.each([
     [
       "a revoked token, for a parent and its children",
       /token was rejected/,
-      (agent: Agent) => void (agent.repository("prod").error = REVOKED),
+      (agent: Agent) => void (agent.repository("prod").error = TOKEN_REVOKED),
     ],
     ["a half-applied commit", /shop\/sky: exceeded quota/, rejectWrites],
     [
       "a held gate",
       /shop\/sky waits for ConfigMap\/shop\/missing/,
-      (agent: Agent) => agent.commit({ [SKY]: configMapText("sky", "red", WAITS) }),
+      (agent: Agent) =>
+        agent.commit({ [SKY_PATH]: configMapText("sky", "red", WAITS_FOR_MISSING_TARGET) }),
     ],
     [
       "a held gate in a child",
       /^a: .* waits for ConfigMap\/shop\/missing/,
-      (agent: Agent) => agent.commit({ "apps/a/x.yaml": configMapText("a", "2", WAITS) }),
+      (agent: Agent) =>
+        agent.commit({ "apps/a/x.yaml": configMapText("a", "2", WAITS_FOR_MISSING_TARGET) }),
     ],
     [
       "a held prune",
       /prune of ConfigMap\/shop\/sky is held/,
-      (agent: Agent) => agent.commit({ [SKY]: null }),
+      (agent: Agent) => agent.commit({ [SKY_PATH]: null }),
     ],
-  ])("%s", async (_, reason, breakIt) => {
+  ])("because of %s", async (_, reason, breakIt) => {
     const agent = await runAgent({ prune: { limit: { objects: 0, percent: 0 } } });
     breakIt(agent);
     expect(await agent.sentWithin(DEADLINE_MS - 10_000)).toEqual([]);
@@ -144,16 +149,16 @@ describe("a stack that cannot deploy for its progress deadline says so once, and
     expect(await agent.sentWithin(2 * DEADLINE_MS)).toEqual([]);
     agent.repository("prod").error = undefined;
     agent.cluster.onRequest = () => undefined;
-    agent.commit({ ...FILES, [SKY]: configMapText("sky", "green") });
+    agent.commit({ ...FILES, [SKY_PATH]: configMapText("sky", "green") });
     const events = (await agent.sentWithin(DEADLINE_MS * 2)).map(({ event }) => event);
     expect(events.toSorted()).toEqual(["recovered", "rolled-out"]);
   });
 
-  test("an API server that is down, although the Lease has expired", async () => {
+  test("because the API server is down, although the Lease has expired", async () => {
     const agent = await runAgent();
     const lease = { ...agent.lease };
-    agent.cluster.onRequest = fail;
-    agent.lease.hold = async () => fail();
+    agent.cluster.onRequest = throwUnreachable;
+    agent.lease.hold = async () => throwUnreachable();
     expect(await agent.sentWithin(3 * DEADLINE_MS)).toMatchObject([
       { event: "blocked", details: [expect.stringContaining("connection refused")] },
     ]);
@@ -162,19 +167,19 @@ describe("a stack that cannot deploy for its progress deadline says so once, and
     expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([{ event: "recovered" }]);
   });
 
-  test("an invalid commit is marked as a repetition, and a later outage is not", async () => {
+  test("`blocked` is marked as repeating `commit-rejected` for an invalid commit, but not for a later outage", async () => {
     const agent = await runAgent();
-    agent.commit({ [SKY]: "kind: [" }, "Paint the sky\n\nRed.");
+    agent.commit({ [SKY_PATH]: "kind: [" }, "Paint the sky\n\nRed.");
     expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([
       { event: "commit-rejected", subject: "Paint the sky" },
       { event: "blocked", repeats: ["commit-rejected"] },
     ]);
-    agent.repository("prod").error = REVOKED;
+    agent.repository("prod").error = TOKEN_REVOKED;
     const sent = await agent.sentWithin(3 * DEADLINE_MS);
     expect(sent.map(({ event, repeats }) => [event, repeats])).toEqual([["blocked", undefined]]);
   });
 
-  test("a child that depends on a suspended one", async () => {
+  test("because a child depends on a suspended child", async () => {
     const agent = await runAgent();
     await agent.editState("a", SUSPENSION);
     agent.notifications.length = 0;
@@ -193,10 +198,10 @@ describe("a stack that cannot deploy for its progress deadline says so once, and
     ]);
   });
 
-  test("but not after a shorter outage", async () => {
+  test("an outage shorter than the deadline sends nothing", async () => {
     const agent = await runAgent();
     for (let round = 0; round < 2; round += 1) {
-      agent.repository("prod").error = REVOKED;
+      agent.repository("prod").error = TOKEN_REVOKED;
       expect(await agent.sentWithin(DEADLINE_MS - 10_000)).toEqual([]);
       agent.repository("prod").error = undefined;
       expect(await agent.sentWithin(10_000)).toEqual([]);
@@ -204,11 +209,14 @@ describe("a stack that cannot deploy for its progress deadline says so once, and
   });
 
   test.each([{ mode: "observe" }, { apply: { manual: true } }])(
-    "and not for a deliberate wait: %o",
+    "a deliberate wait sends no `blocked` notification: %o",
     async (settings) => {
       const agent = await runAgent();
       Object.assign(agent.prod, settings);
-      await agent.restart({ [SKY]: configMapText("sky", "red", WAITS), "apps/a/x.yaml": null });
+      await agent.restart({
+        [SKY_PATH]: configMapText("sky", "red", WAITS_FOR_MISSING_TARGET),
+        "apps/a/x.yaml": null,
+      });
       expect(await agent.sentWithin(2 * DEADLINE_MS)).toEqual([]);
     },
   );
@@ -218,7 +226,7 @@ test("a suspension and its expiry are one message each, not one for each child",
   const agent = await runAgent();
   const suspendedUntil = new Date(agent.clock.now() + 3 * DEADLINE_MS).toISOString();
   await agent.editState("prod", { ...SUSPENSION, suspendedUntil });
-  await agent.restart({ [SKY]: configMapText("sky", "red", WAITS) });
+  await agent.restart({ [SKY_PATH]: configMapText("sky", "red", WAITS_FOR_MISSING_TARGET) });
   expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([
     { event: "suspended", details: ["INC-1"], next: "lockstep resume prod" },
   ]);
@@ -239,11 +247,14 @@ test("a child's resume while the agent is down is reported when it starts", asyn
   ]);
 });
 
-test("an upgrade announces none of the states that it finds", async () => {
+test("an upgrade of Lockstep sends no notification about the drift, errors and suspensions that already exist", async () => {
   const agent = await runAgent();
   skip(agent, "a/a");
   agent.edit("a/a", "edited");
-  await agent.push({ "apps/b/x.yaml": configMapText("b", "2", WAITS), "apps/c/x.yaml": "kind: [" });
+  await agent.push({
+    "apps/b/x.yaml": configMapText("b", "2", WAITS_FOR_MISSING_TARGET),
+    "apps/c/x.yaml": "kind: [",
+  });
   await agent.editState("a", SUSPENSION);
   await agent.uninstall();
   agent.forgetNotified();
@@ -273,17 +284,20 @@ test("a child's message that waits for its batch is sent once when the agent sto
 
 test.each([
   ["nothing", { "README.md": "hello" }, true],
-  ["only a comment", { [SKY]: `# Blue.\n${FILES[SKY]}` }, true],
-  ["the stack", { [SKY]: configMapText("sky", "red") }, undefined],
+  ["only a comment", { [SKY_PATH]: `# Blue.\n${FILES[SKY_PATH]}` }, true],
+  ["the stack", { [SKY_PATH]: configMapText("sky", "red") }, undefined],
   ["a child", { "apps/a/x.yaml": configMapText("a", "2") }, undefined],
-])("a commit that changes %s", async (_, files, unchanged) => {
-  const agent = await runAgent();
-  await agent.push(files, "Do it");
-  const sent = await agent.sentWithin(10_000);
-  expect(sent.map((each) => [each.event, each.unchanged, each.subject])).toEqual([
-    ["rolled-out", unchanged, unchanged ? undefined : "Do it"],
-  ]);
-});
+])(
+  "a commit that changes %s sends one `rolled-out` notification, which says whether anything changed",
+  async (_, files, unchanged) => {
+    const agent = await runAgent();
+    await agent.push(files, "Do it");
+    const sent = await agent.sentWithin(10_000);
+    expect(sent.map((each) => [each.event, each.unchanged, each.subject])).toEqual([
+      ["rolled-out", unchanged, unchanged ? undefined : "Do it"],
+    ]);
+  },
+);
 
 test("a hot-fix with its edit is one message, and its expiry another", async () => {
   const agent = await runAgent();
@@ -299,7 +313,7 @@ test("a hot-fix with its edit is one message, and its expiry another", async () 
   ]);
 });
 
-test("a parent's rollback is one message, and no outage", async () => {
+test("a parent's rollback sends one notification, and no `blocked` notification", async () => {
   const agent = await runAgent();
   const from = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
   agent.notifications.length = 0;
@@ -317,10 +331,10 @@ test("a parent's rollback is one message, and no outage", async () => {
   ]);
 });
 
-test("a standby says nothing of an outage, and does not repeat it as the leader", async () => {
+test("a standby does not notify an outage, and does not repeat the notification once it leads", async () => {
   const agent = await runAgent();
   const standby = await agent.startReplica([...agent.heldLeases]);
-  agent.repository("prod").error = REVOKED;
+  agent.repository("prod").error = TOKEN_REVOKED;
   for (const fetch of standby.schedules) fetch();
   expect(await agent.sentWithin(2 * DEADLINE_MS)).toMatchObject([{ event: "blocked" }]);
   await agent.uninstall();
@@ -331,7 +345,7 @@ test("a standby says nothing of an outage, and does not repeat it as the leader"
   expect(await agent.sentWithin(DEADLINE_MS)).toMatchObject([{ event: "recovered" }]);
 });
 
-test("a state that must be read again is no end of a suspension", async () => {
+test("invalidating the cached state does not report a suspended stack as resumed", async () => {
   const agent = await runAgent();
   await agent.editState("prod", SUSPENSION);
   const stack = agent.stackOf("prod");

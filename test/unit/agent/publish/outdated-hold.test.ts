@@ -8,7 +8,7 @@ test.each([
   ["stack shop has not finished pruning", "pruning", false],
   ["stack db has not finished pruning", "complete", false],
 ])(
-  "a promotion that is held because %s, while the rollout is %s, is outdated: %s",
+  "the promotion hold '%s' is outdated when the rollout is %s: %s",
   (reason, rollout, isOutdated) => {
     const status = stackStatus({ name: "shop", rollout });
     const promotion = { state: "held", branch: "production", commit: status.revision, reason };

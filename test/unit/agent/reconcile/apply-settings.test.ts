@@ -14,16 +14,16 @@ function configMap(name: string, value: string): JsonObject {
 }
 
 /** The file of a child's only object. */
-function content(name: string, value: string): Record<string, string> {
+function objectFile(name: string, value: string): Record<string, string> {
   return { [`stacks/${name}/map.yaml`]: JSON.stringify(configMap(name, value)) };
 }
 
 function child(name: string, spec: JsonObject, folder = "clusters/prod"): Record<string, string> {
   const document = stackDocument(name, { source: { path: `stacks/${name}` }, ...spec });
-  return { [`${folder}/${name}.yaml`]: document, ...content(name, "1") };
+  return { [`${folder}/${name}.yaml`]: document, ...objectFile(name, "1") };
 }
 
-function checking(...healthChecks: readonly JsonObject[]): JsonObject {
+function withHealthChecks(...healthChecks: readonly JsonObject[]): JsonObject {
   return { gates: { healthChecks } };
 }
 
@@ -65,7 +65,7 @@ describe("apply.selfHeal: false", () => {
       fights: [],
     });
     expect(agent.stackOf("web")?.hasFinished).toBe(true);
-    await agent.push(content("web", "2"));
+    await agent.push(objectFile("web", "2"));
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["2", true]);
   });
 
@@ -79,7 +79,7 @@ describe("apply.selfHeal: false", () => {
       inSync: false,
       drift: [{ class: "missing", action: "observed" }],
     });
-    await agent.push(content("web", "2"));
+    await agent.push(objectFile("web", "2"));
     expect(liveValue(agent, "web")).toBe("2");
   });
 
@@ -93,9 +93,9 @@ describe("apply.selfHeal: false", () => {
     });
     await agent.clock.advance(10_000);
     await change(agent);
-    await agent.push({ ...content("web", "2"), "stacks/db/map.yaml": "kind: [" });
+    await agent.push({ ...objectFile("web", "2"), "stacks/db/map.yaml": "kind: [" });
     expect(liveValue(agent, "web")).toBe(value);
-    await agent.push(content("db", "1"));
+    await agent.push(objectFile("db", "1"));
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["2", true]);
   });
 
@@ -114,7 +114,7 @@ describe("apply.manual", () => {
     ...child("web", { dependsOn: ["db"] }, "stacks/team"),
   };
 
-  test("nothing is written before a sync, which applies one commit once", async () => {
+  test("nothing is written before `lockstep sync`, which applies one commit once", async () => {
     const agent = await runParent(child("web", manual));
     expect(liveValue(agent, "web")).toBeUndefined();
     expect(stateOf(agent, "web")).toContain("run: lockstep sync --stack web");
@@ -122,20 +122,20 @@ describe("apply.manual", () => {
     expect(liveValue(agent, "web")).toBe("1");
     expect(stateOf(agent, "web")).toMatch(/^in sync at \w+ \(1 object\)$/);
     await edit(agent, "web");
-    await agent.restart(content("web", "2"));
+    await agent.restart(objectFile("web", "2"));
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["edited", false]);
     await sync(agent, "web");
     expect(liveValue(agent, "web")).toBe("2");
   });
 
-  test("a request names a commit, which need not have touched the child", async () => {
+  test("a sync request names a commit, which need not have touched the child", async () => {
     const agent = await runParent(child("web", manual));
     const unrelated = await agent.push({ "README.md": "new" });
     await agent.editState("web", { requestedSync: unrelated });
     expect(liveValue(agent, "web")).toBe("1");
   });
 
-  test("a request survives a restart, but applies no newer commit", async () => {
+  test("a sync request survives a restart, but applies no newer commit", async () => {
     const agent = await runParent({ ...child("web", manual), ...child("db", manual) });
     await agent.uninstall();
     await agent.editState("web", { requestedSync: agent.firstCommit });
@@ -143,7 +143,7 @@ describe("apply.manual", () => {
     expect(liveValue(agent, "web")).toBe("1");
     await agent.uninstall();
     await agent.editState("db", { requestedSync: agent.firstCommit });
-    await agent.restart(content("db", "2"));
+    await agent.restart(objectFile("db", "2"));
     expect(liveValue(agent, "db")).toBeUndefined();
   });
 
@@ -155,7 +155,7 @@ describe("apply.manual", () => {
     expect(values()).toEqual([undefined, undefined, undefined]);
     await sync(agent, "team");
     expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);
-    await agent.push({ ...content("db", "2"), "stacks/team/web.yaml": null });
+    await agent.push({ ...objectFile("db", "2"), "stacks/team/web.yaml": null });
     expect(values()).toEqual(["1", "1", "1"]);
     expect(stateOf(agent, "web")).toContain("lockstep sync --stack team");
     await sync(agent, "team");
@@ -191,10 +191,10 @@ describe("apply.manual", () => {
 describe("gates.healthChecks", () => {
   const outside = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
 
-  test("an object delays the dependents until its health rule passes, and no write of the stack", async () => {
+  test("a checked object delays the dependent stacks until its health rule passes, but not the stack's own writes", async () => {
     const health = [{ kind: "ConfigMap", cel: { current: "data.value != 'starting'" } }];
     const agent = await runParent({
-      ...child("db", { ...checking(outside), health }),
+      ...child("db", { ...withHealthChecks(outside), health }),
       ...child("web", { dependsOn: ["db"] }),
     });
     expect([liveValue(agent, "db"), liveValue(agent, "web")]).toEqual(["1", undefined]);
@@ -208,10 +208,10 @@ describe("gates.healthChecks", () => {
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["1", true]);
   });
 
-  test("a stack has not rolled out until the stack that it checks has", async () => {
+  test("a stack does not count as rolled out until the stack that it checks has rolled out", async () => {
     const agent = await runParent({
       ...child("db", { apply: { manual: true } }),
-      ...child("web", checking({ stack: "db" })),
+      ...child("web", withHealthChecks({ stack: "db" })),
     });
     expect([liveValue(agent, "web"), agent.statusOf("web")?.rollout]).toEqual(["1", "incomplete"]);
     await sync(agent, "db");
@@ -227,8 +227,8 @@ describe("gates.healthChecks", () => {
       { ...outside, name: "db" },
     ];
     const agent = await runParent({
-      ...child("team", { ...checking(...own), children: { from: ["lockstep"] } }),
-      ...child("db", checking({ stack: "team" }), "stacks/team"),
+      ...child("team", { ...withHealthChecks(...own), children: { from: ["lockstep"] } }),
+      ...child("db", withHealthChecks({ stack: "team" }), "stacks/team"),
     });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });

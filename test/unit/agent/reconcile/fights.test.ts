@@ -9,7 +9,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const A = "ConfigMap/shop/a";
 const OTHER_FILE = { "b.yaml": configMapText("b", "1") };
-const SKIP = "lockstep.dev/skip-reconciliation";
+const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 const MINUTE_MS = 60_000;
 const FIVE_CHANGES = "rival changed data.x 5 times";
 
@@ -35,7 +35,7 @@ async function openSynced(config: readonly string[] = []): Promise<FakeStack> {
 }
 
 /** Changes `data.x` repeatedly. The default budget allows five reverts. */
-async function fight(fake: FakeStack, changeCount: number): Promise<void> {
+async function editRepeatedly(fake: FakeStack, changeCount: number): Promise<void> {
   for (let change = 0; change < changeCount; change += 1) {
     edit(fake, "rival", { data: { x: `rival-${change}` } });
     await reconcile(fake);
@@ -44,7 +44,7 @@ async function fight(fake: FakeStack, changeCount: number): Promise<void> {
 
 async function openContested(): Promise<FakeStack> {
   const fake = await openSynced();
-  await fight(fake, 6);
+  await editRepeatedly(fake, 6);
   expect(conditionsOf(fake.stack.status)).toContain("Contested");
   return fake;
 }
@@ -59,7 +59,7 @@ function writeCount({ cluster }: FakeStack): number {
 
 test("a restart after a fight writes nothing, and keeps the history", async () => {
   const fake = await openSynced();
-  await fight(fake, 5);
+  await editRepeatedly(fake, 5);
   await fake.clock.advance(20 * MINUTE_MS);
   await reconcile(fake);
   const countBefore = writeCount(fake);
@@ -82,7 +82,7 @@ test("a standby agent continues with the leader's fight counts", async () => {
   const standby = openFakeStack({ reuseFrom: leader });
   setLeader(standby.stack, false);
   await reconcile(standby);
-  await fight(leader, 6);
+  await editRepeatedly(leader, 6);
   const countBefore = writeCount(leader);
 
   setLeader(standby.stack, true);
@@ -124,14 +124,14 @@ test.each([
 test("a skip pauses a fight, which resumes afterwards", async () => {
   const fake = await openContested();
   const countBefore = writeCount(fake);
-  edit(fake, "anna", { metadata: { labels: { [SKIP]: "true" } } });
+  edit(fake, "anna", { metadata: { labels: { [SKIP_LABEL]: "true" } } });
   const skipped = await reconcile(fake);
   expect(skipped.fights.map(explainFight)).toEqual([
-    `${FIVE_CHANGES}: no longer reverted: no changes are applied (label ${SKIP}, set by anna)`,
+    `${FIVE_CHANGES}: no longer reverted: no changes are applied (label ${SKIP_LABEL}, set by anna)`,
   ]);
   expect(conditionsOf(skipped)).not.toContain("Contested");
 
-  edit(fake, "anna", { metadata: { labels: { [SKIP]: null } } });
+  edit(fake, "anna", { metadata: { labels: { [SKIP_LABEL]: null } } });
   await fake.clock.advance(MINUTE_MS);
   const { fights } = await reconcile(fake);
 

@@ -31,7 +31,7 @@ async function openSynced() {
 }
 
 /** Delays each matching request, which then succeeds or throws `error`. */
-function delay(
+function delayRequests(
   { clock, cluster }: FakeStack,
   request: string | RegExp,
   delayMs: number,
@@ -51,7 +51,7 @@ function live({ cluster }: FakeStack, name: string) {
 }
 
 /** The live values of `x`, `y` and `z`, one character each. `9` is an edit, and `-` is absent. */
-function values(fake: FakeStack) {
+function liveValues(fake: FakeStack) {
   return ["x", "y", "z"].map((name) => textAt(live(fake, name), "data", "x") ?? "-").join("");
 }
 
@@ -67,17 +67,17 @@ async function inSync({ stack }: FakeStack) {
 describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
   test("does not delay the revert of another object, and its own revert is reported", async () => {
     const fake = await openSynced();
-    delay(fake, request, 30_000);
+    delayRequests(fake, request, 30_000);
     edit(fake, "x");
     await fake.clock.advance(1_500);
     expect(await inSync(fake)).toEqual([false, false]);
     edit(fake, "y");
     await fake.clock.advance(2_500);
-    expect(values(fake)).toBe("911");
+    expect(liveValues(fake)).toBe("911");
     expect(await inSync(fake)).toEqual([false, false]);
     expect(fake.stack.hasFinished).toBe(false);
     await fake.clock.advance(30_000);
-    expect(values(fake)).toBe("111");
+    expect(liveValues(fake)).toBe("111");
     expect(await inSync(fake)).toEqual([true, true]);
     expect(fake.stack.status.drift).toContainEqual(
       expect.objectContaining({ id: X, action: "reverted" }),
@@ -87,17 +87,17 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
 
   test("holds its dependents during a rollout, and nothing else", async () => {
     const fake = await openSynced();
-    delay(fake, request, 30_000);
+    delayRequests(fake, request, 30_000);
     fake.source.commit(files("2"));
     await fake.clock.advance(29_000);
-    expect(values(fake)).toBe("121");
+    expect(liveValues(fake)).toBe("121");
     await fake.clock.advance(40_000);
-    expect([values(fake), ...(await inSync(fake))]).toEqual(["222", true, true]);
+    expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["222", true, true]);
   });
 
   test("that always times out is reported, and the stack is never in sync", async () => {
     const fake = await openSynced();
-    delay(
+    delayRequests(
       fake,
       new RegExp(`${request}|apply ${X}`),
       65_000,
@@ -111,23 +111,23 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     expect(fake.stack.watchdog.stuckLoops).toEqual([]);
     fake.cluster.onRequest = () => undefined;
     await fake.clock.advance(130_000);
-    expect([values(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
+    expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
   });
 });
 
 test("a gate opens although every read of its target is slow", async () => {
   const fake = await openSynced();
-  delay(fake, `read ${X}`, 5_000);
+  delayRequests(fake, `read ${X}`, 5_000);
   fake.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
   await fake.clock.advance(4_000);
-  expect(values(fake)).toBe("121");
+  expect(liveValues(fake)).toBe("121");
   await fake.clock.advance(10_000);
-  expect(values(fake)).toBe("122");
+  expect(liveValues(fake)).toBe("122");
 });
 
 test("an object that leaves Git during its slow create is pruned", async () => {
   const fake = await openSynced();
-  delay(fake, "apply Secret/shop/s", 30_000);
+  delayRequests(fake, "apply Secret/shop/s", 30_000);
   fake.source.commit({
     ...files("1"),
     "s.yaml": "{ apiVersion: v1, kind: Secret, metadata: { name: s } }",
@@ -142,14 +142,14 @@ test("an object that leaves Git during its slow create is pruned", async () => {
 
 test("a slow delete is sent once and delays no revert", async () => {
   const fake = await openSynced();
-  delay(fake, "delete", 30_000);
+  delayRequests(fake, "delete", 30_000);
   fake.source.commit({ ...files("1"), "z.yaml": "" });
   await fake.clock.advance(1_000);
   edit(fake, "y");
   await fake.clock.advance(5_000);
-  expect([values(fake), ...(await inSync(fake))]).toEqual(["111", false, false]);
+  expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["111", false, false]);
   await fake.clock.advance(30_000);
-  expect([values(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
+  expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
   expect(fake.cluster.writes().filter((line) => line.startsWith("delete"))).toHaveLength(1);
 });
 
@@ -171,9 +171,9 @@ test.each([
     await fake.clock.advance(1_000);
     edit(fake, "y");
     await fake.clock.advance(12_000);
-    const earlyState = [values(fake), ...(await inSync(fake))];
+    const earlyState = [liveValues(fake), ...(await inSync(fake))];
     await fake.clock.advance(60_000);
-    expect([...earlyState, values(fake)]).toEqual(["111", false, false, finalValues]);
+    expect([...earlyState, liveValues(fake)]).toEqual(["111", false, false, finalValues]);
   },
 );
 
@@ -182,10 +182,10 @@ test("a slow search for dependents holds only the downgrade", async () => {
   fake.source.commit({ ...files("1"), "db.yaml": versionedDeployment("db", "2.0.0") });
   await fake.clock.advance(10_000);
   fake.cluster.requests.length = 0;
-  delay(fake, "list ConfigMap", 30_000);
+  delayRequests(fake, "list ConfigMap", 30_000);
   fake.source.commit({ ...files("2"), "db.yaml": versionedDeployment("db", "1.0.0") });
   await fake.clock.advance(10_000);
-  expect(values(fake)).toBe("222");
+  expect(liveValues(fake)).toBe("222");
   expect(fake.cluster.writes().join()).not.toContain("/db");
   await fake.clock.advance(60_000);
   expect(fake.cluster.writes().join()).toContain("/db");
@@ -196,12 +196,12 @@ test("a slow list of a kind that left Git delays no revert, and the kind stays i
   const secret = "{ apiVersion: v1, kind: Secret, metadata: { name: s } }";
   fake.source.commit({ ...files("1"), "s.yaml": secret });
   await fake.clock.advance(10_000);
-  delay(fake, "list Secret", 60_000);
+  delayRequests(fake, "list Secret", 60_000);
   fake.source.commit(files("1"));
   await fake.clock.advance(1_000);
   edit(fake, "y");
   await fake.clock.advance(4_000);
-  expect(values(fake)).toBe("111");
+  expect(liveValues(fake)).toBe("111");
   await fake.clock.advance(120_000);
   expect(fake.cluster.requests.filter((line) => line.startsWith("list Secret"))).toHaveLength(1);
   expect(fake.stack.state.current?.content.scope.kinds).toContain("Secret");
@@ -214,12 +214,12 @@ test("a slow list of a kind that left Git delays no revert, and the kind stays i
 
 test("a slow Event write delays no revert", async () => {
   const fake = await openSynced();
-  delay(fake, "event", 60_000);
+  delayRequests(fake, "event", 60_000);
   edit(fake, "x");
   await fake.clock.advance(500);
   edit(fake, "y");
   await fake.clock.advance(3_500);
-  expect(values(fake)).toBe("111");
+  expect(liveValues(fake)).toBe("111");
 });
 
 test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", async () => {
@@ -249,10 +249,10 @@ test("a slow render is not in sync, and drift is reverted meanwhile", async () =
   fake.source.commit(files("2"));
   edit(fake, "y");
   await fake.clock.advance(10_000);
-  const during = [values(fake), await inSync(fake)];
+  const during = [liveValues(fake), await inSync(fake)];
   await fake.clock.advance(30_000);
   expect(during).toEqual(["111", [false, false]]);
-  expect([values(fake), await inSync(fake)]).toEqual(["222", [true, true]]);
+  expect([liveValues(fake), await inSync(fake)]).toEqual(["222", [true, true]]);
 });
 
 test("a stack whose watch has failed is not in sync", async () => {
@@ -279,9 +279,14 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   edit(fake, "y");
   runFakeStack(fake);
   await fake.clock.advance(11_000);
-  const earlyState = values(fake);
+  const earlyState = liveValues(fake);
   await fake.clock.advance(120_000);
-  expect([earlyState, values(fake), ...(await inSync(fake))]).toEqual(["922", "122", true, true]);
+  expect([earlyState, liveValues(fake), ...(await inSync(fake))]).toEqual([
+    "922",
+    "122",
+    true,
+    true,
+  ]);
 });
 
 test("a stack that watches single namespaces is not in sync while a watch has failed", async () => {
@@ -314,14 +319,18 @@ test("a stack that watches single namespaces is not in sync while a watch has fa
 test("a slow read among many holds only its object", async () => {
   const fake = await openSynced();
   const names = Array.from({ length: 30 }, (_, index) => `new-${index}`);
-  delay(fake, "read ConfigMap/shop/new-7", 30_000);
+  delayRequests(fake, "read ConfigMap/shop/new-7", 30_000);
   const added = names.map((name) => [`${name}.yaml`, configMapText(name, "1")]);
   fake.source.commit({ ...files("2"), ...Object.fromEntries(added) });
   function missing() {
     return names.filter((name) => textAt(live(fake, name), "data", "x") === undefined);
   }
   await fake.clock.advance(10_000);
-  expect([values(fake), missing(), fake.stack.status.inSync]).toEqual(["222", ["new-7"], false]);
+  expect([liveValues(fake), missing(), fake.stack.status.inSync]).toEqual([
+    "222",
+    ["new-7"],
+    false,
+  ]);
   await fake.clock.advance(120_000);
   expect([missing(), fake.stack.status.inSync]).toEqual([[], true]);
 });

@@ -15,7 +15,7 @@ import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const OUTAGE = new SourceError("unreachable", "the registry is down");
-const INVALID = new RenderError({ where: "helm.chart", what: "it is invalid", expected: "" });
+const RENDER_ERROR = new RenderError({ where: "helm.chart", what: "it is invalid", expected: "" });
 const CLOSED_GATE = "{ lockstep.dev/after: ConfigMap/shop/missing@exists }";
 const SETTINGS = {
   id: { group: "", kind: "ConfigMap", namespace: "shop", name: "settings" },
@@ -35,7 +35,7 @@ class FakeRegistry {
     },
     prepare: async ({ path }, { helm }) => {
       const version = helm.chart?.version ?? "";
-      if (version.endsWith("9")) throw INVALID;
+      if (version.endsWith("9")) throw RENDER_ERROR;
       const text = configMapText("settings", version, version.endsWith("8") ? CLOSED_GATE : "{}");
       return {
         key: version,
@@ -45,7 +45,7 @@ class FakeRegistry {
   };
 }
 
-function open(registry: FakeRegistry, version = "1.x", reuseFrom?: FakeStack): FakeStack {
+function openChartStack(registry: FakeRegistry, version = "1.x", reuseFrom?: FakeStack): FakeStack {
   const chart = { repository: "https://charts.example", name: "web", version };
   const fake = openFakeStack({
     config: [`helm: ${JSON.stringify({ chart })}`],
@@ -56,8 +56,8 @@ function open(registry: FakeRegistry, version = "1.x", reuseFrom?: FakeStack): F
   return fake;
 }
 
-async function start(registry: FakeRegistry, version?: string, reuseFrom?: FakeStack) {
-  const fake = open(registry, version, reuseFrom);
+async function startChartStack(registry: FakeRegistry, version?: string, reuseFrom?: FakeStack) {
+  const fake = openChartStack(registry, version, reuseFrom);
   const running = runFakeStack(fake);
   await fake.clock.advance(3_000);
   async function readLive() {
@@ -83,15 +83,15 @@ async function start(registry: FakeRegistry, version?: string, reuseFrom?: FakeS
 }
 
 async function restart(registry: FakeRegistry, newest: FakeRegistry["newest"], version?: string) {
-  const before = await start(registry);
+  const before = await startChartStack(registry);
   await before.running.stop();
   registry.newest = newest;
-  return start(registry, version, before);
+  return startChartStack(registry, version, before);
 }
 
-test("a range is checked on the schedule, not in other passes, and a new match is not drift", async () => {
+test("a version range is checked on the schedule, not in other passes, and a new matching version is not drift", async () => {
   const registry = new FakeRegistry();
-  const agent = await start(registry);
+  const agent = await startChartStack(registry);
   registry.newest = "1.2.0";
   expect(await agent.drift()).toBe("1.1.0");
   expect(registry.checkCount).toBe(1);
@@ -107,14 +107,14 @@ test("a range is checked on the schedule, not in other passes, and a new match i
 
 test("an exact version is never checked", async () => {
   const registry = new FakeRegistry();
-  const agent = await start(registry, "1.0.0");
+  const agent = await startChartStack(registry, "1.0.0");
   await agent.check("1.2.0");
   expect([registry.checkCount, await agent.readLive()]).toEqual([0, "1.0.0"]);
 });
 
 test("an outage is reported and retried, and drift is still reverted", async () => {
   const registry = new FakeRegistry();
-  const agent = await start(registry);
+  const agent = await startChartStack(registry);
   await agent.check(OUTAGE);
   expect(agent.stack.status).toMatchObject({
     inSync: false,
@@ -156,7 +156,7 @@ test.each([
   },
 );
 
-test("an older match is reported and not applied, even after a restart", async () => {
+test("an older matching version is reported and not applied, even after a restart", async () => {
   const agent = await restart(new FakeRegistry(), "1.0.0");
   expect(await agent.drift()).toBe("1.1.0");
   expect(agent.stack.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");
@@ -171,11 +171,11 @@ test("a range that excludes the applied version downgrades", async () => {
   expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.0.0", true]);
 });
 
-test("a match with errors stays pending, and may be withdrawn", async () => {
+test("a matching version that fails to render stays pending until the repository withdraws it", async () => {
   const agent = await restart(new FakeRegistry(), "1.1.9");
   expect(await agent.drift()).toBe("1.1.0");
   expect(agent.stack.status).toMatchObject({
-    problems: [INVALID.problem],
+    problems: [RENDER_ERROR.problem],
     rollout: "incomplete",
     chart: { version: "1.1.0", pending: "1.1.9" },
   });
@@ -183,25 +183,25 @@ test("a match with errors stays pending, and may be withdrawn", async () => {
   expect(agent.stack.status.inSync).toBe(true);
 });
 
-test("a new stack whose range has no match is invalid until one is published", async () => {
+test("a new stack whose range matches no version is invalid until one is published", async () => {
   const registry = new FakeRegistry();
-  registry.newest = INVALID;
-  const agent = await start(registry);
-  expect(agent.stack.status).toMatchObject({ problems: [INVALID.problem], refusals: [] });
+  registry.newest = RENDER_ERROR;
+  const agent = await startChartStack(registry);
+  expect(agent.stack.status).toMatchObject({ problems: [RENDER_ERROR.problem], refusals: [] });
   expect(agent.stack.hasFinished).toBe(true);
   registry.newest = "1.1.0";
   await agent.clock.advance(10_000);
   expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.1.0", true]);
 });
 
-test("a plan waits for a slow repository, and shows the new match as a change", async () => {
+test("a plan waits for a slow repository, and shows the new matching version as a change", async () => {
   const registry = new FakeRegistry();
-  const before = await start(registry);
+  const before = await startChartStack(registry);
   await before.running.stop();
   registry.newest = new Promise((resolve) => {
     before.clock.after(30_000, () => resolve("1.2.0"));
   });
-  const plan = previewStack(open(registry, "1.x", before).stack);
+  const plan = previewStack(openChartStack(registry, "1.x", before).stack);
   await before.clock.advance(30_000);
   expect(await plan).toMatchObject({
     chart: { version: "1.2.0" },
@@ -210,7 +210,7 @@ test("a plan waits for a slow repository, and shows the new match as a change", 
   });
 });
 
-test("while a gate holds a new match, edits are reverted to the applied version", async () => {
+test("while a gate holds a new chart version, edits are reverted to the applied version", async () => {
   const agent = await restart(new FakeRegistry(), "1.1.8");
   const live = agent.cluster.objects.get(objectKey(SETTINGS.id)) ?? {};
   agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
@@ -221,7 +221,7 @@ test("while a gate holds a new match, edits are reverted to the applied version"
 
 test("previews and other stacks see the applied version, without asking the repository", async () => {
   const registry = new FakeRegistry();
-  const { stack, source, running, forge, reportBranch } = await start(registry);
+  const { stack, source, running, forge, reportBranch } = await startChartStack(registry);
   await running.stop();
   const { setup } = stack;
   const checkout = new StackCheckout(setup, setup.config, new StackRegistry().secrets);

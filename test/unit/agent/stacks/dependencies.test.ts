@@ -12,7 +12,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 const WEB = keyFrom("ConfigMap/shop/web");
 
 /** Runs two stacks. `apps` depends on `infra`, which notices commits only on its schedule. */
-async function start(where: string) {
+async function startStacks(where: string) {
   const registry = new StackRegistry();
   const source = new FakeSource();
   const infra = openFakeStack({
@@ -71,7 +71,7 @@ describe.each(["this process", "another replica"])(
   "a stack's dependsOn target that runs in %s",
   (where) => {
     test("rolls out first, even if the dependent fetches the commit earlier", async () => {
-      const { apps, clock, commit, loops, writes } = await start(where);
+      const { apps, clock, commit, loops, writes } = await startStacks(where);
       commit("2");
       await clock.advance(10_000);
       loops.infra.fireSchedule();
@@ -90,7 +90,8 @@ describe.each(["this process", "another replica"])(
     ])(
       "holds changes and prunes, but not reverts, while its commit is %s",
       async (fault, reason) => {
-        const { apps, infra, cluster, clock, commit, loops, reasons, writes } = await start(where);
+        const { apps, infra, cluster, clock, commit, loops, reasons, writes } =
+          await startStacks(where);
         commit("2");
         if (fault === "invalid") {
           infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
@@ -124,7 +125,7 @@ describe.each(["this process", "another replica"])(
     );
 
     test("is not read while the dependent has nothing to write", async () => {
-      const { cluster, clock, infra, loops } = await start(where);
+      const { cluster, clock, infra, loops } = await startStacks(where);
       infra.source.requests.length = 0;
       loops.apps.fireSchedule();
       await clock.advance(120_000);
@@ -134,7 +135,7 @@ describe.each(["this process", "another replica"])(
 );
 
 test("a dependency that waits for a held object is reported as a cycle", async () => {
-  const { infra, clock, commit, reasons } = await start("this process");
+  const { infra, clock, commit, reasons } = await startStacks("this process");
   commit("2");
   infra.source.commit({
     "db.yaml": configMapText("db", "2", "{ lockstep.dev/after: ConfigMap/shop/only-2 }"),
@@ -144,7 +145,7 @@ test("a dependency that waits for a held object is reported as a cycle", async (
 });
 
 test("a status that the dependency's new leader has not checked yet is not trusted", async () => {
-  const { apps, cluster, clock, loops, reasons } = await start("another replica");
+  const { apps, cluster, clock, loops, reasons } = await startStacks("another replica");
   await loops.infra.stop();
   cluster.remove("ConfigMap/shop/db");
   const time = "2100-01-01T00:00:00Z";
@@ -158,7 +159,7 @@ test("a status that the dependency's new leader has not checked yet is not trust
 });
 
 test("the stored status of a dependency without a leader is not trusted", async () => {
-  const { apps, cluster, clock, loops, reasons } = await start("another replica");
+  const { apps, cluster, clock, loops, reasons } = await startStacks("another replica");
   await loops.infra.stop();
   cluster.remove("Lease.coordination.k8s.io/agents/lockstep-infra");
   cluster.remove("ConfigMap/shop/db");
@@ -173,7 +174,7 @@ test.each([
 ])(
   "a plan of a commit that changes the dependency's value from 1 to %s has the action %s",
   async (value, action) => {
-    const { commit, infra, loops, options, cluster } = await start("another replica");
+    const { commit, infra, loops, options, cluster } = await startStacks("another replica");
     await Promise.all([loops.apps.stop(), loops.infra.stop()]);
     commit("2");
     infra.source.commit({ "renamed.yaml": configMapText("db", value) });
@@ -189,7 +190,7 @@ test.each([
 ])(
   "%i ms after the rollout, a one-shot sync still waits for an unserved kind: %s",
   async (delayMs, isWaiting) => {
-    const { apps, cluster, clock, reasons } = await start("this process");
+    const { apps, cluster, clock, reasons } = await startStacks("this process");
     cluster.unservedKinds.add("Boat.sea.example");
     apps.source.commit({
       "web.yaml": configMapText("web", "1"),

@@ -47,7 +47,7 @@ test("a prune costs an untouched child no pass", async () => {
   expect(agent.passes).not.toContain("b");
 });
 
-test("a prune does not make the parent's error that of an untouched child", async () => {
+test("a Git error during one child's prune is not reported on an untouched child", async () => {
   const agent = await runParent(APPS);
   const source = agent.repository("prod");
   let fetches = 0;

@@ -15,15 +15,15 @@ import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts"
 import { withMetadata } from "../../../support/manifests/kube-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-const ROOT = kustomization("flux-system", { path: "./clusters/prod" });
-const RUNNING = fluxController("kustomize-controller", 1);
-const STOPPED = fluxController("kustomize-controller", 0);
+const ROOT_KUSTOMIZATION = kustomization("flux-system", { path: "./clusters/prod" });
+const RUNNING_CONTROLLER = fluxController("kustomize-controller", 1);
+const STOPPED_CONTROLLER = fluxController("kustomize-controller", 0);
 const FLUX_LABELS = {
   "kustomize.toolkit.fluxcd.io/name": "flux-system",
   "kustomize.toolkit.fluxcd.io/namespace": "flux-system",
 };
 
-function settings(value: string, metadata: JsonObject = {}): JsonObject {
+function settingsConfigMap(value: string, metadata: JsonObject = {}): JsonObject {
   return {
     apiVersion: "v1",
     kind: "ConfigMap",
@@ -36,10 +36,10 @@ function filesWith(object: JsonObject): Record<string, string> {
   return { "clusters/prod/settings.yaml": JSON.stringify(object) };
 }
 
-async function runBeside(
+async function runBesideTool(
   live: readonly JsonObject[],
   keys: JsonObject = {},
-  files = filesWith(settings("a")),
+  files = filesWith(settingsConfigMap("a")),
 ) {
   const agent = runFakeManager();
   for (const each of live) agent.cluster.put(each);
@@ -58,7 +58,10 @@ async function runBeside(
 
 describe("a stack that reads Flux's objects", () => {
   test("observes while Flux runs, starts when it stops, and observes again when it returns", async () => {
-    const { has, live, push, put, statusOf } = await runBeside([ROOT, RUNNING]);
+    const { has, live, push, put, statusOf } = await runBesideTool([
+      ROOT_KUSTOMIZATION,
+      RUNNING_CONTROLLER,
+    ]);
     const message =
       "Flux still reconciles Kustomization flux-system/flux-system; to switch over, stop Deployment flux-system/kustomize-controller";
     expect(has("ConfigMap/shop/settings")).toBe(false);
@@ -68,51 +71,56 @@ describe("a stack that reads Flux's objects", () => {
       objects: [{ mode: "observe", conditions: [{ type: "OtherAgent", message }] }],
     });
 
-    await put({ ...STOPPED, status: { replicas: 1 } });
+    await put({ ...STOPPED_CONTROLLER, status: { replicas: 1 } });
     expect(has("ConfigMap/shop/settings")).toBe(false);
-    await put(STOPPED);
+    await put(STOPPED_CONTROLLER);
     expect(textAt(live(), "data", "value")).toBe("a");
     expect(statusOf("prod")?.otherAgent).toBeUndefined();
 
-    await put(RUNNING);
-    await push(filesWith(settings("b")));
+    await put(RUNNING_CONTROLLER);
+    await push(filesWith(settingsConfigMap("b")));
     expect(textAt(live(), "data", "value")).toBe("a");
   });
 
   test.each<[string, readonly JsonObject[]]>([
     [
       "its Kustomization is suspended",
-      [kustomization("a", { path: "clusters/prod", suspend: true }), RUNNING],
+      [kustomization("a", { path: "clusters/prod", suspend: true }), RUNNING_CONTROLLER],
     ],
     [
       "Flux applies only other folders",
-      [kustomization("a", { path: "clusters/production" }), RUNNING],
+      [kustomization("a", { path: "clusters/production" }), RUNNING_CONTROLLER],
     ],
-    ["only another controller runs", [ROOT, STOPPED, fluxController("source-controller", 1)]],
-    ["only Argo CD runs", [ROOT, argoController(1)]],
+    [
+      "only another controller runs",
+      [ROOT_KUSTOMIZATION, STOPPED_CONTROLLER, fluxController("source-controller", 1)],
+    ],
+    ["only Argo CD runs", [ROOT_KUSTOMIZATION, argoController(1)]],
   ])("is enforced if %s", async (_, live) => {
-    expect((await runBeside(live)).has("ConfigMap/shop/settings")).toBe(true);
+    expect((await runBesideTool(live)).has("ConfigMap/shop/settings")).toBe(true);
   });
 
-  test("is enforced beside Flux without the key", async () => {
-    const { has } = await runBeside([ROOT, RUNNING], { children: { from: ["lockstep"] } });
+  test("is enforced beside a running Flux if children.from does not list flux", async () => {
+    const { has } = await runBesideTool([ROOT_KUSTOMIZATION, RUNNING_CONTROLLER], {
+      children: { from: ["lockstep"] },
+    });
     expect(has("ConfigMap/shop/settings")).toBe(true);
   });
 
-  test("lets no annotation enforce an object, and no child write", async () => {
-    const { has } = await runBeside(
-      [ROOT, fluxController("kustomize-controller-shard1", 1)],
+  test("while Flux runs, writes nothing for a mode annotation or a child", async () => {
+    const { has } = await runBesideTool(
+      [ROOT_KUSTOMIZATION, fluxController("kustomize-controller-shard1", 1)],
       { children: { from: ["flux"], folders: ["/apps/*"] } },
       {
-        ...filesWith(settings("a", { annotations: { "lockstep.dev/mode": "enforce" } })),
-        "apps/shop/a.yaml": JSON.stringify(settings("a", { name: "other" })),
+        ...filesWith(settingsConfigMap("a", { annotations: { "lockstep.dev/mode": "enforce" } })),
+        "apps/shop/a.yaml": JSON.stringify(settingsConfigMap("a", { name: "other" })),
       },
     );
     expect([has("ConfigMap/shop/settings"), has("ConfigMap/shop/other")]).toEqual([false, false]);
   });
 
-  test("waits for the controller's Lease to run out", async () => {
-    const { clock, live, push, put } = await runBeside([ROOT]);
+  test("waits for the Lease of Flux's controller to expire", async () => {
+    const { clock, live, push, put } = await runBesideTool([ROOT_KUSTOMIZATION]);
     await put({
       apiVersion: "coordination.k8s.io/v1",
       kind: "Lease",
@@ -123,7 +131,7 @@ describe("a stack that reads Flux's objects", () => {
         renewTime: new Date(clock.now()).toISOString(),
       },
     });
-    await push(filesWith(settings("b")));
+    await push(filesWith(settingsConfigMap("b")));
     expect(textAt(live(), "data", "value")).toBe("a");
     await clock.advance(25_000);
     expect(textAt(live(), "data", "value")).toBe("b");
@@ -132,9 +140,9 @@ describe("a stack that reads Flux's objects", () => {
   test.each(["Deployment.apps", "Lease.coordination.k8s.io"])(
     "observes while %s cannot be listed",
     async (kind) => {
-      const { clock, cluster, live, push, statusOf } = await runBeside([]);
+      const { clock, cluster, live, push, statusOf } = await runBesideTool([]);
       cluster.unlistableKinds.add(kind);
-      await push(filesWith(settings("b")));
+      await push(filesWith(settingsConfigMap("b")));
       expect(textAt(live(), "data", "value")).toBe("a");
       expect(statusOf("prod")?.otherAgent?.state).toBe("unknown");
       cluster.unlistableKinds.delete(kind);
@@ -144,27 +152,27 @@ describe("a stack that reads Flux's objects", () => {
   );
 
   test("sends no write of a plan that was made before Flux returned", async () => {
-    const { cluster, live, push } = await runBeside([ROOT, STOPPED]);
+    const { cluster, live, push } = await runBesideTool([ROOT_KUSTOMIZATION, STOPPED_CONTROLLER]);
     cluster.onRequest = (line) => {
-      if (line.startsWith("dry-run")) cluster.put(RUNNING);
+      if (line.startsWith("dry-run")) cluster.put(RUNNING_CONTROLLER);
     };
-    await push(filesWith(settings("b")));
+    await push(filesWith(settingsConfigMap("b")));
     expect(textAt(live(), "data", "value")).toBe("a");
   });
 
   test("prunes a removed child only once Flux has stopped", async () => {
-    const { has, push, put, clock } = await runBeside(
-      [ROOT, STOPPED],
+    const { has, push, put, clock } = await runBesideTool(
+      [ROOT_KUSTOMIZATION, STOPPED_CONTROLLER],
       { children: { from: ["flux"], folders: ["/apps/*"] } },
       {
-        ...filesWith(settings("a")),
-        "apps/shop/a.yaml": JSON.stringify(settings("a", { name: "other" })),
+        ...filesWith(settingsConfigMap("a")),
+        "apps/shop/a.yaml": JSON.stringify(settingsConfigMap("a", { name: "other" })),
       },
     );
-    await put(RUNNING);
+    await put(RUNNING_CONTROLLER);
     await push({ "apps/shop/a.yaml": null });
     expect(has("ConfigMap/shop/other")).toBe(true);
-    await put(STOPPED);
+    await put(STOPPED_CONTROLLER);
     await clock.advance(10_000);
     expect(has("ConfigMap/shop/other")).toBe(false);
   });
@@ -172,10 +180,13 @@ describe("a stack that reads Flux's objects", () => {
   test("reports only a person's edit as drift", async () => {
     const applied = applyObject(
       undefined,
-      settings("a", { labels: FLUX_LABELS }),
+      settingsConfigMap("a", { labels: FLUX_LABELS }),
       "kustomize-controller",
     );
-    const { put, statusOf } = await runBeside([ROOT, RUNNING, applied], { mode: "observe" });
+    const { put, statusOf } = await runBesideTool(
+      [ROOT_KUSTOMIZATION, RUNNING_CONTROLLER, applied],
+      { mode: "observe" },
+    );
     expect(statusOf("prod")).toMatchObject({
       inSync: true,
       drift: [],
@@ -203,11 +214,11 @@ test.each([
     },
   },
 ])(
-  "the marks of $tool stay through the take-over and a commit",
+  "the tracking labels and annotations of $tool stay through the take-over and a commit",
   async ({ tool, manager, marks }) => {
-    const applied = applyObject(undefined, settings("a", marks), manager);
-    const { live, push, statusOf } = await runBeside([applied], { children: { from: [tool] } });
-    await push(filesWith(settings("b")));
+    const applied = applyObject(undefined, settingsConfigMap("a", marks), manager);
+    const { live, push, statusOf } = await runBesideTool([applied], { children: { from: [tool] } });
+    await push(filesWith(settingsConfigMap("b")));
     expect(textAt(live(), "data", "value")).toBe("b");
     expect(objectAt(live(), "metadata")).toMatchObject(marks);
     expect(statusOf("prod")).toMatchObject({
@@ -234,7 +245,7 @@ test.each([
       },
       spec: { sources: [{ path: "clusters/prod/" }] },
     };
-    const { has } = await runBeside([application, argoController(1)], {
+    const { has } = await runBesideTool([application, argoController(1)], {
       children: { from: ["argocd"] },
     });
     expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
@@ -252,25 +263,29 @@ describe("a Kustomization's child", () => {
   const FILES = {
     "clusters/prod/apps.yaml": JSON.stringify(APPS),
     "clusters/prod/source.yaml": JSON.stringify(SOURCE),
-    "apps/settings.yaml": JSON.stringify(settings("a")),
+    "apps/settings.yaml": JSON.stringify(settingsConfigMap("a")),
   };
 
   test.each<[string, readonly JsonObject[], boolean]>([
     ["is live", [APPS], false],
-    ["is about to be created by its parent", [ROOT], false],
-    ["is suspended only in the cluster", [ROOT, kustomization("apps", { suspend: true })], true],
+    ["is about to be created by its parent", [ROOT_KUSTOMIZATION], false],
+    [
+      "is suspended only in the cluster",
+      [ROOT_KUSTOMIZATION, kustomization("apps", { suspend: true })],
+      true,
+    ],
     ["is unknown to Flux", [], true],
-  ])("observes unless Flux leaves it alone: its object %s", async (_, live, isEnforced) => {
-    const { has, statusOf } = await runBeside([...live, RUNNING], {}, FILES);
+  ])("observes unless Flux leaves it alone: its Kustomization %s", async (_, live, isEnforced) => {
+    const { has, statusOf } = await runBesideTool([...live, RUNNING_CONTROLLER], {}, FILES);
     expect(has("ConfigMap/shop/settings")).toBe(isEnforced);
     expect(statusOf("apps")?.otherAgent?.state).toBe(isEnforced ? undefined : "running");
   });
 
   test("observes while Kustomizations cannot be listed", async () => {
-    const { cluster, live, push, put } = await runBeside([], {}, FILES);
+    const { cluster, live, push, put } = await runBesideTool([], {}, FILES);
     cluster.unlistableKinds.add("Kustomization.kustomize.toolkit.fluxcd.io");
-    await put(RUNNING);
-    await push({ "apps/settings.yaml": JSON.stringify(settings("b")) });
+    await put(RUNNING_CONTROLLER);
+    await push({ "apps/settings.yaml": JSON.stringify(settingsConfigMap("b")) });
     expect(textAt(live(), "data", "value")).toBe("a");
   });
 
@@ -279,38 +294,46 @@ describe("a Kustomization's child", () => {
     [
       "drops them at the same time",
       {
-        "clusters/prod/other.yaml": JSON.stringify(settings("a", { name: "other" })),
+        "clusters/prod/other.yaml": JSON.stringify(settingsConfigMap("a", { name: "other" })),
         "clusters/prod/source.yaml": null,
         "clusters/prod/apps.yaml": null,
         "clusters/prod/own.yaml": null,
       },
     ],
-  ])("takes the place of objects that were applied before, if Git %s", async (_, changes) => {
-    const labels = { "app.kubernetes.io/part-of": "flux" };
-    const installation = JSON.stringify(settings("a", { name: "flux", labels }));
-    const agent = runFakeManager();
-    agent.cluster.namespaces.add("flux-system");
-    const files = { ...FILES, "clusters/prod/own.yaml": installation };
-    const parent = await runParent(files, { children: { from: ["lockstep"] } }, agent);
-    const ids = [
-      "GitRepository.source.toolkit.fluxcd.io/flux-system/flux-system",
-      "ConfigMap/shop/flux",
-    ];
-    function owners(): readonly (string | undefined)[] {
-      return ids.map((id) =>
-        textAt(agent.cluster.objects.get(keyFrom(id)), "metadata", "labels", "lockstep.dev/stack"),
-      );
-    }
-    expect(owners()).toEqual(["prod", "prod"]);
+  ])(
+    "releases, and does not delete, the Flux objects that it applied before, if Git %s",
+    async (_, changes) => {
+      const labels = { "app.kubernetes.io/part-of": "flux" };
+      const installation = JSON.stringify(settingsConfigMap("a", { name: "flux", labels }));
+      const agent = runFakeManager();
+      agent.cluster.namespaces.add("flux-system");
+      const files = { ...FILES, "clusters/prod/own.yaml": installation };
+      const parent = await runParent(files, { children: { from: ["lockstep"] } }, agent);
+      const ids = [
+        "GitRepository.source.toolkit.fluxcd.io/flux-system/flux-system",
+        "ConfigMap/shop/flux",
+      ];
+      function owners(): readonly (string | undefined)[] {
+        return ids.map((id) =>
+          textAt(
+            agent.cluster.objects.get(keyFrom(id)),
+            "metadata",
+            "labels",
+            "lockstep.dev/stack",
+          ),
+        );
+      }
+      expect(owners()).toEqual(["prod", "prod"]);
 
-    await parent.uninstall();
-    parent.commit(changes);
-    await agent.install({ prod: { ...parent.prod, children: { from: ["flux"] } } });
-    await agent.clock.advance(10_000);
-    expect(ids.map((id) => parent.has(id))).toEqual([true, true]);
-    expect(owners()).toEqual([undefined, undefined]);
-    expect(agent.stackOf("prod")?.ownStatus).toMatchObject({ inSync: true, orphans: [] });
-  });
+      await parent.uninstall();
+      parent.commit(changes);
+      await agent.install({ prod: { ...parent.prod, children: { from: ["flux"] } } });
+      await agent.clock.advance(10_000);
+      expect(ids.map((id) => parent.has(id))).toEqual([true, true]);
+      expect(owners()).toEqual([undefined, undefined]);
+      expect(agent.stackOf("prod")?.ownStatus).toMatchObject({ inSync: true, orphans: [] });
+    },
+  );
 });
 
 test.each([
@@ -322,10 +345,10 @@ test.each([
     const stack = new FakeHookStack(["children: { from: [flux] }"]);
     const annotations = { "meta.helm.sh/release-name": "shop" };
     const hook = hookJob("migrate", helmHook("pre-upgrade"));
-    stack.create(settings(value, { annotations }));
-    stack.commit(settings("a"), hook);
+    stack.create(settingsConfigMap(value, { annotations }));
+    stack.commit(settingsConfigMap("a"), hook);
     expect(await stack.sync()).toEqual(writes);
-    stack.commit(settings("b"), hook);
+    stack.commit(settingsConfigMap("b"), hook);
     expect(await stack.sync()).toContain("+jobs/migrate");
   },
 );
@@ -334,13 +357,13 @@ test("the status shows a hook as done only once it has run", async () => {
   const stack = new FakeHookStack(["children: { from: [flux] }"]);
   const hooks = ["install", "upgrade"].map((name) => hookJob(name, helmHook(`pre-${name}`)));
   async function statusAt(value: string): Promise<string> {
-    stack.commit(settings(value), ...hooks);
+    stack.commit(settingsConfigMap(value), ...hooks);
     await stack.sync();
     stack.restart();
     await stack.sync();
     return renderStatus({ stacks: [stack.reconciler.status] }, { nowMs: 0, palette: PLAIN });
   }
-  stack.create(settings("a", { annotations: { "meta.helm.sh/release-name": "shop" } }));
+  stack.create(settingsConfigMap("a", { annotations: { "meta.helm.sh/release-name": "shop" } }));
   expect(await statusAt("a")).toMatch(/install +Not run[^]*upgrade +Not run/);
   expect(stack.reconciler.status.objects).toContainEqual(
     expect.objectContaining({ phase: "Done", notRun: true }),
@@ -352,10 +375,13 @@ test("Flux's Namespace has no drift after the take-over, and is never pruned", a
   const labels = { "app.kubernetes.io/part-of": "flux" };
   const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "gitops", labels } };
   const marked = withMetadata(namespace, { labels: FLUX_LABELS });
-  const { has, push, statusOf } = await runBeside(
+  const { has, push, statusOf } = await runBesideTool(
     [applyObject(applyObject(undefined, namespace, "flux"), marked, "kustomize-controller")],
     { prune: { allowKinds: ["Namespace"] } },
-    { ...filesWith(settings("a")), "clusters/prod/namespace.yaml": JSON.stringify(namespace) },
+    {
+      ...filesWith(settingsConfigMap("a")),
+      "clusters/prod/namespace.yaml": JSON.stringify(namespace),
+    },
   );
   expect(statusOf("prod")).toMatchObject({ inSync: true, drift: [] });
   await push({ "clusters/prod/namespace.yaml": null });

@@ -145,7 +145,7 @@ describe("watch updates of the state ConfigMap", () => {
 
 describe("the state ConfigMap of a stack's previous name", () => {
   test("is deleted after its content is taken over", async () => {
-    const fake = await rename((live) => live);
+    const fake = await openRenamed((live) => live);
     await fake.stack.state.deleteEarlierStates(() => true);
     expect(fake.cluster.writes()).toEqual([`delete ${OLD_STATE}`]);
     expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
@@ -154,7 +154,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
   test.each(["labels", "annotations"])(
     "is neither used nor deleted if it lacks our %s",
     async (key) => {
-      const fake = await rename(without(key));
+      const fake = await openRenamed(without(key));
       await fake.stack.state.deleteEarlierStates(() => true);
       expect(fake.cluster.writes()).toEqual([]);
       expect(fake.stack.state.current?.content.revision).toBe("");
@@ -162,7 +162,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
   );
 
   test("stays while the stack is suspended", async () => {
-    const fake = await rename((live) => live);
+    const fake = await openRenamed((live) => live);
     await suspendStack(fake.stack, { reason: "look", until: "" });
     await fake.stack.state.deleteEarlierStates(() => true);
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
@@ -208,7 +208,7 @@ function withVersion(live: JsonObject | undefined, resourceVersion: string): Jso
 }
 
 /** A stack renamed from `store`, whose old state ConfigMap is modified by `change`. */
-async function rename(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
+async function openRenamed(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
   const fake = openFakeStack({ config: ["renamedFrom: [store]"] });
   const [applySetId = ""] = fake.stack.setup.rules.earlierApplySetIds;
   fake.cluster.put(

@@ -67,7 +67,7 @@ test("the text names the newest and the last good commit, and why a rollout fail
   `);
 });
 
-test("it reads the report branch only for more than the state holds", async () => {
+test("`history` reads the report branch only if more rollouts are requested than the state ConfigMap holds", async () => {
   const fake = await withRecords(rolloutRecords(130));
   expect((await readJson(fake, 20))?.rollouts).toHaveLength(20);
   expect(fake.reportBranch.requests).toEqual([]);
@@ -76,7 +76,7 @@ test("it reads the report branch only for more than the state holds", async () =
   expect((await readJson(fake, 20))?.lastGood?.number).toBe(130);
 });
 
-test("it says why older rollouts are missing", async () => {
+test("`history` says why older rollouts are missing", async () => {
   const fake = await withRecords(rolloutRecords(30));
   expect((await readJson(fake, 21, { config: [] }))?.incomplete?.code).toBe("not-recorded");
   fake.reportBranch.error = new SourceError("unreachable", "connection refused");

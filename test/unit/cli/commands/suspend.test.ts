@@ -16,7 +16,7 @@ test.each<{ readonly suspension: SuspensionResult["suspension"]; readonly line: 
   expect(document).toEqual({ name: "shop", suspended: suspension ?? null });
 });
 
-test("resume says so if another stack's suspension remains", () => {
+test("`resume` says so if the suspension of an ancestor still applies", () => {
   const inherited = { reason: "stack prod above it is suspended", until: TIMED.until };
   const result = { stack: "shop", suspension: undefined, inherited };
   expect(renderSuspension(result, "text")).toBe(

@@ -214,7 +214,7 @@ describe("a stack's health rule for a catalogue kind", () => {
     [{ kind: "*", ready: "true" }, "is not a valid kind"],
     [{ kind: "*.*.io", ready: "true" }, "is not a valid kind"],
     [{ kind: "*.a.io", version: { declared: "spec.v", running: "status.v" } }, "kind pattern"],
-  ])("%j is rejected", (entry, expectedMessage) => {
+  ])("the health entry %j is rejected", (entry, expectedMessage) => {
     expect(parseStack({ health: [entry] })).toMatchObject({
       problems: [{ what: expect.stringContaining(expectedMessage) }],
     });

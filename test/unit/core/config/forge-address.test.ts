@@ -4,7 +4,7 @@ import { readConfig } from "../../../support/cli/config-text.ts";
 const githubApp = { appId: 7, privateKeyFile: "app.pem" };
 
 /** Parses a stack, and returns its pull request settings or the errors. */
-function read(source: object, pullRequest?: object): unknown {
+function pullRequestSettingsOf(source: object, pullRequest?: object): unknown {
   const stacks = [{ name: "shop", source, reports: { pullRequest } }];
   const parsed = readConfig(
     JSON.stringify({ cluster: { name: "demo", connect: "embedded" }, stacks }),
@@ -34,7 +34,11 @@ test.each([
   ["https://github.com/a/b", { repository: "c/d" }, "github https://api.github.com c/d"],
 ])("the source %s with the settings %j resolves to %s", (url, settings, expected) => {
   const [forge, api, repository] = expected.split(" ");
-  expect(read({ url }, { ...settings, tokenFile: "t" })).toMatchObject({ forge, api, repository });
+  expect(pullRequestSettingsOf({ url }, { ...settings, tokenFile: "t" })).toMatchObject({
+    forge,
+    api,
+    repository,
+  });
 });
 
 const url = "https://github.com/a/b";
@@ -47,7 +51,7 @@ test.each([
 ])(
   "infers the API's credentials from the source %j and the settings %j",
   (source, settings, expected) => {
-    expect(read(source, settings)).toMatchObject(expected);
+    expect(pullRequestSettingsOf(source, settings)).toMatchObject(expected);
   },
 );
 
@@ -61,5 +65,5 @@ test.each([
   [{ url: "git@github.com:a/b", githubApp }, undefined, "needs the HTTPS URL"],
   [{ url: "./folder", githubApp }, undefined, "needs the HTTPS URL"],
 ])("the source %j with the settings %j is an error: %s", (source, settings, expected) => {
-  expect(read(source, settings)).toEqual([expect.stringContaining(expected)]);
+  expect(pullRequestSettingsOf(source, settings)).toEqual([expect.stringContaining(expected)]);
 });

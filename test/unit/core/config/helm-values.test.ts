@@ -29,7 +29,7 @@ test.each([
   ["{ y: 1, on: 2 }", "config:5:29", "written twice"],
   ["{ a: *secret }", "config:5:26", "has no anchor"],
   ["no", "config:5:21", "helm.values"],
-])("the values %s are an error at %s", (values, where, what) => {
+])("the Helm values %s are an error at %s", (values, where, what) => {
   expect(parse(`helm: { values: ${values} }`).problems).toMatchObject([
     { where, what: expect.stringContaining(what) },
   ]);

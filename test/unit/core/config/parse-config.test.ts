@@ -68,7 +68,10 @@ const SECRETS = {
 };
 
 /** Matches only two report keys; the others have their own tests. */
-const REPORTS: unknown = expect.objectContaining({ path: "drift-reports", everyMs: 300_000 });
+const DEFAULT_REPORTS_MATCHER: unknown = expect.objectContaining({
+  path: "drift-reports",
+  everyMs: 300_000,
+});
 
 describe("a valid configuration", () => {
   test("a minimal one gets the documented defaults", () => {
@@ -124,7 +127,7 @@ describe("a valid configuration", () => {
               ignore: [],
               fights: { budget: 5, windowMs: 600_000, onBudget: "slow" },
               secrets: SECRETS,
-              reports: REPORTS,
+              reports: DEFAULT_REPORTS_MATCHER,
             },
           ],
         },

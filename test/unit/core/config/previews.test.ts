@@ -59,9 +59,12 @@ test.each([
     { source: { ...source, tokenEnv: "OTHER" }, previews: { enabled: true, tokenEnv: "GIT" } },
     false,
   ],
-])("a stack with %j shares its reads with the default one: %s", (stack, isShared) => {
-  const [a, b] = [parse({}), parse(stack)].map((each) =>
-    previewSharingKey(each.source, each.previews),
-  );
-  expect(a === b).toBe(isShared);
-});
+])(
+  "a stack with %j shares its forge reads with a stack that has the default settings: %s",
+  (stack, isShared) => {
+    const [a, b] = [parse({}), parse(stack)].map((each) =>
+      previewSharingKey(each.source, each.previews),
+    );
+    expect(a === b).toBe(isShared);
+  },
+);

@@ -46,6 +46,12 @@ test.each([
   ["protected: [Namespace]", [expect.stringMatching(/^5:14 .*removes protection.* Namespace;/)]],
   ["protected: []", []],
   ["allowKinds: [Namespace]", []],
-])("only a kind in the misleading alias gets a warning: %s", (entry, warnings) => {
-  expect(summarizeConfig(configWithStackLines(`prune: { ${entry} }`))).toEqual(["ok", ...warnings]);
-});
+])(
+  "a warning is given only if the misleading alias prune.protected lists a kind: %s",
+  (entry, warnings) => {
+    expect(summarizeConfig(configWithStackLines(`prune: { ${entry} }`))).toEqual([
+      "ok",
+      ...warnings,
+    ]);
+  },
+);

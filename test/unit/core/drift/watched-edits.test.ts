@@ -30,7 +30,7 @@ const before = live({ a: "1", b: "1", c: "1" }, lockstepEntry, rawEntry("k9s", f
 /**
  * Formats each edit as `path = before [→ after] by manager/operation`. `?` is an unknown writer.
  */
-function brief(edits: readonly WatchedEdit[]): readonly string[] {
+function formatEdits(edits: readonly WatchedEdit[]): readonly string[] {
   return edits.map(
     ({ path, before: value, after, writer }) =>
       `${path} = ${JSON.stringify(value)}${after === undefined ? "" : ` → ${JSON.stringify(after)}`} by ${writer === undefined ? "?" : `${writer.manager}/${writer.operation}`}`,
@@ -109,7 +109,7 @@ describe("recording which write removed or set a field", () => {
       expected: [],
     },
   ])("$what", ({ after, expected }) => {
-    expect(brief(recordEdits([], before, after))).toEqual(expected);
+    expect(formatEdits(recordEdits([], before, after))).toEqual(expected);
   });
 
   test("a later write to the same path replaces the earlier edit", () => {
@@ -128,10 +128,10 @@ describe("recording which write removed or set a field", () => {
       },
     ];
     const liveWithoutA = live({ b: "1", c: "1" }, lockstepEntryWithoutA);
-    expect(brief(recordEdits(earlierEdits, liveWithoutA, before))).toEqual([
+    expect(formatEdits(recordEdits(earlierEdits, liveWithoutA, before))).toEqual([
       `/data/z = "1" by k9s/Update`,
     ]);
-    expect(brief(recordEdits(earlierEdits, before, liveWithoutA))).toEqual([
+    expect(formatEdits(recordEdits(earlierEdits, before, liveWithoutA))).toEqual([
       `/data/z = "1" by k9s/Update`,
       `/data/a = "1" by ?`,
     ]);

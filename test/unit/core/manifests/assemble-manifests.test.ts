@@ -22,7 +22,7 @@ function assembled(...texts: readonly string[]): ReturnType<typeof assembleManif
   });
 }
 
-function brief(...texts: readonly string[]): readonly string[] {
+function assembleAndFormat(...texts: readonly string[]): readonly string[] {
   const result = assembled(...texts);
   if (!result.ok) return result.problems.map(({ where, what }) => `${where} ${what}`);
   return [
@@ -87,14 +87,14 @@ describe("assembleManifests, namespaces", () => {
       ['Unknown/shop/a {"name":"a","namespace":"shop"}'],
     ],
   ])("%s", (_, text, expected) => {
-    expect(brief(text)).toEqual(expected);
+    expect(assembleAndFormat(text)).toEqual(expected);
   });
 
   test("a CRD in any file sets the scope of its kind", () => {
     const crd =
       "{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: things.x.io}, spec: {group: x.io, scope: Cluster, names: {kind: Thing}}}";
     const thing = "{apiVersion: x.io/v1, kind: Thing, metadata: {name: t}}";
-    expect(brief(thing, crd)).toEqual([
+    expect(assembleAndFormat(thing, crd)).toEqual([
       'CustomResourceDefinition.apiextensions.k8s.io/things.x.io {"name":"things.x.io"}',
       'Thing.x.io/t {"name":"t"}',
     ]);
@@ -137,7 +137,7 @@ describe("assembleManifests, errors", () => {
       ["f0.yaml:1:1 ConfigMap/agent/parent: this ConfigMap is reserved for Lockstep's own state"],
     ],
   ])("%s", (_, texts, expected) => {
-    expect(brief(...texts)).toEqual(expected);
+    expect(assembleAndFormat(...texts)).toEqual(expected);
   });
 
   test.each([
@@ -160,7 +160,9 @@ describe("assembleManifests, errors", () => {
       'spec.template.spec.imagePullSecrets: two items named "v"',
     ],
   ])("%s → %s", (podSpec, expected) => {
-    expect(brief(deployment(podSpec))).toEqual([`f0.yaml:1:1 Deployment.apps/shop/d: ${expected}`]);
+    expect(assembleAndFormat(deployment(podSpec))).toEqual([
+      `f0.yaml:1:1 Deployment.apps/shop/d: ${expected}`,
+    ]);
   });
 
   test.each([
@@ -171,7 +173,7 @@ describe("assembleManifests, errors", () => {
     ["items without their key", "{containers: [{image: a}, {image: a}]}"],
     ["a list field of another type", "{containers: {name: c}, volumes: [1, 1]}"],
   ])("accepts %s", (_, podSpec) => {
-    expect(brief(deployment(podSpec))).toEqual([
+    expect(assembleAndFormat(deployment(podSpec))).toEqual([
       'Deployment.apps/shop/d {"name":"d","namespace":"shop"}',
     ]);
   });
@@ -193,7 +195,7 @@ describe("assembleManifests, errors", () => {
       'Pod/shop/x: spec.volumes: two items named "v"',
     ],
   ])("%s", (type, spec, expected) => {
-    expect(brief(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([
+    expect(assembleAndFormat(`{${type}, metadata: {name: x}, spec: ${spec}}`)).toEqual([
       `f0.yaml:1:1 ${expected}`,
     ]);
   });

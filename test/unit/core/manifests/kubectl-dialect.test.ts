@@ -10,7 +10,7 @@ const JSON_TEXT = JSON.stringify(OBJECT);
 const DATA = { a: "b" };
 
 /** Parses a file, and returns each object's `data` followed by the warnings, or else the errors. */
-function read(content: string | Buffer): readonly unknown[] {
+function parseAndListData(content: string | Buffer): readonly unknown[] {
   const text = decodeManifest("f", Buffer.from(content));
   const parsed = text.ok ? parseFile({ path: "f", text: text.value }) : text;
   if (!parsed.ok) {
@@ -72,7 +72,7 @@ describe("input that kubectl accepts is parsed", () => {
       [{ a: "b", c: "d" }],
     ],
   ])("%s", (_, content, expected) => {
-    expect(read(content)).toEqual(expected);
+    expect(parseAndListData(content)).toEqual(expected);
   });
 });
 
@@ -103,7 +103,7 @@ describe("one error names the line and the cause", () => {
       /^f:12:7 too many aliases/,
     ],
   ])("%s", (_, content, expected) => {
-    expect(read(content)).toEqual([expect.stringMatching(expected)]);
+    expect(parseAndListData(content)).toEqual([expect.stringMatching(expected)]);
   });
 });
 

@@ -5,7 +5,7 @@ import { describeValidationError } from "../../../../src/core/report/messages/er
 
 const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
 
-function brief(text: string): readonly string[] {
+function formatErrors(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   return parsed.ok ? [] : parsed.problems.map(({ where, what }) => `${where} ${what}`);
 }
@@ -131,23 +131,25 @@ describe("parseFile, errors", () => {
       ["f.yaml:1:1 the document is larger than 4 MiB"],
     ],
   ])("%s", (_, text, expected) => {
-    expect(brief(text)).toEqual(expected);
+    expect(formatErrors(text)).toEqual(expected);
   });
 
   test("a document of exactly 4 MiB is accepted", () => {
-    expect(brief(`#${"x".repeat(4 * 1024 * 1024 - 1)}`)).toEqual([]);
+    expect(formatErrors(`#${"x".repeat(4 * 1024 * 1024 - 1)}`)).toEqual([]);
   });
 
   test("only the first hundred errors of a file are reported", () => {
-    expect(brief("---\nkind: A\n".repeat(500))).toHaveLength(100);
+    expect(formatErrors("---\nkind: A\n".repeat(500))).toHaveLength(100);
   });
 
   test("only the first twenty syntax errors are reported", () => {
-    expect(brief(`kind: A\n${"]\n".repeat(500)}`)).toHaveLength(20);
+    expect(formatErrors(`kind: A\n${"]\n".repeat(500)}`)).toHaveLength(20);
   });
 
   test("only the first hundred duplicate keys are reported", () => {
-    expect(brief(`${CONFIG_MAP}data:\n${"  a: c\n  a: b\n".repeat(2_500)}`)).toHaveLength(100);
+    expect(formatErrors(`${CONFIG_MAP}data:\n${"  a: c\n  a: b\n".repeat(2_500)}`)).toHaveLength(
+      100,
+    );
   });
 });
 

@@ -8,7 +8,7 @@ const CONFIG_MAP = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\n";
  * Parses a file, and returns the objects with their locations followed by the warnings, or else the
  * errors.
  */
-function brief(text: string): readonly string[] {
+function parseAndFormat(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `${where} ${what}`);
   return [
@@ -55,7 +55,7 @@ describe("parseFile, objects", () => {
       ["R/system:x at 1:1"],
     ],
   ])("%s", (_, text, expected) => {
-    expect(brief(text)).toEqual(expected);
+    expect(parseAndFormat(text)).toEqual(expected);
   });
 
   test.each([
@@ -96,7 +96,7 @@ describe("parseFile, objects", () => {
       ["f.yaml:4:29 metadata.name is missing"],
     ],
   ])("%s", (_, text, expected) => {
-    expect(brief(text)).toEqual(expected);
+    expect(parseAndFormat(text)).toEqual(expected);
   });
 });
 
@@ -108,7 +108,7 @@ function skipReport(text: string): readonly string[] {
   const reported = parsed.value.skippedInputs.map(({ where, fault }) =>
     `${where} ${fault ?? ""}`.trim(),
   );
-  return [...reported, ...brief(text)];
+  return [...reported, ...parseAndFormat(text)];
 }
 
 describe("parseFile skips and reports files without Kubernetes objects", () => {
@@ -158,7 +158,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
   });
 
   test("a non-object document among objects gives a warning", () => {
-    expect(brief(`${CONFIG_MAP}---\nfoo: bar\n---\n# nothing\n`)).toEqual([
+    expect(parseAndFormat(`${CONFIG_MAP}---\nfoo: bar\n---\n# nothing\n`)).toEqual([
       "ConfigMap/a at 1:1",
       "warning f.yaml:6:1 skipped a document that is not a Kubernetes object",
     ]);
@@ -166,7 +166,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
 
   test("config.kubernetes.io/local-config skips an object", () => {
     const text = `${CONFIG_MAP}  annotations: {config.kubernetes.io/local-config: "true"}\n`;
-    expect(brief(text)).toEqual([
+    expect(parseAndFormat(text)).toEqual([
       "warning f.yaml:1:1 skipped an object annotated with config.kubernetes.io/local-config",
     ]);
   });
@@ -175,7 +175,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
 describe("parseFile normalises objects", () => {
   test("each server-set field is stripped, with a warning at its location", () => {
     const text = `${CONFIG_MAP}  creationTimestamp: t\n  uid: x\nstatus: {a: 1}\n`;
-    expect(brief(text)).toEqual([
+    expect(parseAndFormat(text)).toEqual([
       "ConfigMap/a at 1:1",
       "warning f.yaml:7:1 status is set by the server and is ignored",
       "warning f.yaml:5:3 metadata.creationTimestamp is set by the server and is ignored",
@@ -186,6 +186,6 @@ describe("parseFile normalises objects", () => {
 
   test("a number in stringData is an error that does not quote the value", () => {
     const text = "apiVersion: v1\nkind: Secret\nmetadata: {name: s}\nstringData:\n  pin: 4711\n";
-    expect(brief(text)).toEqual(["f.yaml:5:3 stringData.pin is not a string"]);
+    expect(parseAndFormat(text)).toEqual(["f.yaml:5:3 stringData.pin is not a string"]);
   });
 });

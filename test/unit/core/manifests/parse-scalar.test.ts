@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { parseScalar } from "../../../../src/core/manifests/yaml/scalars.ts";
 
-function brief(text: string): string {
+function parseAndFormat(text: string): string {
   const scalar = parseScalar(text);
   return "value" in scalar ? `${scalar.kind} ${String(scalar.value)}` : scalar.kind;
 }
@@ -77,7 +77,7 @@ describe("parseScalar reads as kubectl does", () => {
     texts.map((text) => ({ text, expected })),
   );
   test.each(rows)("$text → $expected", ({ text, expected }) => {
-    expect(brief(text)).toBe(expected);
+    expect(parseAndFormat(text)).toBe(expected);
   });
 });
 
@@ -96,6 +96,6 @@ describe("parseScalar rejects numbers that would lose digits or have no JSON for
     ".nan",
     ".NaN",
   ])("%s", (text) => {
-    expect(brief(text)).toBe("refused");
+    expect(parseAndFormat(text)).toBe("refused");
   });
 });

@@ -5,7 +5,7 @@ import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
  * Formats each document as JSON or as `<line>:<column> <error>`. `|` separates documents, and `&`
  * errors.
  */
-function brief(text: string): string {
+function parseAndFormat(text: string): string {
   return [...parseYaml(text)]
     .map(({ value, problems }) =>
       problems.length === 0
@@ -70,7 +70,7 @@ describe("parseYaml, values", () => {
     ["a tagged merge key", "{!!merge <<: {a: b}}", '{"a":"b"}'],
     ["a quoted `<<` is a key", "{'<<': 1}", '{"<<":1}'],
   ])("%s", (_, text, expected) => {
-    expect(brief(text)).toBe(expected);
+    expect(parseAndFormat(text)).toBe(expected);
   });
 });
 
@@ -112,7 +112,7 @@ describe("parseYaml, errors", () => {
       '1:8 a.b: the integer is beyond 2^53 and would lose digits & 1:26 a: key "b" is written twice',
     ],
   ])("%s → %s", (text, expected) => {
-    expect(brief(text)).toBe(expected);
+    expect(parseAndFormat(text)).toBe(expected);
   });
 
   test("an error never quotes a value", () => {
@@ -121,8 +121,8 @@ describe("parseYaml, errors", () => {
   });
 
   test("1,000 aliases are accepted, and more give a single error", () => {
-    expect(brief(aliases(1_000))).not.toContain("aliases");
-    expect(brief(aliases(1_005))).toBe("2:4005 too many aliases");
+    expect(parseAndFormat(aliases(1_000))).not.toContain("aliases");
+    expect(parseAndFormat(aliases(1_005))).toBe("2:4005 too many aliases");
   });
 
   test("a few aliases that expand to millions of values are rejected", () => {
@@ -131,7 +131,7 @@ describe("parseYaml, errors", () => {
         ? "a0: &a0 x"
         : `a${String(level)}: &a${String(level)} [${`*a${String(level - 1)}, `.repeat(10)}]`,
     );
-    expect(brief(levels.join("\n"))).toMatch(/^\d+:\d+ too many aliases$/);
+    expect(parseAndFormat(levels.join("\n"))).toMatch(/^\d+:\d+ too many aliases$/);
   });
 
   test.each([
@@ -140,19 +140,19 @@ describe("parseYaml, errors", () => {
     ["maps", "{a: ".repeat(20_000)],
     ["keys", "? ".repeat(20_000)],
   ])("20,000 levels of %s do not overflow the stack", (_, text) => {
-    expect(brief(text)).toBe("1:1 the document is nested too deeply");
+    expect(parseAndFormat(text)).toBe("1:1 the document is nested too deeply");
   });
 
   test("a million commas, each of which is an error, do not fill the memory", () => {
-    expect(brief(`[${",".repeat(1_000_000)}`)).toBe("1:1 the document is too long");
+    expect(parseAndFormat(`[${",".repeat(1_000_000)}`)).toBe("1:1 the document is too long");
   });
 
   test("two million levels are rejected for depth before the length limit applies", () => {
-    expect(brief("[".repeat(2_000_000))).toBe("1:1 the document is nested too deeply");
+    expect(parseAndFormat("[".repeat(2_000_000))).toBe("1:1 the document is nested too deeply");
   });
 
   test("200 levels are accepted", () => {
-    expect(brief(`${"[".repeat(200)}${"]".repeat(200)}`)).toBe(
+    expect(parseAndFormat(`${"[".repeat(200)}${"]".repeat(200)}`)).toBe(
       `${"[".repeat(200)}${"]".repeat(200)}`,
     );
   });

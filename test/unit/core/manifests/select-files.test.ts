@@ -32,7 +32,7 @@ function treeOf(lines: readonly string[]): {
  * Formats the selection, joined by `|`: `path`, `link = target`, `build <folder>`, `chart <folder>`
  * or `unread <path>: <reason>`. If there are errors, it formats only those.
  */
-function brief(
+function selectAndFormat(
   lines: readonly string[],
   options: { readonly path?: string; readonly reportsPath?: string } = {},
 ): string {
@@ -103,7 +103,7 @@ describe("selectFiles, plain files", () => {
     },
     { title: "selects nothing if there is no manifest", lines: ["README.md"], expected: "" },
   ])("$title", ({ lines, options, expected }) => {
-    expect(brief(lines, options)).toBe(expected);
+    expect(selectAndFormat(lines, options)).toBe(expected);
   });
 });
 
@@ -148,7 +148,7 @@ describe("selectFiles, .lockstepignore", () => {
       "x.yaml",
     ],
   ])("%s", (_, lines, expected) => {
-    expect(brief(lines)).toBe(expected);
+    expect(selectAndFormat(lines)).toBe(expected);
   });
 });
 
@@ -181,7 +181,7 @@ describe("selectFiles, symlinks", () => {
       "x.yaml",
     ],
   ])("%s", (_, lines, expected) => {
-    expect(brief(lines)).toBe(expected);
+    expect(selectAndFormat(lines)).toBe(expected);
   });
 });
 
@@ -262,11 +262,11 @@ describe("selectFiles, kustomizations", () => {
     ],
     ["files in its subfolders are not read", ["kustomization.yaml: {}", "a/x.yaml"], "build ."],
   ])("%s", (_, lines, expected) => {
-    expect(brief(lines)).toBe(expected);
+    expect(selectAndFormat(lines)).toBe(expected);
   });
 
-  test("a kustomization above the path does not hide it", () => {
-    expect(brief(["kustomization.yaml: {}", "a/x.yaml"], { path: "a" })).toBe("a/x.yaml");
+  test("a kustomization in a parent folder does not hide the files at the stack's path", () => {
+    expect(selectAndFormat(["kustomization.yaml: {}", "a/x.yaml"], { path: "a" })).toBe("a/x.yaml");
   });
 });
 
@@ -315,8 +315,8 @@ test.each([
     ["prod/kustomization.yaml: {transformers: [t]}", "prod/t/kustomization.yaml: {}"],
     "build prod",
   ],
-])("the stack at prod with %s", (_, lines, expected) => {
-  expect(brief(lines, { path: "prod" })).toEqual(expected);
+])("selects the right files for a stack at prod with %s", (_, lines, expected) => {
+  expect(selectAndFormat(lines, { path: "prod" })).toEqual(expected);
 });
 
 test.each([
@@ -325,13 +325,13 @@ test.each([
   ["a/kustomization.yaml", "build a"],
   ["a/missing.yaml", "a/missing.yaml: no such file or folder in the repository"],
 ])("source.path names the file %s", (path, expected) => {
-  expect(brief(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path })).toBe(
-    expected,
-  );
+  expect(
+    selectAndFormat(["a/kustomization.yaml: {}", "a/install.yaml", "a/install"], { path }),
+  ).toBe(expected);
 });
 
 test("more than 50,000 files are rejected", () => {
   const lines = Array.from({ length: 50_001 }, (_, index) => `${String(index)}.yaml`);
-  expect(brief(lines)).toBe(".: the stack has 50001 files");
-  expect(brief(lines.slice(1))).toContain("1.yaml | ");
+  expect(selectAndFormat(lines)).toBe(".: the stack has 50001 files");
+  expect(selectAndFormat(lines.slice(1))).toContain("1.yaml | ");
 });

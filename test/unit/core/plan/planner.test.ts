@@ -192,7 +192,7 @@ describe("in a larger stack", () => {
     expect(plan.queries.map(({ type }) => type)).toEqual(["dry-run"]);
   });
 
-  test("a commit skips unchanged converged objects, and needs no checkout of the previous commit", () => {
+  test("a commit does not replan unchanged converged objects, and needs no checkout of the previous commit", () => {
     const { planner, snapshot, observations } = planOnce();
     const next = { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD) };
     const plan = planWith(planner, next, new Set());

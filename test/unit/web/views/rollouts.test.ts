@@ -39,12 +39,12 @@ test("a rollback links to the same comparison as the rollout that it undid", () 
   ]);
 });
 
-test("a rollout is neither compared with one before a gap, nor rolled back by one after it", () => {
+test("across a gap in the history, rollouts are not compared, and none is marked as rolled back", () => {
   const timeline = timelineOf([ROLLED_BACK, ROLLOUTS[10]]);
   expect(pageLines(timeline).join("\n")).not.toMatch(/changes|rolled back/);
 });
 
-test("during a rollback, an object's version is not said to be that of Git", () => {
+test("during a rollback, an object's declared version is shown as the one that it is going back to", () => {
   const version = { declared: "1.4.0", running: ["1.5.0"] };
   const objects = [objectStatus("Deployment.apps/shop/db", { version })];
   const lines = pageLines(renderPage(incidentPage({ objects, rollback: ROLLBACK })));

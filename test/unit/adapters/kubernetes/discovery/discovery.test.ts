@@ -3,7 +3,7 @@ import { Discovery } from "../../../../../src/adapters/kubernetes/discovery/disc
 import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
 
 /** A server without aggregated discovery, one of whose groups is down. */
-const OLD_SERVER: Readonly<Record<string, object>> = {
+const SERVER_WITHOUT_AGGREGATION: Readonly<Record<string, object>> = {
   "/api": { kind: "APIVersions", versions: ["v1"] },
   "/api/v1": {
     resources: [
@@ -25,7 +25,7 @@ test.each([403, 429, 500, 503])(
   "without aggregated discovery, a group that returns %i is unavailable and hides no other group",
   async (status) => {
     const api = await startScriptedApi((request, response) => {
-      const body = OLD_SERVER[request.url ?? ""];
+      const body = SERVER_WITHOUT_AGGREGATION[request.url ?? ""];
       const errorResponse = {
         status,
         body: { message: "not now" },
@@ -53,7 +53,7 @@ test.each([403, 429, 500, 503])(
 
 test("a group that is removed between two requests has no kinds", async () => {
   const api = await startScriptedApi((request, response) => {
-    const body = OLD_SERVER[request.url ?? ""];
+    const body = SERVER_WITHOUT_AGGREGATION[request.url ?? ""];
     sendJson(response, body === undefined ? { status: 404, body: {} } : { body });
   });
   const discovery = new Discovery(api.client);
@@ -87,7 +87,7 @@ test("a stale group without resources is reported as unavailable", async () => {
   expect(await discovery.find({ group: "stale-empty.example", kind: "Boat" })).toBeUndefined();
 });
 
-test("a kind without the verbs list and patch cannot be managed", async () => {
+test("a kind that does not support list and patch cannot be managed", async () => {
   const verbs = { tokens: ["create"], metrics: ["get", "list"], maps: ["list", "patch"] };
   const resources = Object.entries(verbs).map(([name, each]) => ({
     resource: name,
@@ -111,7 +111,7 @@ test("a failed discovery throws and is not cached", async () => {
   let isBroken = true;
   const api = await startScriptedApi((request, response) => {
     if (isBroken) sendJson(response, { status: 500, body: { message: "starting" } });
-    else sendJson(response, { body: OLD_SERVER[request.url ?? ""] ?? {} });
+    else sendJson(response, { body: SERVER_WITHOUT_AGGREGATION[request.url ?? ""] ?? {} });
   });
   const discovery = new Discovery(api.client);
   await expect(discovery.find({ group: "", kind: "Pod" })).rejects.toThrow("discovery: starting");

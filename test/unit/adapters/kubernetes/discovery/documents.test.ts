@@ -44,7 +44,7 @@ test("parses the groups, ordered versions and subresources of an aggregated docu
   ]);
 });
 
-test("an older server's response is not mistaken for an empty one", () => {
+test("an older server's response is not mistaken for an empty aggregated document", () => {
   expect(parseAggregated({ kind: "APIGroupList", groups: [] })).toBeUndefined();
 });
 

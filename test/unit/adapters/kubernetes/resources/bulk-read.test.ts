@@ -5,7 +5,7 @@ function refOf(kind: string, namespace: string, name: string) {
   return { id: { group: "", kind, namespace, name }, apiVersion: "v1" };
 }
 
-test("objects in a missing namespace are listed, and only those that outlived it are read", async () => {
+test("objects in a missing namespace are found by a list, and only those that it returns are read", async () => {
   const existing = new Set(["old", "a", "left-over"]);
   const requests: string[] = [];
   const refs = [

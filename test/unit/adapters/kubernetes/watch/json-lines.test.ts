@@ -21,7 +21,7 @@ test.each([
   { stream: "half a line", text: '{"a":1', values: [] },
   { stream: "two lines at once", text: '{"a":1}\n{"a":2}\n', values: [{ a: 1 }, { a: 2 }] },
   { stream: "empty lines and carriage returns", text: '\n{"a":1}\r\n\n', values: [{ a: 1 }] },
-])("parses $stream", ({ text, values }) => {
+])("parses the stream $stream", ({ text, values }) => {
   expect(new JsonLines().push(Buffer.from(text))).toEqual(values);
 });
 

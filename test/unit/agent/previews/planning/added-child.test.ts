@@ -3,28 +3,31 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-const SPEC = { source: { path: "spare" } };
-const ADDED = { "team/new.yaml": stackDocument("new", SPEC) };
+const SPARE_SPEC = { source: { path: "spare" } };
+const ADDED_CHILD = { "team/new.yaml": stackDocument("new", SPARE_SPEC) };
 const WITH_SPARE = { ...FILES, "spare/a.yaml": configMapText("spare", "first") };
 
 test.each([
-  ["an added child", ADDED],
-  ["a child with a new path", { "team/deep.yaml": stackDocument("deep", SPEC) }],
-])("the preview of %s follows its files on the base branch, and no others", async (_, changes) => {
-  const agent = await runPreviewedParent(WITH_SPARE);
-  expect(await agent.preview(changes)).toContain("first");
-  await agent.push({ "spare/a.yaml": configMapText("spare", "second") });
-  await agent.publish();
-  expect(agent.comments).toEqual([expect.stringContaining("second")]);
-  agent.rendered.length = 0;
-  await agent.push({ "apps/b/b.yaml": configMapText("b", "new") });
-  await agent.publish();
-  await agent.reconfigure();
-  expect(agent.rendered).toEqual([]);
-  await agent.push({ "spare/a.yaml": configMapText("spare", "third") });
-  await agent.reconfigure();
-  expect(agent.comments).toEqual([expect.stringContaining("third")]);
-});
+  ["an added child", ADDED_CHILD],
+  ["a child with a new path", { "team/deep.yaml": stackDocument("deep", SPARE_SPEC) }],
+])(
+  "the preview of %s is updated when its own files change on the base branch, but not for other files",
+  async (_, changes) => {
+    const agent = await runPreviewedParent(WITH_SPARE);
+    expect(await agent.preview(changes)).toContain("first");
+    await agent.push({ "spare/a.yaml": configMapText("spare", "second") });
+    await agent.publish();
+    expect(agent.comments).toEqual([expect.stringContaining("second")]);
+    agent.rendered.length = 0;
+    await agent.push({ "apps/b/b.yaml": configMapText("b", "new") });
+    await agent.publish();
+    await agent.reconfigure();
+    expect(agent.rendered).toEqual([]);
+    await agent.push({ "spare/a.yaml": configMapText("spare", "third") });
+    await agent.reconfigure();
+    expect(agent.comments).toEqual([expect.stringContaining("third")]);
+  },
+);
 
 test.each([
   ["adds the missing folder", FILES, { "spare/a.yaml": configMapText("spare", "1") }, "success"],
@@ -37,7 +40,7 @@ test.each([
   ["takes its name", WITH_SPARE, { "apps/new/a.yaml": configMapText("a", "1") }, "failure"],
 ])("the status of an added child changes when the base %s", async (_, files, changes, state) => {
   const agent = await runPreviewedParent(files);
-  await agent.preview(ADDED);
+  await agent.preview(ADDED_CHILD);
   await agent.push(changes);
   await agent.publish();
   expect(agent.statuses.map((each) => each.startsWith(state))).toEqual([false, true]);

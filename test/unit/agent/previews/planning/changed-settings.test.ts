@@ -8,7 +8,7 @@ function deepWith(settings: object): Record<string, string> {
   return { "team/deep.yaml": stackDocument("deep", { source: { path: "deep" }, ...settings }) };
 }
 
-function dependent(name: string, dependsOn: string[]): Record<string, string> {
+function childDependingOn(name: string, dependsOn: string[]): Record<string, string> {
   return {
     [`clusters/prod/${name}.yaml`]: stackDocument(name, { source: { path: name }, dependsOn }),
     [`${name}/a.yaml`]: configMapText(name, "1"),
@@ -17,10 +17,10 @@ function dependent(name: string, dependsOn: string[]): Record<string, string> {
 
 test.each([
   ["an unknown name", deepWith({ dependsOn: ["typo"] }), "names typo, but no stack has this name"],
-  ["an unknown name in a new child", dependent("new", ["typo"]), "names typo"],
+  ["an unknown name in a new child", childDependingOn("new", ["typo"]), "names typo"],
   ["a cycle", deepWith({ dependsOn: ["last"] }), "of stack deep forms a cycle"],
-])("%s in dependsOn fails", async (_, changes, message) => {
-  const agent = await runPreviewedParent({ ...FILES, ...dependent("last", ["deep"]) });
+])("%s in dependsOn fails the preview", async (_, changes, message) => {
+  const agent = await runPreviewedParent({ ...FILES, ...childDependingOn("last", ["deep"]) });
   expect(await agent.preview(changes)).toContain(message);
   expect(agent.statuses).toEqual([expect.stringMatching(/^failure .*1 error/)]);
 });
@@ -29,13 +29,13 @@ test("dependsOn may name a child that the pull request adds", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({
     ...deepWith({ dependsOn: ["a", "new"] }),
-    ...dependent("new", []),
+    ...childDependingOn("new", []),
   });
   expect(comment).toContain("`dependsOn` from none to `a, new`");
   expect(agent.statuses).toEqual([expect.stringMatching(/^success/)]);
 });
 
-test("an error in dependsOn fails each pull request whose change it holds", async () => {
+test("an error in dependsOn fails the preview of each pull request whose change it holds", async () => {
   const agent = await runPreviewedParent();
   await agent.advanceBase(deepWith({ dependsOn: ["typo"] }));
   expect(await agent.preview({ "deep/deep.yaml": configMapText("deep", "new") })).toContain(
@@ -50,7 +50,7 @@ test("a new namespace gets a warning", async () => {
   );
 });
 
-test("a chart's version is shown, and of its values only the key", async () => {
+test("the preview shows a chart's new version, and says that helm.values changed without showing them", async () => {
   const file = "clusters/prod/db.yaml";
   const agent = await runPreviewedParent({
     [file]: stackDocument("db", { helm: { chart: CHART } }),
@@ -64,9 +64,9 @@ test("a chart's version is shown, and of its values only the key", async () => {
 });
 
 test("a cycle that the base branch completes fails an open pull request", async () => {
-  const agent = await runPreviewedParent({ ...FILES, ...dependent("last", ["a"]) });
+  const agent = await runPreviewedParent({ ...FILES, ...childDependingOn("last", ["a"]) });
   await agent.preview(deepWith({ dependsOn: ["last"] }));
-  await agent.push(dependent("last", ["deep"]));
+  await agent.push(childDependingOn("last", ["deep"]));
   await agent.publish();
   expect(agent.statuses.map((each) => each.split(" ")[0])).toEqual(["success", "failure"]);
 });

@@ -25,7 +25,7 @@ test("one comment and one status cover changed, added and removed children at an
   expect([agent.comments.length, agent.statuses.length]).toEqual([1, 1]);
 });
 
-test("only the touched child is rendered, and not again after a commit to another", async () => {
+test("only the changed child is rendered, and not again after a commit to another child", async () => {
   const agent = await runPreviewedParent();
   await agent.preview({ "deep/moving.yaml": null });
   expect(new Set(agent.rendered)).toEqual(new Set(["deep"]));
@@ -46,7 +46,7 @@ test.each([
     { "deep/moving.yaml": null, "clusters/prod/moving.yaml": configMapText("moving", "old") },
   ],
   ["to a renamed child", { "team/deep.yaml": stackDocument("next", { source: { path: "deep" } }) }],
-])("a move %s is no delete", async (_, changes) => {
+])("moving an object %s is not shown as a delete", async (_, changes) => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview(changes);
   expect(comment).toMatch(/takes over \d object/);
@@ -58,7 +58,7 @@ test.each([
   [{ source: { path: "deep" }, serviceAccount: "kube-system/admin" }, "is not allowed"],
   [{ source: { url: "https://git.example/team/secret" } }, "another repository"],
   [{ source: { path: "missing" } }, "would not exist"],
-])("the declaration %j fails, and removes nothing", async (spec, message) => {
+])("the declaration %j fails the preview, and removes nothing", async (spec, message) => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/deep.yaml": stackDocument("deep", spec) });
   expect(comment).toContain(message);
@@ -87,7 +87,7 @@ test("the removal of a child that holds data needs a confirmation", async () => 
   expect(agent.statuses).toEqual([expect.stringMatching(/^failure 2 stacks removed/)]);
 });
 
-test("a name in use fails", async () => {
+test("a child's name that is already in use fails the preview", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/a.yaml": stackDocument("a", {}) });
   expect(comment).toContain("the name a is used by another stack");
@@ -125,7 +125,7 @@ test("the comment on 120 large children fits every forge, and lists an error fir
   expect(comment).toMatch(/--- \|\n\| `z` \| added \| 1 error[^]*apps\/z\/a.yaml[^]*do not fit/);
 });
 
-test("a missing right of several children is one line, which names the command", async () => {
+test("a permission that several children lack is reported in one line, which names the command that grants it", async () => {
   const agent = await runPreviewedParent();
   const user = "system:serviceaccount:agents:lockstep";
   agent.cluster.onRequest = (line) => {

@@ -37,7 +37,7 @@ test.each([
   expect(await agent.preview({ ...CHANGES, ...files })).not.toMatch(/held/i);
 });
 
-test("the removal of a dependency fails, unless its dependent goes too", async () => {
+test("the removal of a child fails the preview while another child depends on it", async () => {
   const files = { ...child("db"), ...child("api", { dependsOn: ["db"] }) };
   const [alone, both] = [await runPreviewedParent(files), await runPreviewedParent(files)];
   const comment = await alone.preview({ "clusters/prod/db.yaml": null });
@@ -95,7 +95,7 @@ test("the repair of a child that has lost a permission renders no files of other
   expect(agent.renderedFiles).not.toContain("apps/a/a.yaml");
 });
 
-test("a removed StatefulSet is said to leave its claims", async () => {
+test("the preview says that a removed StatefulSet leaves its claims", async () => {
   const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec: {} };
   const agent = await runPreviewedParent({ ...FILES, "deep/db.yaml": JSON.stringify(set) });
   expect(await agent.preview({ "deep/db.yaml": null })).toContain("Its claims, if any, stay");

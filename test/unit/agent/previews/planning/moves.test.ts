@@ -8,7 +8,7 @@ import { helmHook, hookJob } from "../../../../support/manifests/hook-manifests.
 import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
 import { kustomization } from "../../../../support/stack/flux-objects.ts";
 
-const DEEP = { source: { path: "deep" } };
+const DEEP_SPEC = { source: { path: "deep" } };
 const SECRET = "apiVersion: v1\nkind: Secret\nmetadata: { name: db }\ndata: { password: YQ== }\n";
 const CLAIM = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: {}\n";
 const WITH_SECRET = { ...FILES, "deep/secret.yaml": SECRET };
@@ -21,7 +21,7 @@ test.each([
   ["one level", FILES, "team/deep.yaml"],
   [
     "two levels",
-    { ...FILES, "team/deep.yaml": MIDDLE, "middle/deep.yaml": stackDocument("deep", DEEP) },
+    { ...FILES, "team/deep.yaml": MIDDLE, "middle/deep.yaml": stackDocument("deep", DEEP_SPEC) },
     "middle/deep.yaml",
   ],
 ])(
@@ -34,7 +34,7 @@ test.each([
     });
     const comment = await agent.preview({
       [file]: null,
-      "clusters/prod/deep.yaml": stackDocument("deep", DEEP),
+      "clusters/prod/deep.yaml": stackDocument("deep", DEEP_SPEC),
       "apps/b/b.yaml": null,
     });
     expect(comment).toMatch(/`ConfigMap\S+b` is \*\*pruned\*\*/);
@@ -44,13 +44,13 @@ test.each([
 
 test("a child is still reported when its declaration becomes unreadable", async () => {
   const agent = await runPreviewedParent();
-  const comment = await agent.preview({ "team/deep.yaml": stackDocument("Deep!", DEEP) });
+  const comment = await agent.preview({ "team/deep.yaml": stackDocument("Deep!", DEEP_SPEC) });
   expect(comment).toContain("the declaration of stack deep is missing or cannot be read");
 });
 
-test("a rename takes objects over, without diffs", async () => {
+test("renaming a child is shown as a take-over of its objects, without diffs", async () => {
   const agent = await runPreviewedParent(WITH_SECRET);
-  const comment = await agent.preview({ "team/deep.yaml": stackDocument("next", DEEP) });
+  const comment = await agent.preview({ "team/deep.yaml": stackDocument("next", DEEP_SPEC) });
   expect(comment).toContain("| `next` | added | 3 to take over |");
   expect(comment).not.toMatch(/```diff|Not compared/);
 });
@@ -66,7 +66,7 @@ test.each([
   [
     "a rename",
     {
-      "team/deep.yaml": stackDocument("next", DEEP),
+      "team/deep.yaml": stackDocument("next", DEEP_SPEC),
       "deep/moving.yaml": configMapText("moving", "new"),
     },
   ],
@@ -85,7 +85,7 @@ test("a rename shows no value from a Secret", async () => {
   const agent = await runPreviewedParent();
   const metadata = { name: "vars", namespace: "shop" };
   agent.cluster.put({ apiVersion: "v1", kind: "Secret", metadata, data: { A: btoa("private") } });
-  const spec = { ...DEEP, substitute: { from: [{ kind: "Secret", name: "vars" }] } };
+  const spec = { ...DEEP_SPEC, substitute: { from: [{ kind: "Secret", name: "vars" }] } };
   await agent.advanceBase({
     "team/deep.yaml": stackDocument("deep", spec),
     "deep/deep.yaml": configMapText("deep", "${A}"),
@@ -125,7 +125,7 @@ test("an added child does not list an existing namespace as a change", async () 
 test("a child that is declared again does not show its passwords as new", async () => {
   const agent = await runPreviewedParent({ ...WITH_SECRET, "deep/claim.yaml": CLAIM });
   await agent.advanceBase({ "team/deep.yaml": configMapText("team", "1") });
-  const comment = await agent.preview({ "team/again.yaml": stackDocument("deep", DEEP) });
+  const comment = await agent.preview({ "team/again.yaml": stackDocument("deep", DEEP_SPEC) });
   expect(comment).toContain("| `deep` | added | 1 to take over |");
   expect(comment).toMatch(/Not compared.*`Secret\S+db`/);
   expect(comment).not.toContain("```diff");

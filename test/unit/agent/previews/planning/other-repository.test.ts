@@ -4,8 +4,8 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-const FAR = "clusters/prod/far.yaml";
-const URL = "https://git.example/team/other";
+const DECLARATION_PATH = "clusters/prod/far.yaml";
+const OTHER_URL = "https://git.example/team/other";
 
 const OTHER_FILES = {
   "plain/x.yaml": configMapText("far", "private"),
@@ -17,33 +17,60 @@ const OTHER_FILES = {
   "misnamed/below.yaml": stackDocument("Private_Name", {}),
 };
 
-function far(path: string, spec: object = {}): Record<string, string> {
-  return { [FAR]: stackDocument("far", { source: { url: URL, path }, ...spec }) };
+function declareInOtherRepository(path: string, spec: object = {}): Record<string, string> {
+  return {
+    [DECLARATION_PATH]: stackDocument("far", { source: { url: OTHER_URL, path }, ...spec }),
+  };
 }
 
-const PARENT = { children: { from: ["lockstep"] } };
+const PARENT_SPEC = { children: { from: ["lockstep"] } };
 const FROM_FILE = { chart: CHART, valuesFiles: ["prod.yaml"] };
-const AT_HOME = {
-  [FAR]: stackDocument("far", { source: { path: "home" } }),
+const DECLARED_IN_OWN_REPOSITORY = {
+  [DECLARATION_PATH]: stackDocument("far", { source: { path: "home" } }),
   "home/x.yaml": configMapText("far", "public"),
 };
 
 test.each([
-  ["is added", {}, far("plain"), /far` \| create/],
-  ["has a values file", {}, far("values", { helm: FROM_FILE }), /far` \| create/],
+  ["is added", {}, declareInOtherRepository("plain"), /far` \| create/],
+  [
+    "has a values file",
+    {},
+    declareInOtherRepository("values", { helm: FROM_FILE }),
+    /far` \| create/,
+  ],
   [
     "gets inline values",
-    far("values", { helm: FROM_FILE }),
-    far("values", { helm: { ...FROM_FILE, values: { x: "private-inline" } } }),
+    declareInOtherRepository("values", { helm: FROM_FILE }),
+    declareInOtherRepository("values", { helm: { ...FROM_FILE, values: { x: "private-inline" } } }),
     /far` \| change/,
   ],
-  ["gets another path", far("plain"), far("next"), /far` \| change/],
-  ["moves to the parent's repository", far("plain"), AT_HOME, /far` \| change/],
-  ["is removed", far("plain"), { [FAR]: null }, /far` is \*\*pruned/],
-  ["declares a child with inline values", {}, far("parent", PARENT), /below` \| create/],
-  ["has an invalid file", {}, far("invalid"), /withheld/],
-  ["has an invalid declaration", {}, far("refused", PARENT), /withheld/],
-  ["has a rejected declaration", {}, far("misnamed", PARENT), /withheld/],
+  [
+    "gets another path",
+    declareInOtherRepository("plain"),
+    declareInOtherRepository("next"),
+    /far` \| change/,
+  ],
+  [
+    "moves to the parent's repository",
+    declareInOtherRepository("plain"),
+    DECLARED_IN_OWN_REPOSITORY,
+    /far` \| change/,
+  ],
+  [
+    "is removed",
+    declareInOtherRepository("plain"),
+    { [DECLARATION_PATH]: null },
+    /far` is \*\*pruned/,
+  ],
+  [
+    "declares a child with inline values",
+    {},
+    declareInOtherRepository("parent", PARENT_SPEC),
+    /below` \| create/,
+  ],
+  ["has an invalid file", {}, declareInOtherRepository("invalid"), /withheld/],
+  ["has an invalid declaration", {}, declareInOtherRepository("refused", PARENT_SPEC), /withheld/],
+  ["has a rejected declaration", {}, declareInOtherRepository("misnamed", PARENT_SPEC), /withheld/],
 ])("a child from another repository that %s shows no values", async (_, files, changes, shown) => {
   const agent = await runPreviewedParent(files, OTHER_FILES);
   const comment = await agent.preview(changes);

@@ -13,12 +13,12 @@ import { fluxObject, kustomization } from "../../../../support/stack/flux-object
 const VERSION = { x: "{{version}}" };
 const WEB_HELM = { valuesObject: VERSION };
 
-function artifact(tag: string): string {
+function ociRepositoryText(tag: string): string {
   const spec = { url: "oci://registry.example/charts/cache", ref: { tag } };
   return yamlOf(fluxObject("OCIRepository", "shop/cache", spec));
 }
 
-function valuesOf(x: string): string {
+function valuesConfigMapText(x: string): string {
   const metadata = { name: "mail-values", namespace: "shop" };
   const data = { "values.yaml": `x: ${x}\n` };
   return yamlOf({ apiVersion: "v1", kind: "ConfigMap", metadata, data });
@@ -26,7 +26,7 @@ function valuesOf(x: string): string {
 
 const FILES = {
   ...fluxFiles(),
-  "sources/cache.yaml": artifact("1.0.0"),
+  "sources/cache.yaml": ociRepositoryText("1.0.0"),
   "apps/own.yaml": configMapText("own", "1"),
   "apps/db.yaml": yamlOf(helmRelease("db", { values: { x: "{{repository}}" } })),
   "apps/cache.yaml": yamlOf(
@@ -42,7 +42,7 @@ const FILES = {
       ref: { tag: "1.0.0" },
     }),
   ),
-  "apps/mail-values.yaml": valuesOf("old"),
+  "apps/mail-values.yaml": valuesConfigMapText("old"),
   "clusters/prod/web.yaml": yamlOf(chartApplication("web", WEB_HELM)),
   "clusters/prod/api.yaml": yamlOf(chartApplication("api", { valueFiles: ["$values/api.yaml"] })),
   "api.yaml": "x: old\n",
@@ -79,7 +79,7 @@ describe("beside broken applications, a preview", () => {
   test.each([
     [
       "an OCIRepository's tag",
-      { "sources/cache.yaml": artifact("1.1.0") },
+      { "sources/cache.yaml": ociRepositoryText("1.1.0") },
       "shop-cache-helm",
       "1.1.0",
     ],
@@ -91,7 +91,7 @@ describe("beside broken applications, a preview", () => {
     ],
     [
       "a ConfigMap of values",
-      { "apps/mail-values.yaml": valuesOf("new") },
+      { "apps/mail-values.yaml": valuesConfigMapText("new") },
       "shop-mail-helm",
       "new",
     ],
@@ -124,7 +124,7 @@ describe("beside broken applications, a preview", () => {
   });
 
   test("fails for a field that is not supported, with its file and line", async () => {
-    const verified = `${artifact("1.0.0")}  verify:\n    provider: cosign\n`;
+    const verified = `${ociRepositoryText("1.0.0")}  verify:\n    provider: cosign\n`;
     const { comment, statuses, charts } = await preview({ "sources/cache.yaml": verified });
     expect(comment).toMatch(/sources\/cache.yaml:10\b.*spec.verify/);
     expect([charts, statuses]).toEqual([[], [expect.stringMatching(/^failure /)]]);

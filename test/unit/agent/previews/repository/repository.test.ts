@@ -114,7 +114,7 @@ async function openWithStacks(...names: string[]) {
   return { ...repository, stacks };
 }
 
-test("a pull request that touches no stack is read once for all, and then costs nothing", async () => {
+test("a pull request that touches no stack is read once for all stacks, and not again while it is unchanged", async () => {
   const { propose, commit, send, wait, pulls, source } = await openWithStacks("a", "b", "c");
   propose({ "one.md": "1" });
   propose({ "two.md": "2" });
@@ -135,7 +135,7 @@ test("webhooks cause one listing at once, and then one in ten seconds", async ()
     if (nowMs < 15_000 && nowMs % 1_500 === 0) send("refresh");
     listedAtMs.push(...(await wait(500)).map(() => nowMs));
   }
-  // A listing at the end of a step counts for that step.
+  // The 500 ms allow for a listing that comes just before the end of a ten-second interval.
   expect(listedAtMs.map((ms) => Math.floor((ms + 500) / 10_000))).toEqual([0, 1, 2]);
 });
 
@@ -199,7 +199,7 @@ test("a failed listing is repeated after a minute, once for all stacks", async (
   expect(await wait()).toEqual(["list"]);
 });
 
-test("a status that a new pipeline may lack is repeated on the schedule, even after a restart", async () => {
+test("a commit status that a new CI pipeline may lack is posted again on the schedule, even after a restart", async () => {
   const { stacks, addStack, state, propose, send, wait } = await openWithStacks("a");
   const status = "status failure: 1 error";
   state.isWatched = true;

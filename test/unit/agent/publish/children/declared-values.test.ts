@@ -97,7 +97,7 @@ describe("in observe mode, a drift pull request edits", () => {
   });
 });
 
-test("a HelmRelease without values gets them, and its neighbour in the file does not", async () => {
+test("a HelmRelease without values gets them added, and another HelmRelease in the file is unchanged", async () => {
   const other = helmRelease("d");
   const { edits } = await editDb({
     ...fluxFiles(),
@@ -107,14 +107,14 @@ test("a HelmRelease without values gets them, and its neighbour in the file does
   expect(edits()).toEqual([["apps/db.yaml", yamlOf(other, edited)]]);
 });
 
-test("the edit keeps a later commit to the same file", async () => {
+test("the proposed edit preserves a later commit to the same file", async () => {
   const agent = await editDb({ ...fluxFiles(), "apps/db.yaml": RELEASE }, "observe");
   await agent.push({ "apps/db.yaml": `# New.\n${RELEASE}` });
   await agent.wait();
   expect(agent.edits()).toEqual([["apps/db.yaml", `# New.\n${RELEASE.replace("old", "edited")}`]]);
 });
 
-test("the proposal of an application that is gone ends, although others are broken", async () => {
+test("the proposal for a removed application is closed, although other applications are broken", async () => {
   const files = { ...fluxFiles(), ...BROKEN, "apps/other.yaml": configMapText("other", "1") };
   const agent = await editDb({ ...files, "apps/db.yaml": RELEASE });
   expect(agent.forge.pulls).toMatchObject([{ state: "open" }]);

@@ -44,7 +44,7 @@ describe("the report branch", () => {
     ]);
   });
 
-  test("shows no values of a child from another repository, which proposes nothing", async () => {
+  test("shows no values of a child from another repository, and no pull request is opened for that child", async () => {
     const source = { url: "https://git.example/team/other" };
     const agent = await runReportingParent(
       { "clusters/prod/far.yaml": stackDocument("far", { source }) },
@@ -72,7 +72,7 @@ describe("a commit", () => {
     ]);
   });
 
-  test("that breaks children fails, and one notification names them", async () => {
+  test("that breaks a deeper descendant never gets a success status, and names that stack", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
     await agent.push({ "apps/a/x.yaml": INVALID, "apps/c/x.yaml": INVALID });
@@ -123,7 +123,7 @@ describe("a commit", () => {
     expect(agent.forge.statuses.at(-1)).toMatch(`${commit.slice(0, 7)} success in sync`);
   });
 
-  test("is not failed by a child's report that cannot be pushed", async () => {
+  test("does not fail because a child's report cannot be pushed", async () => {
     const agent = await runReportingParent(APPS);
     agent.reportBranch.error = new SourceError("forbidden", "the token is read-only");
     agent.edit("a/a", "edited");

@@ -40,7 +40,7 @@ test("one pull request has the changes of the parent and of all levels, at the n
   expect(editedFiles(agent)).toHaveLength(3);
 });
 
-test("closing and reopening reach a child that another replica leads", async () => {
+test("closing and reopening the pull request affect a child that another replica leads", async () => {
   const agent = await runReportingParent(FILES, {}, ({ foreignLeases }) => {
     for (const name of CHILD_LEASES) foreignLeases.add(name);
   });

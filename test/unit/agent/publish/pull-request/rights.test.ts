@@ -6,7 +6,7 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-const ROLE = `apiVersion: rbac.authorization.k8s.io/v1
+const ROLE_TEXT = `apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: reader, labels: { team: red } }
 rules: []
@@ -25,7 +25,7 @@ test.each([
   "RBAC changes are proposed only with includeRights: $config changes the files $files",
   async ({ config, files }) => {
     const fake = await openProposalStack(...config);
-    fake.source.commit({ "role.yaml": ROLE });
+    fake.source.commit({ "role.yaml": ROLE_TEXT });
     await pass(fake);
     await publishObserved(fake, DRIFT);
     expect([...(fake.forge.branchTip?.files.keys() ?? [])]).toEqual(files);

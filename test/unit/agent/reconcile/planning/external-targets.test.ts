@@ -14,10 +14,10 @@ describe("polling of external targets", () => {
     runFakeStack(fake);
     await fake.clock.advance(10 * POLL_MS + 1_000);
     expect(fake.external.queriedSecrets).toHaveLength(11);
-    expect(kibanas(fake)).toEqual([]);
+    expect(kibanaNames(fake)).toEqual([]);
     fake.external.setVersion("9.1.0");
     await fake.clock.advance(POLL_MS);
-    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+    expect(kibanaNames(fake)).toEqual(["kb-cloud"]);
   });
 
   test("a pass runs only when a result changes", async () => {
@@ -61,7 +61,7 @@ describe("polling of external targets", () => {
     await fake.clock.advance(1_000);
     expect(fake.external.queriedSecrets).toHaveLength(1);
     await fake.clock.advance(POLL_MS);
-    expect([fake.external.queriedSecrets.length, kibanas(fake)]).toEqual([2, ["kb-cloud"]]);
+    expect([fake.external.queriedSecrets.length, kibanaNames(fake)]).toEqual([2, ["kb-cloud"]]);
   });
 
   test("polls at most 100 targets, 16 at a time, and reports the others as too many", async () => {
@@ -74,7 +74,7 @@ describe("polling of external targets", () => {
       maxRunningPolls = Math.max(maxRunningPolls, runningPolls);
       await new Promise(setImmediate);
       runningPolls -= 1;
-      return version("8.19.2");
+      return versionResult("8.19.2");
     };
     const { objects } = await previewStack(fake.stack);
     expect([new Set(fake.external.queriedSecrets).size, maxRunningPolls]).toEqual([100, 16]);
@@ -91,10 +91,10 @@ describe("polling of external targets", () => {
     };
     runFakeStack(fake);
     await fake.clock.advance(10_000);
-    expect([fake.external.queriedSecrets, kibanas(fake)]).toEqual([[], []]);
+    expect([fake.external.queriedSecrets, kibanaNames(fake)]).toEqual([[], []]);
     fake.cluster.onRequest = () => undefined;
     await fake.clock.advance(POLL_MS);
-    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+    expect(kibanaNames(fake)).toEqual(["kb-cloud"]);
   });
 
   test("the last result stays valid while a poll is running", async () => {
@@ -113,9 +113,9 @@ describe("polling of external targets", () => {
     await fake.clock.advance(1_000);
     expect(running.passCount()).toBeGreaterThan(before);
     expect(running.statuses.at(-1)?.objects[0]?.blockers[0]?.have).toBe("8.19.2");
-    for (const resolvePoll of resolvers) resolvePoll(version("9.1.0"));
+    for (const resolvePoll of resolvers) resolvePoll(versionResult("9.1.0"));
     await fake.clock.advance(1_000);
-    expect(kibanas(fake)).toEqual(["kb-cloud"]);
+    expect(kibanaNames(fake)).toEqual(["kb-cloud"]);
   });
 
   test("stopping the agent aborts a running poll", async () => {
@@ -158,13 +158,13 @@ spec: { version: 9.1.0, elasticsearchRef: { secretName: ${secretName} } }
 }
 
 /** The names of the Kibanas in the cluster. */
-function kibanas({ cluster }: FakeStack): readonly string[] {
+function kibanaNames({ cluster }: FakeStack): readonly string[] {
   return [...cluster.objects.keys()]
     .filter((key) => key.startsWith("Kibana."))
     .map((key) => key.split("/").at(-1) ?? "");
 }
 
-function version(text: string): ExternalResult {
+function versionResult(text: string): ExternalResult {
   return { kind: "version", version: text };
 }
 
@@ -174,6 +174,6 @@ function versionSequence(versions: readonly string[]): () => ExternalResult {
   return () => {
     const text = versions[Math.min(next, versions.length - 1)] ?? "";
     next += 1;
-    return version(text);
+    return versionResult(text);
   };
 }

@@ -12,7 +12,7 @@ const x509 = await import("@peculiar/x509");
 const DAY_MS = 86_400_000;
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
-interface Pair {
+interface CertificateAndKey {
   readonly name: string;
   readonly cert: string;
   readonly key: string;
@@ -20,7 +20,11 @@ interface Pair {
 }
 
 /** A certificate that is valid for ten days. A name that starts with `ca` makes it a CA. */
-async function generate(name: string, ca?: Pair, hosts = [name]): Promise<Pair> {
+async function generateCertificate(
+  name: string,
+  ca?: CertificateAndKey,
+  hosts = [name],
+): Promise<CertificateAndKey> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.create({
     subject: `CN=${name}`,
@@ -41,15 +45,15 @@ async function generate(name: string, ca?: Pair, hosts = [name]): Promise<Pair> 
   return { name, keys, key, cert: `${certificate.toString("pem")}\n` };
 }
 
-/** A CA in the Secret `ca`, and a Secret for each leaf, with its hosts. */
-function signed(
+/** A chart with a CA in the Secret `ca`, and a Secret for each leaf. `leaves` maps names to hosts. */
+function caSignedChart(
   leaves: Readonly<Record<string, string>>,
-  options: { readonly storesKey?: boolean; readonly ca?: Pair } = {},
+  options: { readonly storesKey?: boolean; readonly ca?: CertificateAndKey } = {},
 ): Chart {
   return async () => {
-    const ca = options.ca ?? (await generate("ca"));
+    const ca = options.ca ?? (await generateCertificate("ca"));
     const secrets = Object.entries(leaves).map(async ([name, hosts]) => {
-      const { cert, key } = await generate(name, ca, hosts.split(","));
+      const { cert, key } = await generateCertificate(name, ca, hosts.split(","));
       return [name, { ca: ca.cert, cert, key }];
     });
     return {
@@ -59,15 +63,18 @@ function signed(
   };
 }
 
-function selfSigned(name: () => string, hosts?: string[]): Chart {
+function selfSignedChart(name: () => string, hosts?: string[]): Chart {
   return async () => {
-    const { cert, key } = await generate(name(), undefined, hosts);
+    const { cert, key } = await generateCertificate(name(), undefined, hosts);
     return { web: { cert, key } };
   };
 }
 
-/** The hosts of a leaf, or what is wrong with it. */
-function inspect(release: GeneratedRelease, name: string, caName = "ca"): string | undefined {
+/**
+ * Verifies a live leaf certificate against its key and CA. Returns its hosts, or what is wrong with
+ * it.
+ */
+function verifyLeaf(release: GeneratedRelease, name: string, caName = "ca"): string | undefined {
   const [leaf, ca] = [name, caName].map((each) => new X509Certificate(release.read(each, "cert")));
   if (leaf === undefined || ca === undefined) return undefined;
   if (!leaf.checkPrivateKey(createPrivateKey(release.read(name, "key")))) return "wrong key";
@@ -90,21 +97,23 @@ describe("a self-signed certificate", () => {
     ["one host more", "web", ["a", "b", "c"]],
     ["one host less", "web", ["a"]],
   ])("is replaced with its key for %s", async (_, name, hosts) => {
-    const release = await install(selfSigned(() => "web", ["a", "b"]));
-    const chart = selfSigned(() => name, hosts);
+    const release = await install(selfSignedChart(() => "web", ["a", "b"]));
+    const chart = selfSignedChart(() => name, hosts);
     expect(await release.sync(chart)).toEqual({ written: ["web"], held: {} });
-    expect(inspect(release, "web", "web")).toBe(hosts.join(", "));
+    expect(verifyLeaf(release, "web", "web")).toBe(hosts.join(", "));
     expect(await release.sync(chart)).toEqual(UNCHANGED);
   });
 
   test("stays if its hosts are reordered, or its subject is random", async () => {
     let count = 0;
-    const release = await install(selfSigned(() => `web-${count++}`, ["a", "b"]));
-    expect(await release.sync(selfSigned(() => `web-${count++}`, ["b", "a"]))).toEqual(UNCHANGED);
+    const release = await install(selfSignedChart(() => `web-${count++}`, ["a", "b"]));
+    expect(await release.sync(selfSignedChart(() => `web-${count++}`, ["b", "a"]))).toEqual(
+      UNCHANGED,
+    );
   });
 
-  test("is renewed for the same key once it has expired, also from an expired render", async () => {
-    const chart = selfSigned(() => "web");
+  test("is renewed with the same key once it has expired, even if the rendered one has expired too", async () => {
+    const chart = selfSignedChart(() => "web");
     const release = await install(chart);
     const key = release.read("web", "key");
     expect(await release.sync(chart, { nowMs: Date.now() + 9 * DAY_MS })).toEqual(UNCHANGED);
@@ -112,50 +121,54 @@ describe("a self-signed certificate", () => {
     expect(await release.sync(chart, { nowMs })).toEqual({ written: ["web"], held: {} });
     const { validFrom, validTo } = new X509Certificate(release.read("web", "cert"));
     expect([Date.parse(validFrom) < nowMs, nowMs < Date.parse(validTo)]).toEqual([true, true]);
-    expect([release.read("web", "key"), inspect(release, "web", "web")]).toEqual([key, "web"]);
+    expect([release.read("web", "key"), verifyLeaf(release, "web", "web")]).toEqual([key, "web"]);
     expect(await release.sync(chart, { nowMs })).toEqual(UNCHANGED);
   });
 
   test("that is damaged is issued again for the live key", async () => {
-    const chart = selfSigned(() => "web");
+    const chart = selfSignedChart(() => "web");
     const release = await install(chart);
     const key = release.read("web", "key");
     release.edit("web", "cert", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n");
     await release.sync(chart);
-    expect([release.read("web", "key"), inspect(release, "web", "web")]).toEqual([key, "web"]);
+    expect([release.read("web", "key"), verifyLeaf(release, "web", "web")]).toEqual([key, "web"]);
   });
 });
 
 describe("with the CA's key in the chart", () => {
   test("a new or renamed leaf is issued by the kept CA, and nothing else is written", async () => {
-    const release = await install(signed({ api: "a", web: "w" }, { storesKey: true }));
-    const chart = signed({ api: "a", web: "x", client: "c" }, { storesKey: true });
+    const release = await install(caSignedChart({ api: "a", web: "w" }, { storesKey: true }));
+    const chart = caSignedChart({ api: "a", web: "x", client: "c" }, { storesKey: true });
     expect(await release.sync(chart)).toEqual({ written: ["web", "client"], held: {} });
-    expect(["api", "web", "client"].map((name) => inspect(release, name))).toEqual(["a", "x", "c"]);
+    expect(["api", "web", "client"].map((name) => verifyLeaf(release, name))).toEqual([
+      "a",
+      "x",
+      "c",
+    ]);
     expect(await release.sync(chart)).toEqual(UNCHANGED);
   });
 
-  test("an expired set is renewed with all its keys", async () => {
-    const chart = signed({ web: "w" }, { storesKey: true });
+  test("an expired CA and leaf are renewed, and keep their keys", async () => {
+    const chart = caSignedChart({ web: "w" }, { storesKey: true });
     const release = await install(chart);
     const keys = ["ca", "web"].map((name) => release.read(name, "key"));
     const nowMs = Date.now() + 11 * DAY_MS;
     expect(await release.sync(chart, { nowMs })).toEqual({ written: ["ca", "web"], held: {} });
     expect(["ca", "web"].map((name) => release.read(name, "key"))).toEqual(keys);
-    expect(inspect(release, "web")).toBe("w");
+    expect(verifyLeaf(release, "web")).toBe("w");
   });
 
-  test("a CA that was lost takes its leaves with it", async () => {
-    const chart = signed({ web: "w" }, { storesKey: true });
+  test("if the CA is lost, its leaves are replaced too", async () => {
+    const chart = caSignedChart({ web: "w" }, { storesKey: true });
     const release = await install(chart);
     release.delete("ca");
     expect(await release.sync(chart)).toEqual({ written: ["ca", "web"], held: {} });
-    expect(inspect(release, "web")).toBe("w");
+    expect(verifyLeaf(release, "web")).toBe("w");
   });
 
   test("a new leaf is held while the CA cannot be read", async () => {
-    const release = await install(signed({}, { storesKey: true }));
-    const chart = signed({ web: "w" }, { storesKey: true });
+    const release = await install(caSignedChart({}, { storesKey: true }));
+    const chart = caSignedChart({ web: "w" }, { storesKey: true });
     expect(await release.sync(chart, { unreadable: "ca" })).toEqual({
       written: [],
       held: { web: expect.stringContaining("held or unreadable") },
@@ -165,27 +178,27 @@ describe("with the CA's key in the chart", () => {
 
 describe("without the CA's key", () => {
   test.each([0, 1, 2, 3])(
-    "the set is replaced, even with a crash after %i writes",
+    "the CA and all leaves are replaced, even with a crash after %i writes",
     async (count) => {
-      const release = await install(signed({ api: "a", web: "w" }));
-      const chart = signed({ api: "a", web: "x" });
+      const release = await install(caSignedChart({ api: "a", web: "w" }));
+      const chart = caSignedChart({ api: "a", web: "x" });
       await release.sync(chart, { writesMax: count });
       expect((await release.sync(chart)).held).toEqual({});
-      expect([inspect(release, "api"), inspect(release, "web")]).toEqual(["a", "x"]);
+      expect([verifyLeaf(release, "api"), verifyLeaf(release, "web")]).toEqual(["a", "x"]);
       expect(await release.sync(chart)).toEqual(UNCHANGED);
     },
   );
 
   test("a wrong copy of the CA is corrected from the one that signed the leaf", async () => {
-    const release = await install(signed({ web: "w" }));
-    release.edit("ca", "cert", (await generate("ca")).cert);
-    expect(await release.sync(signed({ web: "w" }))).toEqual({ written: ["ca"], held: {} });
-    expect(inspect(release, "web")).toBe("w");
+    const release = await install(caSignedChart({ web: "w" }));
+    release.edit("ca", "cert", (await generateCertificate("ca")).cert);
+    expect(await release.sync(caSignedChart({ web: "w" }))).toEqual({ written: ["ca"], held: {} });
+    expect(verifyLeaf(release, "web")).toBe("w");
   });
 
-  test("the set is held if one of its objects is never updated", async () => {
-    const release = await install(signed({ web: "w" }));
-    expect(await release.sync(signed({ web: "x" }), { createOnly: "ca" })).toEqual({
+  test("a leaf is held if the CA's Secret is create-only and so cannot be replaced", async () => {
+    const release = await install(caSignedChart({ web: "w" }));
+    expect(await release.sync(caSignedChart({ web: "x" }), { createOnly: "ca" })).toEqual({
       written: [],
       held: { web: expect.stringContaining("data.ca needs a new certificate") },
     });
@@ -195,34 +208,34 @@ describe("without the CA's key", () => {
 test.each([
   ["in the render", (secrets: object) => ({ ...secrets })],
   ["only in the values", ({ web }: Awaited<ReturnType<Chart>>) => ({ web: { ...web, ca: "" } })],
-])("a leaf follows a fixed CA that is %s", async (_, select) => {
-  function chartOf(ca: Pair): Chart {
-    return async () => select(await signed({ web: "w" }, { ca })());
+])("a leaf is reissued when a user-supplied CA changes that is %s", async (_, select) => {
+  function chartOf(ca: CertificateAndKey): Chart {
+    return async () => select(await caSignedChart({ web: "w" }, { ca })());
   }
-  const release = await install(chartOf(await generate("ca")));
-  const ca = await generate("ca");
+  const release = await install(chartOf(await generateCertificate("ca")));
+  const ca = await generateCertificate("ca");
   await release.sync(chartOf(ca));
   const leaf = new X509Certificate(release.read("web", "cert"));
   expect(leaf.verify(new X509Certificate(ca.cert).publicKey)).toBe(true);
   expect(await release.sync(chartOf(ca))).toEqual(UNCHANGED);
 });
 
-function bundle(...names: string[]): Chart {
+function bundleChart(...names: string[]): Chart {
   return async () => {
-    const pairs = await Promise.all(names.map(async (name) => generate(name)));
+    const pairs = await Promise.all(names.map(async (name) => generateCertificate(name)));
     return { trust: { bundle: pairs.map(({ cert }) => cert).join("") } };
   };
 }
 
 test("a bundle grows and shrinks, and keeps the CAs that stay", async () => {
-  const release = await install(bundle("ca-b"));
+  const release = await install(bundleChart("ca-b"));
   const original = release.read("trust", "bundle");
-  await release.sync(bundle("ca-a", "ca-b"));
+  await release.sync(bundleChart("ca-a", "ca-b"));
   expect(release.read("trust", "bundle").split(original)).toEqual([
     expect.stringContaining("BEGIN"),
     "",
   ]);
-  await release.sync(bundle("ca-b"));
+  await release.sync(bundleChart("ca-b"));
   expect(release.read("trust", "bundle")).toBe(original);
 });
 
@@ -237,7 +250,7 @@ function copiesOf(cert: string) {
 test("copies in base64, in JSON and in indented YAML follow the certificate", async () => {
   function chartOf(name: string): Chart {
     return async () => {
-      const { cert, key } = await generate(name);
+      const { cert, key } = await generateCertificate(name);
       return { web: { cert, key }, copies: copiesOf(cert) };
     };
   }

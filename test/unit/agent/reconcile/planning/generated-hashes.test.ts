@@ -9,13 +9,13 @@ function htpasswd(user: string, password: string): string {
   return `${user}:${hashSync(password, 4)}`;
 }
 
-function accepts(release: GeneratedRelease, user: string, password: string): boolean {
+function acceptsPassword(release: GeneratedRelease, user: string, password: string): boolean {
   const lines = release.read("login", "auth").split("\n");
   const line = lines.find((each) => each.startsWith(`${user}:`)) ?? "";
   return compareSync(password, line.slice(user.length + 1));
 }
 
-test("a hash follows the password beside it", async () => {
+test("a bcrypt hash is replaced when the password beside it changes", async () => {
   const release = new GeneratedRelease();
   async function sync(password: string) {
     return release.sync(() => ({ login: { password, auth: htpasswd("robot", password) } }));
@@ -26,10 +26,10 @@ test("a hash follows the password beside it", async () => {
     WRITTEN,
     UNCHANGED,
   ]);
-  expect(accepts(release, "robot", "nëw")).toBe(true);
+  expect(acceptsPassword(release, "robot", "nëw")).toBe(true);
 });
 
-test("hashes follow passwords that are only in the values, and their users", async () => {
+test("hashes are updated when their users or passwords change, even if the passwords are only in the values", async () => {
   const release = new GeneratedRelease();
   async function sync(users: Readonly<Record<string, string>>) {
     const entries = Object.entries(users);
@@ -43,7 +43,7 @@ test("hashes follow passwords that are only in the values, and their users", asy
   const [annLine] = release.read("login", "auth").split("\n");
   const users = { cy: "three", ann: "one", bob: "four" };
   expect([await sync(users), await sync(users)]).toEqual([WRITTEN, UNCHANGED]);
-  expect(Object.entries(users).filter((each) => !accepts(release, ...each))).toEqual([]);
+  expect(Object.entries(users).filter((each) => !acceptsPassword(release, ...each))).toEqual([]);
   expect(release.read("login", "auth")).toContain(annLine);
   await sync({ ann: "one" });
   expect(release.read("login", "auth")).toBe(annLine);
@@ -58,11 +58,11 @@ test("a hash is made from the live value of a generated password", async () => {
   const release = new GeneratedRelease();
   await release.sync(withRandomPassword, { writesMax: 1 });
   expect(await release.sync(withRandomPassword)).toEqual(WRITTEN);
-  expect(accepts(release, "robot", release.read("db", "password"))).toBe(true);
+  expect(acceptsPassword(release, "robot", release.read("db", "password"))).toBe(true);
   expect(await release.sync(withRandomPassword)).toEqual(UNCHANGED);
   release.edit("db", "password", "rotated");
   expect(await release.sync(withRandomPassword)).toEqual(WRITTEN);
-  expect(accepts(release, "robot", "rotated")).toBe(true);
+  expect(acceptsPassword(release, "robot", "rotated")).toBe(true);
 });
 
 test("a hash is not replaced while its generated password cannot be read", async () => {
@@ -90,5 +90,5 @@ test.each([
   }
   await sync("old");
   expect([await sync("old"), await sync("new")]).toEqual([UNCHANGED, outcome]);
-  expect(accepts(release, "robot", outcome === WRITTEN ? "new-1" : "old-1")).toBe(true);
+  expect(acceptsPassword(release, "robot", outcome === WRITTEN ? "new-1" : "old-1")).toBe(true);
 });

@@ -8,7 +8,7 @@ import {
 
 const PASSWORD = /[0-9a-f]{12}/g;
 
-function random(): string {
+function randomPassword(): string {
   return randomBytes(6).toString("hex");
 }
 
@@ -16,7 +16,11 @@ function random(): string {
  * Installs a chart for some users, one letter each, and changes them. Returns whose earlier
  * password is at each position, with `+` for a new one, or else the held objects.
  */
-async function change(chartOf: (users: string[]) => Chart, before: string, after: string) {
+async function passwordsAfterUserChange(
+  chartOf: (users: string[]) => Chart,
+  before: string,
+  after: string,
+) {
   const [first, second] = [before, after].map((users) =>
     chartOf(users.split("").map((letter) => `user-${letter}`)),
   );
@@ -36,9 +40,11 @@ describe.each<[string, (items: string[]) => string]>([
   ["lines", (items) => `${items.join("\n")}\n`],
   ["JSON", (items) => JSON.stringify(items)],
   ["a line of a file", (items) => `level=info\npasswords=${items.join(";")}\n`],
-])("a list with %s, and its names beside it", (_, format) => {
+])("a list of passwords with %s, beside the list of user names", (_, format) => {
   function chartOf(users: string[]): Chart {
-    return () => ({ login: { users: users.join(","), passwords: format(users.map(random)) } });
+    return () => ({
+      login: { users: users.join(","), passwords: format(users.map(randomPassword)) },
+    });
   }
   test.each([
     ["a", "ab", "a+"],
@@ -48,13 +54,16 @@ describe.each<[string, (items: string[]) => string]>([
     ["ab", "ac", "ab"],
     ["ab", "ba", "held: login"],
     ["a", "bc", "held: login"],
-  ])("from %s to %s gives %s", async (before, after, result) => {
-    expect(await change(chartOf, before, after)).toBe(result);
+  ])("changing the users from %s to %s gives %s", async (before, after, result) => {
+    expect(await passwordsAfterUserChange(chartOf, before, after)).toBe(result);
   });
 });
 
-function namesApart(users: string[]): Chart {
-  return () => ({ login: { passwords: users.map(random).join() }, names: { all: users.join() } });
+function chartWithSeparateNames(users: string[]): Chart {
+  return () => ({
+    login: { passwords: users.map(randomPassword).join() },
+    names: { all: users.join() },
+  });
 }
 
 test.each([
@@ -63,83 +72,101 @@ test.each([
   ["abc", "ac", "held: login names"],
   ["ab", "ba", "held: login names"],
   ["a", "ba", "held: login names"],
-])("with the names in another object, from %s to %s gives %s", async (before, after, result) => {
-  expect(await change(namesApart, before, after)).toBe(result);
-});
+])(
+  "with the user names in another object, changing the users from %s to %s gives %s",
+  async (before, after, result) => {
+    expect(await passwordsAfterUserChange(chartWithSeparateNames, before, after)).toBe(result);
+  },
+);
 
-function withoutNames(users: string[]): Chart {
-  return () => ({ login: { passwords: users.map(random).join() } });
+function chartWithoutNames(users: string[]): Chart {
+  return () => ({ login: { passwords: users.map(randomPassword).join() } });
 }
 
 test.each([
   ["ab", "abc", "ab+"],
   ["abc", "ab", "held: login"],
-])("without names, from %s to %s gives %s", async (before, after, result) => {
-  expect(await change(withoutNames, before, after)).toBe(result);
-});
+])(
+  "without user names, changing the users from %s to %s gives %s",
+  async (before, after, result) => {
+    expect(await passwordsAfterUserChange(chartWithoutNames, before, after)).toBe(result);
+  },
+);
 
 describe.each<[string, (users: string[]) => string]>([
-  ["one line", (users) => users.map((user) => `${user}:${random()}`).join(",")],
-  ["lines", (users) => users.map((user) => `${user}=${random()}`).join("\n")],
-  ["a file", (users) => `# Users\n${users.map((user) => `${user}.pw=${random()}\n`).join("")}`],
-])("named items in %s", (_, format) => {
+  ["one line", (users) => users.map((user) => `${user}:${randomPassword()}`).join(",")],
+  ["lines", (users) => users.map((user) => `${user}=${randomPassword()}`).join("\n")],
+  [
+    "a file",
+    (users) => `# Users\n${users.map((user) => `${user}.pw=${randomPassword()}\n`).join("")}`,
+  ],
+])("passwords that are labelled with their user, in %s", (_, format) => {
   test.each([
     ["a", "ba", "+a"],
     ["ab", "b", "b"],
     ["abc", "ca", "ca"],
     ["ab", "ac", "held: login"],
-  ])("from %s to %s gives %s", async (before, after, result) => {
+  ])("changing the users from %s to %s gives %s", async (before, after, result) => {
     expect(
-      await change((users) => () => ({ login: { passwords: format(users) } }), before, after),
+      await passwordsAfterUserChange(
+        (users) => () => ({ login: { passwords: format(users) } }),
+        before,
+        after,
+      ),
     ).toBe(result);
   });
 });
 
-test.each(["two,words", "a b c", "0123456789ab,!"])("the password %j stays", async (password) => {
-  const release = new GeneratedRelease();
-  await release.sync(() => ({ login: { password: random() } }));
-  release.edit("login", "password", password);
-  expect(await release.sync(() => ({ login: { password: random() } }))).toEqual(UNCHANGED);
-});
+test.each(["two,words", "a b c", "0123456789ab,!"])(
+  "the password %j, set by hand, is not replaced",
+  async (password) => {
+    const release = new GeneratedRelease();
+    await release.sync(() => ({ login: { password: randomPassword() } }));
+    release.edit("login", "password", password);
+    expect(await release.sync(() => ({ login: { password: randomPassword() } }))).toEqual(
+      UNCHANGED,
+    );
+  },
+);
 
 function copiesOf(password: string) {
   const checksum = createHash("sha256").update(password).digest("hex");
   return { plain: password, encoded: btoa(password), checksum };
 }
 
-test("new fields get a kept item, as it is, in base64 and as a checksum", async () => {
+test("new fields that copy a generated password get its live value: plain, in base64 and as a checksum", async () => {
   const release = new GeneratedRelease();
-  await release.sync(() => ({ login: { passwords: random() } }));
+  await release.sync(() => ({ login: { passwords: randomPassword() } }));
   const copies = copiesOf(release.read("login", "passwords"));
   await release.sync(() => {
-    const first = random();
-    return { first: copiesOf(first), login: { passwords: `${first},${random()}` } };
+    const first = randomPassword();
+    return { first: copiesOf(first), login: { passwords: `${first},${randomPassword()}` } };
   });
   expect(Object.keys(copies).map((key) => release.read("first", key))).toEqual(
     Object.values(copies),
   );
 });
 
-function withUrl() {
-  const password = `p${random()}`;
+function chartWithUrl() {
+  const password = `p${randomPassword()}`;
   return { db: { password }, app: { url: `pg://app:${password}@database/shop` } };
 }
 
 test("a password that a user rotates reaches its copies, unless it may need escaping", async () => {
   const release = new GeneratedRelease();
-  await release.sync(withUrl);
+  await release.sync(chartWithUrl);
   release.edit("db", "password", "rotated");
-  expect(await release.sync(withUrl)).toEqual({ written: ["app"], held: {} });
+  expect(await release.sync(chartWithUrl)).toEqual({ written: ["app"], held: {} });
   expect(release.read("app", "url")).toBe("pg://app:rotated@database/shop");
   release.edit("db", "password", "p@ss");
-  expect(Object.keys((await release.sync(withUrl)).held)).toEqual(["app"]);
+  expect(Object.keys((await release.sync(chartWithUrl)).held)).toEqual(["app"]);
   release.edit("app", "url", "pg://app:p%40ss@database/shop");
-  expect(await release.sync(withUrl)).toEqual(UNCHANGED);
+  expect(await release.sync(chartWithUrl)).toEqual(UNCHANGED);
 });
 
-function withFirst(users: string[]): Chart {
+function chartCopyingFirstPassword(users: string[]): Chart {
   return () => {
-    const passwords = users.map(() => `a${random().slice(1)}`);
+    const passwords = users.map(() => `a${randomPassword().slice(1)}`);
     return {
       login: { users: users.join(), passwords: passwords.join(), first: passwords[0] ?? "" },
     };
@@ -147,17 +174,17 @@ function withFirst(users: string[]): Chart {
 }
 
 test("a copy of the first item is held when another item becomes the first", async () => {
-  expect([await change(withFirst, "ab", "abc"), await change(withFirst, "ab", "b")]).toEqual([
-    "ab+",
-    "held: login",
-  ]);
+  expect([
+    await passwordsAfterUserChange(chartCopyingFirstPassword, "ab", "abc"),
+    await passwordsAfterUserChange(chartCopyingFirstPassword, "ab", "b"),
+  ]).toEqual(["ab+", "held: login"]);
 });
 
-test("an edited copy does not replace the password, which is held", async () => {
+test("editing a copy of a password does not change the password, whose object is held", async () => {
   const release = new GeneratedRelease();
-  await release.sync(withUrl);
+  await release.sync(chartWithUrl);
   release.edit("app", "url", "pg://app:another@database/shop");
-  expect(await release.sync(withUrl)).toEqual({
+  expect(await release.sync(chartWithUrl)).toEqual({
     written: [],
     held: { db: expect.stringContaining("data.password shares a generated value") },
   });

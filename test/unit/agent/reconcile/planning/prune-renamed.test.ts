@@ -36,7 +36,7 @@ async function installStore(files: Readonly<Record<string, string>>): Promise<Fa
 }
 
 /** Runs the stack as `shop`, renamed from `store`. */
-async function rename(store: FakeStack): Promise<FakeStack> {
+async function runRenamed(store: FakeStack): Promise<FakeStack> {
   const shop = openFakeStack({ reuseFrom: store, config: ["renamedFrom: [store]"] });
   run(shop);
   await shop.clock.advance(30_000);
@@ -47,7 +47,7 @@ describe("a stack that is renamed", () => {
   test("prunes orphans with the old name in order, and then deletes the old state ConfigMap", async () => {
     const store = await installStore(ALL);
     store.source.commit(C_ONLY);
-    const shop = await rename(store);
+    const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([
       `delete ${SECRET}`,
       `delete ${A}`,
@@ -65,7 +65,7 @@ describe("a stack that is renamed", () => {
     await withoutRenamedFrom.clock.advance(10_000);
     await running.stop();
     expect(listDeleteRequests(withoutRenamedFrom)).toEqual([]);
-    expect(listDeleteRequests(await rename(store))).toEqual([
+    expect(listDeleteRequests(await runRenamed(store))).toEqual([
       `delete ${SECRET}`,
       `delete ${A}`,
       `delete ${OLD_STATE}`,
@@ -76,13 +76,16 @@ describe("a stack that is renamed", () => {
     const store = await installStore(ALL);
     store.cluster.remove(OLD_STATE);
     store.source.commit(C_ONLY);
-    expect(listDeleteRequests(await rename(store))).toEqual([`delete ${SECRET}`, `delete ${A}`]);
+    expect(listDeleteRequests(await runRenamed(store))).toEqual([
+      `delete ${SECRET}`,
+      `delete ${A}`,
+    ]);
   });
 
   test("keeps the old state ConfigMap while any object is marked with the old stack name", async () => {
     const store = await installStore(WITH_PRUNE_DISABLED);
     store.source.commit(C_ONLY);
-    const shop = await rename(store);
+    const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([`delete ${SECRET}`]);
     expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
@@ -99,7 +102,7 @@ describe("a stack that is renamed", () => {
       ...Object.fromEntries(names.map((name) => [`${name}.yaml`, configMapText(name, "1")])),
     });
     store.source.commit(C_ONLY);
-    const shop = await rename(store);
+    const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([]);
     expect(shop.stack.status.orphans[0]?.reason).toContain(
       "prune limit exceeded (12 objects of 13)",

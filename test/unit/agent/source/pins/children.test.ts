@@ -12,12 +12,12 @@ import { liveValue, requestRollback, setStateText } from "../../../../support/ag
 import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 import { runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-function release(version: string) {
+function dbChartAt(version: string) {
   const helm = { chart: { ...CHART, version }, releaseName: "db", values: { x: "{{version}}" } };
   return { "clusters/prod/db.yaml": stackDocument("db", { helm }) };
 }
 
-function web(value: string) {
+function webFilesWith(value: string) {
   return { "apps/web/a.yaml": configMapText("a", value) };
 }
 
@@ -26,13 +26,13 @@ async function runFamily() {
   const manager = runFakeManager();
   manager.hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   const agent = await runParent(
-    { ...release("1.0.0"), ...web("good") },
+    { ...dbChartAt("1.0.0"), ...webFilesWith("good") },
     { source: SOURCE_WITH_CHARTS },
     manager,
   );
   await agent.push({
-    ...release("2.0.0"),
-    ...web("bad"),
+    ...dbChartAt("2.0.0"),
+    ...webFilesWith("bad"),
     "apps/new/a.yaml": configMapText("a", "bad"),
   });
   return {
@@ -45,14 +45,14 @@ async function runFamily() {
   };
 }
 
-const ROLLED_BACK = ["1.0.0", "good", undefined];
+const ROLLED_BACK_VALUES = ["1.0.0", "good", undefined];
 
-test("a parent takes its children and declarations with it, until it is resumed", async () => {
+test("a parent's rollback also rolls back its children and their declarations, until it is resumed", async () => {
   const agent = await runFamily();
   await agent.rollBack("prod");
-  expect(agent.values()).toEqual(ROLLED_BACK);
+  expect(agent.values()).toEqual(ROLLED_BACK_VALUES);
   await agent.restart({ "apps/web/README.md": "", "apps/web/b.yaml": "# nothing" });
-  expect(agent.values()).toEqual(ROLLED_BACK);
+  expect(agent.values()).toEqual(ROLLED_BACK_VALUES);
   for (const name of ["web", "db"]) {
     expect(agent.statusOf(name)).toMatchObject({
       inSync: false,
@@ -73,8 +73,8 @@ test("a parent takes its children and declarations with it, until it is resumed"
 });
 
 test.each([
-  ["a child's file", web("fixed")],
-  ["a declaration", release("2.0.1")],
+  ["a child's file", webFilesWith("fixed")],
+  ["a declaration", dbChartAt("2.0.1")],
   ["a child that the rollback has removed", { "apps/new/a.yaml": configMapText("a", "fixed") }],
 ])("a change of %s ends the parent's rollback", async (_, change) => {
   const agent = await runFamily();
@@ -87,11 +87,11 @@ test.each([
   ]);
 });
 
-test("a commit that a child rejects does not end it", async () => {
+test("a commit that is invalid for a child does not end the parent's rollback", async () => {
   const agent = await runFamily();
   await agent.rollBack("prod");
   await agent.push({ "apps/web/a.yaml": "kind: [" });
-  expect(agent.values()).toEqual(ROLLED_BACK);
+  expect(agent.values()).toEqual(ROLLED_BACK_VALUES);
 });
 
 test("children follow the rollback while the tip cannot be fetched", async () => {
@@ -100,17 +100,17 @@ test("children follow the rollback while the tip cannot be fetched", async () =>
     Promise.reject(new SourceError("unreachable", "down"));
   await agent.restart();
   await agent.rollBack("prod");
-  expect(agent.values().slice(0, 2)).toEqual(ROLLED_BACK.slice(0, 2));
+  expect(agent.values().slice(0, 2)).toEqual(ROLLED_BACK_VALUES.slice(0, 2));
 });
 
-test("a chart's version goes back alone, until its declaration changes", async () => {
+test("a chart child can be rolled back on its own, until its declaration changes", async () => {
   const agent = await runFamily();
   await agent.rollBack("db");
-  await agent.restart(web("next"));
+  await agent.restart(webFilesWith("next"));
   expect(agent.values()).toEqual(["1.0.0", "next", "bad"]);
   expect(agent.statusOf("prod")).toMatchObject({ inSync: false, rollout: "incomplete" });
   expect(agent.stackOf("prod")?.hasFinished).toBe(true);
-  await agent.push(release("2.0.1"));
+  await agent.push(dbChartAt("2.0.1"));
   expect([agent.values()[0], agent.statusOf("prod")?.inSync]).toEqual(["2.0.1", true]);
 });
 

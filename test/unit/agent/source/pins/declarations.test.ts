@@ -10,23 +10,23 @@ import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { dataObject } from "../../../../support/agent/flux-inputs.ts";
 import { liveValue, stateText } from "../../../../support/agent/pins.ts";
 
-const url = "https://git.example/team/other";
+const otherUrl = "https://git.example/team/other";
 /** The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m" };
 const CLOSES_AT_MS = 20 * 60_000;
 
-function declare(X: string, path = "one") {
-  const spec = { source: { url, path }, substitute: { vars: { X } } };
+function declareWeb(X: string, path = "one") {
+  const spec = { source: { url: otherUrl, path }, substitute: { vars: { X } } };
   return { "clusters/prod/web.yaml": stackDocument("web", spec) };
 }
 
-function own(value: string) {
+function parentFilesWith(value: string) {
   return { "clusters/prod/own.yaml": configMapText("own", value) };
 }
 
 async function runProd(settings: JsonObject = {}, files = {}) {
-  const children = { from: ["lockstep", "flux"], allow: { repositories: [url] } };
-  const agent = await runParent({ ...own("1"), ...files }, { children, ...settings });
+  const children = { from: ["lockstep", "flux"], allow: { repositories: [otherUrl] } };
+  const agent = await runParent({ ...parentFilesWith("1"), ...files }, { children, ...settings });
   agent.repository("other").commit({
     "one/b.yaml": configMapText("b", "one ${X}"),
     "two/b.yaml": configMapText("b", "two ${X}"),
@@ -50,26 +50,29 @@ async function runProd(settings: JsonObject = {}, files = {}) {
 
 test("a rollback keeps a child in another repository that an earlier commit added", async () => {
   const prod = await runProd();
-  await prod.push(declare("a"));
-  await prod.push(own("bad"));
+  await prod.push(declareWeb("a"));
+  await prod.push(parentFilesWith("bad"));
   await prod.rollBack();
   expect([prod.value("own"), prod.value(), prod.deletes()]).toEqual(["1", "one a", []]);
 });
 
 test.each([
-  ["variables", declare("b")],
-  ["path", declare("a", "two")],
-])("a change of that child's %s is a rollout, and a comment is none", async (_, change) => {
-  const prod = await runProd();
-  await prod.push(declare("a"));
-  const commit = await prod.push(change);
-  await prod.restart({ "clusters/prod/web.yaml": `# Why\n${change["clusters/prod/web.yaml"]}` });
-  expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
-  await prod.rollBack();
-  expect(prod.value()).toBe("one a");
-  await prod.push(declare("c"));
-  expect([prod.value(), prod.statusOf("prod")?.inSync]).toEqual(["one c", true]);
-});
+  ["variables", declareWeb("b")],
+  ["path", declareWeb("a", "two")],
+])(
+  "a change of the %s of a child in another repository is a rollout of the parent, but a comment is not",
+  async (_, change) => {
+    const prod = await runProd();
+    await prod.push(declareWeb("a"));
+    const commit = await prod.push(change);
+    await prod.restart({ "clusters/prod/web.yaml": `# Why\n${change["clusters/prod/web.yaml"]}` });
+    expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
+    await prod.rollBack();
+    expect(prod.value()).toBe("one a");
+    await prod.push(declareWeb("c"));
+    expect([prod.value(), prod.statusOf("prod")?.inSync]).toEqual(["one c", true]);
+  },
+);
 
 test("a changed declaration that has a secret is a rollout, and the secret is in no digest", async () => {
   const digests = [];
@@ -94,7 +97,7 @@ function declareFlux(path: string) {
   return {
     "clusters/prod/web.yaml": [
       "apiVersion: source.toolkit.fluxcd.io/v1\nkind: GitRepository\nmetadata: { name: other }",
-      `spec: { url: "${url}", ref: { branch: main } }\n---`,
+      `spec: { url: "${otherUrl}", ref: { branch: main } }\n---`,
       "apiVersion: kustomize.toolkit.fluxcd.io/v1\nkind: Kustomization\nmetadata: { name: web }",
       `spec:\n  path: ${path}\n  prune: true\n  targetNamespace: shop`,
       "  sourceRef: { kind: GitRepository, name: other }",
@@ -103,45 +106,45 @@ function declareFlux(path: string) {
   };
 }
 
-test("a declaration that fails in that child is no good commit, but its own failure does not count", async () => {
+test("a parent's commit fails if its declaration breaks a child in another repository, but not if the child's own commit does", async () => {
   const prod = await runProd();
   const apply = prod.cluster.apply.bind(prod.cluster);
   prod.cluster.apply = async (request) => {
     if (textAt(request.body, "data", "x")?.endsWith("bad") !== true) return apply(request);
     throw new ClusterError("invalid", "x is not allowed");
   };
-  await prod.push(declare("a"));
-  await prod.push(declare("bad"));
-  await prod.restart(own("2"));
+  await prod.push(declareWeb("a"));
+  await prod.push(declareWeb("bad"));
+  await prod.restart(parentFilesWith("2"));
   const failed = { outcome: "failed", cause: expect.stringMatching(/^stack web: .*not allowed/) };
   expect(prod.records().slice(0, 2)).toMatchObject([failed, failed]);
-  await prod.push(declare("b"));
+  await prod.push(declareWeb("b"));
   prod.repository("other").commit({ "one/b.yaml": configMapText("b", "bad") });
-  await prod.push(own("3"));
+  await prod.push(parentFilesWith("3"));
   expect(prod.records().slice(0, 2)).toMatchObject([
     { number: 6, outcome: "succeeded" },
     { outcome: "succeeded" },
   ]);
 });
 
-test("a freeze stays at the last declarations", async () => {
+test("a deny window keeps the declarations from before it began", async () => {
   const prod = await runProd({ windows: [FREEZE] });
-  await prod.push(declare("a"));
+  await prod.push(declareWeb("a"));
   await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
-  await prod.restart(declare("b"));
+  await prod.restart(declareWeb("b"));
   expect([prod.value(), prod.statusOf("prod")?.window]).toEqual(["one a", expect.anything()]);
 });
 
 test("a parent that only observes records no declaration", async () => {
   const prod = await runProd();
   await prod.install({ prod: { ...prod.prod, mode: "observe" } });
-  await prod.push(declare("a"));
+  await prod.push(declareWeb("a"));
   expect(prod.records()).toHaveLength(1);
 });
 
-test("a parent of an earlier release is found in sync with its declarations", async () => {
+test("a parent whose state has no rollouts, as from an earlier release, records its current state as succeeded", async () => {
   const prod = await runProd();
-  await prod.push(declare("a"));
+  await prod.push(declareWeb("a"));
   await prod.uninstall();
   for (const name of ["prod", "web"]) await prod.editState(name, { rollouts: "" });
   await prod.restart();
@@ -150,7 +153,7 @@ test("a parent of an earlier release is found in sync with its declarations", as
 
 test.each([
   ["a grandchild", { "db/a.yaml": configMapText("db", "2") }],
-  ["a child in another repository", declare("a")],
+  ["a child in another repository", declareWeb("a")],
 ])("the ancestors' records are stored before the first write of %s", async (_, change) => {
   const prod = await runProd({}, { ...child("team", PARENT), ...child("db", {}, "team") });
   const seen: unknown[] = [];
@@ -175,12 +178,12 @@ const TEAMS = {
   ...child("new", { ...PARENT, windows: [FREEZE] }),
   ...child("db", {}, "old"),
 };
-const MOVE = { "old/db.yaml": null, ...child("db", {}, "new") };
+const MOVE_DB_TO_NEW_PARENT = { "old/db.yaml": null, ...child("db", {}, "new") };
 
-test("a child that moves to a parent in a freeze is not removed meanwhile", async () => {
+test("a child that moves to a parent in a deny window is not removed while that parent is held", async () => {
   const prod = await runProd({}, TEAMS);
   await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
-  await prod.push(MOVE);
+  await prod.push(MOVE_DB_TO_NEW_PARENT);
   expect(prod.deletes()).toEqual([]);
   await prod.restart();
   expect(prod.value("db")).toBe("1");
@@ -192,7 +195,7 @@ test.each(["prod", "old", "new"])(
   "a child that has moved survives a rollback of %s",
   async (name) => {
     const prod = await runProd({}, TEAMS);
-    await prod.push(MOVE);
+    await prod.push(MOVE_DB_TO_NEW_PARENT);
     await prod.rollBack(name);
     expect([prod.deletes(), prod.statusOf("prod")?.inSync]).toEqual([[], false]);
     await prod.editState(name, { rollback: "" });
@@ -214,7 +217,7 @@ test("a child that is removed from Git while it is rolled back is pruned", async
 
 test("a parent whose pinned commit is lost removes no child, and is not in sync", async () => {
   const prod = await runProd({}, child("db"));
-  await prod.push(own("bad"));
+  await prod.push(parentFilesWith("bad"));
   await prod.rollBack();
   prod.repository("prod").removeCommit(prod.firstCommit);
   await prod.restart();
@@ -228,7 +231,7 @@ test("a parent whose pinned commit is lost removes no child, and is not in sync"
 
 test("a parent's leader records a declaration for a child that another replica leads", async () => {
   const prod = await runProd();
-  await prod.push(declare("a"));
+  await prod.push(declareWeb("a"));
   const other = runFakeManager(prod.world);
   for (const name of prod.heldLeases) {
     (name === "lockstep-prod" || name === "prod" ? other : prod).foreignLeases.add(name);
@@ -237,7 +240,7 @@ test("a parent's leader records a declaration for a child that another replica l
   await prod.clock.advance(20_000);
   const leaders = [prod.stackOf("prod"), other.stackOf("web"), prod.stackOf("web")];
   expect(leaders.map((each) => each?.elector.isLeader)).toEqual([true, true, false]);
-  const commit = await prod.push(declare("b"));
+  const commit = await prod.push(declareWeb("b"));
   await prod.clock.advance(20_000);
   expect(prod.records()[0]).toMatchObject({ number: 3, commit, outcome: "succeeded" });
   await prod.rollBack();

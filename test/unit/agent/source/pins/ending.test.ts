@@ -12,7 +12,7 @@ import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback } from "../../../../support/agent/pins.ts";
 import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 
-const VARS = { kind: "Secret", name: "vars" };
+const VARS_SECRET = { kind: "Secret", name: "vars" };
 
 /** Runs `prod` with a Secret in the cluster, and a chart that obeys `helm.versionSuffix`. */
 async function runProd(files: Record<string, string>, settings: JsonObject = {}) {
@@ -61,68 +61,68 @@ async function runProd(files: Record<string, string>, settings: JsonObject = {})
   };
 }
 
-function own(value: string) {
+function parentFilesWith(value: string) {
   return { "clusters/prod/a.yaml": configMapText("a", value) };
 }
 
-function release(helm: JsonObject, version = "1.0.0") {
+function dbChartWith(helm: JsonObject, version = "1.0.0") {
   const settings = { chart: { ...CHART, version }, releaseName: "db", ...helm };
   return { "clusters/prod/db.yaml": stackDocument("db", { helm: settings }) };
 }
 
-async function runRotated() {
-  const prod = await runProd(own("good ${X}"), { substitute: { from: [VARS] } });
-  await prod.push(own("bad ${X}"));
+async function runRolledBackAndRotated() {
+  const prod = await runProd(parentFilesWith("good ${X}"), { substitute: { from: [VARS_SECRET] } });
+  await prod.push(parentFilesWith("bad ${X}"));
   await prod.rollBack("prod");
   await prod.rotate("second");
   return prod;
 }
 
 describe("a rotated Secret", () => {
-  test("does not end a rollback, nor does a change without effect after it", async () => {
-    const prod = await runRotated();
+  test("does not end a rollback, and neither does a later change that has no effect on the stack", async () => {
+    const prod = await runRolledBackAndRotated();
     expect(prod.value("a")).toBe("good first");
     expect(prod.statusOf("prod")?.lints[0]?.what).toContain("keeps the earlier ones");
     await prod.restart({ "README.md": "" });
     await prod.uninstall();
     await prod.install({
-      prod: { ...prod.prod, substitute: { from: [VARS], vars: { UNUSED: "1" } } },
+      prod: { ...prod.prod, substitute: { from: [VARS_SECRET], vars: { UNUSED: "1" } } },
     });
     expect(prod.value("a")).toBe("good first");
     await prod.clock.advance(60_000);
     expect(prod.cluster.requests).toEqual([]);
-    await prod.push(own("fixed ${X}"));
+    await prod.push(parentFilesWith("fixed ${X}"));
     expect(prod.value("a")).toBe("fixed second");
   });
 
-  test("does not hide an edit of the configuration", async () => {
-    const prod = await runRotated();
+  test("does not prevent a change of the configured variables from ending the rollback", async () => {
+    const prod = await runRolledBackAndRotated();
     await prod.install({
-      prod: { ...prod.prod, substitute: { from: [VARS], vars: { X: "set" } } },
+      prod: { ...prod.prod, substitute: { from: [VARS_SECRET], vars: { X: "set" } } },
     });
     expect(prod.value("a")).toBe("bad set");
   });
 
   test("does not end a child's rollback through its declaration, but a commit does", async () => {
-    const prod = await runProd(release({ values: { x: "good ${X}" } }), {
-      substitute: { from: [{ ...VARS, kind: "ConfigMap" }] },
+    const prod = await runProd(dbChartWith({ values: { x: "good ${X}" } }), {
+      substitute: { from: [{ ...VARS_SECRET, kind: "ConfigMap" }] },
     });
-    await prod.push(release({ values: { x: "bad ${X}" } }));
+    await prod.push(dbChartWith({ values: { x: "bad ${X}" } }));
     await prod.rollBack("db");
     await prod.push({ "README.md": "" });
     await prod.rotate("second");
     await prod.restart({ "README.md": "again" });
     expect(prod.value("db")).toBe("good first");
-    await prod.push(release({ values: { x: "fixed ${X}" } }));
+    await prod.push(dbChartWith({ values: { x: "fixed ${X}" } }));
     expect(prod.value("db")).toBe("fixed second");
   });
 
-  test("of valuesFrom does not end it, but the parent's ConfigMap does", async () => {
+  test("in valuesFrom does not end a rollback, but a commit to the parent's ConfigMap of values does", async () => {
     const valuesFrom = [
-      { ...VARS, valuesKey: "X", targetPath: "x" },
+      { ...VARS_SECRET, valuesKey: "X", targetPath: "x" },
       { kind: "ConfigMap", name: "a", valuesKey: "z", targetPath: "x", optional: true },
     ];
-    const prod = await runProd({ ...own("1"), ...release({ valuesFrom }) });
+    const prod = await runProd({ ...parentFilesWith("1"), ...dbChartWith({ valuesFrom }) });
     await prod.rotate("bad");
     await prod.rollBack("db");
     await prod.rotate("worse");
@@ -132,8 +132,8 @@ describe("a rotated Secret", () => {
   });
 });
 
-test("only a newer chart in a range than the failed one ends a rollback", async () => {
-  const prod = await runProd(release({ values: { x: "{{version}}" } }, "1.x"));
+test("with a version range, only a chart version newer than the failed one ends a rollback", async () => {
+  const prod = await runProd(dbChartWith({ values: { x: "{{version}}" } }, "1.x"));
   await prod.publish("1.2.0");
   await prod.rollBack("db");
   for (const version of ["1.2.0", "1.1.0", "1.2.0"]) {
@@ -148,20 +148,20 @@ test.each(["db", "prod"])(
   "with a version suffix, another commit leaves %s rolled back",
   async (stack) => {
     const helm = { versionSuffix: "commit" };
-    const prod = await runProd(release(helm));
-    await prod.push(release(helm, "2.0.0"));
+    const prod = await runProd(dbChartWith(helm));
+    await prod.push(dbChartWith(helm, "2.0.0"));
     await prod.rollBack(stack);
     await prod.push({ "README.md": "" });
     expect(prod.value("db")).toBe(`1.0.0+${prod.firstCommit}`);
-    const fix = await prod.push(release(helm, "2.0.1"));
+    const fix = await prod.push(dbChartWith(helm, "2.0.1"));
     expect(prod.value("db")).toBe(`2.0.1+${fix}`);
   },
 );
 
-test("a child with its own repository stays at its commit, and goes back alone", async () => {
+test("a child with its own repository keeps its commit in the parent's rollback, and can be rolled back on its own", async () => {
   const url = "https://git.example/team/other";
   const children = { from: ["lockstep"], allow: { repositories: [url] } };
-  const prod = await runProd(own("good"), { children });
+  const prod = await runProd(parentFilesWith("good"), { children });
   const other = prod.repository("other");
   async function pushOther(value: string, more = {}): Promise<void> {
     other.commit({ "b.yaml": configMapText("b", value), ...more });
@@ -172,8 +172,8 @@ test("a child with its own repository stays at its commit, and goes back alone",
     return { "clusters/prod/web.yaml": stackDocument("web", spec) };
   }
   await pushOther("1 ${X}");
-  await prod.push({ ...declare("good"), ...own("better") });
-  await prod.push({ ...declare("bad"), ...own("bad") });
+  await prod.push({ ...declare("good"), ...parentFilesWith("better") });
+  await prod.push({ ...declare("bad"), ...parentFilesWith("bad") });
   await prod.rollBack("prod");
   expect([prod.value("b"), prod.statusOf("web")?.rollback?.inheritedFrom]).toEqual([
     "1 good",

@@ -49,7 +49,7 @@ async function runShop(settings: JsonObject = {}) {
   };
 }
 
-test("returns to the earlier commit, reverts drift there, and stays after a restart", async () => {
+test("a rollback applies the earlier commit, reverts drift to it, and survives a restart", async () => {
   const shop = await runShop();
   shop.source.relation = "descendant";
   await shop.rollBack();
@@ -71,7 +71,7 @@ test("returns to the earlier commit, reverts drift there, and stays after a rest
   expect(shop.cluster.requests).toEqual([]);
 });
 
-test("applies the tip again when the key is removed", async () => {
+test("the branch tip is applied again when the rollback is removed from the state ConfigMap", async () => {
   const shop = await runShop();
   await shop.rollBack();
   setStateText(shop.cluster, "shop", "rollback", "");
@@ -83,12 +83,12 @@ test("applies the tip again when the key is removed", async () => {
   ]);
 });
 
-describe("a later commit", () => {
+describe("a commit after a rollback", () => {
   test.each([
     ["changes another file", "bad", { "README.md": "" }, "good"],
     ["adds a comment", "bad", { "a.yaml": `# why\n${configMapText("a", "bad")}` }, "good"],
     ["is invalid", "bad", { "a.yaml": "kind: [" }, "good"],
-  ])("that %s does not end it", async (_, value, others, expected) => {
+  ])("that %s does not end the rollback", async (_, value, others, expected) => {
     const shop = await runShop();
     await shop.rollBack();
     await shop.push(value, others);
@@ -96,7 +96,7 @@ describe("a later commit", () => {
     expect([shop.value(), shop.status()?.rollback?.to]).toEqual([expected, shop.good]);
   });
 
-  test.each(["fixed", "good"])("with the value %s ends it", async (value) => {
+  test.each(["fixed", "good"])("with the value %s ends the rollback", async (value) => {
     const shop = await runShop();
     await shop.rollBack();
     await shop.push(value, { "README.md": "" });
@@ -104,7 +104,7 @@ describe("a later commit", () => {
     expect(stateText(shop.cluster, "shop", "rollback")).toBe("");
   });
 
-  test("that was already waiting at the request does not end it", async () => {
+  test("that was pushed before the rollback was requested does not end the rollback", async () => {
     const shop = await runShop();
     await shop.stopShop();
     await shop.push("worse");
@@ -115,7 +115,7 @@ describe("a later commit", () => {
     expect(shop.value()).toBe("fixed");
   });
 
-  test("that cannot be compared with a lost commit leaves it, with a warning", async () => {
+  test("that cannot be compared with the lost bad commit keeps the rollback, with a warning", async () => {
     const shop = await runShop();
     await shop.rollBack();
     shop.source.removeCommit(shop.bad);
@@ -125,7 +125,7 @@ describe("a later commit", () => {
   });
 });
 
-test("a mirror ends it only with a descendant of the commit that was rolled back", async () => {
+test("with source.mirror, only a descendant of the bad commit ends a rollback", async () => {
   const shop = await runShop({ source: { url: "https://git.example/team/shop", mirror: true } });
   await shop.rollBack();
   shop.source.relation = "descendant";
@@ -156,7 +156,7 @@ test("a new leader keeps the rollback, and only the leader ends it", async () =>
   expect([shop.value(), standby.statusOf("shop")?.inSync]).toEqual(["fixed", true]);
 });
 
-test("works while the tip cannot be fetched, also after a restart", async () => {
+test("a rollback works while the branch tip cannot be fetched, even after a restart", async () => {
   const shop = await runShop();
   shop.source.findTip = async () => Promise.reject(new SourceError("unreachable", "down"));
   await shop.restart();
@@ -164,7 +164,7 @@ test("works while the tip cannot be fetched, also after a restart", async () => 
   expect(shop.value()).toBe("good");
 });
 
-test("applies nothing while its commit is unavailable", async () => {
+test("a rollback applies nothing while its commit is unavailable", async () => {
   const shop = await runShop();
   shop.source.removeCommit(shop.good);
   await shop.rollBack();
@@ -179,7 +179,7 @@ test("applies nothing while its commit is unavailable", async () => {
   expect([shop.value(), shop.status()?.inSync, shop.status()?.refusals]).toEqual(["bad", true, []]);
 });
 
-test("keeps the rules of a rollback after a resume at an invalid tip", async () => {
+test("after a resume at an invalid branch tip, the earlier commit is still planned as a rollback", async () => {
   const shop = await runShop();
   await shop.rollBack();
   await shop.push("bad", { "a.yaml": "kind: [" });
@@ -189,7 +189,7 @@ test("keeps the rules of a rollback after a resume at an invalid tip", async () 
   expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
 });
 
-test("proceeds in a manual stack, and although its dependency has failed", async () => {
+test("a rollback proceeds in a manual stack, even if its dependency has failed", async () => {
   const shop = await runShop();
   shop.repository("db").commit({ "db.yaml": "kind: [" });
   await shop.install({ db: {}, shop: { apply: { manual: true }, dependsOn: ["db"] } });
@@ -197,7 +197,7 @@ test("proceeds in a manual stack, and although its dependency has failed", async
   expect(shop.value()).toBe("good");
 });
 
-test("holds its dependents, and is not promoted", async () => {
+test("a rolled-back stack holds its dependents, and is not promoted", async () => {
   const shop = await runShop();
   const pushed: string[] = [];
   shop.hooks.promotion = {
@@ -214,7 +214,7 @@ test("holds its dependents, and is not promoted", async () => {
   expect(JSON.stringify(shop.statusOf("web"))).toContain("it is rolled back");
 });
 
-test("a preview shows the tip, or the rollback that it is given", async () => {
+test("a preview shows the branch tip, unless it is asked to preview a rollback", async () => {
   const shop = await runShop();
   await shop.rollBack();
   const stack = shop.stackOf("shop");
@@ -235,8 +235,8 @@ async function runWithVariables() {
   return shop;
 }
 
-describe("variables", () => {
-  test("go back too, until they change again", async () => {
+describe("variables in a rollback", () => {
+  test("return to their earlier values, until they change again", async () => {
     const shop = await runWithVariables();
     await shop.rollBack();
     await shop.restart(withValue("2"));
@@ -247,7 +247,7 @@ describe("variables", () => {
     expect([shop.value(), shop.status()?.inSync]).toEqual(["3", true]);
   });
 
-  test("of an earlier rollout outlast ten newer sets", async () => {
+  test("are still stored after more than ten newer sets of variables", async () => {
     const shop = await runWithVariables();
     for (let index = 0; index < 11; index += 1) {
       await shop.restart({ substitute: { vars: { X: "2", UNUSED: String(index) } } });
@@ -256,7 +256,7 @@ describe("variables", () => {
     expect(shop.value()).toBe("1");
   });
 
-  test("that are lost give an error", async () => {
+  test("cause an error if their earlier values are no longer stored", async () => {
     const shop = await runWithVariables();
     await shop.stopShop();
     shop.cluster.objects.delete(keyFrom("Secret/agents/lockstep-shop-inputs"));

@@ -10,15 +10,15 @@ import { configMapText, openFakeStack } from "../../../../support/agent/fake-sta
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
 
 /** The fake clock starts at 00:16:40. */
-const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
+const DENY_WINDOW = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
 const [CLOSES_AT_MS, OPENS_AT_MS] = [20 * 60_000, 25 * 60_000];
-const WINDOW = { opensAt: new Date(OPENS_AT_MS).toISOString(), mayOverride: true };
+const WINDOW_STATUS = { opensAt: new Date(OPENS_AT_MS).toISOString(), mayOverride: true };
 
 async function runShop(settings: JsonObject = {}) {
   const agent = runFakeManager();
   const { clock, cluster } = agent;
   const source = agent.repository("shop");
-  const stacks = { shop: { windows: [FREEZE], ...settings } };
+  const stacks = { shop: { windows: [DENY_WINDOW], ...settings } };
   async function push(value: string, others = {}, message?: string): Promise<string> {
     const commit = source.commit({ "a.yaml": configMapText("a", value), ...others }, message);
     await clock.advance(10_000);
@@ -41,7 +41,7 @@ async function runShop(settings: JsonObject = {}) {
   };
 }
 
-test("holds a change across a restart, reverts drift, and applies it at the opening", async () => {
+test("a deny window holds a change across a restart, still reverts drift, and applies the change when it ends", async () => {
   const shop = await runShop();
   await shop.until(CLOSES_AT_MS);
   const harmless = await shop.push("1", { "README.md": "" });
@@ -51,7 +51,12 @@ test("holds a change across a restart, reverts drift, and applies it at the open
   shop.cluster.remove("ConfigMap/shop/a");
   await shop.until(OPENS_AT_MS - 1);
   expect(shop.value()).toBe("1");
-  expect(shop.status()).toMatchObject({ inSync: false, revision: harmless, tip, window: WINDOW });
+  expect(shop.status()).toMatchObject({
+    inSync: false,
+    revision: harmless,
+    tip,
+    window: WINDOW_STATUS,
+  });
   expect(shop.stackOf("shop")?.hasFinished).toBe(true);
   await shop.clock.advance(1_000);
   expect([shop.value(), shop.status()?.inSync, shop.status()?.window]).toEqual([
@@ -61,18 +66,18 @@ test("holds a change across a restart, reverts drift, and applies it at the open
   ]);
 });
 
-test("a new stack applies nothing until the opening", async () => {
+test("a new stack applies nothing until the deny window ends", async () => {
   const agent = runFakeManager();
   agent.repository("shop").commit({ "a.yaml": configMapText("a", "1") });
   await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
-  await agent.install({ shop: { windows: [FREEZE] } });
-  expect(agent.statusOf("shop")).toMatchObject({ revision: "", window: WINDOW });
+  await agent.install({ shop: { windows: [DENY_WINDOW] } });
+  expect(agent.statusOf("shop")).toMatchObject({ revision: "", window: WINDOW_STATUS });
   expect(agent.stackOf("shop")?.hasFinished).toBe(true);
   await agent.clock.advance(300_000);
   expect(liveValue(agent.cluster, "shop/a")).toBe("1");
 });
 
-test("a stack that is resumed during a freeze does not begin", async () => {
+test("a stack that is resumed during a deny window begins no rollout", async () => {
   const shop = await runShop();
   const stack = shop.stackOf("shop");
   if (stack === undefined) throw new Error("not running");
@@ -81,10 +86,10 @@ test("a stack that is resumed during a freeze does not begin", async () => {
   await shop.until(CLOSES_AT_MS);
   await suspendStack(stack, undefined);
   await shop.clock.advance(10_000);
-  expect([shop.value(), shop.status()?.window]).toEqual(["1", WINDOW]);
+  expect([shop.value(), shop.status()?.window]).toEqual(["1", WINDOW_STATUS]);
 });
 
-test("a trailer lets one rollout begin, and the history says so", async () => {
+test("the trailer Lockstep-Override-Window lets one rollout begin, and the history records that", async () => {
   const shop = await runShop();
   await shop.until(CLOSES_AT_MS);
   await shop.push("2", {}, "Fix\n\nLockstep-Override-Window: shop");
@@ -93,7 +98,7 @@ test("a trailer lets one rollout begin, and the history says so", async () => {
   expect(parseRollouts(stateText(shop.cluster, "shop", "rollouts"))[0]?.overrodeWindow).toBe(true);
 });
 
-test("a rollback proceeds, and the commit that ends it waits", async () => {
+test("a rollback proceeds in a deny window, and the commit that would end the rollback waits", async () => {
   const shop = await runShop();
   await shop.push("bad");
   await shop.until(CLOSES_AT_MS);
@@ -105,7 +110,7 @@ test("a rollback proceeds, and the commit that ends it waits", async () => {
   expect([shop.value(), shop.status()?.rollback, shop.status()?.window]).toEqual([
     "1",
     undefined,
-    WINDOW,
+    WINDOW_STATUS,
   ]);
   expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);
   await shop.until(OPENS_AT_MS + 1_000);
@@ -121,7 +126,7 @@ async function runHeld() {
   return { ...shop, commit, stack, signal: new AbortController().signal };
 }
 
-describe("during a freeze", () => {
+describe("during a deny window", () => {
   test.each([
     [60_000, { isRolledOut: false, isHeld: true }],
     [600_000, { isRolledOut: true }],
@@ -140,7 +145,7 @@ describe("during a freeze", () => {
   });
 
   test.each([true, false])(
-    "sync ends at once and applies nothing (agent: %s)",
+    "`lockstep sync` ends at once and applies nothing (with a running agent: %s)",
     async (hasAgent) => {
       const shop = await runHeld();
       const { clock, signal } = shop;
@@ -173,7 +178,7 @@ describe("during a freeze", () => {
         onStatus: () => undefined,
       });
       await clock.advance(30_000);
-      expect(await sync).toMatchObject({ inSync: false, window: WINDOW });
+      expect(await sync).toMatchObject({ inSync: false, window: WINDOW_STATUS });
       expect([(await sync).timedOut, shop.value()]).toEqual([undefined, "1"]);
     },
   );
@@ -187,13 +192,13 @@ async function runWithOther(other: JsonObject) {
     "d.yaml": configMapText("d", "1"),
   };
   shop.repository("other").commit(files);
-  await shop.install({ shop: { windows: [FREEZE] }, other });
+  await shop.install({ shop: { windows: [DENY_WINDOW] }, other });
   await shop.until(CLOSES_AT_MS);
   return { ...shop, files };
 }
 
 describe("another stack", () => {
-  test("that depends on it waits for the held change, and says why", async () => {
+  test("that depends on the held stack waits for the held change, and says why", async () => {
     const shop = await runWithOther({ dependsOn: ["shop"] });
     await shop.push("2");
     shop.repository("other").commit({ ...shop.files, "b.yaml": configMapText("b", "2") });
@@ -218,7 +223,7 @@ function change(value: string) {
   return { "apps/db/a.yaml": text, "apps/web/a.yaml": text };
 }
 
-describe("children", () => {
+describe("the children of a parent in a deny window", () => {
   const FILES = {
     "apps/db/a.yaml": configMapText("a", "1"),
     "apps/web/a.yaml": configMapText("a", "1"),
@@ -227,8 +232,8 @@ describe("children", () => {
       dependsOn: ["db"],
     }),
   };
-  test("stay with their parent, and only the changed one is out of sync", async () => {
-    const agent = await runParent(FILES, { windows: [FREEZE] });
+  test("stay at their parent's held commit, and only the changed child is out of sync", async () => {
+    const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
     await agent.push({ "apps/db/README.md": "" });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
@@ -238,8 +243,8 @@ describe("children", () => {
     });
     await agent.restart();
     expect(["prod", "web", "db"].map((name) => agent.statusOf(name)?.window)).toEqual([
-      WINDOW,
-      { ...WINDOW, inheritedFrom: "prod" },
+      WINDOW_STATUS,
+      { ...WINDOW_STATUS, inheritedFrom: "prod" },
       undefined,
     ]);
     expect([liveValue(agent.cluster, "web/a"), agent.configOf("new")]).toEqual(["1", undefined]);
@@ -251,9 +256,9 @@ describe("children", () => {
   });
 
   test.each(["before", "after"])(
-    "that were suspended %s the freeze began do not begin",
+    "begin no rollout if they were suspended %s the window began",
     async (when) => {
-      const agent = await runParent(FILES, { windows: [FREEZE] });
+      const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
       async function suspendWeb(isSuspended: boolean): Promise<void> {
         const web = agent.stackOf("web");
         if (web === undefined) throw new Error("not running");
@@ -282,8 +287,8 @@ describe("children", () => {
     },
   );
 
-  test("finish their parent's begun rollout, although a newer commit is held", async () => {
-    const agent = await runParent(FILES, { windows: [FREEZE] });
+  test("finish a rollout that their parent has already begun, although a newer commit is held", async () => {
+    const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
     const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
     await agent.push({
       ...change("2"),

@@ -17,7 +17,7 @@ const SECRETS = [
   secret("other", "inputs", { "lockstep.dev/inputs-of": "other" }),
 ];
 
-function find({ namespace, name }) {
+function findSecrets({ namespace, name }) {
   return SECRETS.filter(
     ({ metadata }) =>
       ["", metadata.namespace].includes(namespace) && ["", metadata.name].includes(name),
@@ -39,10 +39,10 @@ async function lookUp(target: string, settings = {}, mayListAll = true) {
       plural: "secrets",
       isNamespaced: kind === "Secret",
     }),
-    read: async ({ id }) => ({ kind: "present", object: find(id)[0] }),
+    read: async ({ id }) => ({ kind: "present", object: findSecrets(id)[0] }),
     async list(selection) {
       if (selection.namespace === "" && !mayListAll) throw new ClusterError("forbidden", "no");
-      return find(selection);
+      return findSecrets(selection);
     },
   };
   const [stack] = config.stacks;

@@ -2,14 +2,14 @@ import { expect, test } from "vitest";
 import { Lookups } from "../../../../../src/agent/source/release/lookups.ts";
 import { toStoredRelease } from "../../../../../src/agent/source/release/release.ts";
 
-const LIST = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "" };
+const LIST_REQUEST = { apiVersion: "v1", kind: "ConfigMap", namespace: "shop", name: "" };
 
 /** Objects whose name starts with `own` belong to the release. */
 function object(name: string, value = "1") {
   return { apiVersion: "v1", kind: "ConfigMap", metadata: { name }, data: { value } };
 }
 
-function open(objects: ReturnType<typeof object>[], toleratesDenials = false) {
+function openLookups(objects: ReturnType<typeof object>[], toleratesDenials = false) {
   const cluster = { objects, reads: 0, denial: undefined as string | undefined };
   const reader = {
     isOwn: (each) => each.metadata.name.startsWith("own"),
@@ -25,26 +25,26 @@ function open(objects: ReturnType<typeof object>[], toleratesDenials = false) {
 }
 
 test("a request is sent once, also by concurrent renders", async () => {
-  const { cluster, lookups } = open([object("a")]);
-  await Promise.all([lookups.read(LIST), lookups.read(LIST)]);
+  const { cluster, lookups } = openLookups([object("a")]);
+  await Promise.all([lookups.read(LIST_REQUEST), lookups.read(LIST_REQUEST)]);
   cluster.objects = [];
-  expect([await lookups.read(LIST), cluster.reads]).toEqual([[object("a")], 1]);
+  expect([await lookups.read(LIST_REQUEST), cluster.reads]).toEqual([[object("a")], 1]);
 });
 
-test("a list of an applied revision follows foreign objects, but not the release's own", async () => {
-  const { cluster, lookups } = open([object("a"), object("own-old")]);
-  await lookups.read(LIST);
+test("the list lookup of an applied revision is refreshed when other objects change, but not the release's own", async () => {
+  const { cluster, lookups } = openLookups([object("a"), object("own-old")]);
+  await lookups.read(LIST_REQUEST);
   cluster.objects = [object("a"), object("own-new"), object("own-old", "2")];
   expect(await lookups.refresh(true)).toBe(lookups);
   cluster.objects.push(object("b"));
   const refreshed = await lookups.refresh(true);
-  expect(await refreshed.read(LIST)).toEqual([object("a"), object("b"), object("own-old")]);
+  expect(await refreshed.read(LIST_REQUEST)).toEqual([object("a"), object("b"), object("own-old")]);
   expect(refreshed.id).not.toBe(lookups.id);
 });
 
 test("an object that the revision has created is not polled again", async () => {
-  const { cluster, lookups } = open([]);
-  await lookups.read({ ...LIST, name: "own" });
+  const { cluster, lookups } = openLookups([]);
+  await lookups.read({ ...LIST_REQUEST, name: "own" });
   expect(lookups.readsForeignObjects).toBe(true);
   cluster.objects = [object("own")];
   expect(await lookups.refresh(true)).toBe(lookups);
@@ -52,16 +52,16 @@ test("an object that the revision has created is not polled again", async () => 
 });
 
 test("a revision that has not been applied sees the current state of its own objects", async () => {
-  const { cluster, lookups } = open([object("own")]);
-  await lookups.read(LIST);
+  const { cluster, lookups } = openLookups([object("own")]);
+  await lookups.read(LIST_REQUEST);
   cluster.objects = [object("own", "2")];
-  expect(await (await lookups.refresh(false)).read(LIST)).toEqual([object("own", "2")]);
+  expect(await (await lookups.refresh(false)).read(LIST_REQUEST)).toEqual([object("own", "2")]);
 });
 
-test.each([LIST, { ...LIST, name: "a" }])(
-  "a later denial of $name does not empty what was found",
+test.each([LIST_REQUEST, { ...LIST_REQUEST, name: "a" }])(
+  "a later denial of the lookup $name keeps the objects found earlier",
   async (request) => {
-    const { cluster, lookups } = open([object("a")], true);
+    const { cluster, lookups } = openLookups([object("a")], true);
     await lookups.read(request);
     cluster.denial = "denied";
     expect(await lookups.refresh(true)).toBe(lookups);
@@ -69,14 +69,16 @@ test.each([LIST, { ...LIST, name: "a" }])(
 );
 
 test("the 1001st lookup is an error", async () => {
-  const { lookups } = open([]);
-  for (let index = 0; index < 1_000; index += 1) await lookups.read({ ...LIST, name: `n${index}` });
-  await expect(lookups.read(LIST)).rejects.toThrow("more than 1000 different lookups");
+  const { lookups } = openLookups([]);
+  for (let index = 0; index < 1_000; index += 1) {
+    await lookups.read({ ...LIST_REQUEST, name: `n${index}` });
+  }
+  await expect(lookups.read(LIST_REQUEST)).rejects.toThrow("more than 1000 different lookups");
 });
 
 test("a response that is too large to store does not displace the others", async () => {
-  const { lookups } = open([object("large", "x".repeat(500_000)), object("small")]);
-  for (const name of ["large", "small"]) await lookups.read({ ...LIST, name });
+  const { lookups } = openLookups([object("large", "x".repeat(500_000)), object("small")]);
+  for (const name of ["large", "small"]) await lookups.read({ ...LIST_REQUEST, name });
   expect(toStoredRelease({ revision: 2, key: "k", lookups }).lookups).toMatchObject([
     { name: "small" },
   ]);

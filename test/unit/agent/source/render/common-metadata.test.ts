@@ -6,14 +6,14 @@ import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
-function declare(commonMetadata: JsonObject) {
+function declareWeb(commonMetadata: JsonObject) {
   const spec = { source: { path: "web" }, namespace: "shop", commonMetadata };
   return { "clusters/prod/web.yaml": stackDocument("web", spec) };
 }
 
-test("a child's objects follow its commonMetadata, which its record leaves out", async () => {
+test("a child's objects get its commonMetadata, which its state ConfigMap does not store", async () => {
   const parent = await runParent({
-    ...declare({ labels: { team: "shop" }, annotations: { owner: "first-owner" } }),
+    ...declareWeb({ labels: { team: "shop" }, annotations: { owner: "first-owner" } }),
     "web/a.yaml": configMapText("a", "1"),
   });
   function live(id: string) {
@@ -25,11 +25,11 @@ test("a child's objects follow its commonMetadata, which its record leaves out",
     "first-owner",
   );
   // With an invalid declaration, the settings come from the stored inputs.
-  await parent.restart(declare({ labels: 1 }));
+  await parent.restart(declareWeb({ labels: 1 }));
   parent.cluster.objects.delete(keyFrom("ConfigMap/shop/a"));
   await parent.restart();
   expect(objectAt(live("ConfigMap/shop/a"), "metadata")).toMatchObject(first);
-  await parent.push(declare({ labels: { team: "store" } }));
+  await parent.push(declareWeb({ labels: { team: "store" } }));
   expect(live("ConfigMap/shop/a")).toHaveProperty("metadata.labels.team", "store");
   expect(live("ConfigMap/shop/a")).not.toHaveProperty("metadata.annotations.owner");
 });

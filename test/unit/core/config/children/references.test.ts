@@ -5,11 +5,14 @@ const ID = { group: "source.example", kind: "Repository", namespace: "sources", 
 const TENANT = { serviceAccount: { namespace: "shop", name: "deployer" } };
 const LIMITED = { allow: { namespaces: ["shop"], kinds: [] } };
 
-function child(name, rights = {}, lineage = ["prod"]) {
+function childStack(name, rights = {}, lineage = ["prod"]) {
   return { name, parent: { lineage }, ...rights };
 }
 
-/** Each of the stacks declares the object. Returns those whose object `user` finds. */
+/**
+ * Each stack declares a Flux object with the id `ID`. Returns the stacks whose object `user` can
+ * see.
+ */
 function findDeclarers(stacks, user) {
   const objects = new ToolObjects(stacks, ({ name }) => ({
     toolObjects: [{ tool: "flux", id: ID, body: {}, where: name }],
@@ -18,17 +21,20 @@ function findDeclarers(stacks, user) {
 }
 
 test.each([
-  ["the same rights", child("sources"), child("web"), true],
-  ["more rights", child("sources"), child("web", TENANT), true],
-  ["the same account", child("sources", TENANT), child("web", TENANT), true],
-  ["a tenant's account", child("sources", TENANT), child("web"), false],
-  ["limits of its own", child("sources", LIMITED), child("web"), false],
-  ["another configured stack", child("sources", {}, ["staging"]), child("web"), false],
-])("an object of a stack with %s", (_, declarer, user, isFound) => {
-  expect(findDeclarers([declarer], user)).toEqual(isFound ? ["sources"] : []);
-});
+  ["the same permissions", childStack("sources"), childStack("web"), true],
+  ["more permissions", childStack("sources"), childStack("web", TENANT), true],
+  ["the same account", childStack("sources", TENANT), childStack("web", TENANT), true],
+  ["a tenant's account", childStack("sources", TENANT), childStack("web"), false],
+  ["limits of its own", childStack("sources", LIMITED), childStack("web"), false],
+  ["another configured stack", childStack("sources", {}, ["staging"]), childStack("web"), false],
+])(
+  "decides whether a child can refer to an object that is declared by a stack with %s",
+  (_, declarer, user, isFound) => {
+    expect(findDeclarers([declarer], user)).toEqual(isFound ? ["sources"] : []);
+  },
+);
 
 test("the nearest ancestor's object hides all others", () => {
-  const stacks = [{ name: "prod" }, child("apps"), child("other")];
-  expect(findDeclarers(stacks, child("web", {}, ["prod", "apps"]))).toEqual(["apps"]);
+  const stacks = [{ name: "prod" }, childStack("apps"), childStack("other")];
+  expect(findDeclarers(stacks, childStack("web", {}, ["prod", "apps"]))).toEqual(["apps"]);
 });

@@ -32,19 +32,22 @@ test.each<[string, JsonObject, string]>([
   }
 });
 
-test.each(specsWith(SECRET_REF))("the parent's account reads the Secret of %j", (spec) => {
-  const parent = { serviceAccount: "team/deployer", children: CHILDREN };
-  const { child, errors } = childOf(parent, { ...spec, serviceAccount: "shop/admin" });
-  const account = { namespace: "team", name: "deployer" };
-  expect(errors).toEqual([]);
-  expect(listSecretUses(child).map(({ ref }) => ref)).toEqual([{ ...SECRET_REF, account }]);
-  expect(child.parent?.record?.settings).not.toContain('"account"');
-  expect(tenantSecretAccess(child, [])).toEqual([]);
-  const declarer = { ...childOf({}, {}).child, serviceAccount: account };
-  expect(tenantSecretAccess(declarer, [{ stack: child }])).toMatchObject([
-    { ...SECRET_REF, verbs: ["get"] },
-  ]);
-});
+test.each(specsWith(SECRET_REF))(
+  "the parent's service account reads the Secret that %j names",
+  (spec) => {
+    const parent = { serviceAccount: "team/deployer", children: CHILDREN };
+    const { child, errors } = childOf(parent, { ...spec, serviceAccount: "shop/admin" });
+    const account = { namespace: "team", name: "deployer" };
+    expect(errors).toEqual([]);
+    expect(listSecretUses(child).map(({ ref }) => ref)).toEqual([{ ...SECRET_REF, account }]);
+    expect(child.parent?.record?.settings).not.toContain('"account"');
+    expect(tenantSecretAccess(child, [])).toEqual([]);
+    const declarer = { ...childOf({}, {}).child, serviceAccount: account };
+    expect(tenantSecretAccess(declarer, [{ stack: child }])).toMatchObject([
+      { ...SECRET_REF, verbs: ["get"] },
+    ]);
+  },
+);
 
 test("a child with a Secret does not get the parent's token for the same server", () => {
   const parent = { source: { url: PARENT_URL, tokenEnv: "TOKEN" }, children: CHILDREN };

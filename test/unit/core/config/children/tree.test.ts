@@ -10,7 +10,7 @@ function rejections(tree: StackTree, parent = "prod"): readonly string[] {
 }
 
 describe("a child", () => {
-  test("inherits settings, but not those that describe its parent's files", () => {
+  test("inherits its parent's settings, except those that describe the parent's files", () => {
     const { child } = childOf(
       {
         namespace: "base",
@@ -44,7 +44,7 @@ describe("a child", () => {
     expect([child.previews, child.promote]).toEqual([undefined, undefined]);
   });
 
-  test("needs a path, unless it is a published chart", () => {
+  test("needs a path, unless it sets helm.chart", () => {
     const chart = { repository: "oci://registry.example/charts", name: "db", version: "1.0.0" };
     expect(childOf({}, { source: {} }).errors).toEqual(["spec.source.path is missing"]);
     expect(childOf({}, { source: {}, helm: { chart } })).toMatchObject({
@@ -53,13 +53,13 @@ describe("a child", () => {
     });
   });
 
-  test("cannot contain its own declaration", () => {
+  test("cannot have a path that contains its own declaration", () => {
     expect(childOf({}, { source: { path: "prod" } }).errors).toEqual([
       "spec.source.path contains the declaration itself",
     ]);
   });
 
-  test("reads the unquoted mode off, which YAML 1.1 makes false", () => {
+  test("accepts an unquoted `mode: off`, which YAML 1.1 reads as false", () => {
     expect(childOf({}, { mode: false })).toMatchObject({ errors: [], child: { mode: "off" } });
   });
 
@@ -76,14 +76,17 @@ describe("a child", () => {
   });
 });
 
-describe("a name", () => {
-  test.each(["prod", "infra", "base"])("of the configuration, such as %s, is rejected", (name) => {
-    const tree = treeOf({}, { prod: [declare(name), declare("web")] });
-    expect(rejections(tree)).toEqual([`the name ${name} is used by another stack`]);
-    expect(tree.stacks.map((each) => each.name)).toEqual(["prod", "infra", "web"]);
-  });
+describe("a child's name", () => {
+  test.each(["prod", "infra", "base"])(
+    "that the configuration already uses, such as %s, is rejected",
+    (name) => {
+      const tree = treeOf({}, { prod: [declare(name), declare("web")] });
+      expect(rejections(tree)).toEqual([`the name ${name} is used by another stack`]);
+      expect(tree.stacks.map((each) => each.name)).toEqual(["prod", "infra", "web"]);
+    },
+  );
 
-  test("that is invalid leaves it unknown which children are declared", () => {
+  test("that is invalid marks the parent's list of children as incomplete", () => {
     expect(treeOf({}, { prod: [declare("My_App")] }).children.get("prod")).toMatchObject({
       stacks: [],
       isComplete: false,
@@ -95,7 +98,7 @@ describe("a name", () => {
     expect(tree.byName.get("db")?.parent?.invalid?.problems).toHaveLength(1);
   });
 
-  test("stays with its parent for as long as that declares it", () => {
+  test("stays with its parent for as long as that parent declares it", () => {
     const prod = [declare("a", PARENT), declare("b", PARENT)];
     const before = treeOf({}, { prod, b: [declare("db")] });
     const contested = treeOf({}, { prod, a: [declare("db")], b: [declare("db")] }, before);
@@ -106,7 +109,7 @@ describe("a name", () => {
   });
 });
 
-test("the limit of stacks rejects new children, not existing ones", () => {
+test("children.limit.stacks rejects new children, not existing ones", () => {
   const parent = { children: { limit: { stacks: 2 } } };
   const before = treeOf(parent, { prod: [declare("b"), declare("c")] });
   const tree = treeOf(parent, { prod: ["a", "b", "c"].map((name) => declare(name)) }, before);
@@ -114,7 +117,7 @@ test("the limit of stacks rejects new children, not existing ones", () => {
   expect(rejections(tree)).toEqual(["stack prod has more than 2 children"]);
 });
 
-test("the limit of depth rejects the first level beyond it", () => {
+test("children.limit.depth rejects the first level beyond it", () => {
   const tree = treeOf(
     { children: { limit: { depth: 2 } } },
     { prod: [declare("a", PARENT)], a: [declare("b", PARENT)], b: [declare("c")] },

@@ -29,7 +29,7 @@ describe.each(TABLES)("the table of %s", (kind, table) => {
     expect(uncovered).toEqual([]);
   });
 
-  test("marks exactly the other fields as those of older API versions", () => {
+  test("marks exactly the unpublished fields as those of older API versions", () => {
     const published = readPublished(kind);
     const unpublished = paths.filter(
       (path) => !published.some((field) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),

@@ -7,7 +7,7 @@ import type { Variables } from "../../../../../src/core/manifests/inputs/variabl
 import type { RenderedFile } from "../../../../../src/core/manifests/render/rendered-file.ts";
 import { helmRelease, kustomization } from "../../../../support/agent/flux-inputs.ts";
 
-async function read(file: Omit<RenderedFile, "path">, variables?: Variables) {
+async function secretsAndRejectedFields(file: Omit<RenderedFile, "path">, variables?: Variables) {
   const parsed = await parseRendered({ ...file, path: "a.yaml" }, openSourceCache(), variables);
   const [manifest] = parsed.ok ? parsed.value.manifests : [];
   const { secrets = [], problems = [] } = (manifest &&
@@ -31,16 +31,25 @@ test.each([
   [{ interval: "${DOMAIN}", releaseName: "a.example" }, [], []],
   [{ targetNamespace: "${DOMAIN/./-}" }, [], ["spec.targetNamespace"]],
   [{ "${DOMAIN}": 1 }, [], ["spec"]],
-])("the variables in %j give the secrets %j and refuse %j", async (spec, secrets, fields) => {
-  expect(await read({ text: helmRelease("db", spec) }, VARIABLES)).toEqual({ secrets, fields });
-});
+])(
+  "the variables in %j give the secrets %j and the rejected fields %j",
+  async (spec, secrets, fields) => {
+    expect(await secretsAndRejectedFields({ text: helmRelease("db", spec) }, VARIABLES)).toEqual({
+      secrets,
+      fields,
+    });
+  },
+);
 
 test.each([
   [{ values: { a: "${UNKNOWN}" }, releaseName: "${UNKNOWN:=db}" }, []],
   [{ releaseName: "${UNKNOWN}" }, ["spec.releaseName"]],
-])("without a cluster, %j refuses %j", async (spec, fields) => {
+])("without a cluster, %j has the rejected fields %j", async (spec, fields) => {
   const variables = { ...VARIABLES, isIncomplete: true };
-  expect(await read({ text: helmRelease("db", spec) }, variables)).toEqual({ secrets: [], fields });
+  expect(await secretsAndRejectedFields({ text: helmRelease("db", spec) }, variables)).toEqual({
+    secrets: [],
+    fields,
+  });
 });
 
 test.each([
@@ -53,7 +62,15 @@ test.each([
     [],
     [],
   ],
-])("a build that decrypts %s", async (_, text, secrets, fields) => {
-  const file = { text, isBuilt: true, secrets: ["hunter2", "postgres"], openSecrets: ["postgres"] };
-  expect(await read(file)).toEqual({ secrets, fields });
-});
+])(
+  "finds the secrets and rejected fields of a build that decrypts %s",
+  async (_, text, secrets, fields) => {
+    const file = {
+      text,
+      isBuilt: true,
+      secrets: ["hunter2", "postgres"],
+      openSecrets: ["postgres"],
+    };
+    expect(await secretsAndRejectedFields(file)).toEqual({ secrets, fields });
+  },
+);

@@ -25,7 +25,7 @@ function lines(count: number, create: (index: number) => string): string {
   return times(count, (index) => `  ${create(index)}\n`).join("");
 }
 
-function edit(
+function editFile(
   text: string,
   requests: readonly EditRequest[],
   budgetMax = PARSE_BUDGET_MAX,
@@ -86,21 +86,21 @@ describe("the parsing cost of editing a large file", () => {
       maxParses: 3,
     },
   ])("$name", ({ text, requests, maxParses }) => {
-    const { parsedChars, editedCount, text: after } = edit(text, requests);
+    const { parsedChars, editedCount, text: after } = editFile(text, requests);
     expect(editedCount).toBe(requests.length);
     expect(after.split("# why")).toHaveLength(text.split("# why").length);
     expect(Math.round(parsedChars / text.length)).toBeLessThanOrEqual(maxParses);
   });
 
   test("tries a value with a shared anchor only once", () => {
-    const { parsedChars, outcomes } = edit(ANCHORED, [[0, "a7", "y"]]);
+    const { parsedChars, outcomes } = editFile(ANCHORED, [[0, "a7", "y"]]);
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(["shared-anchor"]);
     expect(Math.round(parsedChars / ANCHORED.length)).toBe(2);
   });
 
   test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
     const maxChars = 20 * ANCHORED.length;
-    const { parsedChars, editedCount, outcomes } = edit(
+    const { parsedChars, editedCount, outcomes } = editFile(
       ANCHORED,
       times(100, (index) => [0, `b${index}`, index]),
       maxChars,

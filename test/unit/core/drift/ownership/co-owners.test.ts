@@ -107,7 +107,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       disowned: {},
     },
     {
-      what: "a map with an allowed manager's field is disowned, so that the field remains",
+      what: "Lockstep gives up ownership of a map with an allowed manager's field, so that the field remains",
       owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
       coOwner: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
       moves: [],

@@ -44,7 +44,7 @@ const WITH_SOURCE_LABELS = configMapManifest(
 );
 
 /** Summarizes the patch as `-removed key | remaining managers | resourceVersion`. */
-function brief(live: JsonObject): string {
+function summarizePatch(live: JsonObject): string {
   const patch = planObjectRelease({ live, managers: ["lockstep", "keel"], time: TIME });
   return patch
     .map(({ op, path, value }) => {
@@ -99,7 +99,7 @@ describe("planObjectRelease", () => {
       expected: 'lockstep-released Update | at "7"',
     },
   ])("plans the patch $expected", ({ live, expected }) => {
-    expect(brief(live)).toBe(expected);
+    expect(summarizePatch(live)).toBe(expected);
   });
 
   test("keeps other entries unchanged, and adds a marker that owns no existing field", () => {

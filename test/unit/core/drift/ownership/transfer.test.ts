@@ -41,7 +41,7 @@ const body: JsonObject = {
  * Returns `manager/Operation fields` for each entry of the patched list, and marks unchanged
  * entries.
  */
-function brief(plan: TransferPlan, before: JsonObject): readonly string[] {
+function formatEntries(plan: TransferPlan, before: JsonObject): readonly string[] {
   const rawEntries = readManagerEntries(before).entries.map((entry) => entry.raw);
   const list = plan.patch[0]?.value;
   const after = readManagerEntries({ metadata: { managedFields: list ?? [] } }).entries;
@@ -122,7 +122,7 @@ describe("planTransfer", () => {
     },
   ])("$what", ({ entries, moves, expected }) => {
     const live = withManagedFields(body, entries);
-    expect(brief(transfer(live, moves), live)).toEqual(expected);
+    expect(formatEntries(transfer(live, moves), live)).toEqual(expected);
   });
 
   test("is one patch guarded by the resourceVersion that was read", () => {
@@ -155,7 +155,7 @@ describe("planTransfer", () => {
   test("transfers a field that was written through scale", () => {
     const live = withManagedFields(body, [lockstepEntry, { ...editEntry, subresource: "scale" }]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
-    expect(brief(plan, live)).toEqual([
+    expect(formatEntries(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{".":{},"f:c":{}}}`,
     ]);
@@ -171,7 +171,7 @@ describe("planTransfer", () => {
     const moves = [{ entry, paths: fieldSet({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
     const input = { live, manager: "lockstep", apiVersion: "v1", moves };
     const plan = planTransfer({ ...input, byVersion });
-    expect(brief(plan, live)).toEqual([
+    expect(formatEntries(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{".":{},"f:a":{},"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
     ]);
@@ -179,7 +179,7 @@ describe("planTransfer", () => {
     expect(planTransfer(input).patch).toEqual([]);
   });
 
-  test("removes disowned paths from Lockstep's entry, even those that were just transferred", () => {
+  test("removes the paths that Lockstep gives up from its entry, even those that were just transferred", () => {
     const live = withManagedFields(body, [lockstepEntry, editEntry]);
     const moves = [
       {
@@ -190,7 +190,7 @@ describe("planTransfer", () => {
     // `releases` are the paths whose ownership Lockstep gives up.
     const releases = fieldSet({ "f:data": { ".": {}, "f:a": {} } });
     const input = { live, manager: "lockstep", apiVersion: "v1", moves, releases };
-    expect(brief(planTransfer(input), live)).toEqual([
+    expect(formatEntries(planTransfer(input), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
     ]);
@@ -218,13 +218,15 @@ describe("planTransfer", () => {
       ["peer/Apply", { "f:data": { "f:b": {} } }],
     ]);
     expect(plan.skipped.map(({ entry }) => entry.manager)).toEqual(["peer"]);
-    expect(brief(plan, live)[0]).toBe(`lockstep/Apply {"f:data":{"f:a":{},"f:c":{}}}`);
+    expect(formatEntries(plan, live)[0]).toBe(`lockstep/Apply {"f:data":{"f:a":{},"f:c":{}}}`);
   });
 
   test("does not change a subresource entry of the same manager", () => {
     const live = withManagedFields(body, [lockstepEntry, editEntry, statusEntry]);
     const plan = transfer(live, [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]]);
-    expect(brief(plan, live)[2]).toBe(`kubectl-edit/Update {"f:data":{"f:b":{}}} (unchanged)`);
+    expect(formatEntries(plan, live)[2]).toBe(
+      `kubectl-edit/Update {"f:data":{"f:b":{}}} (unchanged)`,
+    );
   });
 
   test("keeps unparsable entries, and does not create Lockstep's entry beside one", () => {
@@ -243,7 +245,7 @@ describe("planTransfer", () => {
     const claims = fieldSet({ "f:data": { "f:z": {} } });
     const input = { manager: "lockstep", apiVersion: "v1", moves: [], claims };
     const live = withManagedFields(body, [peerEntry]);
-    expect(brief(planTransfer({ ...input, live }), live)).toEqual([
+    expect(formatEntries(planTransfer({ ...input, live }), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:z":{}}}`,
       `peer/Apply {"f:data":{"f:b":{}}} (unchanged)`,
     ]);

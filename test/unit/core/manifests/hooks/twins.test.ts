@@ -23,12 +23,12 @@ function parse(path: string, ...items: readonly JsonObject[]): readonly ParsedMa
   return parsed.value.manifests;
 }
 
-function twin(data: JsonObject): JsonObject {
+function sameNameHook(data: JsonObject): JsonObject {
   return configMapManifest("env", data, { annotations: helmHook("pre-install") });
 }
 
 it.each([
-  ["two main objects beside a hook", [MAIN, MAIN, twin({})]],
+  ["two non-hook objects beside a hook", [MAIN, MAIN, sameNameHook({})]],
   ["two PreSync hooks", [hookJob("a", argoHook("PreSync")), hookJob("a", argoHook("PreSync"))]],
 ])("rejects %s with one name", (_, items) => {
   expect(JSON.stringify(assembleManifests(parse("all.json", ...items), OPTIONS))).toContain(
@@ -36,7 +36,7 @@ it.each([
   );
 });
 
-it("a main Job keeps its name, and the hook gets another", () => {
+it("a non-hook Job keeps its name, and a hook Job of that name is renamed", () => {
   const items = [hookJob("a", helmHook("pre-upgrade")), hookJob("a", {})];
   expect(assembleManifests(parse("all.json", ...items), OPTIONS)).toMatchObject({
     value: {
@@ -45,10 +45,10 @@ it("a main Job keeps its name, and the hook gets another", () => {
   });
 });
 
-it("an edit of a hook's file does not replace its twin in another file", () => {
-  const before = parse("hook.json", twin({}));
+it("an edit of a hook is not reassembled incrementally if another file has an object of the same name", () => {
+  const before = parse("hook.json", sameNameHook({}));
   const base = assembleManifests([...before, ...parse("main.json", MAIN)], OPTIONS);
   assert(base.ok);
-  const after = parse("hook.json", twin({ a: "b" }));
+  const after = parse("hook.json", sameNameHook({ a: "b" }));
   expect(reassemble(base.value, { before, after }, OPTIONS)).toBeUndefined();
 });

@@ -3,14 +3,14 @@ import { KnownSecrets } from "../../../../../src/core/manifests/inputs/known-sec
 import { SecretValues } from "../../../../../src/core/manifests/inputs/secret-values.ts";
 import { secret } from "../../../../support/plan/restart-fixture.ts";
 
-const known = new KnownSecrets();
-known.addSecret("shop", secret("own", { pin: "4711", user: "postgres", flag: "true" }));
-known.addSecret("billing", secret("other", { seven: "1234567", eight: "pässw0rd" }));
-known.addSecret("billing", {
+const knownSecrets = new KnownSecrets();
+knownSecrets.addSecret("shop", secret("own", { pin: "4711", user: "postgres", flag: "true" }));
+knownSecrets.addSecret("billing", secret("other", { seven: "1234567", eight: "pässw0rd" }));
+knownSecrets.addSecret("billing", {
   stringData: { url: "mysql://app:inside-a-url@db.svc.cluster.local" },
 });
-known.addValues("billing", new Set(["from/a/sops/file"]));
-const secrets = new SecretValues([], { known, stack: "shop" });
+knownSecrets.addValues("billing", new Set(["from/a/sops/file"]));
+const secrets = new SecretValues([], { known: knownSecrets, stack: "shop" });
 
 test.each([
   ["a short secret of this stack", "pin 4711", true],

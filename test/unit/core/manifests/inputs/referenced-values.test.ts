@@ -75,7 +75,7 @@ test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
   });
 });
 
-test("an integer is also a parameter, because Helm would read it from a file as a float", () => {
+test("an integer is also passed as a --set parameter, because Helm would read it from a file as a float", () => {
   expect(merge({}, { text: "123456789012345678", targetPath: String.raw`a\.b[0]` })).toMatchObject({
     value: { parameters: [{ name: String.raw`a\.b[0]`, value: "123456789012345678" }] },
   });

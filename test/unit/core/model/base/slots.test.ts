@@ -25,7 +25,7 @@ test("work starts in order of arrival when a slot is free, even after a failure"
   expect([await results[1], started.map(({ index }) => index)]).toEqual(["failed", [0, 1, 2]]);
 });
 
-test("slow work gives up its slot, up to the limit", async () => {
+test("slow work frees its slot for the next task, up to a limit on the total", async () => {
   const { clock, started } = startWork(5);
   await clock.advance(999);
   expect(started).toHaveLength(2);

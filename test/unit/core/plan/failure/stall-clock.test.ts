@@ -6,7 +6,7 @@ import {
 
 const PHASES = { S: "Stalled", D: "Stalled", a: "ApplyingChanges" } as const;
 
-/** One letter for each second: stalled, past its deadline, applying, or `-` for ready. */
+// One letter for each second: `S` stalled, `D` past its progress deadline, `a` applying, `-` ready.
 test.each<[string, number | undefined]>([
   ["S", 3],
   ["aaS", 5],
@@ -15,7 +15,7 @@ test.each<[string, number | undefined]>([
   ["SSaaS", 5],
   ["SS--S", 7],
   ["aaD", 2],
-])("with the phases %s, the stall counts at second %s", (history, expected) => {
+])("with the phases %s, the rollout counts as failed at second %s", (history, expected) => {
   let clock: StallClock | undefined;
   for (const [second, letter] of Array.from(history).entries()) {
     const cause = {

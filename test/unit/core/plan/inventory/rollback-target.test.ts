@@ -5,7 +5,10 @@ import {
 } from "../../../../../src/core/plan/inventory/rollback-target.ts";
 import type { RolloutRecord } from "../../../../../src/core/report/documents/rollout-record.ts";
 
-/** Newest first. `a1/x` has the inputs `x`, `a1!` failed, and `<a1` is a rollback. */
+/**
+ * Parses rollouts, newest first. `a1/x` is commit `a1` with the inputs `x`, `a1!` failed, and `<a1`
+ * is a rollback to `a1`.
+ */
 function recordsOf(history: string): RolloutRecord[] {
   return (history.match(/\S+/g) ?? []).map((word, at, words) => {
     const [commit = "", inputs] = word.replaceAll(/[<!]/g, "").split("/");
@@ -41,7 +44,7 @@ describe("the target of a rollback", () => {
     expect(choose(history)).toMatchObject({ kind: "chosen", rollback: { to } });
   });
 
-  it("has other content than a revert, unless children may differ", () => {
+  it("skips a rollout with the same content as the current one, if content is compared", () => {
     const contents = ["x", "y", "x", "z"];
     const records = recordsOf("d1 c1! b1 a1").map((each, at) => ({
       ...each,
@@ -74,7 +77,7 @@ describe("the target of a rollback", () => {
   });
 
   it.each(["f", "b1"])(
-    "--to %s is refused with the limit once older rollouts are dropped",
+    "--to %s is refused, and names the history limit, once older rollouts are dropped",
     (to) => {
       const records = recordsOf("c1 b1! a1 f1").slice(0, 3);
       expect(choose("", { records, to })).toMatchObject({
@@ -91,7 +94,7 @@ describe("the target of a rollback", () => {
     ["c1 b1! a1", { to: "b1" }, "not-rolled-out", "never finished rolling out b1"],
     ["b1 a1", { to: "b1" }, "current-commit", "already at b1"],
     ["<b1 c1/y b1", { current, to: "c1" }, "current-commit", "lockstep resume shop"],
-  ])("is refused for %j with %j", (history, request, code, text) => {
+  ])("is refused for the history %j with the request %j", (history, request, code, text) => {
     expect(choose(history, request)).toEqual({
       kind: "refused",
       code,

@@ -23,7 +23,7 @@ describe("fights in the state ConfigMap", () => {
     );
   });
 
-  test("keep the keys that release 3eaf4ae stores", () => {
+  test("keep the keys that earlier releases stored", () => {
     const fight = {
       managers: ["k9s"],
       count: 7,

@@ -180,7 +180,7 @@ test("a live mark that stops updates is named with its author", () => {
   ]);
 });
 
-test("a mark that Git has too sets the mode, regardless of its owner on the live object", () => {
+test("a mark that is in Git too sets the mode, regardless of its owner on the live object", () => {
   const metadata = { annotations: { [`${FLUX}/ssa`]: "IfNotPresent" } };
   const snapshot = { git: [settings("1", metadata)], live: [markedByHand(metadata)] };
   expect(planOf(snapshot).objects).toMatchObject([

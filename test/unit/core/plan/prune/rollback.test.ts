@@ -6,7 +6,7 @@ import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-const STAYS = manifest("ConfigMap/shop/stays");
+const UNCHANGED_CONFIG_MAP = manifest("ConfigMap/shop/stays");
 const CLAIM = manifest("PersistentVolumeClaim/shop/data");
 const DATABASE = manifest("StatefulSet.apps/shop/db", {
   spec: "{serviceName: peers, template: {spec: {volumes: [{name: a, configMap: {name: tuning}}]}}}",
@@ -16,19 +16,22 @@ const PASSWORD = manifest("Secret/shop/password");
 
 /** The plan for the objects that the bad commit added, with every kind allowed to be pruned. */
 function planOrphans(added: readonly Manifest[], overrides: Partial<Snapshot> = {}) {
-  const before = [STAYS, ...added];
+  const before = [UNCHANGED_CONFIG_MAP, ...added];
   const prune = { ...rulesOf().prune, unprotected: new Set(["PersistentVolumeClaim"]) };
   const live = before.map((each) => appliedAt(each));
-  const snapshot = snapshotOf({ git: [STAYS], before, live, rules: { prune } });
+  const snapshot = snapshotOf({ git: [UNCHANGED_CONFIG_MAP], before, live, rules: { prune } });
   return decide({ ...snapshot, isRollback: true, ...overrides }).plan.orphans;
 }
 
-function keptOf(added: readonly Manifest[], overrides: Partial<Snapshot> = {}): readonly string[] {
+function keptOrphanNames(
+  added: readonly Manifest[],
+  overrides: Partial<Snapshot> = {},
+): readonly string[] {
   const kept = planOrphans(added, overrides).filter(({ action }) => action === "keep");
   return kept.map(({ ref }) => ref.id.name).toSorted();
 }
 
-function stack(size: number): readonly Manifest[] {
+function claimAndUser(size: number): readonly Manifest[] {
   const volumes = "[{name: a, persistentVolumeClaim: {claimName: data}}]";
   return [
     manifest("PersistentVolumeClaim/shop/data", { spec: `{size: ${size}}` }),
@@ -44,11 +47,11 @@ function database(name: string): Manifest {
 }
 
 describe("a rollback", () => {
-  test("keeps data and what it needs, and prunes the rest", () => {
+  test("keeps objects with data and the objects that they need, and prunes the rest", () => {
     const needed = [manifest("ConfigMap/shop/tuning"), manifest("Service/shop/peers"), PASSWORD];
     const added = [CLAIM, DATABASE, ...needed, UNUSED];
-    expect(keptOf(added)).toEqual(["data", "db", "password", "peers", "tuning"]);
-    expect(keptOf(added, { isRollback: false })).toEqual([]);
+    expect(keptOrphanNames(added)).toEqual(["data", "db", "password", "peers", "tuning"]);
+    expect(keptOrphanNames(added, { isRollback: false })).toEqual([]);
   });
 
   test("does not suggest prune.allowKinds for a claim that it keeps anyway", () => {
@@ -64,14 +67,14 @@ describe("a rollback", () => {
   test("keeps an unknown custom resource only if it asks for storage", () => {
     const queue = manifest("Queue.example.com/shop/queue", { spec: "{node: {storage: 1Gi}}" });
     const route = manifest("Route.example.com/shop/route", { spec: "{host: a}" });
-    expect(keptOf([queue, route])).toEqual(["queue"]);
+    expect(keptOrphanNames([queue, route])).toEqual(["queue"]);
   });
 
-  test("keeps all of a removed child that has data, and nothing of another", () => {
+  test("keeps all objects of a removed child that has data, and none of a child without data", () => {
     const counts = { otherOrphans: 0, otherMembers: 0, unplanned: undefined };
     const family = { ...counts, confirmingStack: "shop", removal: { hold: undefined } };
-    expect(keptOf([CLAIM, UNUSED], { family })).toEqual(["data", "unused"]);
-    expect(keptOf([UNUSED], { family })).toEqual([]);
+    expect(keptOrphanNames([CLAIM, UNUSED], { family })).toEqual(["data", "unused"]);
+    expect(keptOrphanNames([UNUSED], { family })).toEqual([]);
   });
 
   test("asks for a command, not a trailer, above the prune limit", () => {
@@ -81,32 +84,35 @@ describe("a rollback", () => {
     );
   });
 
-  test("leaves a claim at its new size, and still returns its user", () => {
-    const live = stack(2).map((each) => appliedAt(each));
-    const snapshot = snapshotOf({ git: stack(1), before: stack(2), live });
+  test("leaves a claim at its new size, and still rolls back the workload that mounts it", () => {
+    const live = claimAndUser(2).map((each) => appliedAt(each));
+    const snapshot = snapshotOf({ git: claimAndUser(1), before: claimAndUser(2), live });
     const { objects } = decide({ ...snapshot, isRollback: true }).plan;
     expect(objects.map(({ action }) => action)).toEqual(["keep", "apply"]);
   });
 
-  test.each([true, false])("recreates no StatefulSet (rollback: %s)", (isRollback) => {
-    const snapshot = snapshotOf({
-      git: [database("a")],
-      before: [database("b")],
-      live: [appliedAt(database("b"))],
-      rules: { isPreflighted: true },
-    });
-    const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
-    const first = decide({ ...snapshot, isRollback }, { rejections }).plan;
-    expect(first.objects[0]?.step?.why).toBe(isRollback ? undefined : "recreate");
-    if (!isRollback) return;
-    const history = new Map(
-      first.objects.map((each) => [objectKey(each.ref.id), each.nextHistory]),
-    );
-    const next = decide({ ...snapshot, isRollback, history }, { rejections }).plan;
-    expect([first, next].map(({ objects }) => objects[0]?.error)).toEqual([undefined, undefined]);
-    expect(next.objects[0]?.action).toBe("keep");
-    expect(next.warnings).toMatchObject([{ what: expect.stringContaining("immutable") }]);
-  });
+  test.each([true, false])(
+    "recreates no StatefulSet, unlike a normal change (rollback: %s)",
+    (isRollback) => {
+      const snapshot = snapshotOf({
+        git: [database("a")],
+        before: [database("b")],
+        live: [appliedAt(database("b"))],
+        rules: { isPreflighted: true },
+      });
+      const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
+      const first = decide({ ...snapshot, isRollback }, { rejections }).plan;
+      expect(first.objects[0]?.step?.why).toBe(isRollback ? undefined : "recreate");
+      if (!isRollback) return;
+      const history = new Map(
+        first.objects.map((each) => [objectKey(each.ref.id), each.nextHistory]),
+      );
+      const next = decide({ ...snapshot, isRollback, history }, { rejections }).plan;
+      expect([first, next].map(({ objects }) => objects[0]?.error)).toEqual([undefined, undefined]);
+      expect(next.objects[0]?.action).toBe("keep");
+      expect(next.warnings).toMatchObject([{ what: expect.stringContaining("immutable") }]);
+    },
+  );
 
   const DELETE = "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}";
   const ELASTIC = "Elasticsearch.elasticsearch.k8s.elastic.co";
@@ -120,7 +126,7 @@ describe("a rollback", () => {
     ["Cluster.postgresql.cnpg.io", "instances: 3", "instances: 2", "keep"],
     ["Cluster.postgresql.cnpg.io", "instances: 3, a: 2", "instances: 3, a: 1", "apply"],
     [ELASTIC, "nodeSets: [{name: b, count: 1}]", "nodeSets: [{name: a, count: 1}]", "keep"],
-  ])("of a %s from {%s} to {%s} is a %s", (kind, bad, good, action) => {
+  ])("of a %s from {%s} to {%s} has the action %s", (kind, bad, good, action) => {
     const [before, after] = [bad, good].map((spec) =>
       manifest(`${kind}/shop/db`, { spec: `{${spec}}` }),
     );
@@ -130,7 +136,7 @@ describe("a rollback", () => {
     expect(warnings.some(({ what }) => what.includes("scaling down"))).toBe(action === "keep");
   });
 
-  test("keeps what a kept object needs", () => {
+  test("keeps an orphan that an object still uses because it is not rolled back", () => {
     const volumes = "template: {spec: {volumes: [{name: a, configMap: {name: unused}}]}}";
     const before = [
       manifest("StatefulSet.apps/shop/db", { spec: `{replicas: 2, ${DELETE}, ${volumes}}` }),

@@ -28,7 +28,7 @@ const STALLED = {
   conditions: [{ type: "Progressing", status: "False", reason: "ProgressDeadlineExceeded" }],
 };
 
-type Stack = (version: string) => readonly Manifest[];
+type StackAtVersion = (version: string) => readonly Manifest[];
 
 function app(name: string, version: string, options: ManifestOptions = {}): Manifest {
   const spec = `{selector: {matchLabels: {a: b}}, template: {spec: {containers: [{name: main, image: "${name}:${version}"}]}}}`;
@@ -64,7 +64,7 @@ function ownedBy(uid: string, kind: string): JsonObject {
   };
 }
 
-function observed(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
+function liveWithStatus(each: Manifest, revision: string, status: JsonObject = READY): JsonObject {
   return withStatus(appliedAt(each, revision), { observedGeneration: 1, ...status });
 }
 
@@ -73,7 +73,7 @@ function observed(each: Manifest, revision: string, status: JsonObject = READY):
  * rolling out in the pass after its write, and then gets its status of `end`, by default ready.
  */
 function rollBack(
-  stack: Stack,
+  stack: StackAtVersion,
   {
     isRollback = true,
     start = {},
@@ -86,7 +86,7 @@ function rollBack(
 ): string {
   const [git, before] = [stack("1.0.0"), stack("2.0.0")];
   const live = new Map(
-    before.map((each) => [objectKey(each.id), observed(each, OLD, start[each.id.name])]),
+    before.map((each) => [objectKey(each.id), liveWithStatus(each, OLD, start[each.id.name])]),
   );
   const [planner, base, passes] = [checkedPlanner(), snapshotOf({ git }), new Array<string>()];
   let history: Snapshot["history"] = new Map();
@@ -103,18 +103,20 @@ function rollBack(
     const input = { ...current, rollouts, memos: base.memos, isRollback };
     const { plan, snapshot } = decide(input, {}, planner);
     history = historyAfterPass(plan, new Map(), snapshot);
-    for (const each of written) live.set(keyOf(each.body), observed(each, NEW, end[each.id.name]));
+    for (const each of written) {
+      live.set(keyOf(each.body), liveWithStatus(each, NEW, end[each.id.name]));
+    }
     const steps = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
     written = git.filter(({ id }) => steps.includes(objectKey(id)));
     for (const each of written) {
-      live.set(keyOf(each.body), observed(each, NEW, { observedGeneration: 0 }));
+      live.set(keyOf(each.body), liveWithStatus(each, NEW, { observedGeneration: 0 }));
     }
     passes.push(written.map(({ id }) => id.name).join("+") || ".");
   }
   return passes.join(" ").replace(/( \.)+$/, "");
 }
 
-function tiers(v: string): readonly Manifest[] {
+function threeTiers(v: string): readonly Manifest[] {
   return [app("db", v), app("api", v, after("db")), app("web", v, after("api"))];
 }
 
@@ -123,24 +125,24 @@ function withUnchangedApi(v: string): readonly Manifest[] {
 }
 
 describe("a rollback", () => {
-  test("returns dependents first, each after the one before has rolled out", () => {
-    expect(rollBack(tiers)).toBe("web . api . db");
-    expect(rollBack(tiers, { isRollback: false })).toBe("db . api . web");
+  test("rolls back dependents first, each after the previous one has rolled out", () => {
+    expect(rollBack(threeTiers)).toBe("web . api . db");
+    expect(rollBack(threeTiers, { isRollback: false })).toBe("db . api . web");
   });
 
-  test.each<[string, Stack, string]>([
+  test.each<[string, StackAtVersion, string]>([
     [
-      "mixes with lockstep gates",
+      "keeps that order with lockstep gates",
       (v) => [app("db", v), app("api", v, after("db@lockstep")), app("web", v, after("api"))],
       "web . api . db",
     ],
     [
-      "reverses a lockstep gate that the versions do not decide",
+      "reverses a lockstep gate if the dependent's version does not change",
       (v) => [app("api", v), app("web", "1.0.0", { ...after("api@lockstep"), labels: { v } })],
       "web . api",
     ],
     [
-      "reverses sync waves across one without a workload",
+      "reverses sync waves, even across a wave without a workload",
       (v) => [
         app("db", v, wave(0)),
         manifest("ConfigMap/shop/settings", { ...wave(1), extraFields: `data: {v: "${v}"}` }),
@@ -175,18 +177,18 @@ describe("a rollback", () => {
   });
 
   test("waits for a dependent that stalled on the bad commit", () => {
-    expect(rollBack(tiers, { start: { web: STALLED } })).toBe("web . api . db");
+    expect(rollBack(threeTiers, { start: { web: STALLED } })).toBe("web . api . db");
   });
 
-  test("goes on when a dependent stalls on its way back", () => {
-    expect(rollBack(tiers, { end: { web: STALLED } })).toBe("web . api . db");
+  test("continues if a dependent stalls during the rollback", () => {
+    expect(rollBack(threeTiers, { end: { web: STALLED } })).toBe("web . api . db");
   });
 
-  test("returns a stalled target first", () => {
-    expect(rollBack((v) => tiers(v).slice(0, 2), { start: { db: STALLED } })).toBe("db . api");
+  test("rolls back a stalled target first", () => {
+    expect(rollBack((v) => threeTiers(v).slice(0, 2), { start: { db: STALLED } })).toBe("db . api");
   });
 
-  test("stops waiting for a dependent that is held by something that the target broke", () => {
+  test("does not wait for a dependent that is held by a stalled object between it and the target", () => {
     expect(rollBack(withUnchangedApi, { start: { api: STALLED } })).toBe(". db");
   });
 });

@@ -153,7 +153,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ]);
   });
 
-  test("an order from an annotation holds an exemption unless the webhook rejects its target", () => {
+  test("an exemption that an annotation orders after the backend waits, unless the webhook rejects the backend's write", () => {
     const scenario = { before: [configuration([""])], after: [configuration([EXEMPT], BACKEND)] };
     expect(isWebhookApplied(planOf(scenario))).toBe(false);
     expect(isWebhookApplied(planOf({ ...scenario, rejected: backend("2") }))).toBe(true);

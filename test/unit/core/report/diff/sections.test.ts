@@ -1,7 +1,10 @@
 import { expect, test } from "vitest";
 import { joinSections } from "../../../../../src/core/report/diff/sections.ts";
 
-/** The lengths that sections of these lengths are cut to in 60,000 characters, and the notice. */
+/**
+ * Fits sections of these lengths into 60,000 characters. Returns their final lengths, and any
+ * truncation notice.
+ */
 function fit(lengths: readonly number[]): readonly (number | string)[] {
   const sections = lengths.map((length) => (max: number) => "x".repeat(Math.min(length, max)));
   const text = joinSections(sections, 60_000);

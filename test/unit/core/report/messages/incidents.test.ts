@@ -43,7 +43,7 @@ function parentOf(own: Partial<StackStatus>, ...children: readonly StackStatus[]
 }
 
 const rolledBack = shop({ rollback: ROLLBACK, tip: BAD });
-const waiting = shop({ window: WINDOW, tip: FIX });
+const waitingForWindow = shop({ window: WINDOW, tip: FIX });
 const blockers = [blockerStatus("Stack/db", { reason: "WaitingForWindow" })];
 const dependent = shop({
   objects: [objectStatus(WEB, { phase: "DelayingChanges", blockers })],
@@ -78,7 +78,11 @@ test.each<readonly [StackStatus, string, string]>([
     "on-hold",
     "rolled back to earlier inputs of 1a2b3c4",
   ],
-  [{ ...waiting, rollback: ROLLBACK }, "on-hold", `rolled back to 1a2b3c4 from badbadb; ${WAITS}`],
+  [
+    { ...waitingForWindow, rollback: ROLLBACK },
+    "on-hold",
+    `rolled back to 1a2b3c4 from badbadb; ${WAITS}`,
+  ],
   [
     dependent,
     "on-hold",
@@ -89,13 +93,17 @@ test.each<readonly [StackStatus, string, string]>([
     "on-hold",
     `on hold at 1a2b3c4; ${WAITS.replace("f1f1f1f", "a change from stack apps")}`,
   ],
-  [waiting, "on-hold", `on hold at 1a2b3c4; ${WAITS}`],
+  [waitingForWindow, "on-hold", `on hold at 1a2b3c4; ${WAITS}`],
   [
-    { ...waiting, objects: [rolling] },
+    { ...waitingForWindow, objects: [rolling] },
     "progressing",
     `1a2b3c4 is rolling out, 0 of 1 object ready; ${WAITS}`,
   ],
-  [{ ...waiting, revision: "", objects: [] }, "on-hold", `no active revision yet; ${WAITS}`],
+  [
+    { ...waitingForWindow, revision: "", objects: [] },
+    "on-hold",
+    `no active revision yet; ${WAITS}`,
+  ],
   [
     shop({ window: { ...WINDOW, opensAt: "" } }),
     "on-hold",
@@ -112,7 +120,7 @@ test.each<readonly [StackStatus, string, string]>([
     "out of sync at 1a2b3c4 with 1 unresolved difference; 1 hot-fix live",
   ],
   [
-    parentOf({}, waiting, rolledBack, shop({ inSync: true })),
+    parentOf({}, waitingForWindow, rolledBack, shop({ inSync: true })),
     "waiting",
     "out of sync at 1a2b3c4, 1 of 3 children in sync, 1 rolled back, 1 waiting for a window",
   ],
@@ -128,13 +136,13 @@ test.each<readonly [StackStatus, string, string]>([
 });
 
 test("a parent is on hold only while no child fails, and lists failing children first", () => {
-  expect(findHold(parentOf({}, parentOf({}, waiting)))).toBe("window");
-  const parent = parentOf({}, waiting, shop({ objects: [stalled] }));
+  expect(findHold(parentOf({}, parentOf({}, waitingForWindow)))).toBe("window");
+  const parent = parentOf({}, waitingForWindow, shop({ objects: [stalled] }));
   expect(findHold(parent)).toBeUndefined();
   expect(parent.children?.notInSync.map(({ name }) => name)).toEqual(["child-1", "child-0"]);
 });
 
-test("the notes say why, until when, and what to do", () => {
+test("the notes of a rollback, a window and a hot-fix say why, until when, and what to do", () => {
   const status = shop({
     rollback: { ...ROLLBACK, inheritedFrom: "apps" },
     window: WINDOW,
@@ -161,7 +169,7 @@ describe("commit statuses", () => {
   test.each<readonly [string, StackStatus, readonly string[]]>([
     [
       "a commit that waits for a window is pending",
-      waiting,
+      waitingForWindow,
       ["1a2b success rolled out 1a2b3c4", `f1f1 pending ${WAITS}`],
     ],
     [
@@ -175,7 +183,7 @@ describe("commit statuses", () => {
     ],
     [
       "a child's window keeps the commit pending",
-      parentOf({}, waiting),
+      parentOf({}, waitingForWindow),
       ["1a2b pending 1 of 1 children not in sync, 1 waiting for a window: child-0"],
     ],
     [
@@ -189,8 +197,8 @@ describe("commit statuses", () => {
       [expect.stringMatching(/^1a2b pending .* its change waits for a deployment window$/)],
     ],
     [
-      "and so is that of its parent",
-      parentOf({}, waiting, dependent),
+      "the commit of that dependent's parent is pending too",
+      parentOf({}, waitingForWindow, dependent),
       [expect.stringMatching(/^1a2b pending .*, 2 waiting for a window/)],
     ],
   ])("%s", (_, status, expected) => {

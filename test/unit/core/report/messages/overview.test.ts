@@ -69,7 +69,12 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     "failing",
     /^a.yaml:1:1/,
   ],
-  ["cut off", { objects: [stalled], refusals: [outage] }, "failing", /^no route \(unreachable\)/],
+  [
+    "cut off from the cluster",
+    { objects: [stalled], refusals: [outage] },
+    "failing",
+    /^no route \(unreachable\)/,
+  ],
   ["not enforced", { objects: [stalled], notEnforcing: { lastSeenAt: "" } }, "failing", /^$/],
   [
     "drifted",
@@ -104,7 +109,12 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     /web: .* changed/,
   ],
   ["suspended", { objects: [stalled], suspended }, "paused", /^$/],
-  ["suspended and cut off", { suspended, refusals: [outage] }, "failing", /^no route/],
+  [
+    "suspended and cut off from the cluster",
+    { suspended, refusals: [outage] },
+    "failing",
+    /^no route/,
+  ],
   ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
   ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{399}…$/],
 ])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {

@@ -45,8 +45,11 @@ function viewOf(status, minute = 0) {
   return { status: { ...BASE, ...status }, rollouts: [], failingAncestorServices: [], nowMs };
 }
 
-/** The changes of each status, one a minute. The deadline is two minutes. */
-function play(statuses, { restarts = false } = {}) {
+/**
+ * Returns the state changes that each status causes, at one status a minute. The progress deadline
+ * is two minutes.
+ */
+function changesOfEach(statuses, { restarts = false } = {}) {
   let changes = open();
   return statuses.map((status, minute) => {
     const result = changes.next(viewOf(status, minute), status.drift ?? []);
@@ -79,7 +82,7 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
       ["stalled", "", "", "", "stalled"],
     ],
     [
-      "or when a fix stalls too",
+      "a stalled event is repeated when a fix stalls too",
       [STALLED, { objects: [{ ...object("web", "Stalled"), appliedRevision: "b" }] }],
       ["stalled", "stalled"],
     ],
@@ -98,7 +101,7 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
       [{ drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }, { ...FIGHT, drift: [EDIT] }],
       ["drift", "fight", ""],
     ],
-    ["ignored drift causes none", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
+    ["ignored drift causes no event", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
     [
       "a field that keeps changing without a revert is one drift",
       ["observed", "open", "failed", "reverted", "reverted"].map((action) => ({
@@ -112,12 +115,12 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
       ["rolled-out", "rollback", "", "resumed rolled-out"],
     ],
     [
-      "an ancestor's rollback is not",
+      "an inherited rollback causes no event",
       [{ rollback: { ...ROLLBACK.rollback, inheritedFrom: "prod" } }, { tip: "b" }],
       ["", ""],
     ],
     [
-      "a held rollback is an outage, which its end resolves",
+      "a held rollback causes a blocked event, and a recovered event once it completes",
       [...[1, 2, 3].map(() => ({ ...ROLLBACK, objects: [HELD] })), ROLLBACK],
       ["rollback", "", "blocked", "recovered"],
     ],
@@ -132,7 +135,7 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
       ["hotfix", "", "hotfix-ended", ""],
     ],
   ])("%s", (_, statuses, expected) => {
-    expect(eventsOf(play(statuses, { restarts }))).toEqual(expected);
+    expect(eventsOf(changesOfEach(statuses, { restarts }))).toEqual(expected);
   });
 });
 
@@ -153,16 +156,18 @@ test.each([
   ["a finished rollback", ROLLBACK, false],
   ["a forge error", error("forge"), false],
   ["an error of the report branch", error("reports"), false],
-])("whether %s is an outage", (_, status, isOutage) => {
-  const events = eventsOf(play([status, status, status, status]));
+])("decides whether %s causes a blocked event", (_, status, isOutage) => {
+  const events = eventsOf(changesOfEach([status, status, status, status]));
   expect(events.slice(1)).toEqual(["", isOutage ? "blocked" : "", ""]);
 });
 
-test("a stall counts from the rollout's last progress, and an error does not", () => {
-  expect(eventsOf(play([ROLLING, ROLLING, STALLED])).at(-1)).toBe("stalled blocked=stalled");
-  expect(eventsOf(play([ROLLING, ROLLING, { ...ROLLING, ...error("repository") }])).at(-1)).toBe(
-    "",
+test("the deadline for a blocked event counts from the rollout's last progress for a stall, but not for an error", () => {
+  expect(eventsOf(changesOfEach([ROLLING, ROLLING, STALLED])).at(-1)).toBe(
+    "stalled blocked=stalled",
   );
+  expect(
+    eventsOf(changesOfEach([ROLLING, ROLLING, { ...ROLLING, ...error("repository") }])).at(-1),
+  ).toBe("");
 });
 
 test.each([SYNCED, INVALID, FIGHT, STALLED, ROLLBACK, { hotfixes: [HOTFIX] }, error("repository")])(
@@ -180,7 +185,7 @@ test.each([
   ["closed", "pull request was closed"],
 ])("the end of a hot-fix says why: %s", (why, words) => {
   const endedHotfixes = [{ ...HOTFIX, why, pullRequest: { url: "https://git.example/1" } }];
-  expect(play([{ hotfixes: [HOTFIX] }, { endedHotfixes }])[1]).toMatchObject([
+  expect(changesOfEach([{ hotfixes: [HOTFIX] }, { endedHotfixes }])[1]).toMatchObject([
     {
       summary: expect.stringContaining(words),
       details: ["db: INC-43"],
@@ -190,7 +195,7 @@ test.each([
 });
 
 test.each(["{", "[]", '{"outbox":[{"event":"nope"}]}'])(
-  "the edited state %s is ignored",
+  "the malformed stored state %s is ignored",
   (text) => {
     expect(parseNotified(text)).toBeUndefined();
   },
@@ -202,7 +207,7 @@ test("details are limited, and hold no values or control characters", () => {
     manager: "a\nb",
     path: `/${"x".repeat(400 + index)}`,
   }));
-  const details = limitDetails(play([{ drift: [EDIT, ...drift] }])[0][0].details);
+  const details = limitDetails(changesOfEach([{ drift: [EDIT, ...drift] }])[0][0].details);
   expect([details[0], details[1].length, details[10]]).toEqual([
     "web: m changed a (reverted)",
     300,

@@ -35,14 +35,17 @@ test.each<[what: string, isRoutine: boolean, after: JsonObject, before?: JsonObj
   ["a new label", false, database(HEARTBEAT, { labels: { a: "b" } })],
   ["a new object of that name", false, database(HEARTBEAT, { uid: "2" })],
   ["lost ownership", false, database(HEARTBEAT, { managedFields: [STATUS_WRITE] })],
-])("%s is routine: %s", (_, isRoutine, after, before = database(READY)) => {
-  const rollout: RolloutStatus = {
-    object: before,
-    pods: [],
-    replicaSets: [],
-    facts: { hasStatusSubresource: true, declaresObservedGeneration: false },
-    readAtMs: 0,
-    freshness: "cache",
-  };
-  expect(isRoutineStatusUpdate(rollout, after, new Map(), new Memos())).toBe(isRoutine);
-});
+])(
+  "an update with %s is a routine status update: %s",
+  (_, isRoutine, after, before = database(READY)) => {
+    const rollout: RolloutStatus = {
+      object: before,
+      pods: [],
+      replicaSets: [],
+      facts: { hasStatusSubresource: true, declaresObservedGeneration: false },
+      readAtMs: 0,
+      freshness: "cache",
+    };
+    expect(isRoutineStatusUpdate(rollout, after, new Map(), new Memos())).toBe(isRoutine);
+  },
+);

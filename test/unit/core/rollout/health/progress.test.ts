@@ -73,9 +73,12 @@ describe("fingerprintProgress", () => {
       kibana("{failed: 2}"),
       "unchanged",
     ],
-  ])("the progress fingerprint when %s", (_name, ...[before, after, expected]) => {
-    const options = { paths: new Map(), trust: "status" } as const;
-    const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
-    expect(isSame ? "unchanged" : "changed").toBe(expected);
-  });
+  ])(
+    "the progress fingerprint changes only on progress: %s",
+    (_name, ...[before, after, expected]) => {
+      const options = { paths: new Map(), trust: "status" } as const;
+      const isSame = fingerprintProgress(before, options) === fingerprintProgress(after, options);
+      expect(isSame ? "unchanged" : "changed").toBe(expected);
+    },
+  );
 });

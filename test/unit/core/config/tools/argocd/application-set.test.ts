@@ -35,24 +35,24 @@ async function generate(spec: JsonObject, cluster?: ClusterMetadata) {
   );
 }
 
-/** Fills in a text for each set of parameters. */
-async function fill(generator: JsonObject, text: string, cluster?: ClusterMetadata) {
+/** Renders the template `text` once for each set of parameters that the generator produces. */
+async function renderForEachSet(generator: JsonObject, text: string, cluster?: ClusterMetadata) {
   const template = { metadata: { name: "a" }, spec: { project: text } };
   const { applications } = await generate({ generators: [generator], template }, cluster);
   return applications.map((each) => textAt(each, "spec", "project"));
 }
 
-function files(path: string, keys: JsonObject = {}): JsonObject {
+function filesGenerator(path: string, keys: JsonObject = {}): JsonObject {
   return git({ files: [{ path }], ...keys });
 }
 
-function range(key: string, length: number): JsonObject {
+function rangeGenerator(key: string, length: number): JsonObject {
   return list(...Array.from({ length }, (_, index) => ({ [key]: String(index) })));
 }
 
-const AB = list({ x: "a" }, { x: "b" });
+const LIST_OF_A_AND_B = list({ x: "a" }, { x: "b" });
 
-describe("generators", () => {
+describe("ApplicationSet generators", () => {
   test.each<[string, JsonObject, string, string[]]>([
     [
       "folders, without hidden ones",
@@ -61,7 +61,7 @@ describe("generators", () => {
       ["apps/My_Db My_Db my-db", "apps/web web web"],
     ],
     ["folders at one depth only", folders("*/**/e?"), "{{path}}", ["apps/web/eu"]],
-    ["folders by a class", folders("apps/[^a-z]*"), "{{path}}", ["apps/My_Db"]],
+    ["folders that match a character class", folders("apps/[^a-z]*"), "{{path}}", ["apps/My_Db"]],
     [
       "an exclusion before its pattern",
       git({ directories: [{ path: "apps/web", exclude: true }, { path: "apps/*" }] }),
@@ -76,26 +76,26 @@ describe("generators", () => {
     ],
     [
       "files, where * matches slashes",
-      files("apps/*/config.json"),
+      filesGenerator("apps/*/config.json"),
       "{{path}} {{port}}",
       ["apps/web 80", "apps/web/eu 81", "apps/web/eu 82"],
     ],
     [
       "files, where ** needs its slashes",
-      files("apps/web/**/config.json"),
+      filesGenerator("apps/web/**/config.json"),
       "{{port}}",
       ["81", "82"],
     ],
     [
       "the files of a folder",
-      files("./apps/My_Db"),
+      filesGenerator("./apps/My_Db"),
       "{{path.filename}} {{tls}}",
       ["config.yaml true"],
     ],
-    ["an empty file", files("apps/.hidden/*"), "{{path.basename}}", [".hidden"]],
+    ["an empty file", filesGenerator("apps/.hidden/*"), "{{path.basename}}", [".hidden"]],
     [
       "nested values as Go prints them",
-      files("apps/web/config.json"),
+      filesGenerator("apps/web/config.json"),
       "{{db.hosts.1}} {{big}} {{none}}",
       ["b 1e+06 <nil>"],
     ],
@@ -113,11 +113,19 @@ describe("generators", () => {
     ],
     [
       "a post-selector",
-      { ...AB, selector: { matchExpressions: [{ key: "x", operator: "NotIn", values: ["a"] }] } },
+      {
+        ...LIST_OF_A_AND_B,
+        selector: { matchExpressions: [{ key: "x", operator: "NotIn", values: ["a"] }] },
+      },
       "{{x}}",
       ["b"],
     ],
-    ["a matrix", matrix(AB, list({ y: "1" }, { y: "2" })), "{{x}}{{y}}", ["a1", "a2", "b1", "b2"]],
+    [
+      "a matrix",
+      matrix(LIST_OF_A_AND_B, list({ y: "1" }, { y: "2" })),
+      "{{x}}{{y}}",
+      ["a1", "a2", "b1", "b2"],
+    ],
     [
       "a matrix that passes parameters on",
       matrix(
@@ -131,7 +139,7 @@ describe("generators", () => {
       "a nested matrix with a selector",
       matrix(
         list({ z: "z" }),
-        matrix({ ...AB, selector: { matchLabels: { x: "b" } } }, list({ y: "{{z}}" })),
+        matrix({ ...LIST_OF_A_AND_B, selector: { matchLabels: { x: "b" } } }, list({ y: "{{z}}" })),
       ),
       "{{x}}{{y}}",
       ["bz"],
@@ -154,49 +162,60 @@ describe("generators", () => {
       ["in-cluster https://kubernetes.default.svc"],
     ],
   ])("yield %s", async (_, generator, text, expected) => {
-    expect(await fill(generator, text)).toEqual(expected);
+    expect(await renderForEachSet(generator, text)).toEqual(expected);
   });
 
   test.each<[JsonObject, string]>([
     [{}, "has 0 generators"],
-    [{ ...AB, clusters: {} }, "has 2 generators"],
+    [{ ...LIST_OF_A_AND_B, clusters: {} }, "has 2 generators"],
     [{ scmProvider: {} }, "the generator scmProvider is not supported"],
     [git({}), "selects nothing"],
     [folders("apps/*", { revision: "other" }), "another repository or revision"],
     [folders("apps/[a"), 'the path "apps/[a" is invalid'],
-    [files("bad/text.yaml"), "bad/text.yaml holds no parameters"],
-    [files("bad/syntax.yaml"), "bad/syntax.yaml is invalid in line 1"],
+    [filesGenerator("bad/text.yaml"), "bad/text.yaml holds no parameters"],
+    [filesGenerator("bad/syntax.yaml"), "bad/syntax.yaml is invalid in line 1"],
     [list({ x: 1 }), "list.elements.x is invalid"],
     [
-      { ...AB, selector: { matchExpressions: [{ key: "x", operator: "in", values: ["a"] }] } },
+      {
+        ...LIST_OF_A_AND_B,
+        selector: { matchExpressions: [{ key: "x", operator: "in", values: ["a"] }] },
+      },
       "operator is invalid",
     ],
-    [{ ...AB, selector: { matchExpressions: [{ key: "x", operator: "In" }] } }, "need values"],
-    [matrix(AB), "matrix.generators is invalid"],
-    [matrix(AB, AB), "give x different values"],
-    [matrix(AB, matrix(AB, matrix(AB, AB))), "nested too deeply"],
-    [merge([], AB, AB), "merge.mergeKeys is invalid"],
-    [merge(["y"], AB, AB), "yields the same y twice"],
-  ])("refuse %j", async (generator, message) => {
-    await expect(fill(generator, "")).rejects.toThrow(message);
+    [
+      { ...LIST_OF_A_AND_B, selector: { matchExpressions: [{ key: "x", operator: "In" }] } },
+      "need values",
+    ],
+    [matrix(LIST_OF_A_AND_B), "matrix.generators is invalid"],
+    [matrix(LIST_OF_A_AND_B, LIST_OF_A_AND_B), "give x different values"],
+    [
+      matrix(LIST_OF_A_AND_B, matrix(LIST_OF_A_AND_B, matrix(LIST_OF_A_AND_B, LIST_OF_A_AND_B))),
+      "nested too deeply",
+    ],
+    [merge([], LIST_OF_A_AND_B, LIST_OF_A_AND_B), "merge.mergeKeys is invalid"],
+    [merge(["y"], LIST_OF_A_AND_B, LIST_OF_A_AND_B), "yields the same y twice"],
+  ])("reject %j", async (generator, message) => {
+    await expect(renderForEachSet(generator, "")).rejects.toThrow(message);
   });
 
-  test("are limited in what they yield", async () => {
-    expect(await fill(range("x", 2_000), "")).toHaveLength(2_000);
-    await expect(fill(range("x", 2_001), "")).rejects.toThrow("more than 2000 Applications");
-    await expect(fill(matrix(range("x", 150), range("y", 150)), "")).rejects.toThrow(
-      "more than 20000 sets",
+  test("have a limit on the Applications and parameter sets that they produce", async () => {
+    expect(await renderForEachSet(rangeGenerator("x", 2_000), "")).toHaveLength(2_000);
+    await expect(renderForEachSet(rangeGenerator("x", 2_001), "")).rejects.toThrow(
+      "more than 2000 Applications",
     );
+    await expect(
+      renderForEachSet(matrix(rangeGenerator("x", 150), rangeGenerator("y", 150)), ""),
+    ).rejects.toThrow("more than 20000 sets");
   });
 
   test("select this cluster only by its configured labels", async () => {
     const generator = { clusters: { selector: { matchLabels: { env: "prod" } } } };
     const text = "{{metadata.labels.env}} {{metadata.annotations.a/b.c}}";
     const annotations = { "a/b.c": "x" };
-    expect(await fill(generator, text, { labels: { env: "prod" }, annotations })).toEqual([
-      "prod x",
-    ]);
-    expect(await fill(generator, text, { labels: { env: "dev" } })).toEqual([]);
+    expect(
+      await renderForEachSet(generator, text, { labels: { env: "prod" }, annotations }),
+    ).toEqual(["prod x"]);
+    expect(await renderForEachSet(generator, text, { labels: { env: "dev" } })).toEqual([]);
     const unlabelled = {
       clusters: { selector: { matchExpressions: [{ key: "env", operator: "DoesNotExist" }] } },
     };
@@ -206,8 +225,8 @@ describe("generators", () => {
     });
   });
 
-  test("depend on the folders above their wildcards", async () => {
-    const generators = [folders("apps/w*/eu"), files("new/a.yaml"), AB];
+  test("report the folders above their wildcards as the paths that they read", async () => {
+    const generators = [folders("apps/w*/eu"), filesGenerator("new/a.yaml"), LIST_OF_A_AND_B];
     expect((await generate({ generators })).footprint).toEqual(["apps", "new/a.yaml"]);
   });
 });

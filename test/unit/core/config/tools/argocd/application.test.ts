@@ -9,10 +9,10 @@ import {
 import { live } from "../../../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
-const WEB = { "web/a.yaml": configMapText("a", "1") };
+const WEB_FILES = { "web/a.yaml": configMapText("a", "1") };
 const FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
 
-function annotated(key: string, value: string) {
+function argoAnnotation(key: string, value: string) {
   return { annotations: { [`argocd.argoproj.io/${key}`]: value } };
 }
 
@@ -31,11 +31,11 @@ function webWithLabel(level: string, name = "web"): string {
 
 function inWave(name: string, wave: string, spec = {}) {
   return {
-    [`clusters/prod/${name}.yaml`]: application(name, spec, annotated("sync-wave", wave)),
+    [`clusters/prod/${name}.yaml`]: application(name, spec, argoAnnotation("sync-wave", wave)),
   };
 }
 
-function labelled(kind: string, name: string, labels = {}): string {
+function argoInstallationObject(kind: string, name: string, labels = {}): string {
   const metadata = { name, labels: { "app.kubernetes.io/part-of": "argocd", ...labels } };
   return JSON.stringify({ apiVersion: "v1", kind, metadata });
 }
@@ -44,24 +44,27 @@ test("an app of apps runs to any depth, and no Application is applied", async ()
   const agent = await runArgoParent({
     "clusters/prod/team.yaml": application("team"),
     "team/web.yaml": application("web"),
-    ...WEB,
+    ...WEB_FILES,
   });
   expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "team"]);
   expect(agent.values()).toEqual({ a: "1" });
   expect(agent.has("Application.argoproj.io/argocd/web")).toBe(false);
 });
 
-test("cluster.name is this cluster", async () => {
+test("a destination named like cluster.name means this cluster", async () => {
   const agent = await runArgoParent({
     "clusters/prod/team.yaml": application("team"),
     "team/web.yaml": application("web", { destination: { name: "demo", namespace: "shop" } }),
-    ...WEB,
+    ...WEB_FILES,
   });
   expect(agent.values()).toEqual({ a: "1" });
 });
 
 test("an Application for another cluster is left out", async () => {
-  const agent = await runApplication({ destination: { server: "https://other.example" } }, WEB);
+  const agent = await runApplication(
+    { destination: { server: "https://other.example" } },
+    WEB_FILES,
+  );
   expect(agent.configOf("web")).toBeUndefined();
   expect(agent.registry.children.tree.children.get("prod")?.leftOut).toMatchObject([
     { reason: "its destination is the cluster https://other.example" },
@@ -74,15 +77,18 @@ test.each([
   [{ automated: {} }, { selfHeal: false }, false],
   [AUTOMATED, {}, true],
   [withOptions("Prune=confirm").syncPolicy, {}, false],
-])("the sync policy %j gives %j, and pruning: %s", async (syncPolicy, apply, prunes) => {
-  const { configOf } = await runApplication({ syncPolicy }, WEB);
-  expect(configOf("web")?.apply).toEqual({ preflight: true, ...apply });
-  expect(configOf("web")?.prune.isEnabled).toBe(prunes);
-});
+])(
+  "the sync policy %j gives the apply settings %j, and enables pruning: %s",
+  async (syncPolicy, apply, prunes) => {
+    const { configOf } = await runApplication({ syncPolicy }, WEB_FILES);
+    expect(configOf("web")?.apply).toEqual({ preflight: true, ...apply });
+    expect(configOf("web")?.prune.isEnabled).toBe(prunes);
+  },
+);
 
-test("skip-reconcile only observes", async () => {
-  const web = application("web", {}, annotated("skip-reconcile", "true"));
-  const agent = await runArgoParent({ "clusters/prod/web.yaml": web, ...WEB });
+test("an Application with the skip-reconcile annotation is only observed", async () => {
+  const web = application("web", {}, argoAnnotation("skip-reconcile", "true"));
+  const agent = await runArgoParent({ "clusters/prod/web.yaml": web, ...WEB_FILES });
   expect(agent.configOf("web")?.mode).toBe("observe");
   expect(agent.values()).toEqual({});
 });
@@ -95,14 +101,18 @@ test.each([
     {},
   ],
   [{}, {}, { a: "1" }],
-  [{}, { ...FINALIZER, ...annotated("sync-options", "Validate=false, Prune=false") }, { a: "1" }],
+  [
+    {},
+    { ...FINALIZER, ...argoAnnotation("sync-options", "Validate=false, Prune=false") },
+    { a: "1" },
+  ],
   [withOptions("Delete=false"), FINALIZER, { a: "1" }],
 ])("removing an Application with %j and %j leaves %j", async (spec, metadata, remaining) => {
   const agent = await runArgoParent({
     "clusters/prod/web.yaml": application("web", spec, metadata),
     "clusters/prod/other.yaml": application("other"),
     "other/README.md": "",
-    ...WEB,
+    ...WEB_FILES,
   });
   expect(agent.values()).toEqual({ a: "1" });
   await agent.push({ "clusters/prod/web.yaml": null });
@@ -114,7 +124,7 @@ describe("sync options", () => {
   test("an unsupported one holds the child, unless the field is accepted", async () => {
     const files = {
       "clusters/prod/web.yaml": application("web", withOptions("PrunePropagationPolicy=orphan")),
-      ...WEB,
+      ...WEB_FILES,
     };
     expect((await runArgoParent(files)).problemsOf("web")).toEqual([
       expect.stringContaining('"PrunePropagationPolicy=orphan"'),
@@ -126,7 +136,7 @@ describe("sync options", () => {
   test("Replace and unknown ones warn", async () => {
     const agent = await runApplication(
       withOptions("Replace=true", "Typo=true", "Validate=false", "PruneLast=true"),
-      WEB,
+      WEB_FILES,
     );
     expect(agent.registry.children.tree.children.get("prod")?.warnings).toMatchObject([
       { what: expect.stringContaining("Replace=true") },
@@ -136,7 +146,7 @@ describe("sync options", () => {
 
   test("managedNamespaceMetadata keeps a namespace's labels in sync, and never deletes it", async () => {
     const agent = await runArgoParent(
-      { "clusters/prod/web.yaml": webWithLabel("a"), ...WEB },
+      { "clusters/prod/web.yaml": webWithLabel("a"), ...WEB_FILES },
       { prune: { allowKinds: ["Namespace"] } },
     );
     await agent.push({ "clusters/prod/web.yaml": webWithLabel("b") });
@@ -150,7 +160,7 @@ describe("sync options", () => {
     const agent = await runArgoParent({
       "clusters/prod/web.yaml": webWithLabel("a"),
       "api/b.yaml": configMapText("b", "1"),
-      ...WEB,
+      ...WEB_FILES,
     });
     for (const [level, hasApi] of [
       ["a", true],
@@ -213,7 +223,10 @@ describe("ignoreDifferences", () => {
     "with the options %j, a commit to an ignored field leaves the value %s",
     async (options, a) => {
       const ignoreDifferences = [{ kind: "ConfigMap", jsonPointers: ["/data/x"] }];
-      const agent = await runApplication({ ...withOptions(...options), ignoreDifferences }, WEB);
+      const agent = await runApplication(
+        { ...withOptions(...options), ignoreDifferences },
+        WEB_FILES,
+      );
       await agent.push({ "web/a.yaml": configMapText("a", "2") });
       expect(agent.values()).toEqual({ a });
     },
@@ -221,17 +234,17 @@ describe("ignoreDifferences", () => {
 
   test("an entry for Argo CD's own kinds is dropped", async () => {
     const entry = { group: "argoproj.io", kind: "Application", jqPathExpressions: ["del(.a)"] };
-    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB);
+    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB_FILES);
     expect([agent.configOf("web")?.ignore, agent.values()]).toEqual([[], { a: "1" }]);
   });
 
   test("a rule that this Application does not need gives no warning", async () => {
     const entry = { group: "apps", kind: "StatefulSet", jqPathExpressions: [".spec.items[].kind"] };
-    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB);
+    const agent = await runApplication({ ignoreDifferences: [entry] }, WEB_FILES);
     expect(agent.statusOf("web")).toMatchObject({ inSync: true, lints: [] });
   });
 
-  test("other jq is named", async () => {
+  test("an unsupported jq expression is quoted in the error", async () => {
     const jqPathExpressions = [".spec.rules[] | select(.port > 1)"];
     const { problemsOf } = await runApplication({
       ignoreDifferences: [{ kind: "Service", jqPathExpressions }],
@@ -240,7 +253,7 @@ describe("ignoreDifferences", () => {
   });
 });
 
-test("an Application depends on the previous wave of those that roll out here", async () => {
+test("an Application depends on the previous sync wave, ignoring Applications that are not synced automatically here", async () => {
   const { configOf } = await runArgoParent({
     ...inWave("first", "-1"),
     "clusters/prod/second.yaml": application("second"),
@@ -266,7 +279,7 @@ describe("a broken Application in an earlier wave", () => {
     "last/b.yaml": configMapText("b", "1"),
   };
 
-  test("holds the first installation, and is named as a wave", async () => {
+  test("holds the first installation of later waves, whose status names the earlier wave", async () => {
     const agent = await runArgoParent({ ...WAVES, ...BROKEN });
     await agent.clock.advance(10_000);
     expect(agent.values()).toEqual({});
@@ -274,9 +287,9 @@ describe("a broken Application in an earlier wave", () => {
   });
 
   test.each(["push", "restart"] as const)(
-    "holds nothing after a %s once it was installed",
+    "does not hold later waves after a %s, once they are installed",
     async (step) => {
-      const agent = await runArgoParent({ ...WAVES, ...WEB });
+      const agent = await runArgoParent({ ...WAVES, ...WEB_FILES });
       await agent.clock.advance(10_000);
       await agent[step]({
         ...BROKEN,
@@ -289,11 +302,11 @@ describe("a broken Application in an earlier wave", () => {
     },
   );
 
-  test("holds no installed Application from below an app of apps", async () => {
+  test("that is nested in an app of apps does not hold an installed later wave", async () => {
     const agent = await runArgoParent({
       ...WAVES,
       "web/inner.yaml": application("inner"),
-      "inner/a.yaml": WEB["web/a.yaml"],
+      "inner/a.yaml": WEB_FILES["web/a.yaml"],
     });
     await agent.clock.advance(10_000);
     await agent.push({ "inner/a.yaml": "kind: [", "last/b.yaml": configMapText("b", "2") });
@@ -301,11 +314,11 @@ describe("a broken Application in an earlier wave", () => {
   });
 });
 
-test("a later wave says that the previous one only observes", async () => {
+test("the preview of a later wave says that the previous wave only observes", async () => {
   const files = {
     ...inWave("web", "0"),
     ...inWave("last", "1"),
-    ...WEB,
+    ...WEB_FILES,
     "last/b.yaml": configMapText("b", "1"),
   };
   const agent = await runArgoParent(files, { mode: "observe" });
@@ -314,18 +327,22 @@ test("a later wave says that the previous one only observes", async () => {
   expect(JSON.stringify(status)).toContain("it only observes");
 });
 
-test("Argo CD's installation is left out, but not what is kept beside it", async () => {
+test("Argo CD's own components are not applied, but other objects with its part-of label are", async () => {
   const documents = [
-    labelled("ConfigMap", "argocd-cm"),
-    labelled("Service", "cd-argocd-server", { "app.kubernetes.io/name": "argocd-server" }),
-    labelled("ConfigMap", "dashboards"),
-    labelled("Secret", "argocd-repo-secret", { "argocd.argoproj.io/secret-type": "repository" }),
+    argoInstallationObject("ConfigMap", "argocd-cm"),
+    argoInstallationObject("Service", "cd-argocd-server", {
+      "app.kubernetes.io/name": "argocd-server",
+    }),
+    argoInstallationObject("ConfigMap", "dashboards"),
+    argoInstallationObject("Secret", "argocd-repo-secret", {
+      "argocd.argoproj.io/secret-type": "repository",
+    }),
     application("web", {}, { labels: { "app.kubernetes.io/part-of": "argocd" } }),
   ];
   const { has } = await runArgoParent({
     "clusters/prod/argocd.yaml": application("argocd"),
     "argocd/all.yaml": documents.join("\n---\n"),
-    ...WEB,
+    ...WEB_FILES,
   });
   const ids = [
     "ConfigMap/shop/argocd-cm",

@@ -10,7 +10,7 @@ import { runParent, stackDocument } from "../../../../../support/agent/child-sta
 import { runFakeManager } from "../../../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
-const OPEN = {
+const UNRESTRICTED_PROJECT = {
   sourceRepos: ["*"],
   destinations: [{ server: "*", namespace: "*" }],
   clusterResourceWhitelist: [{ group: "*", kind: "*" }],
@@ -27,7 +27,10 @@ function object(kind: string, name: string, namespace?: string): string {
 async function runInProject(spec: object, document = "", { settings = {}, files = {} } = {}) {
   return runArgoParent(
     {
-      "clusters/prod/team.yaml": argoObject("AppProject", "team", { ...OPEN, ...spec }),
+      "clusters/prod/team.yaml": argoObject("AppProject", "team", {
+        ...UNRESTRICTED_PROJECT,
+        ...spec,
+      }),
       "clusters/prod/web.yaml": application("web", { project: "team" }),
       "web/a.yaml": configMapText("a", "1"),
       "web/more.yaml": document,
@@ -51,7 +54,7 @@ test("a missing project is one error, until a stack declares it", async () => {
   ]);
   await agent.push({
     "clusters/prod/projects.yaml": application("projects"),
-    "projects/team.yaml": argoObject("AppProject", "team", OPEN),
+    "projects/team.yaml": argoObject("AppProject", "team", UNRESTRICTED_PROJECT),
   });
   expect(agent.values()).toEqual({ a: "1" });
 });
@@ -71,7 +74,10 @@ test.each([
     const files = {
       "clusters/prod/projects.yaml": application("projects"),
       "clusters/prod/web.yaml": application("web"),
-      "projects/default.yaml": argoObject("AppProject", "default", { ...OPEN, ...spec }),
+      "projects/default.yaml": argoObject("AppProject", "default", {
+        ...UNRESTRICTED_PROJECT,
+        ...spec,
+      }),
       "web/a.yaml": configMapText("a", "1"),
     };
     const agent = await runParent(files, { children: { from: ["argocd"] } }, manager);
@@ -90,15 +96,22 @@ test.each([
   [{ sourceRepos: ["*", "!https://GIT.example/team/prod"] }, "has a source"],
   [{ destinations: [{ server: "https://other.example", namespace: "*" }] }, "has a destination"],
   [
-    { destinations: [...OPEN.destinations, { server: "*", namespace: "!shop" }] },
+    { destinations: [...UNRESTRICTED_PROJECT.destinations, { server: "*", namespace: "!shop" }] },
     "has a destination",
   ],
   [
-    { destinations: [...OPEN.destinations, { name: "!in-cluster", namespace: "*" }] },
+    {
+      destinations: [...UNRESTRICTED_PROJECT.destinations, { name: "!in-cluster", namespace: "*" }],
+    },
     "has a destination",
   ],
   [
-    { destinations: [...OPEN.destinations, { server: "!https://kube*", namespace: "shop" }] },
+    {
+      destinations: [
+        ...UNRESTRICTED_PROJECT.destinations,
+        { server: "!https://kube*", namespace: "shop" },
+      ],
+    },
     "has a destination",
   ],
   [
@@ -122,7 +135,7 @@ test("a sync window applies to the Applications that it selects", async () => {
     [{ applications: ["db"], namespaces: ["sh*"], andOperator: true }, false],
     [{ applications: ["web"], namespaces: ["shop"], andOperator: true }, true],
     [{ clusters: ["in-cluster"] }, true],
-    // Argo CD compares only what the destination states.
+    // Argo CD matches `clusters` only against what the destination sets, which here is a name.
     [{ clusters: ["https://*"] }, false],
   ] as const;
   const syncWindows = selectors.map(([keys], index) => ({
@@ -135,7 +148,7 @@ test("a sync window applies to the Applications that it selects", async () => {
   expect(selected).toEqual(selectors.filter(([, isSelected]) => isSelected));
 });
 
-test("a sync window keeps its meaning, and is not passed on to another Application", async () => {
+test("a sync window becomes an equivalent deployment window, which a nested Application does not inherit", async () => {
   const window = {
     kind: "deny",
     schedule: "5/20 0 1 7 ?",
@@ -226,8 +239,11 @@ describe("an Application with limits", () => {
 
   test.each([
     [application("inner"), "does not permit the namespace argocd"],
-    [argoObject("AppProject", "default", OPEN), "does not permit the namespace argocd"],
-    [argoObject("AppProject", "own", OPEN, IN_SHOP), "only in namespace argocd"],
+    [
+      argoObject("AppProject", "default", UNRESTRICTED_PROJECT),
+      "does not permit the namespace argocd",
+    ],
+    [argoObject("AppProject", "own", UNRESTRICTED_PROJECT, IN_SHOP), "only in namespace argocd"],
     [argoObject("ApplicationSet", "set", {}), "does not permit the namespace argocd"],
     [argoObject("ApplicationSet", "set", {}, IN_SHOP), "only in namespace argocd"],
     [stackDocument("inner", { source: { path: "inner" } }), "only with Argo CD's kinds"],
@@ -256,7 +272,7 @@ describe("an Application with limits", () => {
     expect(agent.values()).toEqual({ a: "1" });
   });
 
-  test("can start one in a source namespace of that one's project", async () => {
+  test("can start an Application in a namespace that its project lists in sourceNamespaces", async () => {
     const inner = application("inner", { project: "team" }, IN_SHOP);
     const agent = await runInProject({ ...SHOP_ONLY, sourceNamespaces: ["sh*"] }, inner);
     expect(agent.values()).toEqual({ a: "1", b: "1" });
@@ -265,7 +281,7 @@ describe("an Application with limits", () => {
     ]);
   });
 
-  test("can start any if it may write to Argo CD's namespace", async () => {
+  test("can start any Application if it may write to Argo CD's namespace", async () => {
     const destinations = [{ server: "*", namespace: "{shop,argocd}" }];
     const agent = await runInProject({ destinations }, application("inner"));
     expect(agent.values()).toEqual({ a: "1", b: "1" });

@@ -17,7 +17,7 @@ describe("a Helm source", () => {
     [{ ...CHART, repoURL: "registry.example", chart: "a/db" }, "oci://registry.example/a"],
     [{ ...CHART, repoURL: "oci://registry.example/charts/db" }, "oci://registry.example/charts"],
   ])(
-    "%j is a chart of %s, with the Application's name as the release's",
+    "%j is a chart from %s, and its release is named after the Application",
     async (source, repository) => {
       const { configOf } = await runApplication({ source });
       expect(configOf("web")).toMatchObject({
@@ -27,7 +27,7 @@ describe("a Helm source", () => {
     },
   );
 
-  test("in another Git repository than its $values is an input of the stack with the values", async () => {
+  test("whose chart is in a different Git repository from its $values runs as a stack of the $values repository", async () => {
     const repoURL = "https://git.example/team/other";
     const helm = { valueFiles: ["prod.yaml", "$values/web/values.yaml"] };
     const targetRevision = "a".repeat(40);
@@ -149,7 +149,7 @@ describe("several sources", () => {
     expect(Object.keys(agent.values()).toSorted()).toEqual(["a", "built"]);
   });
 
-  test("further ones are stacks that are named after them", async () => {
+  test("additional sources become stacks that are named after the Application and the source", async () => {
     const others = [
       { ...CHART, chart: "cache" },
       { ...CHART, chart: "cache" },
@@ -199,10 +199,10 @@ test.each([
   expect(problemsOf("web")).toEqual([expect.stringContaining(error)]);
 });
 
-describe("override files", () => {
+describe("Argo CD's .argocd-source override files", () => {
   const OWN = "web/.argocd-source-web.yaml";
 
-  test("replace lists in order, and a commit of only that file reaches the child", async () => {
+  test("replace lists, with the Application's own file last, and a commit of only that file reaches the child", async () => {
     const agent = await runApplication(inGit({ kustomize: { images: ["a:1", "b:1"] } }), {
       "web/kustomization.yaml": "",
       "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p- }",

@@ -30,8 +30,8 @@ function manifestOf(body: JsonObject) {
   return { id: idOf(body), apiVersion: textAt(body, "apiVersion") ?? "", body, location };
 }
 
-/** Maps the first object, and checks that the result is a valid stack. */
-function map(...bodies: readonly JsonObject[]) {
+/** Converts the first object to a stack's spec, and checks that the spec is valid. */
+function mapToStack(...bodies: readonly JsonObject[]) {
   const siblings = bodies.flatMap((each) => readToolObject(manifestOf(each), [FLUX], "x") ?? []);
   function find(id: ObjectId): ToolObject | undefined {
     return siblings.find((each) =>
@@ -58,20 +58,20 @@ function map(...bodies: readonly JsonObject[]) {
   };
 }
 
-function from(kind: string, spec: JsonObject = {}): JsonObject {
+function kustomizationFrom(kind: string, spec: JsonObject = {}): JsonObject {
   return kustomization("web", { sourceRef: { kind, name: "origin" }, ...spec });
 }
 
 describe("a Kustomization", () => {
   test("with only a path reads the configured repository", () => {
-    expect(map(kustomization("web")).spec).toEqual({
+    expect(mapToStack(kustomization("web")).spec).toEqual({
       source: { path: "web", conventions: "flux" },
     });
   });
 
   test("passes on its settings, with references in its own namespace", () => {
     const images = [{ name: "web", newTag: "2" }];
-    const result = map(
+    const result = mapToStack(
       kustomization("team/web", {
         targetNamespace: "shop",
         namePrefix: "a-",
@@ -121,14 +121,14 @@ describe("a Kustomization", () => {
     ["web", undefined],
     ["team/web", "team/kustomize-controller"],
   ])("%s with the account kustomize-controller has the account %s", (id, account) => {
-    const { spec } = map(kustomization(id, { serviceAccountName: "kustomize-controller" }));
+    const { spec } = mapToStack(kustomization(id, { serviceAccountName: "kustomize-controller" }));
     expect(spec["serviceAccount"]).toBe(account);
   });
 
-  test("takes the patches of older API versions", () => {
+  test("accepts the patch fields of older API versions", () => {
     const patch = [{ op: "replace", path: "/a", value: null }];
     const older = { patchesJson6902: [{ patch, target: { kind: "A" } }], validation: "client" };
-    expect(map(kustomization("web", older))).toMatchObject({
+    expect(mapToStack(kustomization("web", older))).toMatchObject({
       findings: [],
       spec: { kustomize: { patches: [{ patch: JSON.stringify(patch), target: { kind: "A" } }] } },
     });
@@ -143,7 +143,7 @@ describe("a Kustomization", () => {
     [{}, { labels: { "kustomize.toolkit.fluxcd.io/prune": "Disabled" } }, false],
     [{}, { annotations: { "kustomize.toolkit.fluxcd.io/reconcile": "disabled" } }, false],
   ])("with %j and %j prunes on removal: %s", (spec, metadata, prunesOnRemoval) => {
-    expect(map(kustomization("web", spec, metadata))).toMatchObject({ prunesOnRemoval });
+    expect(mapToStack(kustomization("web", spec, metadata))).toMatchObject({ prunesOnRemoval });
   });
 
   const database = { apiVersion: "apps/v1", kind: "StatefulSet", namespace: "db", name: "db" };
@@ -161,13 +161,13 @@ describe("a Kustomization", () => {
       { healthChecks, timeout: "1.5m0s" },
       { progressDeadline: "90s", healthChecks: [database, { stack: "db-helm" }] },
     ],
-  ])("waits as Flux does (%#)", (spec, gates) => {
-    expect(map(kustomization("web", spec)).spec["gates"]).toEqual(gates);
+  ])("converts wait, timeout and healthChecks to gates (row %#)", (spec, gates) => {
+    expect(mapToStack(kustomization("web", spec)).spec["gates"]).toEqual(gates);
   });
 
-  test("waits for the configured stack under its own name, and not for what is left out", () => {
+  test("maps a dependency on the root Kustomization to the configured stack, and drops one on another cluster", () => {
     const dependsOn = ["flux-system", "cluster", "remote"].map((name) => ({ name }));
-    const { spec } = map(
+    const { spec } = mapToStack(
       kustomization("web", { dependsOn }),
       kustomization("cluster", { path: "./clusters/prod/" }),
       kustomization("remote", { kubeConfig: { secretRef: { name: "edge" } } }),
@@ -178,7 +178,7 @@ describe("a Kustomization", () => {
   test.each<JsonObject>([{ path: 5 }, { suspend: "true" }, { dependsOn: "db" }, { timeout: "5" }])(
     "with %j is an error",
     (spec) => {
-      expect(map(kustomization("web", spec)).errors).toEqual([
+      expect(mapToStack(kustomization("web", spec)).errors).toEqual([
         `spec.${Object.keys(spec)[0]} of Kustomization flux-system/web is missing or invalid`,
       ]);
     },
@@ -197,7 +197,7 @@ describe("a source of manifests", () => {
     [{ name: "refs/heads/b", commit: COMMIT }, { commit: COMMIT }],
   ])("in Git with the ref %j follows %j", (ref, expected) => {
     const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ref, secretRef });
-    expect(map(from("GitRepository"), repository).spec).toEqual({
+    expect(mapToStack(kustomizationFrom("GitRepository"), repository).spec).toEqual({
       source: { url: OTHER_URL, ...expected, ...ownSecret, path: "web", conventions: "flux" },
     });
   });
@@ -207,7 +207,10 @@ describe("a source of manifests", () => {
     [{ tag: "v1" }, { url: OWN_URL, tag: "v1" }],
   ])("that is the configured repository at %j uses its credentials", (ref, expected) => {
     const spec = { url: "ssh://git@git.example/team/prod.git", ref, secretRef, ignore: "/docs" };
-    expect(map(from("GitRepository"), fluxObject("GitRepository", "origin", spec)).spec).toEqual({
+    expect(
+      mapToStack(kustomizationFrom("GitRepository"), fluxObject("GitRepository", "origin", spec))
+        .spec,
+    ).toEqual({
       source: { ...expected, path: "web", conventions: "flux", ignore: "/docs" },
     });
   });
@@ -225,7 +228,7 @@ describe("a source of manifests", () => {
       secretRef,
       suspend: true,
     });
-    expect(map(from("OCIRepository"), repository).spec).toEqual({
+    expect(mapToStack(kustomizationFrom("OCIRepository"), repository).spec).toEqual({
       source: { artifact: { url, ...expected, ...ownSecret }, path: "web", conventions: "flux" },
       mode: "observe",
     });
@@ -238,7 +241,9 @@ describe("a source of manifests", () => {
     ["GitRepository", { sparseCheckout: ["web/a"] }, "does not check out all of web"],
   ])("of the kind %s with %j is one error", (kind, spec, error) => {
     const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ...spec });
-    expect(map(from(kind), repository).errors).toEqual([expect.stringContaining(error)]);
+    expect(mapToStack(kustomizationFrom(kind), repository).errors).toEqual([
+      expect.stringContaining(error),
+    ]);
   });
 });
 
@@ -253,13 +258,13 @@ test.each<[string, JsonObject, JsonObject, JsonObject]>([
   ],
 ])("the mapping names %s as the reason for observing", (cause, spec, metadata, source) => {
   const repository = fluxObject("GitRepository", "flux-system", { url: OTHER_URL, ...source });
-  expect(map(kustomization("web", spec, metadata), repository)).toMatchObject({
+  expect(mapToStack(kustomization("web", spec, metadata), repository)).toMatchObject({
     spec: { mode: "observe" },
     suspendedBy: expect.stringMatching(`${cause}$`),
   });
 });
 
-test("an unknown field is compared with the known ones", () => {
+test("an unknown field gets a note if it resembles a known one", () => {
   const body = fluxObject("HelmRelease", "web", { valeus: { a: 1 }, colour: "red" });
   expect(readToolObject(manifestOf(body), [FLUX], "x")?.findings.map(({ note }) => note)).toEqual([
     "it resembles spec.values",
@@ -276,7 +281,7 @@ function mapCopies(path: string, copies: readonly string[]) {
     sources: [{ alias: "git", kind: "GitRepository", name: "flux-system" }],
     artifacts: [{ name: "origin", copy }],
   });
-  return map(from("ExternalArtifact", { path }), generator);
+  return mapToStack(kustomizationFrom("ExternalArtifact", { path }), generator);
 }
 
 describe("a generated artifact", () => {
@@ -288,7 +293,7 @@ describe("a generated artifact", () => {
     ["prod", ["apps/base/", "apps/prod/"], "apps/prod"],
     ["apps/web", ["apps/web/ apps/web/"], "apps/web"],
     ["app/db", ["teams/a/** app/"], "teams/a/db"],
-  ])("has %s of %j at %s in Git", (path, copies, expected) => {
+  ])("maps the path %s, with the copies %j, to %s in Git", (path, copies, expected) => {
     expect(mapCopies(path, copies).spec).toEqual({
       source: { path: expected, conventions: "flux" },
     });
@@ -300,7 +305,7 @@ describe("a generated artifact", () => {
     [".", ["apps/base/** base/", "apps/prod/** prod/"]],
     [".", ["apps/*.yaml"]],
     ["app", ["apps/web app"]],
-  ])("is refused for %s of %j", (path, copies) => {
+  ])("is rejected for the path %s with the copies %j", (path, copies) => {
     expect(mapCopies(path, copies).errors).toEqual([
       expect.stringContaining("ArtifactGenerator flux-system/split"),
     ]);
@@ -308,7 +313,7 @@ describe("a generated artifact", () => {
 });
 
 function mapChartRef(name: string, ref: JsonObject) {
-  return map(
+  return mapToStack(
     fluxObject("HelmRelease", "web", { chartRef: { kind: "OCIRepository", name: "web" } }),
     fluxObject("OCIRepository", "web", { url: `oci://registry.example/charts/${name}`, ref }),
   );
@@ -327,7 +332,7 @@ describe("a HelmRelease", () => {
   }
 
   test("has Flux's defaults", () => {
-    const result = map(release({ install: { createNamespace: true } }), repository);
+    const result = mapToStack(release({ install: { createNamespace: true } }), repository);
     expect(result).toMatchObject({ name: "team-web-helm", prunesOnRemoval: true });
     expect(result.spec).toEqual({
       namespace: "team",
@@ -357,7 +362,7 @@ describe("a HelmRelease", () => {
       dependsOn: [{ name: "db" }],
       driftDetection: { mode: "warn", ignore: [{ paths: ["/spec/replicas"] }] },
     };
-    expect(map(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
+    expect(mapToStack(release(spec, { valuesFiles: ["./prod.yaml"] }), repository)).toMatchObject({
       findings: [],
       prunesOnRemoval: false,
       spec: {
@@ -385,7 +390,7 @@ describe("a HelmRelease", () => {
   });
 
   test("without server-side apply only creates CRDs", () => {
-    const { spec } = map(release({ install: { serverSideApply: false } }), repository);
+    const { spec } = mapToStack(release({ install: { serverSideApply: false } }), repository);
     expect(spec["helm"]).toMatchObject({ crds: { install: "create", upgrade: "create" } });
   });
 
@@ -396,7 +401,7 @@ describe("a HelmRelease", () => {
       valuesFiles: ["charts/web/prod.yaml"],
       reconcileStrategy: "Revision",
     };
-    expect(map(release({}, chart)).spec).toMatchObject({
+    expect(mapToStack(release({}, chart)).spec).toMatchObject({
       source: { path: "charts/web/Chart.yaml" },
       helm: { valuesFiles: ["/charts/web/prod.yaml"], versionSuffix: "commit" },
     });
@@ -421,7 +426,7 @@ describe("a HelmRelease", () => {
   test("is left out if it installs Flux", () => {
     const leftOut = { type: "left-out", reason: "it installs Flux" };
     expect(mapChartRef("flux-operator", {})).toMatchObject(leftOut);
-    expect(map(release({}, { chart: "flux2" }))).toMatchObject(leftOut);
+    expect(mapToStack(release({}, { chart: "flux2" }))).toMatchObject(leftOut);
   });
 
   test.each<[JsonObject, JsonObject, string]>([
@@ -434,7 +439,7 @@ describe("a HelmRelease", () => {
     ],
     [{ install: { crd: "Skip" } }, {}, "unknown HelmRelease.spec.install.crd"],
   ])("with %j and %j has the finding %s", (spec, chart, finding) => {
-    expect(map(release(spec, chart), repository).findings).toEqual([finding]);
+    expect(mapToStack(release(spec, chart), repository).findings).toEqual([finding]);
   });
 
   test.each<[JsonObject, string | undefined]>([
@@ -449,7 +454,7 @@ describe("a HelmRelease", () => {
     [{ remediation: { retries: 3 }, strategy: { name: "RemediateOnFailure" } }, "300s"],
     [{ remediation: { retries: 3 }, disableWait: true }, undefined],
   ])("with the upgrade settings %j rolls back after %s", (upgrade, after) => {
-    const { spec } = map(release({ upgrade }), repository);
+    const { spec } = mapToStack(release({ upgrade }), repository);
     expect(spec["onFailure"]).toEqual(after && { rollback: true, after });
   });
 

@@ -15,7 +15,7 @@ import {
 import { formatPath } from "../../../../../../src/core/drift/ownership/fields/path.ts";
 import type { Json } from "../../../../../../src/core/model/object/json.ts";
 
-function brief(json: Json): string {
+function parseAndFormat(json: Json): string {
   const parsed = parseFieldSet(json);
   return parsed.ok ? JSON.stringify(formatFieldSet(parsed.value)) : `invalid: ${parsed.what}`;
 }
@@ -30,12 +30,12 @@ describe("parseFieldSet, then formatFieldSet", () => {
   test.each<{ what: string; json: Json; expected: string }>([
     { what: "a leaf", json: { "f:a": {} }, expected: `{"f:a":{}}` },
     {
-      what: "a container that is not itself in the set",
+      what: "a map that is not itself in the set",
       json: { "f:a": { "f:b": {} } },
       expected: `{"f:a":{"f:b":{}}}`,
     },
     {
-      what: "a container that is itself in the set",
+      what: "a map that is itself in the set",
       json: { "f:a": { "f:b": {}, ".": {} } },
       expected: `{"f:a":{".":{},"f:b":{}}}`,
     },
@@ -145,14 +145,14 @@ describe("parseFieldSet, then formatFieldSet", () => {
       expected: "invalid: a field set is not an object",
     },
   ])("$what → $expected", ({ json, expected }) => {
-    expect(brief(json)).toBe(expected);
+    expect(parseAndFormat(json)).toBe(expected);
   });
 
   test("rejects extremely deep nesting without overflowing the stack", () => {
     let json: Json = {};
     for (let depth = 0; depth < 50_000; depth += 1) json = { "f:a": json };
-    expect(brief(json)).toBe("invalid: nested deeper than 200");
-    expect(brief({ [`v:${"[".repeat(50_000)}`]: {} })).toContain("invalid");
+    expect(parseAndFormat(json)).toBe("invalid: nested deeper than 200");
+    expect(parseAndFormat({ [`v:${"[".repeat(50_000)}`]: {} })).toContain("invalid");
   });
 });
 
@@ -169,11 +169,11 @@ describe("set operations", () => {
     { what: "difference", set: differenceSets(a, b), expected: { "f:x": { ".": {}, "f:z": {} } } },
     { what: "difference with the container", set: differenceSets(b, a), expected: { "f:w": {} } },
     { what: "intersection", set: intersectSets(a, b), expected: { "f:x": { "f:y": {} } } },
-  ])("$what treats a container and its children as separate members", ({ set, expected }) => {
+  ])("$what treats a map and its children as separate members", ({ set, expected }) => {
     expect(formatFieldSet(set)).toEqual(expected);
   });
 
-  test("members and leaves come in canonical order, a container before its contents", () => {
+  test("members and leaves come in canonical order, a map before its contents", () => {
     expect(pathsOf(a).map(formatPath)).toEqual(["/x", "/x/y", "/x/z"]);
     expect(leavesOf(a).map(formatPath)).toEqual(["/x/y", "/x/z"]);
     expect(hasPath(b, [{ kind: "field", name: "x" }])).toBe(false);
