@@ -20,7 +20,12 @@ import {
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
-import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
+import {
+  describePhase,
+  describeVersion,
+  groupByTier,
+  nameObjects,
+} from "../../core/report/messages/objects.ts";
 import { explainSkip } from "../../core/report/messages/outcomes.ts";
 import { findNewActions } from "../../core/report/status/required-actions.ts";
 import {
@@ -332,9 +337,10 @@ function phaseChanges(
   object: ObjectStatus,
   view: { readonly name: string; readonly isApplied: boolean; readonly nowMs: number },
 ): readonly ObjectChange[] {
-  const phaseWord = object.notRun === true ? "not run" : PHASE_WORDS[object.phase];
+  const phaseWord =
+    object.notRun === true ? describePhase(object).toLowerCase() : PHASE_WORDS[object.phase];
   if (phaseWord === undefined || (view.isApplied && object.phase === "ApplyingChanges")) return [];
-  const version = object.phase === "Ready" ? describeVersion(object.version) : "";
+  const version = object.phase === "Ready" ? describeVersion(object) : "";
   const cause = phaseReasonOf(object, view.nowMs);
   const versionSuffix = version === "" ? "" : ` (${version})`;
   const text = `is ${phaseWord}${versionSuffix}${cause === undefined ? "" : `, ${cause}`}`;

@@ -233,7 +233,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   const ownersSuffix = takesOver.length === 0 ? "" : ` from ${takesOver.join(", ")}`;
   const takeOverSuffix =
     verb === "hold" && ownersSuffix !== "" ? `, then take it over${ownersSuffix}` : ownersSuffix;
-  const version = describeVersion(object.version, view.isRollback);
+  const version = describeVersion(object, view.isRollback);
   // A new object that is held has no diff.
   const isNew =
     object.diff === undefined ? object.appliedRevision === "" : object.diff.isNew === true;

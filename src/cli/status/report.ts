@@ -144,13 +144,13 @@ function listLastSeen(object: ObjectStatus, view: ObjectView): readonly Line[] {
 }
 
 function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
-  const { id, phase, version } = object;
+  const { id, phase } = object;
   return [
     [
       `    ${padText(view.name(id), view.columns)}  `,
       { text: describePhase(object), tone: TONES[phase] },
       `${" ".repeat(PHASE_COLUMNS - describePhase(object).length)}  `,
-      describeVersion(version, view.isRollback),
+      describeVersion(object, view.isRollback),
     ],
     ...listDetails(object, view),
   ];

@@ -27,7 +27,7 @@ const DIFF_LINES_MAX = 40;
 export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
   const appearance = appearanceOf(object);
   const { kind, name, namespace } = partsOf(object.id, context);
-  const version = describeVersion(object.version, context.stack.status.rollback !== undefined);
+  const version = describeVersion(object, context.stack.status.rollback !== undefined);
   return element(
     "li",
     {

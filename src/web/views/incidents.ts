@@ -9,6 +9,7 @@ const LABELS: Readonly<Record<IncidentNote["label"], string>> = {
   window: "Window",
   "hot-fix": "Hot-fix",
   revert: "Revert",
+  hook: "Hook",
   next: "Next step",
 };
 

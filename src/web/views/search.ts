@@ -167,10 +167,11 @@ function renderObjectRow({ status, object }: FoundObject): PageNode {
   );
 }
 
-function explainObject(status: StackStatus, { cause, blockers, version }: ObjectStatus): string {
+function explainObject(status: StackStatus, object: ObjectStatus): string {
+  const { cause, blockers } = object;
   if (cause !== undefined) return explainCause(cause);
   const [blocker] = blockers;
   return blocker === undefined
-    ? describeVersion(version)
+    ? describeVersion(object)
     : explainHeld(blocker, nameObjects(status));
 }

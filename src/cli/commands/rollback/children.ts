@@ -3,10 +3,11 @@ import { declaresChildren } from "../../../core/config/children/tree.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import { readStoredState } from "../../../core/plan/inventory/state-config-map.ts";
+import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
 import type { CommandContext } from "../../context/command-context.ts";
-import { reverseVersions } from "./output.ts";
+import { describeActiveHooks, reverseVersions } from "./output.ts";
 
 /**
  * The descendant stacks that changed in the rollouts to undo, with the version changes that the
@@ -29,14 +30,20 @@ export async function readChildrenToRollBack(
   const children = findChildrenFromState([parent], states, config.agent.namespace).flatMap(
     ({ name }) => {
       const { live = {} } = states.get(name) ?? {};
-      const records = parseRollouts(readStoredState(live).rollouts).filter(
+      const { rollouts, status } = readStoredState(live);
+      const records = parseRollouts(rollouts).filter(
         ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
       );
       if (records.length === 0) return [];
       // The child was created by an undone rollout. The trigger `found` marks a stack that already
       // existed when its history began.
       const isNew = records.some(({ number, trigger }) => number === 1 && trigger !== "found");
-      return { name, versions: reverseVersions(records), ...(isNew && { isNew }) };
+      return {
+        name,
+        versions: reverseVersions(records),
+        ...(isNew && { isNew }),
+        ...describeActiveHooks(readStatus(status)),
+      };
     },
   );
   return { children };

@@ -32,7 +32,7 @@ import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES, hasStackError } from "../../output/exit-code.ts";
 import { startProgress } from "../../progress/display.ts";
 import { readChildrenToRollBack } from "./children.ts";
-import { describeChoice, renderOutcome, renderPreview } from "./output.ts";
+import { describeActiveHooks, describeChoice, renderOutcome, renderPreview } from "./output.ts";
 
 /** How long the plan may take. A Git server that hangs must not delay a rollback any further. */
 const PLAN_TIMEOUT_MS = 30_000;
@@ -63,7 +63,8 @@ async function rollBack(
   context: CommandContext,
 ): Promise<number> {
   await requireStackInCluster([identityOfStack(stack.setup)]);
-  const rollbackProblem = findRollbackProblem(stack, await stack.state.readStatus());
+  const storedStatus = await stack.state.readStatus();
+  const rollbackProblem = findRollbackProblem(stack, storedStatus);
   if (rollbackProblem !== undefined) {
     return showValidationErrors(command, [rollbackProblem], context);
   }
@@ -86,11 +87,15 @@ async function rollBack(
   const { rollback } = choice;
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
   const described = describeChoice(name, choice);
-  const preview: RollbackDocument = {
+  async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
+    return readChildrenToRollBack(stack.setup.config, described, config, context);
+  }
+  const planned: RollbackDocument = {
     ...described,
-    ...(await readChildrenToRollBack(stack.setup.config, described, config, context)),
+    ...(await readChildren()),
     ...(needsPlan && (await planRollback(stack, rollback, context))),
   };
+  const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
   if (command.isDryRun || command.output === "text") {
     showDocument(command, preview, context, renderPreview);
   }
@@ -102,14 +107,29 @@ async function rollBack(
     status,
     below: descendantStatuses,
   } = await waitForRollback(stack, rollback, command, context);
-  showDocument(
-    command,
-    { ...preview, outcome, stacks: [status, ...descendantStatuses] },
-    context,
-    renderOutcome,
-  );
+  const result = { ...planned, outcome, stacks: [status, ...descendantStatuses] };
+  const activeHooks = await rereadActiveHooks(result, readChildren);
+  showDocument(command, { ...result, ...activeHooks }, context, renderOutcome);
+  return chooseExitCode(outcome, status, rollback);
+}
+
+/** The hooks that are active at the end of the command. Some may have finished since the plan. */
+async function rereadActiveHooks(
+  { children = [], outcome, stacks: [status] }: RollbackDocument,
+  readChildren: () => Promise<Pick<RollbackDocument, "children">>,
+): Promise<Pick<RollbackDocument, "activeHooks" | "children">> {
+  // After the timeout, no further request may delay the exit.
+  const mayRead = outcome !== "in-progress" && children.some(({ activeHooks }) => activeHooks);
+  return { ...describeActiveHooks(status), ...(mayRead && (await readChildren())) };
+}
+
+function chooseExitCode(
+  outcome: RollbackProgress["outcome"],
+  status: StackStatus,
+  { to }: StoredRollback,
+): number {
   if (outcome === "rolled-back") return EXIT_CODES.success;
-  const hasError = outcome === "failed" && status.revision !== rollback.to && hasStackError(status);
+  const hasError = outcome === "failed" && status.revision !== to && hasStackError(status);
   return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
 }
 

@@ -2,7 +2,14 @@ import { shortCommit } from "../../../core/model/base/text.ts";
 import type { RollbackChoice } from "../../../core/plan/inventory/rollback-target.ts";
 import type { RollbackDocument } from "../../../core/report/documents/rollback-document.ts";
 import type { RolloutRecord } from "../../../core/report/documents/rollout-record.ts";
-import { warnOfSecrets } from "../../../core/report/messages/incidents.ts";
+import type { StackStatus } from "../../../core/report/documents/status-document.ts";
+import {
+  listActiveHooks,
+  listLeftoverHooks,
+  noteActiveHook,
+  noteText,
+  warnOfSecrets,
+} from "../../../core/report/messages/incidents.ts";
 import { describeOutcome, describeVersionChange } from "../../../core/report/messages/rollouts.ts";
 import { renderPlan } from "../../status/plan.ts";
 import { renderStatus } from "../../status/report.ts";
@@ -43,20 +50,40 @@ export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord
   return [...byId.values()].filter(({ before, after }) => before !== after);
 }
 
+export function describeActiveHooks(
+  status: StackStatus | undefined,
+): Pick<RollbackDocument, "activeHooks"> {
+  const activeHooks = status === undefined ? [] : [...listActiveHooks(status)];
+  return activeHooks.length === 0 ? {} : { activeHooks };
+}
+
+/** @param shownStacks Statuses that are printed too, and already warn of their leftover hooks. */
+function warnOfActiveHooks(
+  document: RollbackDocument,
+  shownStacks: readonly StackStatus[] = [],
+): readonly Line[] {
+  const shownIds = new Set(shownStacks.flatMap(listLeftoverHooks));
+  return [document, ...(document.children ?? [])]
+    .flatMap(({ activeHooks = [] }) => activeHooks)
+    .filter((id) => !shownIds.has(id))
+    .map((id) => findingLine("warning", noteText(noteActiveHook(id)), "wait"));
+}
+
 export function renderPreview(document: RollbackDocument, view: View): string {
   const { name, plan, rollback, target, undone } = document;
   const head = [{ text: name, tone: "strong" }, ": "] as const;
   if (target === undefined) {
     const text = `a rollback to ${shortCommit(rollback.to)} was already requested at ${rollback.since}; to go further back, use --to`;
-    return paintLines([[...head, text]], view.palette);
+    return paintLines([[...head, text], ...warnOfActiveHooks(document)], view.palette);
   }
   const withHooks = undone.filter(({ startedHooks }) => startedHooks === true);
   const commits = [...new Set(withHooks.map(({ commit }) => shortCommit(commit)))].join(", ");
-  const warning = `hooks ran for ${commits}, and a rollback does not undo their work, such as a migration`;
+  const warning = `hooks started for ${commits}, and a rollback does not undo their work, such as a migration`;
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
     ...(commits === "" ? [] : [findingLine("warning", warning, "wait")]),
+    ...warnOfActiveHooks(document),
     ...warnOfSecrets(rollback).map((text) => findingLine("warning", text, "wait")),
     // The plan of a parent does not cover its children.
     ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
@@ -113,8 +140,8 @@ export function renderOutcome(document: RollbackDocument, view: View): string {
   const { name, outcome, stacks } = document;
   const hasStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
   const shown = hasStatus ? stacks.filter(({ revision }) => revision !== "") : [];
-  const line = [`${name}: ${explainOutcome(document)}`];
-  return `\n${renderStatus({ stacks: shown }, view)}${paintLines([line], view.palette)}`;
+  const lines = [...warnOfActiveHooks(document, shown), [`${name}: ${explainOutcome(document)}`]];
+  return `\n${renderStatus({ stacks: shown }, view)}${paintLines(lines, view.palette)}`;
 }
 
 function explainOutcome({ name, outcome, rollback, stacks }: RollbackDocument): string {

@@ -59,6 +59,11 @@ export function statusOf(task: JsonObject): "running" | "complete" | "failed" {
   return hasSucceeded || conditionStatus(task, "Complete") === "True" ? "complete" : "running";
 }
 
+/** Whether the object is a hook Job or Pod that has not finished, and is not being deleted. */
+export function isActiveHook(object: JsonObject): boolean {
+  return isHookTask(object) && statusOf(object) === "running" && !isTerminating(object);
+}
+
 export function isFinishedTask(object: JsonObject): boolean {
   return isHookTask(object) && statusOf(object) !== "running";
 }

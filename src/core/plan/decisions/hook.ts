@@ -1,5 +1,6 @@
 import type { Hook } from "../../manifests/hook-annotations.ts";
 import { RETRY_KEY } from "../../manifests/hooks/state.ts";
+import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { assessHealth } from "../../rollout/health/health.ts";
 import { planStep } from "../apply/step.ts";
@@ -34,6 +35,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
   return {
     ...plan,
     ...(item.hook?.isNotRun === true && plan.phase === "Done" && { isNotRun: true }),
+    ...(item.isMember && item.live && isActiveHook(item.live) && { isActiveHook: true }),
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
     conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...conditions],
     requeueAtMs:

@@ -1,4 +1,5 @@
 import { isHookTask } from "../../manifests/hook-annotations.ts";
+import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { once } from "../../model/base/memoize.ts";
 import { type JsonObject, listAt } from "../../model/object/json.ts";
 import { isTerminating, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
@@ -67,7 +68,8 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
   if (isTerminating(object)) {
     return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
-  return keepReason === undefined ? undefined : { ...plan, action: "keep", reason: keepReason };
+  if (keepReason === undefined) return undefined;
+  return { ...plan, action: "keep", reason: keepReason, isActiveHook: isActiveHook(object) };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {

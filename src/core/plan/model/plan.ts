@@ -150,6 +150,8 @@ export interface ObjectPlan {
   readonly takesOver: readonly string[];
   /** A hook that is `Done`, although Lockstep has not run it. */
   readonly isNotRun?: true;
+  /** The live object is a hook Job or Pod that has not finished. */
+  readonly isActiveHook?: true;
   /** Whether the step replaces pods; `undefined` if that is unknown or the object has none. */
   readonly restartsPods?: boolean | undefined;
   readonly pending?: PendingChange | undefined;
@@ -265,6 +267,8 @@ export interface OrphanPlan {
   readonly user?: PodUser;
   /** The pod that uses the orphan is terminating, or is kept by its operator for a limited time. */
   readonly endsByItself?: boolean;
+  /** The orphan is kept, and is a hook Job or Pod that has not finished. */
+  readonly isActiveHook?: boolean;
   /** Set if the orphan waits for an object (`with`) that cannot become ready while the orphan exists. */
   readonly deadlock?: { readonly with: ObjectKey; readonly message: string } | undefined;
   /** When to plan again, because this decision may change without any event. */

@@ -1,16 +1,18 @@
 import { retentionOf } from "../../manifests/hooks/retention.ts";
+import { isActiveHook } from "../../manifests/hooks/task.ts";
 import { textAt } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+import { findActiveTask } from "../hooks/cleanup.ts";
 import { findLive } from "../model/snapshot.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLiveDependents, type Orphan } from "./dependents.ts";
 import { ENCLOSING_KINDS } from "./removal.ts";
 
 /**
- * Keeps what a rollback must not prune: the orphans that hold data, those that they need, and the
- * whole of a removed child that has data.
+ * Keeps what a rollback must not prune: the orphans that hold data, those that they need, the whole
+ * of a removed child that has data, and running hooks, which may be in the middle of a migration.
  */
 export function keepRollbackData(
   orphans: readonly Orphan[],
@@ -19,9 +21,11 @@ export function keepRollbackData(
   const { snapshot } = context;
   if (snapshot.isRollback !== true) return orphans;
   const holders = orphans.filter(({ object }) => isSparedByRollback(object, snapshot));
-  const reasons = new Map(
-    holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"]),
-  );
+  const runningHooks = orphans.filter((each) => isRunningHook(each, context));
+  const reasons = new Map<ObjectKey, string>([
+    ...holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"] as const),
+    ...runningHooks.map(({ key }) => [key, "a rollback deletes no running hook"] as const),
+  ]);
   const namespaces = new Set(context.select(selectDataNamespace).values());
   const { keptFor, predatesRollback } = snapshot.family?.removal ?? {};
   const childData =
@@ -42,10 +46,18 @@ export function keepRollbackData(
     }
   }
   const kept = context.select(selectKept);
-  if (holders.length + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
+  if (reasons.size + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
   // The rollback's reason replaces any other. Another reason would tell the user how to prune the object,
   // although the newest commit still declares it.
   return orphans.map((each) => ({ ...each, keepReason: reasons.get(each.key) ?? each.keepReason }));
+}
+
+/**
+ * False for a hook whose pods cannot start, or seem so and await a fresh read. Deleting that interrupts nothing,
+ * so it is left to the prune rules.
+ */
+function isRunningHook({ key, object }: Orphan, context: PlanContext): boolean {
+  return isActiveHook(object) && findActiveTask(key, context)?.queries.length === 0;
 }
 
 function selectKept(key: ObjectKey, { states }: PlanContext): true | undefined {

@@ -1,7 +1,7 @@
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import { maskedExcerpt } from "../../model/base/masking.ts";
-import { shortCommit } from "../../model/base/text.ts";
+import { durationText, shortCommit } from "../../model/base/text.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
@@ -53,8 +53,8 @@ export function describeConditions(
 }
 
 /**
- * Reports a pod that cannot be scheduled or created. It stalls the workload only at the progress
- * deadline, but is reported at once.
+ * Reports a pod that cannot be scheduled or created, or a Job's pod that cannot start. It stalls the
+ * workload only at the progress deadline, but is reported at once.
  */
 export function describeStuckPod(
   { key }: ObjectState,
@@ -66,7 +66,14 @@ export function describeStuckPod(
   // A custom resource already has a `Waiting` condition.
   if (rollout === undefined || !isBuiltInKind(rollout.object)) return [];
   const cause = findStallCause(rollout);
-  return cause === undefined ? [] : [{ type: "Waiting", message: explainCause(cause) }];
+  if (cause === undefined) return [];
+  const { progressDeadlineMs: deadlineMs, tools } = snapshot.rules;
+  // `durationText` would round 90 seconds down to a minute.
+  const deadline = deadlineMs % 60_000 === 0 ? durationText(deadlineMs) : `${deadlineMs / 1_000}s`;
+  const setting =
+    tools?.helmRelease === undefined ? "gates.progressDeadline" : "the HelmRelease's timeout";
+  const message = `${explainCause(cause)}; it counts as stalled after ${deadline} without progress (${setting})`;
+  return [{ type: "Waiting", message }];
 }
 
 /** Reports who set a skip and when it expires, and any skip that has no effect. */

@@ -6,6 +6,9 @@ import { stackSchema } from "./status-document.ts";
 
 const { versions } = rolloutRecordSchema.shape;
 
+/** The ids of a stack's hook Jobs and Pods that have not finished. A rollback does not stop them. */
+const activeHooks = z.array(z.string()).exactOptional();
+
 /** What `lockstep rollback --output json` prints. */
 export const rollbackDocumentSchema = z.object({
   name: z.string(),
@@ -39,9 +42,11 @@ export const rollbackDocumentSchema = z.object({
         versions,
         /** Set if one of the rollouts to undo added it. */
         isNew: z.literal(true).exactOptional(),
+        activeHooks,
       }),
     )
     .exactOptional(),
+  activeHooks,
   plan: stackSchema.exactOptional(),
   /** Why there is no plan, although the configuration names the repository. */
   planError: z.string().exactOptional(),

@@ -143,6 +143,8 @@ const object = z.object({
   phase,
   /** A hook that is `Done` because it is not due, and that Lockstep has not run. */
   notRun: z.literal(true).exactOptional(),
+  /** A hook Job or Pod that has not finished. In phase `Done`, it is left over from another commit. */
+  activeHook: z.literal(true).exactOptional(),
   action: objectAction,
   /**
    * Only in a plan: the requests that the next pass sends for the object, in order. Absent if there
@@ -287,6 +289,8 @@ export const orphanSchema = z.object({
   confirm: z.string().exactOptional(),
   /** The pod that blocks the prune is about to end, so `sync` waits. */
   endsByItself: z.literal(true).exactOptional(),
+  /** It is kept, and is a hook Job or Pod that has not finished. */
+  activeHook: z.literal(true).exactOptional(),
   /**
    * The protection (a label or annotation) that keeps the orphan, although it was never applied to
    * the live object.

@@ -1,5 +1,6 @@
 import { WINDOW_TRAILER } from "../../config/windows/calendar.ts";
 import { durationText, shortCommit } from "../../model/base/text.ts";
+import { parseObjectId } from "../../model/object/object-id.ts";
 import type { ChildrenStatus } from "../documents/children-status.ts";
 import { HOLDS, type Hold } from "../documents/holds.ts";
 import type {
@@ -13,7 +14,7 @@ import { nameObjects } from "./objects.ts";
 
 /** A line below a stack's state. */
 export interface IncidentNote {
-  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "next";
+  readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next";
   /** Commands and trailers are separate parts, so that the page can set them as code. */
   readonly parts: readonly (string | { readonly code: string })[];
   /** The pull request whose name ends the note. */
@@ -35,6 +36,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
+    ...listLeftoverHooks(stack).map(noteActiveHook),
     window && noteWindow(window, stack.name, nowMs),
     ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, name(each.id), nowMs)),
     revertPullRequest && {
@@ -81,6 +83,28 @@ export function warnOfSecrets(rollback: RollbackStatus | undefined): readonly st
   if (rollback?.secrets === undefined || rollback.inheritedFrom !== undefined) return [];
   const ids = rollback.secrets.join(", ");
   return [`Secrets go back to earlier values, which may be revoked: ${ids}`];
+}
+
+/** The ids of the hook Jobs and Pods that have not finished. */
+export function listActiveHooks({ objects, orphans }: StackStatus): readonly string[] {
+  return [...withoutReady(objects), ...orphans].flatMap((each) => (each.activeHook ? each.id : []));
+}
+
+/** The active hooks that no rollout waits for, such as those of a commit that was rolled back. */
+export function listLeftoverHooks(stack: StackStatus): readonly string[] {
+  const objects = withoutReady(stack.objects).filter(({ phase }) => phase === "Done");
+  return listActiveHooks({ ...stack, objects });
+}
+
+export function noteActiveHook(id: string): IncidentNote {
+  const { kind = "", name, namespace } = parseObjectId(id) ?? {};
+  return {
+    label: "hook",
+    parts: [
+      `${id} is still active, and may yet do its work, such as a migration; a rollback does not stop it; to stop it, run `,
+      { code: `kubectl delete ${kind.toLowerCase()} ${name} -n ${namespace}` },
+    ],
+  };
 }
 
 function noteWindow(

@@ -51,13 +51,14 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
  * @param isRollback The declared version is then not that of Git's newest commit.
  */
 export function describeVersion(
-  { declared, running }: ObjectStatus["version"],
+  { phase, version: { declared, running } }: ObjectStatus,
   isRollback = false,
 ): string {
   const wanted = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
-  // A rollback may not rerun a Job, so do not say "going back to" when nothing runs.
+  // A rollback does not rerun a Job, so do not say "going back to" when nothing runs or the Job is `Done`.
+  if (isRollback && phase === "Done" && runningText !== "") return runningText;
   if (runningText === "") return isRollback ? `declares ${declared}` : wanted;
   return running.every((version) => version === declared) ? declared : `${runningText}, ${wanted}`;
 }
@@ -74,7 +75,8 @@ export const PHASE_NAMES: Readonly<Record<Phase, string>> = {
   Pruning: "Pruning",
 };
 
-export function describePhase({ notRun, phase }: ObjectStatus): string {
+export function describePhase({ activeHook, notRun, phase }: ObjectStatus): string {
+  if (activeHook === true && phase === "Done") return "Active";
   return notRun === true ? "Not run" : PHASE_NAMES[phase];
 }
 

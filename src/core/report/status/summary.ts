@@ -219,6 +219,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
       ...dataLossField,
       ...unappliedMarkOf(orphan),
       ...(orphan.endsByItself === true && { endsByItself: true }),
+      ...(orphan.isActiveHook === true && { activeHook: true }),
     };
   }
   return {
@@ -286,6 +287,7 @@ function summarizeObject(
     tier: plan.tier,
     phase: phaseOf(plan, pass),
     ...(plan.isNotRun && { notRun: true }),
+    ...(plan.isActiveHook && { activeHook: true }),
     action: plan.action,
     ...describeWrites(plan, pass),
     ...describeRestart(plan, pass),

@@ -1,12 +1,16 @@
 import { assert, expect, test } from "vitest";
 import { endRollback, requestRollback } from "../../../../src/agent/operations/rollback.ts";
+import { renderStatus } from "../../../../src/cli/status/report.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
+import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { chooseRollback } from "../../../../src/core/plan/inventory/rollback-target.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { helmHook, hookJob, runnerAccount } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
 const POST = helmHook("post-install,post-upgrade", "hook-succeeded");
+const PRE = helmHook("pre-install,pre-upgrade");
 const PAUSED = { spec: { suspend: true } };
 const OUT_OF_SYNC = { inSync: false };
 
@@ -66,7 +70,7 @@ test("after a rollback, a revert runs no hook, but a new commit does", async () 
 });
 
 test("resume runs the hooks of the newest commit again", async () => {
-  const hook = hookJob("migrate", helmHook("pre-install,pre-upgrade"));
+  const hook = hookJob("migrate", PRE);
   const stack = await open([hook, app(1)], [hook, app(2)]);
   await rollBack(stack);
   await endRollback(stack.reconciler);
@@ -80,4 +84,56 @@ test("a Job that the bad commit replaced does not run again, even after a revert
   stack.restart();
   stack.commit(...good);
   expect(await stack.sync()).toEqual([]);
+});
+
+function statusText({ reconciler, clock }: FakeHookStack): string {
+  return renderStatus({ stacks: [reconciler.status] }, { nowMs: clock.now(), palette: PLAIN });
+}
+
+test.each([
+  ["changed", [hookJob("migrate", PRE)]],
+  ["added", []],
+])("a running hook that the bad commit %s stays, and the status warns of it", async (_, hooks) => {
+  const hook = hookJob("migrate", PRE, { ...PAUSED, tag: "2" });
+  const stack = await open([...hooks, app(1)], [hook, app(2)]);
+  stack.startJob(hook);
+  await stack.passes(1);
+  expect(statusText(stack)).not.toContain("kubectl delete");
+  await stack.clock.advance(3_600_000);
+  expect(await rollBack(stack)).toEqual([]);
+  stack.restart();
+  await stack.passes(2);
+  expect(statusText(stack)).toMatch(/still active.*kubectl delete job migrate -n shop/);
+  expect(statusText(stack)).not.toMatch(/Not run|going back/);
+  stack.setStatus(stack.find(hook), { conditions: [{ type: "Complete", status: "True" }] });
+  await stack.passes(2);
+  expect(statusText(stack)).not.toContain("kubectl delete");
+});
+
+test("the status says when a hook that cannot pull its image counts as stalled", async () => {
+  const labels = { job: "migrate" };
+  const spec = { suspend: true, selector: { matchLabels: labels } };
+  const hook = hookJob("migrate", PRE, { spec });
+  const stack = await open([app(1)], [hook, app(2)]);
+  stack.startJob(hook);
+  const uid = uidOf(stack.find(hook) ?? {});
+  const owner = { apiVersion: "batch/v1", kind: "Job", name: "migrate", uid, controller: true };
+  const state = { waiting: { reason: "ImagePullBackOff" } };
+  stack.cluster.put({
+    apiVersion: "v1",
+    kind: "Pod",
+    metadata: {
+      name: "migrate-1",
+      namespace: "shop",
+      uid: "pod",
+      labels,
+      ownerReferences: [owner],
+    },
+    status: { phase: "Pending", containerStatuses: [{ name: "main", state }] },
+  });
+  await stack.passes(2);
+  expect(statusText(stack)).toMatch(/ImagePullBackOff.*stalled after 10m without progress/);
+  await stack.clock.advance(600_000);
+  await stack.passes(1);
+  expect(statusText(stack)).toMatch(/migrate +Stalled/);
 });

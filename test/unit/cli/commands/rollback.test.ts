@@ -8,6 +8,7 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
+import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 /** A stack that has rolled out two commits, and whose agent has stopped. */
@@ -123,4 +124,27 @@ test("an object that only the bad commit has is not called removed from Git", as
   expect((await run("rollback shop --dry-run")).stdout).toContain(
     "ConfigMap/shop/b: not in the commit rolled back to, would be deleted",
   );
+});
+
+const HOOK = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
+
+test("the plan warns of an active hook, with or without Git", async () => {
+  const { fake, run } = await open({ "hook.yaml": HOOK });
+  const warning = /warning: .*still active.*kubectl delete job migrate -n shop/;
+  expect((await run("rollback shop --dry-run")).stdout).toMatch(warning);
+  fake.source.error = new SourceError("unreachable", "no route to the repository");
+  expect((await run("rollback shop --dry-run")).stdout).toMatch(warning);
+});
+
+test("a parent's plan and result warn of a child's active hook", async () => {
+  const { fake, run } = await open();
+  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
+  await agent.push({ "apps/web/hook.yaml": HOOK });
+  await agent.clock.advance(30_000);
+  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify(bad) };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const { stdout } = await run("rollback shop", 'children: { folders: ["/apps/*"] }');
+  expect(stdout.match(/kubectl delete job migrate -n web/g)).toHaveLength(2);
 });
