@@ -54,43 +54,40 @@ function isSecret({ ref }: Pick<ObjectPlan, "ref">): boolean {
  * Whether the write replaces a value of a Secret. Only `data` is compared, because a chart changes the
  * labels with every version.
  */
-function replacesData({ step, pending }: ObjectPlan): boolean {
-  const live = objectAt(step?.live ?? pending?.live, "data") ?? {};
-  const wanted = objectAt(step?.expected ?? pending?.wanted, "data") ?? {};
+function replacesData({ step }: ObjectPlan): boolean {
+  const live = objectAt(step?.live, "data") ?? {};
+  const wanted = objectAt(step?.expected, "data") ?? {};
   return Object.entries(wanted).some(([key, value]) => (live[key] ?? value) !== value);
 }
 
-/** What the plan changes, now or once its gates open, and whether it starts a hook. */
+/** What the plan's writes change, and whether they start a hook. A held change counts once it is written. */
 export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Changes {
   const { desired, observations, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
     return (body && declaredVersion(body, rules.versionPaths)) ?? null;
   }
-  function change(id: ObjectKey, after: string | undefined): RolloutRecord["versions"] {
+  function change(id: ObjectKey, body: JsonObject | undefined): RolloutRecord["versions"] {
     const observation = observations.get(id);
     const before = versionOf(observation?.kind === "present" ? observation.object : undefined);
-    return before === (after ?? null) ? [] : [{ id, before, after: after ?? null }];
+    const after = versionOf(body);
+    return before === after ? [] : [{ id, before, after }];
   }
   const hooks = new Set<string>(
     desired.graph.hooks && desired.manifests.flatMap(({ id, hook }) => (hook ? objectKey(id) : [])),
   );
-  const changed = active.filter((each) => writesChange(each) || isHeldChange(each));
+  const written = active.filter(writesChange);
   const versions = [
-    ...changed.flatMap(({ ref, step, version }) => {
-      const id = objectKey(ref.id);
-      if (snapshot.hotfixes?.objects.get(id) !== "active") return change(id, version.declared);
-      // A hot-fix may keep a version that differs from Git's, so take the version from the planned write.
-      return step === undefined ? [] : change(id, versionOf(step.expected) ?? undefined);
-    }),
+    // A hot-fix or an ignore rule may keep a version that differs from Git's, so read it from the write.
+    ...written.flatMap(({ ref, step }) => change(objectKey(ref.id), step?.expected)),
     ...orphans.flatMap(({ ref, step }) => (step ? change(objectKey(ref.id), undefined) : [])),
   ];
   // A recreate does not start a hook: it only deletes the previous run.
-  const startsHook = changed.some(
-    (each) => hooks.has(objectKey(each.ref.id)) && writesChange(each) && each.action !== "recreate",
+  const startsHook = written.some(
+    (each) => hooks.has(objectKey(each.ref.id)) && each.action !== "recreate",
   );
   // Include pruned Secrets, because a kustomize generator replaces a Secret with one of another name.
   const secrets = [
-    ...changed.filter((each) => isSecret(each) && replacesData(each)),
+    ...written.filter((each) => isSecret(each) && replacesData(each)),
     ...orphans.filter((each) => isSecret(each) && each.action !== "keep" && each.hook !== true),
   ].map(({ ref }) => objectKey(ref.id));
   return {

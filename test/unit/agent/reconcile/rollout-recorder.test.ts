@@ -116,6 +116,27 @@ describe("a stack", () => {
     expect(stored(stack.cluster)[0]).not.toHaveProperty("cause");
   });
 
+  test("records the version and the Secret of a held change only once they are written", async () => {
+    const stack = await installed();
+    const annotations = { "lockstep.dev/after": "Job.batch/load" };
+    function secret(password: string): JsonObject {
+      const metadata = { name: "db", annotations };
+      return { apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa(password) } };
+    }
+    stack.create(secret("old"));
+    const held = { ...job("next", "2.0"), metadata: { name: "next", annotations } };
+    stack.commit(app(1), job("load", "2.0"), held, secret("new"));
+    await stack.sync(OUT_OF_SYNC);
+    expect(stored(stack.cluster)[0]?.versions).toMatchObject([{ id: "Job.batch/shop/load" }]);
+    expect(stored(stack.cluster)[0]).not.toHaveProperty("secrets");
+    endJob(stack, job("load", "2.0"), "Complete");
+    await stack.sync(OUT_OF_SYNC);
+    expect(stored(stack.cluster)[0]).toMatchObject({
+      versions: [{ id: "Job.batch/shop/load" }, { id: "Job.batch/shop/next", after: "2.0" }],
+      secrets: ["Secret/shop/db"],
+    });
+  });
+
   test("continues a rollout across a commit that changes nothing, and ends it at one that does", async () => {
     const stack = await installed();
     const annotations = { "lockstep.dev/after": "Job.batch/load" };
