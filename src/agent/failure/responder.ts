@@ -1,7 +1,11 @@
 import { dequal } from "dequal";
 import { declaresChildren, rootNameOf } from "../../core/config/children/tree.ts";
 import { formatTime } from "../../core/model/base/time.ts";
-import { decideResponse, type FailedRollout } from "../../core/plan/failure/response.ts";
+import {
+  decideResponse,
+  type FailedRollout,
+  findHistoryObstacle,
+} from "../../core/plan/failure/response.ts";
 import {
   advanceStallClock,
   DEFAULT_AFTER_MS,
@@ -118,6 +122,16 @@ export class FailureResponder {
       queue.requestPass();
     }
     this.#requeueReaders();
+  }
+
+  /** Why the newest rollout will not be rolled back automatically, even if its stall lasts. */
+  explainNoRollback(status: StackStatus): string | undefined {
+    const { rollouts, setup } = this.#parts;
+    const [newest, ...earlier] = rollouts.records;
+    if (newest === undefined) return undefined;
+    const hasChildren = declaresChildren(setup.config);
+    const history = { stack: status.name, records: [newest, ...earlier], hasChildren } as const;
+    return this.#findObstacle(status) ?? findHistoryObstacle(history, this.#stored);
   }
 
   async settle(): Promise<void> {

@@ -31,6 +31,7 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queu
   readonly source: Pick<SourceTracker, "inputs">;
   readonly registry: Pick<StackRegistry, "get">;
   readonly rollouts: { readonly records: readonly RolloutRecord[] };
+  readonly failures: { explainNoRollback(status: StackStatus): string | undefined };
 }
 
 /**
@@ -175,6 +176,7 @@ export class Notifier {
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
       rollsBack: setup.config.onFailure?.rollback === true,
+      explainNoRollback: () => this.#parts.failures.explainNoRollback(status),
       hasFailed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserveMode: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
       failingAncestorServices: ancestorErrors.map(({ service }) => service),

@@ -90,15 +90,21 @@ export class Outbox {
   }
 
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
-    const { elector, setup } = this.#parts;
+    const { currentStatus, elector, setup } = this.#parts;
     const { term } = elector;
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
       wasLeftToNextLeader = !elector.isLeader && elector.term !== term;
       return wasLeftToNextLeader;
     }
-    const linked = url === undefined ? notification : { ...notification, url };
-    await sendToAll(setup.ports.receivers ?? [], linked, isLeftToNextLeader);
+    // A rollback may have begun while a stall waited for its link, which makes the stall's advice outdated.
+    const isOutdated = notification.event === "stalled" && currentStatus().rollback !== undefined;
+    const message = {
+      ...notification,
+      ...(url !== undefined && { url }),
+      ...(isOutdated && { next: `lockstep status ${setup.config.name}` }),
+    };
+    await sendToAll(setup.ports.receivers ?? [], message, isLeftToNextLeader);
     this.#deliveries.delete(notification);
     // Keep an abandoned notification, because this process may become the leader again.
     if (wasLeftToNextLeader) this.#unsent = [...this.#unsent, notification];

@@ -165,11 +165,11 @@ export class Reconciler {
     this.reports = new ReportPublisher({ ...parts, rollouts });
     this.pullRequests = new PullRequestPublisher(parts, this.reports);
     this.commitStatuses = new CommitStatusPublisher(parts);
-    this.notifier = new Notifier({ ...parts, rollouts });
+    this.failures = new FailureResponder(this, registry);
+    this.notifier = new Notifier({ ...parts, rollouts, failures: this.failures });
     const { commitStatuses, notifier, promoter, pullRequests, reports } = this;
     const publishers = { commitStatuses, notifier, promoter, pullRequests, reports };
     this.recorder = new Recorder({ ...parts, ...publishers, executor, planning, rollouts });
-    this.failures = new FailureResponder(this, registry);
     this.#manualSync = new ManualSync({ ...parts, recorder: this.recorder });
     const trackers = { failures: this.failures, healthChecks: this.#healthChecks, hotfixes };
     this.#status = new StatusTracker(

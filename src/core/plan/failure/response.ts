@@ -9,6 +9,7 @@ import type { StoredRollback } from "../inventory/stored-rollback.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findDataLoss } from "../policy/data-loss.ts";
 
+const NO_GOOD_ROLLOUT = "no earlier rollout succeeded";
 const STALLED_MAX = 5;
 const NEW_DATA_MAX = 20;
 const ROLLED_BACK_MAX = 20;
@@ -51,7 +52,7 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Re
   });
   const described = describeRollout(failed, stored.failure);
   if (choice.kind !== "chosen") {
-    return { stored: { failure: { ...described, noRollback: "no earlier rollout succeeded" } } };
+    return { stored: { failure: { ...described, noRollback: NO_GOOD_ROLLOUT } } };
   }
   const { target, undone, rollback } = choice;
   const failure = {
@@ -61,7 +62,7 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Re
     newData: findNewData(snapshot, target, undone),
   };
   const { rolledBack = [] } = stored;
-  const noRollback = failed.obstacle ?? findObstacle(failure, rolledBack, choice);
+  const noRollback = failed.obstacle ?? findObstacle(records[0], rolledBack, choice);
   if (noRollback !== undefined) return { stored: { failure: { ...failure, noRollback } } };
   const contents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
   return { stored: { failure, rolledBack: contents }, rollback };
@@ -75,8 +76,8 @@ function describeRollout(
   { records, stalled }: FailedRollout,
   storedFailure: Failure | undefined,
 ): Failure {
-  const [{ number, commit, inputs = "", subject, author, held, versions }] = records;
-  const { content = `${commit} ${inputs}` } = records[0];
+  const [{ number, commit, subject, author, held, versions }] = records;
+  const content = contentOf(records[0]);
   if (storedFailure?.content === content) {
     const { noRollback: _, ...description } = storedFailure;
     return { ...description, number };
@@ -105,19 +106,35 @@ function describeChange(
   };
 }
 
+/** Identifies what a rollout applies, so that the same change is recognised at another commit. */
+function contentOf({ commit, inputs = "", content }: RolloutRecord): string {
+  return content ?? `${commit} ${inputs}`;
+}
+
+/** What in a stack's history would make `decideResponse` refuse to roll back the newest rollout. */
+export function findHistoryObstacle(
+  { stack, records, hasChildren }: Pick<FailedRollout, "stack" | "records" | "hasChildren">,
+  { rolledBack = [] }: StoredFailure,
+): string | undefined {
+  const request = { stack, records, reason: "", nowMs: 0, comparesContent: !hasChildren };
+  const choice = chooseRollback(request);
+  return choice.kind === "chosen" ? findObstacle(records[0], rolledBack, choice) : NO_GOOD_ROLLOUT;
+}
+
 function findObstacle(
-  failure: Failure,
+  failed: RolloutRecord,
   rolledBack: readonly string[],
   { target, undone }: Chosen,
 ): string | undefined {
-  if (rolledBack.includes(failure.content)) {
-    return `${shortCommit(failure.commit)} was already rolled back once`;
+  if (rolledBack.includes(contentOf(failed))) {
+    return `${shortCommit(failed.commit)} was already rolled back once`;
   }
   // The stored history has dropped some of the rollouts since the last good one.
-  if (failure.number - target.number > undone.length) {
+  if (failed.number - target.number > undone.length) {
     return "too many rollouts have failed to tell whether a hook has started";
   }
-  return failure.startedHooks && "a hook has started, and its work may not be reversible";
+  const hasStartedHooks = undone.some(({ startedHooks }) => startedHooks);
+  return hasStartedHooks ? "a hook has started, and its work may not be reversible" : undefined;
 }
 
 /**

@@ -17,7 +17,8 @@ export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
 /** Empty for a rollout that is in progress, or that was not seen to begin. */
 export function describeDuration({ end = "", start, trigger }: RolloutRecord): string {
   const durationMs = Date.parse(end) - Date.parse(start);
-  return trigger === "found" || Number.isNaN(durationMs) ? "" : durationText(durationMs);
+  if (trigger === "found" || Number.isNaN(durationMs)) return "";
+  return durationMs < 1_000 ? "<1s" : durationText(durationMs);
 }
 
 /** What is unusual about a rollout. @param next The rollout after it. */

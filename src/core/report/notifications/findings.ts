@@ -22,6 +22,8 @@ export interface AdviceInput {
   readonly rollouts: readonly RolloutRecord[];
   /** Whether `onFailure.rollback` is on. */
   readonly rollsBack?: boolean;
+  /** Why `onFailure.rollback` would not roll back the newest rollout. */
+  readonly explainNoRollback?: () => string | undefined;
 }
 
 /**
@@ -101,13 +103,17 @@ function explainOrigin({ status, rollouts }: AdviceInput): string {
   return first === undefined ? "" : `, which still has the change of ${shortCommit(first)}`;
 }
 
-function adviseOnStall({ status: { name, rollback }, rollouts, rollsBack }: AdviceInput): string {
+function adviseOnStall({ status, rollouts, rollsBack, explainNoRollback }: AdviceInput): string {
+  const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
   if (!earlier.some(({ outcome }) => outcome === "succeeded")) return "push a fix";
-  return rollsBack === true && newest?.outcome === "failed"
+  const manualAdvice = `push a fix, or run lockstep rollback ${name}`;
+  if (rollsBack !== true || newest?.outcome !== "failed") return manualAdvice;
+  const obstacle = explainNoRollback?.();
+  return obstacle === undefined
     ? "push a fix; onFailure may roll it back first"
-    : `push a fix, or run lockstep rollback ${name}`;
+    : `${manualAdvice}; it is not rolled back automatically, because ${obstacle}`;
 }
 
 /**

@@ -147,14 +147,19 @@ export class StateChanges {
    * Reports the end of an automatic rollback as `recovered`. No command waits for it, and it may finish
    * before `blocked` is due, so nothing else would report it.
    */
-  #findRollbackEnd({ status, nowMs }: StackView, others: readonly Change[]): readonly Change[] {
+  #findRollbackEnd(
+    { status, rollouts, nowMs }: StackView,
+    others: readonly Change[],
+  ): readonly Change[] {
     const { rollback } = status;
     const events = new Set(others.map(({ event }) => event));
     const isBegun = this.#notified.isRollingBack === true || events.has("rollback");
     const isDue = isBegun && rollback?.automatic === true && !events.has("recovered");
     const isDone = findHold(status) === "rollback" && this.#notified.outage?.sent === undefined;
     this.#notified = { ...this.#notified, isRollingBack: isDue && !isDone ? true : undefined };
-    return isDue && isDone ? [describeRecovery(status, nowMs - Date.parse(rollback.since))] : [];
+    if (!isDue || !isDone) return [];
+    const failed = rollouts.find(({ trigger }) => trigger !== "rollback");
+    return [describeRecovery(status, nowMs - Date.parse(failed?.start ?? rollback.since))];
   }
 
   #findRevert({ status, hasFailed }: StackView): readonly Change[] {

@@ -3,6 +3,7 @@ import { pause } from "../../../../src/agent/runtime/timers.ts";
 import { listIncidentNotes, noteText } from "../../../../src/core/report/messages/incidents.ts";
 import { runFailingParent } from "../../../support/agent/failing-parent.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 
 const FILES = { "apps/web/a.yaml": configMapText("a", "1") };
 const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
@@ -57,6 +58,40 @@ test.each([
   const agent = await runFailingParent(files, { onFailure });
   await agent.push(BAD);
   expect(agent.notifications.find(({ event }) => event === "stalled")?.next).toBe(next);
+});
+
+function lastAdvice({ notifications }: Agent): string | undefined {
+  return notifications.findLast(({ event }) => event === "stalled")?.next;
+}
+
+test("a stall promises no automatic rollback once a hook has started", async () => {
+  const agent = await runFailingParent(FILES, { gates: { progressDeadline: "20s" } });
+  const hook = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
+  await agent.pushAndWait({ "apps/web/hook.yaml": hook });
+  expect(lastAdvice(agent)).toMatch(/lockstep rollback web; .*because a hook has started/);
+});
+
+test("a stall promises no second automatic rollback of the same change", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait(BAD);
+  await agent.editState("web", { rollback: "" });
+  await agent.clock.advance(40_000);
+  expect(lastAdvice(agent)).toMatch(/lockstep rollback web; .*already rolled back once/);
+});
+
+test("a stall that is delivered after the rollback has begun does not announce it", async () => {
+  const onFailure = { pullRequest: true, rollback: true, after: "3s" };
+  const agent = await runFailingParent(FILES, { onFailure });
+  agent.forge.onRequest = async () => pause(agent.clock, 1_000, new AbortController().signal);
+  await agent.pushAndWait(BAD);
+  expect(lastAdvice(agent)).toBe("lockstep status web");
+});
+
+test("the duration of a recovery includes the failed rollout", async () => {
+  const agent = await runFailingParent(FILES);
+  await agent.pushAndWait(BAD);
+  const recovery = agent.notifications.find(({ event }) => event === "recovered");
+  expect(recovery?.summary).toMatch(/^recovered after 3\ds,/);
 });
 
 function secretText(name: string, password: string, version = "1"): string {
