@@ -143,7 +143,7 @@ export async function main(
     connectForSecrets = async (config) => connectOnce({ config, configFolder, version });
   }
   // An uncaught error, such as one from a timer, is an internal error.
-  process.on("uncaughtException", (error) => process.exit(handleError(error, "text")));
+  process.on("uncaughtException", (error) => process.exit(handleError(error, { output: "text" })));
   process.once("exit", abortRenders);
   // A signal is the normal way to stop `run`. For any other command it means that the work is
   // incomplete.
@@ -153,7 +153,7 @@ export async function main(
   try {
     return await runCommand(command, createCommandContext(command, version));
   } catch (error) {
-    return handleError(error, command.output);
+    return handleError(error, command);
   } finally {
     await connection?.cluster.close();
     await embeddedClusterPromise?.then(
@@ -181,10 +181,10 @@ function useLogFormat(format: "text" | "json"): void {
  * Prints an API, Git or forge error as one sentence, and anything else as an internal error.
  * @returns the exit code.
  */
-function handleError(error: unknown, output: "text" | "json"): number {
+function handleError(error: unknown, command: Parameters<typeof showApiError>[0]): number {
   if (error instanceof AgentError || error instanceof EmbeddedError) {
     const apiError = { id: "", code: error.code, message: error.message };
-    return showApiError({ output }, apiError, { stdout, stderr: screen });
+    return showApiError(command, apiError, { stdout, stderr: screen });
   }
   log.error(`internal error; please report it: ${stackTraceOf(error)}`);
   return EXIT_CODES.internalError;

@@ -1,7 +1,8 @@
 import type { Problem } from "../../core/model/base/problem.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import { describeApiError, describeValidationError } from "../../core/report/messages/errors.ts";
-import type { CommandOptions } from "../arguments/command.ts";
+import { describeOnCallDenial } from "../../core/report/messages/permissions.ts";
+import { type CommandOptions, ON_CALL_COMMANDS } from "../arguments/command.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import { paintLines } from "../terminal/line.ts";
 import type { Palette } from "../terminal/palette.ts";
@@ -35,19 +36,24 @@ export function renderValidationErrors(problems: readonly Problem[], palette: Pa
  * @returns the exit code.
  */
 export function showApiError(
-  { output }: Pick<CommandOptions, "output">,
+  { name = "", output }: Pick<CommandOptions, "output"> & { readonly name?: string },
   error: ErrorStatus,
   context: Pick<CommandContext, "stdout" | "stderr">,
 ): number {
   // `refusals` is the JSON field for API, Git and forge errors.
   if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
-  context.stderr.write(renderApiError(error, context.stderr.palette));
+  const denial = ON_CALL_COMMANDS.includes(name) ? describeOnCallDenial(error.message) : undefined;
+  context.stderr.write(renderApiError(error, context.stderr.palette, denial));
   return EXIT_CODES.requestFailed;
 }
 
 /** Renders an API, Git or forge error on one line. */
-export function renderApiError(error: ErrorStatus, palette: Palette): string {
-  return paintLines([[{ text: `error: ${describeApiError(error)}`, tone: "bad" }]], palette);
+export function renderApiError(
+  error: ErrorStatus,
+  palette: Palette,
+  text = describeApiError(error),
+): string {
+  return paintLines([[{ text: `error: ${text}`, tone: "bad" }]], palette);
 }
 
 /**

@@ -53,10 +53,14 @@ export function withMissingRule(message: string): string {
     : `${message}; add the rule ${rule} that is bound to this user`;
 }
 
-function findMissingRule(message: string): string | undefined {
+/**
+ * The rule that allows a denied request, and the role to add it to.
+ * @param verbSets The rule grants the whole set that has the denied verb.
+ */
+export function findMissingRule(message: string, verbSets = VERB_SETS): string | undefined {
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
   if (verb === undefined) return undefined;
-  const verbs = VERB_SETS.find((set) => set.includes(verb)) ?? [verb];
+  const verbs = verbSets.find((set) => set.includes(verb)) ?? [verb];
   const name = /"([^"]+)" is forbidden/.exec(message)?.[1];
   // Restrict the rule for a state ConfigMap to its name. Otherwise the rule would also allow changing the
   // agent's configuration.

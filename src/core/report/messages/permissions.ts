@@ -1,4 +1,4 @@
-import { type Denial, parseDenial } from "../../model/base/denial.ts";
+import { type Denial, findMissingRule, parseDenial } from "../../model/base/denial.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import type { ErrorStatus } from "../documents/status-document.ts";
 
@@ -49,6 +49,17 @@ export function describeMissingPermissions(
     const listed = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;
     return `${user} may not ${listed} (forbidden); ${adviceFor(user, ofUser, ref === undefined ? [] : [ref])}`;
   });
+}
+
+/**
+ * Explains an RBAC denial to a person on call, whose account may be a service account too. `install` and
+ * `check` would list the agent's rules, so it names only the denied verb. `undefined` for other errors.
+ */
+export function describeOnCallDenial(message: string): string | undefined {
+  const denial = parseDenial(message);
+  const rule = findMissingRule(message, []);
+  if (denial === undefined || rule === undefined) return undefined;
+  return `${denial.user} may not ${denial.action} (forbidden); ask an administrator to add the rule ${rule} that is bound to you`;
 }
 
 /** @param refs Quoted for a shell. */

@@ -1,5 +1,9 @@
 import { describe, expect, test } from "vitest";
-import { renderApiError, renderValidationErrors } from "../../../../src/cli/output/errors.ts";
+import {
+  renderApiError,
+  renderValidationErrors,
+  showApiError,
+} from "../../../../src/cli/output/errors.ts";
 import { choosePalette, PLAIN } from "../../../../src/cli/terminal/palette.ts";
 
 describe("validation errors, one line each", () => {
@@ -60,6 +64,19 @@ describe("an API or Git error is one sentence with advice", () => {
   ] as const)("renders the error %j %s %j", (...[id, code, message, sentence]) => {
     expect(renderApiError({ id, code, message }, PLAIN)).toBe(`error: ${sentence}\n`);
   });
+});
+
+test.each([
+  ["hotfix", "system:serviceaccount:team:on-call", /verbs: \[get\]\} to a Role in namespace shop/],
+  ["suspend", "jane", /ask an administrator/],
+  ["run", "system:serviceaccount:agents:lockstep", /run lockstep install/],
+])("a forbidden %s advises %s", (name, user, advice) => {
+  const message = `deployments.apps "web" is forbidden: User "${user}" cannot get resource "deployments" in API group "apps" in the namespace "shop"`;
+  let text = "";
+  const stderr = { palette: PLAIN, write: (line: string) => (text += line) };
+  showApiError({ name, output: "text" }, { id: "", code: "forbidden", message }, { stderr });
+  expect(text).toMatch(advice);
+  expect(text.includes("lockstep install")).toBe(name === "run");
 });
 
 describe("colour", () => {
