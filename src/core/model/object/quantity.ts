@@ -1,18 +1,22 @@
 import type { Json } from "./json.ts";
 
 /**
- * Matches a Kubernetes quantity: a number, then `m` or a decimal or binary prefix.
- * @see https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/quantity/
+ * Matches a Kubernetes quantity: a signed number, then a binary suffix, a decimal suffix or an exponent.
+ * @see https://github.com/kubernetes/apimachinery/blob/master/pkg/api/resource/suffix.go
  */
-const QUANTITY = /^(\d+(?:\.\d+)?(?:[eE]\d+)?)(?:(m)|([kKMGTPE])(i?))?$/;
+const QUANTITY = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+))(?:([KMGTPE])i|([numkMGTPE])|[eE]([+-]?\d+))?$/;
+
+/** Each suffix is 1000 times the previous one. The space stands for no suffix. */
+const DECIMAL_SUFFIXES = "num kMGTPE";
 
 /** The number that a quantity such as `500m` or `2Gi` stands for; `undefined` for anything else. */
 export function parseQuantity(value: Json | undefined): number | undefined {
   if (typeof value === "number") return value;
   const match = typeof value === "string" ? QUANTITY.exec(value) : null;
   if (match === null) return undefined;
-  const [, number, milli, prefix = " ", binary] = match;
-  if (milli !== undefined) return Number(number) / 1000;
-  // The prefix's position in the string is the exponent: 0 for none, 1 for K, 2 for M.
-  return Number(number) * (binary === "i" ? 1024 : 1000) ** " KMGTPE".indexOf(prefix.toUpperCase());
+  const [, number, binary, decimal = " ", exponent] = match;
+  if (binary !== undefined) return Number(number) * 1024 ** " KMGTPE".indexOf(binary);
+  const suffixExponent = 3 * (DECIMAL_SUFFIXES.indexOf(decimal) - DECIMAL_SUFFIXES.indexOf(" "));
+  // A multiplication would round, so that `1.005k` and `1005` would differ.
+  return Number(`${number}e${exponent ?? suffixExponent}`);
 }
