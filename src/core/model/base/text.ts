@@ -50,7 +50,7 @@ const QUOTED_LENGTH_MAX = 100;
 
 /** Quotes user input for a message, escaping control characters and shortening long text. */
 export function quoted(text: string): string {
-  const excerpt = text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}…` : text;
+  const excerpt = text.length > QUOTED_LENGTH_MAX ? cutAt(text, QUOTED_LENGTH_MAX) : text;
   return JSON.stringify(excerpt).replace(/[\p{Cc}\p{Cf}]/gu, escapeOf);
 }
 
@@ -86,5 +86,10 @@ function escapeInvisible(character: string): string {
 
 /** Shortens text to at most `lengthMax` UTF-16 units, including the ellipsis. */
 export function truncate(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
+  return text.length > lengthMax ? cutAt(text, lengthMax - 1) : text;
+}
+
+/** Replaces the text from `index` on with an ellipsis. A surrogate pair that this would split is dropped. */
+function cutAt(text: string, index: number): string {
+  return `${text.slice(0, index).replace(/[\uD800-\uDBFF]$/u, "")}…`;
 }
