@@ -110,7 +110,7 @@ let connection:
   | undefined;
 const clusterPins = new ClusterPins();
 const sources = openSourcePool();
-const outputs = new OutputPool(clock);
+const outputPool = new OutputPool(clock);
 const pullRequestPool = new PullRequestPool();
 const previewSources = openSourcePool();
 const previewRepositories = new PreviewRepositories();
@@ -324,18 +324,21 @@ function homeFolder(): string {
   }
 }
 
-const workingTrees = new FolderReads();
+const workingTreeCache = new FolderReads();
 
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
   return adHoc === "working-tree" && source.artifact === undefined
-    ? openFolderRevision(source.url, source.path, workingTrees)
+    ? openFolderRevision(source.url, source.path, workingTreeCache)
     : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
 }
 
-/** Opens a stack with nothing but the cluster, as the kubeconfig's own user. */
+/**
+ * Opens a stack from the configuration of an agent that is installed in the cluster. It has no
+ * access to Git or other credentials, and uses the cluster as the kubeconfig's own user.
+ */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { cluster, openLeasePort } = await connectOnce(request);
   const ports = { cluster, clock, log, metrics, ...digests, cryptography: createCryptography() };
@@ -358,7 +361,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
   const setup = createSetup(config, stack, {
     ports: {
       cluster,
-      // A child reaches the forge through its configured stack.
+      // Only a top-level stack has a drift pull request of its own. A child reaches the forge
+      // through its top-level stack.
       proposals:
         stack.parent === undefined
           ? openProposalPorts(stack, chooseCommitter(config, stack, configFolder), {
@@ -375,7 +379,7 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
       ...openOutputs(request),
       ...digests,
       cryptography: createCryptography(),
-      // Last, because a shared clone would stay open if another port failed after it.
+      // Opened last, because the shared clone would never be closed if opening a later port threw.
       source: sourceOf(stack, options, preview),
     },
     stacks: request.stacks,
@@ -437,6 +441,7 @@ function openPreviewPorts(
   };
 }
 
+/** The top-level stack that a child descends from, or else the stack itself. */
 function rootOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
   const configured = stacks?.current.all ?? config.stacks;
   return configured.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
@@ -452,14 +457,17 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
   }));
 }
 
-/** The report branch and the receivers of the configured stack, which its children share. */
+/**
+ * Opens the report branch and the notification receivers, which a top-level stack shares with its
+ * descendants. A source from the command line (`adHoc`) gets no report branch.
+ */
 function openOutputs(request: OpenStackOptions): Outputs {
   const { config, stack, configFolder, preview } = request;
   if (preview.adHoc !== undefined) {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
   }
   const root = rootOf(request);
-  return outputs.join(stack, root, () => ({
+  return outputPool.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
       { branch: root.reports.branch, ...chooseCommitter(config, root, configFolder) },
@@ -508,8 +516,8 @@ function connect(
       home: homeFolder(),
       embedded: kubeconfig,
     }),
-    // Do not pin the identity of an embedded cluster: another process may restart it on another
-    // port.
+    // A real cluster must keep the server address that it started with. An embedded cluster need
+    // not, because another process may restart it on another port.
     pins: kubeconfig === undefined ? clusterPins : undefined,
     manager,
     namespace,
@@ -558,7 +566,8 @@ function sourceOptionsOf(
   stack: StackConfig,
   configFolder: string,
 ): SourceOptions {
-  // Every use of a stack's files, variables and hosts starts here.
+  // An `installed` configuration was read from the cluster, so the files, variables and hosts that
+  // it names must not be used here. Every such use goes through this function.
   if (config.installed !== undefined) throw noCredentialsError();
   const token = tokenOf(stack.source);
   const { githubApp } = stack.source;

@@ -104,7 +104,10 @@ interface FoundObject {
   readonly object: ObjectStatus;
 }
 
-/** A word may also name the object's stack, which narrows a search to it. */
+/**
+ * The objects that match every word. A word that is a stack's name counts as matched for that
+ * stack's objects.
+ */
 function findObjects(
   stacks: readonly PageStack[],
   words: readonly string[],
@@ -141,7 +144,10 @@ function hasWords(text: string, words: readonly string[]): boolean {
 
 const UNKNOWN: Appearance = { label: "Unknown", icon: "dash", group: "held" };
 
-/** The objects of a stack that is not enforced are as last seen, so their phase is unknown. */
+/**
+ * While a stack is not enforcing, Lockstep cannot compare it with the cluster. Its objects' stored
+ * phases may be outdated, so they are shown as unknown.
+ */
 function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appearance {
   return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN;
 }
