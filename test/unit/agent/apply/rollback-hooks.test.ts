@@ -9,17 +9,17 @@ import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { helmHook, hookJob, runnerAccount } from "../../../support/manifests/hook-manifests.ts";
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
-const POST = helmHook("post-install,post-upgrade", "hook-succeeded");
+const POST_HOOK_ANNOTATIONS = helmHook("post-install,post-upgrade", "hook-succeeded");
 const PRE = helmHook("pre-install,pre-upgrade");
 const PAUSED = { spec: { suspend: true } };
-const OUT_OF_SYNC = { inSync: false };
+const EXPECT_OUT_OF_SYNC = { inSync: false };
 
 function app(version: number): JsonObject {
   return configMapManifest("app", { version: String(version) });
 }
 
-/** Rolls out the first commit, and the second as far as it goes. */
-async function open(good: readonly JsonObject[], bad: readonly JsonObject[]) {
+/** Rolls out the `good` objects, and then the `bad` ones as far as they get. */
+async function openAfterBadCommit(good: readonly JsonObject[], bad: readonly JsonObject[]) {
   const stack = new FakeHookStack();
   stack.commit(...good);
   await stack.sync();
@@ -36,7 +36,7 @@ async function rollBack(stack: FakeHookStack): Promise<readonly string[]> {
   const choice = chooseRollback(request);
   assert(choice.kind === "chosen");
   await requestRollback(stack.reconciler, request, choice.rollback);
-  const writes = await stack.sync(OUT_OF_SYNC);
+  const writes = await stack.sync(EXPECT_OUT_OF_SYNC);
   expect(stack.reconciler.status.rollout).toBe("complete");
   return writes;
 }
@@ -44,24 +44,24 @@ async function rollBack(stack: FakeHookStack): Promise<readonly string[]> {
 test.each([
   ["failed", { conditions: [{ type: "Failed", status: "True" }] }],
   ["running", { active: 1 }],
-])("a %s hook neither holds a rollback, nor is it replaced", async (_title, status) => {
-  const hook = hookJob("check", POST, PAUSED);
-  const account = runnerAccount(POST).slice(0, 1);
-  const stack = await open(
-    [...account, hookJob("check", POST), app(1)],
+])("a %s hook does not hold a rollback, and is not replaced by it", async (_title, status) => {
+  const hook = hookJob("check", POST_HOOK_ANNOTATIONS, PAUSED);
+  const account = runnerAccount(POST_HOOK_ANNOTATIONS).slice(0, 1);
+  const stack = await openAfterBadCommit(
+    [...account, hookJob("check", POST_HOOK_ANNOTATIONS), app(1)],
     [...account, hook, app(2)],
   );
   stack.setStatus(stack.find(hook), status);
   await stack.passes(1);
   expect(await rollBack(stack)).toEqual(["~configmaps/app"]);
   stack.restart();
-  expect(await stack.sync(OUT_OF_SYNC)).toEqual([]);
+  expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
   expect(stack.reconciler.status.objects.filter(({ notRun }) => notRun)).toHaveLength(1);
 });
 
-test("after a rollback, a revert runs no hook, but a new commit does", async () => {
-  const hook = hookJob("check", POST);
-  const stack = await open([hook, app(1)], [hook, app(2)]);
+test("after a rollback, a revert commit runs no hook, but a new commit does", async () => {
+  const hook = hookJob("check", POST_HOOK_ANNOTATIONS);
+  const stack = await openAfterBadCommit([hook, app(1)], [hook, app(2)]);
   expect(await rollBack(stack)).toEqual(["~configmaps/app"]);
   stack.commit(hook, app(1));
   expect(await stack.sync()).toEqual([]);
@@ -69,9 +69,9 @@ test("after a rollback, a revert runs no hook, but a new commit does", async () 
   expect(await stack.sync()).toEqual(["~configmaps/app", "+jobs/check", "-jobs/check"]);
 });
 
-test("resume runs the hooks of the newest commit again", async () => {
+test("`lockstep resume` runs the hooks of the newest commit again", async () => {
   const hook = hookJob("migrate", PRE);
-  const stack = await open([hook, app(1)], [hook, app(2)]);
+  const stack = await openAfterBadCommit([hook, app(1)], [hook, app(2)]);
   await rollBack(stack);
   await endRollback(stack.reconciler);
   expect(await stack.sync()).toEqual(["-jobs/migrate", "+jobs/migrate", "~configmaps/app"]);
@@ -79,7 +79,7 @@ test("resume runs the hooks of the newest commit again", async () => {
 
 test("a Job that the bad commit replaced does not run again, even after a revert", async () => {
   const good = [hookJob("seed-1", {}), app(1)];
-  const stack = await open(good, [hookJob("seed-2", {}), app(2)]);
+  const stack = await openAfterBadCommit(good, [hookJob("seed-2", {}), app(2)]);
   expect(await rollBack(stack)).toEqual(["~configmaps/app", "-jobs/seed-2"]);
   stack.restart();
   stack.commit(...good);
@@ -95,7 +95,7 @@ test.each([
   ["added", []],
 ])("a running hook that the bad commit %s stays, and the status warns of it", async (_, hooks) => {
   const hook = hookJob("migrate", PRE, { ...PAUSED, tag: "2" });
-  const stack = await open([...hooks, app(1)], [hook, app(2)]);
+  const stack = await openAfterBadCommit([...hooks, app(1)], [hook, app(2)]);
   stack.startJob(hook);
   await stack.passes(1);
   expect(statusText(stack)).not.toContain("kubectl delete");
@@ -114,7 +114,7 @@ test("the status says when a hook that cannot pull its image counts as stalled",
   const labels = { job: "migrate" };
   const spec = { suspend: true, selector: { matchLabels: labels } };
   const hook = hookJob("migrate", PRE, { spec });
-  const stack = await open([app(1)], [hook, app(2)]);
+  const stack = await openAfterBadCommit([app(1)], [hook, app(2)]);
   stack.startJob(hook);
   const uid = uidOf(stack.find(hook) ?? {});
   const owner = { apiVersion: "batch/v1", kind: "Job", name: "migrate", uid, controller: true };

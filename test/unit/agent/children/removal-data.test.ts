@@ -31,10 +31,10 @@ const CHART_RENDERER: Renderer = {
   }),
 };
 
-const PASSWORD =
+const PASSWORD_SECRET_TEXT =
   "{ apiVersion: v1, kind: Secret, metadata: { name: db }, data: { password: RANDOM } }";
 const SECRET = "Secret/shop/db";
-const STATE = ["ConfigMap/agents/lockstep-db", "Secret/agents/lockstep-db-inputs"];
+const STATE_OBJECT_IDS = ["ConfigMap/agents/lockstep-db", "Secret/agents/lockstep-db-inputs"];
 
 function manifest(apiVersion: string, kind: string, spec: JsonObject): string {
   return JSON.stringify({ apiVersion, kind, metadata: { name: "db" }, spec });
@@ -65,7 +65,11 @@ function runWithCreationTimes(): FakeManager {
 async function runChart(data: string, files: Readonly<Record<string, string>> = child("db")) {
   const manager = runWithCreationTimes();
   manager.hooks.renderers = [CHART_RENDERER];
-  return runParent({ ...files, "db/secret.yaml": PASSWORD, "db/data.yaml": data }, {}, manager);
+  return runParent(
+    { ...files, "db/secret.yaml": PASSWORD_SECRET_TEXT, "db/data.yaml": data },
+    {},
+    manager,
+  );
 }
 
 describe("removing a child", () => {
@@ -84,7 +88,7 @@ describe("removing a child", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
-  test("is not confirmed by an earlier commit", async () => {
+  test("is not confirmed by the prune confirmation of an earlier commit", async () => {
     const agent = await runChart(CLAIM);
     const earlier = await agent.push(
       { "db/a.yaml": configMapText("db", "2") },
@@ -98,7 +102,7 @@ describe("removing a child", () => {
     expect(agent.has("ConfigMap/shop/db")).toBe(true);
   });
 
-  test("is not confirmed for a child of a parent that it does not name", async () => {
+  test("is not confirmed by a trailer that names a different parent", async () => {
     const agent = await runChart(CLAIM, { ...child("db"), ...child("team", PARENT) });
     await agent.push(WITHOUT_DB, "Remove it\n\nLockstep-Confirm-Prune: team");
     expect(agent.deletes()).toEqual([]);
@@ -109,16 +113,19 @@ describe("the generated password of a removed child", () => {
   test.each([
     ["a protected claim", CLAIM],
     ["the claims of a StatefulSet", statefulSet("Retain")],
-  ])("stays with %s, and is used when the child is declared again", async (_, data) => {
-    const agent = await runChart(data);
-    const password = live(agent, SECRET)["data"];
-    expect(STATE.filter(agent.has)).toEqual(STATE);
-    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    expect([...STATE, "ConfigMap/shop/db"].filter(agent.has)).toEqual([]);
-    await agent.restart(child("db"));
-    expect(live(agent, SECRET)["data"]).toEqual(password);
-    expect(labelOf(live(agent, SECRET), "lockstep.dev/stack")).toBe("db");
-  });
+  ])(
+    "is kept together with %s, and is reused when the child is declared again",
+    async (_, data) => {
+      const agent = await runChart(data);
+      const password = live(agent, SECRET)["data"];
+      expect(STATE_OBJECT_IDS.filter(agent.has)).toEqual(STATE_OBJECT_IDS);
+      await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
+      expect([...STATE_OBJECT_IDS, "ConfigMap/shop/db"].filter(agent.has)).toEqual([]);
+      await agent.restart(child("db"));
+      expect(live(agent, SECRET)["data"]).toEqual(password);
+      expect(labelOf(live(agent, SECRET), "lockstep.dev/stack")).toBe("db");
+    },
+  );
 
   test.each([
     ["path", { ...child("db", { source: { path: "x" } }), "x/x.yaml": configMapText("x", "1") }],
@@ -130,7 +137,7 @@ describe("the generated password of a removed child", () => {
     expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
     await agent.restart(WITHOUT_DB);
     await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    expect(STATE.filter(agent.has)).toEqual([]);
+    expect(STATE_OBJECT_IDS.filter(agent.has)).toEqual([]);
     await agent.push(child("db"));
     expect(live(agent, SECRET)["data"]).toEqual(password);
   });
@@ -157,7 +164,7 @@ describe("the generated password of a removed child", () => {
     await agent.uninstall();
     agent.cluster.onRequest = () => undefined;
     await agent.install({ prod: agent.prod });
-    expect([SECRET, ...STATE].filter(agent.has)).toEqual([SECRET]);
+    expect([SECRET, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([SECRET]);
   });
 
   test.each([
@@ -167,7 +174,7 @@ describe("the generated password of a removed child", () => {
   ])("is deleted if %s", async (_, data) => {
     const agent = await runChart(data);
     await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    expect([SECRET, ...STATE].filter(agent.has)).toEqual([]);
+    expect([SECRET, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([]);
   });
 
   test("is not left in the inputs Secret, where a later parent of the same name could read it", async () => {
@@ -199,21 +206,21 @@ describe("a child that stays declared", () => {
     expect(agent.has("ConfigMap/shop/db")).toBe(false);
   });
 
-  test("needs one when its folder loses the document that set its namespace", async () => {
+  test("needs a confirmation when its folder loses the Stack document that set its namespace", async () => {
     const agent = await runDatabase({
       "clusters/prod/db.yaml": stackDocument("db", {
         namespace: "shop",
         source: { path: "apps/db" },
       }),
       "apps/db/claim.yaml": CLAIM,
-      "apps/db/secret.yaml": PASSWORD.replace("RANDOM", btoa("x")),
+      "apps/db/secret.yaml": PASSWORD_SECRET_TEXT.replace("RANDOM", btoa("x")),
     });
     await agent.push(WITHOUT_DB);
     expect(agent.has("Secret/db/db")).toBe(true);
     expect(agent.deletes()).toEqual([]);
   });
 
-  test("is not confirmed by its parent's commit if it reads another repository", async () => {
+  test("does not accept a confirmation in its parent's commit if it reads another repository", async () => {
     const children = {
       from: ["lockstep"],
       allow: { repositories: ["https://git.example/team/*"] },

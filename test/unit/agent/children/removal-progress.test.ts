@@ -14,9 +14,9 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
-const DB = ["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"];
+const DB_OBJECT_IDS = ["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"];
 const CLAIM_ID = "PersistentVolumeClaim/shop/data";
-const MONITOR =
+const SERVICE_MONITOR_TEXT =
   "{ apiVersion: monitoring.coreos.com/v1, kind: ServiceMonitor, metadata: { name: m } }";
 
 function ownerOf(agent: Parameters<typeof live>[0]): string | undefined {
@@ -56,12 +56,12 @@ describe("after a failover", () => {
     expect(leader.cluster.requests).toContain(request);
     expect([leader, standby].map((each) => each.statusOf("prod")?.inSync)).toEqual([false, false]);
     await failOver();
-    expect([...DB, CLAIM_ID].filter(leader.has)).toEqual([CLAIM_ID]);
+    expect([...DB_OBJECT_IDS, CLAIM_ID].filter(leader.has)).toEqual([CLAIM_ID]);
     expect(labelOf(live(leader, CLAIM_ID), "lockstep.dev/stack")).toBeUndefined();
     expect(standby.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
-  test("a confirmation of the recorded revision does not count for the removal", async () => {
+  test("a prune confirmation of the recorded revision does not confirm the removal", async () => {
     const { leader, standby, failOver } = await runReplicas({ "db/claim.yaml": CLAIM });
     await leader.editState("db", { confirmedPrune: leader.firstCommit });
     await leader.stop();
@@ -88,7 +88,7 @@ describe("after a failover", () => {
     expect(standby.statusOf("db")?.orphans[0]?.reason).toContain("holds data");
   });
 
-  test("a replica that has missed a revert deletes nothing", async () => {
+  test("a replica that has not fetched the revert of a removal deletes nothing", async () => {
     const { leader, standby, failOver } = await runReplicas();
     leader.cluster.onRequest = (line) => {
       if (line.startsWith("delete ")) throw new ClusterError("unreachable", "down");
@@ -98,7 +98,7 @@ describe("after a failover", () => {
     source.error = new SourceError("unreachable", "down");
     leader.commit(child("db"), "Revert");
     await failOver();
-    expect(DB.filter(leader.has)).toEqual(DB);
+    expect(DB_OBJECT_IDS.filter(leader.has)).toEqual(DB_OBJECT_IDS);
     const uid = uidOf(live(leader, "ConfigMap/shop/db"));
     source.error = undefined;
     for (const poll of standby.schedules) poll();
@@ -108,7 +108,7 @@ describe("after a failover", () => {
   });
 });
 
-describe("a removal", () => {
+describe("the removal of a child", () => {
   test.each([
     ["has an invalid declaration", child("db", { sorce: {} })],
     ["is only observed", child("db", { mode: "observe" })],
@@ -118,8 +118,8 @@ describe("a removal", () => {
       "has an invalid file",
       { ...child("db"), "db/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [" },
     ],
-    ["has an object of an unknown kind", { ...child("db"), "db/x.yaml": MONITOR }],
-  ])("ends for a child that %s", async (_, files) => {
+    ["has an object of an unknown kind", { ...child("db"), "db/x.yaml": SERVICE_MONITOR_TEXT }],
+  ])("completes for a child that %s", async (_, files) => {
     for (const start of [child("db"), {}]) {
       const manager = runFakeManager();
       manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");
@@ -135,14 +135,17 @@ describe("a removal", () => {
   test.each([
     ["a sibling that is switched off", child("x", { mode: "off" })],
     ["a sibling that waits for a missing stack", child("x", { dependsOn: ["nothing"] })],
-    ["an unknown kind in the parent", { "clusters/prod/m.yaml": MONITOR }],
-    ["an unknown kind in another parent", { ...child("team", PARENT), "team/m.yaml": MONITOR }],
+    ["an unknown kind in the parent", { "clusters/prod/m.yaml": SERVICE_MONITOR_TEXT }],
+    [
+      "an unknown kind in another parent",
+      { ...child("team", PARENT), "team/m.yaml": SERVICE_MONITOR_TEXT },
+    ],
   ])("is not held by %s", async (_, files) => {
     const manager = runFakeManager();
     manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");
     const agent = await runParent({ ...child("db"), ...files }, {}, manager);
     await agent.push(WITHOUT_DB);
-    expect(DB.filter(agent.has)).toEqual([]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual([]);
   });
 
   test.each([
@@ -158,7 +161,7 @@ describe("a removal", () => {
       "clusters/prod/other.yaml",
     );
     await agent.push({ "clusters/prod/other.yaml": null });
-    expect(DB.filter(agent.has)).toEqual([]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual([]);
   });
 
   test("waits for another parent that may declare the child", async () => {
@@ -173,7 +176,7 @@ describe("a removal", () => {
   });
 
   test.each(["push", "restart"] as const)(
-    "of a parent ends when its child moves up, after a %s",
+    "that is itself a parent completes when its own child moves up a level, after a %s",
     async (step) => {
       const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
       const uid = uidOf(live(agent, "ConfigMap/shop/db"));
@@ -184,7 +187,7 @@ describe("a removal", () => {
     },
   );
 
-  test("of a parent with fewer rights deletes nothing of a child that moves up", async () => {
+  test("that is a parent with fewer permissions deletes nothing of its own child that moves up a level", async () => {
     const team = child("team", { ...PARENT, allow: { namespaces: ["shop"] } });
     const agent = await runParent({ ...team, ...child("db", {}, "team") });
     await agent.push({ "clusters/prod/team.yaml": null, "team/db.yaml": null, ...child("db") });
@@ -192,7 +195,7 @@ describe("a removal", () => {
     expect(agent.statusOf("prod")?.children?.rejected[0]?.what).toContain("the name db is");
   });
 
-  test("is undone by a revert, which takes back the released objects", async () => {
+  test("is undone by a revert commit, which takes over the released objects again", async () => {
     const agent = await runParent({ ...child("db"), "db/claim.yaml": CLAIM });
     const uid = uidOf(live(agent, CLAIM_ID));
     await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
@@ -200,25 +203,25 @@ describe("a removal", () => {
     const claim = live(agent, CLAIM_ID);
     expect([uidOf(claim), labelOf(claim, "lockstep.dev/stack")]).toEqual([uid, "db"]);
     expect(agent.statusOf("db")?.drift).toEqual([]);
-    expect(DB.filter(agent.has)).toEqual(DB);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(DB_OBJECT_IDS);
     await agent.push(WITHOUT_DB, "Remove it again");
-    expect(DB.filter(agent.has)).toEqual(DB);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(DB_OBJECT_IDS);
   });
 
-  test("keeps the state while the inputs Secret cannot be read", async () => {
+  test("keeps the state ConfigMap while the inputs Secret cannot be read", async () => {
     const agent = await runParent(child("db"));
     const read = agent.cluster.read.bind(agent.cluster);
     agent.cluster.read = async (ref) =>
       ref.id.name === "lockstep-db-inputs" ? { kind: "unreadable", reason: "timeout" } : read(ref);
     await agent.push(WITHOUT_DB);
-    expect(DB.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
     agent.cluster.read = read;
     await agent.clock.advance(60_000);
-    expect(DB.filter(agent.has)).toEqual([]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual([]);
   });
 });
 
-describe("a removed child keeps its objects and its state", () => {
+describe("a removed child keeps its objects and its state ConfigMap", () => {
   const KEPT = { "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }") };
 
   test("while it is suspended", async () => {
@@ -240,7 +243,7 @@ describe("a removed child keeps its objects and its state", () => {
     expect(ownerOf(agent)).toBe("db");
   });
 
-  test("until its successor has taken them", async () => {
+  test("until its renamed successor has taken over the objects", async () => {
     const agent = await runParent(child("db"));
     agent.cluster.onRequest = (line) => {
       if (line === "apply ConfigMap/shop/db") throw new ClusterError("forbidden", "no");
@@ -249,7 +252,7 @@ describe("a removed child keeps its objects and its state", () => {
     expect([ownerOf(agent), agent.has("ConfigMap/agents/lockstep-db")]).toEqual(["db", true]);
   });
 
-  test("until a child that has moved away has recorded its new parent", async () => {
+  test("until its own child, which has moved away, has recorded its new parent", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
     agent.foreignLeases.add(leaseNameOf(agent.configOf("db") ?? { name: "db" }));
     await agent.clock.advance(20_000);
@@ -265,10 +268,10 @@ describe("a removed child keeps its objects and its state", () => {
       }
     };
     await agent.push(WITHOUT_DB);
-    expect(DB.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
   });
 
-  test("while Git cannot tell whether they may be pruned", async () => {
+  test("while the commit that says whether its objects may be pruned is unreadable", async () => {
     const agent = await runParent(child("db"));
     const source = agent.repository("prod");
     source.onRequest = (line) => {
@@ -277,12 +280,12 @@ describe("a removed child keeps its objects and its state", () => {
       }
     };
     await agent.uninstall();
-    // Without its stored status, only Git has the modes of its objects.
+    // Without the stored status, the modes of the child's objects can only be read from Git.
     await agent.editState("db", { "status.json": "" });
     await agent.restart(WITHOUT_DB);
     expect([agent.has("ConfigMap/shop/db"), ownerOf(agent)]).toEqual([true, "db"]);
     source.onRequest = () => undefined;
     await agent.clock.advance(70_000);
-    expect(DB.filter(agent.has)).toEqual([]);
+    expect(DB_OBJECT_IDS.filter(agent.has)).toEqual([]);
   });
 });

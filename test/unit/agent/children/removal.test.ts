@@ -16,7 +16,7 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 const APP = { "apps/a/a.yaml": configMapText("a", "1") };
 
 describe("a child that is no longer declared", () => {
-  test("loses its objects, then its state, but not its namespace", async () => {
+  test("has its objects deleted, then its state ConfigMap, but not its namespace", async () => {
     const agent = await runParent({ ...APP, ...child("db") });
     await agent.push({ "apps/a/a.yaml": null });
     expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
@@ -27,7 +27,7 @@ describe("a child that is no longer declared", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
   });
 
-  test("is found after a restart", async () => {
+  test("is found and removed after a restart", async () => {
     const agent = await runParent({ ...APP, ...child("db") });
     await agent.restart(WITHOUT_DB);
     expect(["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"].filter(agent.has)).toEqual([]);
@@ -93,7 +93,7 @@ describe("a child that is no longer declared", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("is removed from another repository", async () => {
+  test("is removed even if it reads another repository", async () => {
     const agent = await runParent(
       {},
       { children: { from: ["lockstep"], allow: { repositories: ["https://git.example/team/*"] } } },
@@ -146,7 +146,7 @@ describe("a child that is no longer declared", () => {
     expect(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"].every(agent.has)).toBe(true);
   });
 
-  test("is not pruned with rights that its parent has lost", async () => {
+  test("is not pruned with permissions that its parent has lost", async () => {
     const agent = await runParent(child("db", { allow: { namespaces: ["shop"] } }));
     await agent.uninstall();
     agent.commit(WITHOUT_DB);
@@ -164,7 +164,7 @@ describe("an unreadable declaration", () => {
     ["a misspelled group", stackDocument("db", {}).replace("lockstep.dev", "lockstep.dv")],
     ["an invalid name", stackDocument("DB", {})],
     ["a file that is no manifest", "{{ template"],
-  ])("with %s is not a removed one, also after a restart", async (_, text) => {
+  ])("with %s does not count as removed, even after a restart", async (_, text) => {
     const agent = await runParent(child("db"));
     agent.cluster.unservedKinds.add("Stack.lockstep.dv");
     await agent.push({ "clusters/prod/db.yaml": text });
@@ -199,13 +199,13 @@ describe("an unreadable declaration", () => {
   test.each([
     ["that is cut off", { "clusters/prod/db.yaml": SYNTAX_ERROR.replace("db", "x") }],
     ["in a new file", { ...WITHOUT_DB, "clusters/prod/x.yaml": SYNTAX_ERROR }],
-  ])("%s is not a removed one", async (_, changes) => {
+  ])("%s does not make the child count as removed", async (_, changes) => {
     const agent = await runParent(child("db"));
     await agent.push(changes);
     expect(agent.configOf("db")?.parent).toMatchObject({ invalid: { hasLastGood: true } });
   });
 
-  test("that mentions a folder leaves the folder's document in its namespace", async () => {
+  test("that mentions a folder does not change the namespace of the child that a Stack document declares for it", async () => {
     const agent = await runParent({
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "apps/db" } }),
       "apps/db/a.yaml": configMapText("db", "1"),
@@ -216,7 +216,7 @@ describe("an unreadable declaration", () => {
 
   describe.each(["apps/files", "clusters/prod/files"])("with its files in %s", (path) => {
     test.each(["source", "path", "spec"])(
-      "has them applied by no other stack if %s is misspelled",
+      "does not let another stack apply those files if %s is misspelled",
       async (key) => {
         const document = stackDocument("db", {
           namespace: "x",
@@ -235,25 +235,28 @@ describe("an unreadable declaration", () => {
     );
   });
 
-  describe.each(["db", "other"])("of stack %s for a folder", (name) => {
-    const DOCUMENT = stackDocument(name, { namespace: "shop", source: { path: "apps/db" } });
+  describe.each(["db", "other"])(
+    "of stack %s, whose files are in a folder that children.folders matches,",
+    (name) => {
+      const DOCUMENT = stackDocument(name, { namespace: "shop", source: { path: "apps/db" } });
 
-    test.each([
-      ["a similar group", DOCUMENT.replace("lockstep.dev", "lockstep.io")],
-      ["another group", DOCUMENT.replace("lockstep.dev", "example.com")],
-      ["a template", "{{ template"],
-    ])("with %s does not give it the default settings", async (_, text) => {
-      const agent = await runParent({
-        "clusters/prod/db.yaml": DOCUMENT,
-        "apps/db/a.yaml": configMapText("db", "1"),
+      test.each([
+        ["a similar group", DOCUMENT.replace("lockstep.dev", "lockstep.io")],
+        ["another group", DOCUMENT.replace("lockstep.dev", "example.com")],
+        ["a template", "{{ template"],
+      ])("with %s does not make the folder a child with default settings", async (_, text) => {
+        const agent = await runParent({
+          "clusters/prod/db.yaml": DOCUMENT,
+          "apps/db/a.yaml": configMapText("db", "1"),
+        });
+        agent.cluster.unservedKinds.add("Stack.lockstep.io").add("Stack.example.com");
+        await agent.push({ "clusters/prod/db.yaml": text });
+        await agent.restart();
+        expect(["ConfigMap/shop/db", "ConfigMap/db/db"].map(agent.has)).toEqual([true, false]);
+        expect(agent.statusOf(name)?.problems).not.toEqual([]);
       });
-      agent.cluster.unservedKinds.add("Stack.lockstep.io").add("Stack.example.com");
-      await agent.push({ "clusters/prod/db.yaml": text });
-      await agent.restart();
-      expect(["ConfigMap/shop/db", "ConfigMap/db/db"].map(agent.has)).toEqual([true, false]);
-      expect(agent.statusOf(name)?.problems).not.toEqual([]);
-    });
-  });
+    },
+  );
 
   test.each(["lockstep.io/v1", "lokstep.dev/v1", "v1"])(
     "with the apiVersion %s is an invalid child, even if it is new",
@@ -305,23 +308,27 @@ describe("the prune limit of a parent", () => {
   test.each([
     ["removed children", null],
     ["declared children", configMapText("b", "1")],
-  ])("adds up %s, although one is slow to start or plan", async (_, text) => {
-    const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
-    async function delay(name: string): Promise<void> {
-      if (name.includes("a3")) {
-        await new Promise<void>((resolve) => void agent.clock.after(1_000, resolve));
+  ])(
+    "counts the orphans of all %s together, even if one child is slow to start or plan",
+    async (_, text) => {
+      const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
+      async function delay(name: string): Promise<void> {
+        if (name.includes("a3")) {
+          await new Promise<void>((resolve) => void agent.clock.after(1_000, resolve));
+        }
       }
-    }
-    agent.hooks.onOpen = delay;
-    agent.cluster.onRequest = async (line) => (line.startsWith("read ") ? delay(line) : undefined);
-    await agent.push(apps(text));
-    expect(agent.deletes()).toEqual([]);
-    expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(/4 objects of \d.*Prune: prod"/);
-    await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    expect(agent.deletes().filter((id) => id.endsWith("/a"))).toHaveLength(4);
-  });
+      agent.hooks.onOpen = delay;
+      agent.cluster.onRequest = async (line) =>
+        line.startsWith("read ") ? delay(line) : undefined;
+      await agent.push(apps(text));
+      expect(agent.deletes()).toEqual([]);
+      expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(/4 objects of \d.*Prune: prod"/);
+      await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
+      expect(agent.deletes().filter((id) => id.endsWith("/a"))).toHaveLength(4);
+    },
+  );
 
-  test("is confirmed for one child by its name, and for all in the parent's state", async () => {
+  test("is lifted for one child by a trailer with its name, and for all by a confirmation in the parent's state", async () => {
     const agent = await runParent(apps(configMapText("a", "1")), {
       prune: { limit: { objects: 1 } },
     });
@@ -331,7 +338,7 @@ describe("the prune limit of a parent", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
-  test("always asks before it removes a child with data, as in a renamed folder", async () => {
+  test("always requires a confirmation to remove a child with data, as when its folder is renamed", async () => {
     const agent = await runParent({ ...APP, "apps/a/claim.yaml": CLAIM });
     await agent.push({
       "apps/a/a.yaml": null,
@@ -399,13 +406,13 @@ async function withFormerStack(settings: JsonObject = {}) {
 }
 
 describe("the name of a child", () => {
-  test("is not that of a formerly configured stack", async () => {
+  test("is rejected if a formerly configured stack had it", async () => {
     const agent = await withFormerStack();
     expect(agent.cluster.writes().filter((line) => !line.endsWith("lockstep-prod"))).toEqual([]);
     expect(agent.statusOf("prod")?.children?.rejected[0]?.what).toContain("the name db is in use");
   });
 
-  test("is that of a former stack if the administrator lists it", async () => {
+  test("may be that of a formerly configured stack if children.allow.stacks lists it", async () => {
     const agent = await withFormerStack({
       children: { from: ["lockstep"], allow: { stacks: ["db"] } },
     });
@@ -418,7 +425,7 @@ describe("the name of a child", () => {
   test.each([
     ["ConfigMap", "lockstep-config"],
     ["Secret", "lockstep-config-inputs"],
-  ])("does not take the %s %s", async (kind, name) => {
+  ])("is rejected if the child's state would overwrite the unrelated %s %s", async (kind, name) => {
     const agent = await runParent({});
     const object = {
       apiVersion: "v1",
@@ -431,7 +438,7 @@ describe("the name of a child", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(false);
   });
 
-  test("goes to a configured stack, which is then not a child", async () => {
+  test("passes to a configured stack of that name, whose objects survive the removal of the declaration", async () => {
     const agent = await runParent(child("db"));
     agent.repository("db").commit({ "a.yaml": configMapText("db", "2") });
     await agent.install({ prod: agent.prod, db: {} });
@@ -440,7 +447,7 @@ describe("the name of a child", () => {
     expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "2" });
   });
 
-  test("stays with the recorded parent after a restart", async () => {
+  test("stays with the recorded parent after a restart, although another parent declares it too", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
     await agent.restart({
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "x" } }),
@@ -452,7 +459,7 @@ describe("the name of a child", () => {
     ]);
   });
 
-  test("moves to a parent with the same rights, including a renamed one", async () => {
+  test("moves to a parent with the same permissions, including a renamed one", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db") });
     await agent.push({ ...WITHOUT_DB, ...child("db", {}, "team") });
     await agent.push({
@@ -463,7 +470,7 @@ describe("the name of a child", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
-  test("does not move to a parent with other rights", async () => {
+  test("does not move to a parent with different permissions", async () => {
     const agent = await runParent({
       ...child("team", { ...PARENT, allow: { namespaces: ["shop"] } }),
       ...child("db"),

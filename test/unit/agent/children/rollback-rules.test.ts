@@ -28,7 +28,7 @@ async function rollBack(parent: Parent): Promise<void> {
   await parent.clock.advance(30_000);
 }
 
-test("a rollback removes a new child, unless it has data or such a child needs it", async () => {
+test("a rollback removes a new child, unless it has data or a child with data depends on it", async () => {
   const parent = await runParent(child("web"));
   await parent.push({
     ...child("operator"),
@@ -50,7 +50,7 @@ test("a rollback removes a new child, unless it has data or such a child needs i
   expect(parent.deletes()).toEqual([]);
 });
 
-test("a trailer of the commit that a rollback returns to confirms no prune", async () => {
+test("a trailer in the commit that a rollback returns to confirms no prune", async () => {
   const parent = await runParent(child("web"));
   await parent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRM_PRUNE_COMMIT_MESSAGE);
   const names = Array.from({ length: 11 }, (_, at) => "abcdefghijk"[at] ?? "");
@@ -64,7 +64,7 @@ test("a trailer of the commit that a rollback returns to confirms no prune", asy
   );
 });
 
-test("children return before those that they depend on", async () => {
+test("a child is rolled back before the children that it depends on", async () => {
   const names = ["db", "api", "web"];
   const parent = await runParent({
     ...child("db"),

@@ -10,7 +10,7 @@ const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
 
 type Agent = Awaited<ReturnType<typeof runFailingParent>>;
 
-function linked({ notifications }: Agent) {
+function notificationsWithUrl({ notifications }: Agent) {
   return notifications
     .filter(({ url }) => url !== undefined)
     .map(({ event, repeats }) => ({ event, repeats }));
@@ -21,21 +21,21 @@ test("without a rollback, one message links to the revert pull request", async (
   await agent.pushAndWait(BAD);
   await agent.restart();
   await agent.clock.advance(60_000);
-  expect(linked(agent)).toEqual([{ event: "revert-proposed" }]);
+  expect(notificationsWithUrl(agent)).toEqual([{ event: "revert-proposed" }]);
 });
 
-test("a rollback waits for its link, although the stall before it has stopped waiting", async () => {
+test("the rollback notification waits for the pull request's link, even if the earlier stall notification gave up waiting", async () => {
   const onFailure = { pullRequest: true, rollback: true, after: "8s" };
   const agent = await runFailingParent(FILES, { onFailure });
   agent.forge.onRequest = async () => pause(agent.clock, 1_000, new AbortController().signal);
   await agent.pushAndWait(BAD);
-  expect(linked(agent)).toEqual([
+  expect(notificationsWithUrl(agent)).toEqual([
     { event: "rollback" },
     { event: "revert-proposed", repeats: ["rollback"] },
   ]);
 });
 
-test("the end of a rollback is reported after an unrelated commit, but not for a fix", async () => {
+test("the end of a rollback is notified if it is resumed after an unrelated commit, but not if a fix ends it", async () => {
   const agent = await runFailingParent(FILES);
   await agent.pushAndWait(BAD);
   await agent.push({ "apps/web/a.yaml": `# A comment\n${BAD["apps/web/a.yaml"]}` });
@@ -54,7 +54,7 @@ test.each([
   ["push a fix, or run lockstep rollback web", FILES, {}],
   ["push a fix; onFailure may roll it back first", FILES, { rollback: true }],
   ["push a fix", {}, { rollback: true }],
-])("a stall advises: %s", async (next, files, onFailure) => {
+])("the notification of a stall advises: %s", async (next, files, onFailure) => {
   const agent = await runFailingParent(files, { onFailure });
   await agent.push(BAD);
   expect(agent.notifications.find(({ event }) => event === "stalled")?.next).toBe(next);
@@ -99,7 +99,7 @@ function secretText(name: string, password: string, version = "1"): string {
   return JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, stringData: { password } });
 }
 
-test("a rollback names the Secrets whose values go back", async () => {
+test("a rollback names the Secrets that it restores to earlier values", async () => {
   const agent = await runFailingParent({
     ...FILES,
     "apps/web/changed.yaml": secretText("changed", "old-password"),
@@ -127,19 +127,22 @@ test("a rollback names the Secrets whose values go back", async () => {
 test.each([
   ["before", "30s"],
   ["after", "15m"],
-])("one message ends an automatic rollback that begins %s `blocked` is due", async (_, after) => {
-  const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after } });
-  await agent.push(BAD);
-  await agent.clock.advance(1_000_000);
-  await agent.restart();
-  await agent.clock.advance(60_000);
-  const ends = agent.notifications.filter(
-    ({ event, stack }) => event === "recovered" && stack === "web",
-  );
-  expect(ends).toMatchObject([{ summary: expect.stringContaining("is rolled back to commit") }]);
-});
+])(
+  "one `recovered` notification follows an automatic rollback that begins %s the `blocked` notification is due",
+  async (_, after) => {
+    const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after } });
+    await agent.push(BAD);
+    await agent.clock.advance(1_000_000);
+    await agent.restart();
+    await agent.clock.advance(60_000);
+    const ends = agent.notifications.filter(
+      ({ event, stack }) => event === "recovered" && stack === "web",
+    );
+    expect(ends).toMatchObject([{ summary: expect.stringContaining("is rolled back to commit") }]);
+  },
+);
 
-test("a failure after resume names the commit that brought the change", async () => {
+test("a failure after `lockstep resume` names the commit that introduced the change", async () => {
   const agent = await runFailingParent(FILES);
   const bad = (await agent.pushAndWait(BAD)).slice(0, 7);
   await agent.push({ "apps/web/a.yaml": `# A comment\n${BAD["apps/web/a.yaml"]}` });
@@ -150,7 +153,7 @@ test("a failure after resume names the commit that brought the change", async ()
   expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(`the change of ${bad}`);
 });
 
-test("a parent's rollback is no recovery until its children are back", async () => {
+test("a parent's rollback is not notified as recovered until its children have rolled back too", async () => {
   const own = "clusters/prod/own.yaml";
   const files = { ...FILES, [own]: configMapText("own", "0") };
   const agent = await runFailingParent(files, { onFailure: { rollback: true, after: "15m" } });

@@ -195,7 +195,7 @@ describe("a stack", () => {
     expect(JSON.stringify(stored(stack.cluster))).not.toContain(secret);
   });
 
-  test("finds a baseline in the state of an earlier release", async () => {
+  test("records the current revision as a baseline if the state, from an earlier release, has no rollouts", async () => {
     const stack = await installed();
     stack.patchState({ data: { rollouts: "" } });
     stack.restart();
@@ -233,7 +233,7 @@ describe("a parent", () => {
     expect(outcomes(agent.cluster, "b")).toHaveLength(1);
   });
 
-  test("fails with its child, and does not count that commit as good after a revert", async () => {
+  test("records a failed rollout when its child fails, and does not count that commit as good after a revert", async () => {
     const agent = await runParent(APPS);
     reject(agent.cluster, /^dry-run ConfigMap\/a\//);
     await agent.push({ "apps/a/x.yaml": configMapText("x", "2") });
@@ -248,7 +248,7 @@ describe("a parent", () => {
     expect(stored(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
   });
 
-  test("has the hooks and versions of its children, and forgets them at the next commit", async () => {
+  test("records the hooks and versions of its children, and does not carry them over to the next commit", async () => {
     const agent = await runParent(APPS);
     const hook = JSON.stringify(hookJob("migrate", argoHook("PreSync")));
     await agent.push({ "apps/a/hook.yaml": hook, "apps/b/j.yaml": JSON.stringify(job("j", "3")) });

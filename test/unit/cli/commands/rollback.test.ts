@@ -12,7 +12,7 @@ import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts"
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 /** A stack that has rolled out two commits, and whose agent has stopped. */
-async function open(added: Record<string, string> = {}) {
+async function openAfterTwoCommits(added: Record<string, string> = {}) {
   const fake = openFakeStack();
   const good = fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const agent = runFakeStack(fake);
@@ -30,14 +30,14 @@ async function open(added: Record<string, string> = {}) {
 }
 
 test("a dry run shows the plan and writes nothing", async () => {
-  const { run, writes } = await open();
+  const { run, writes } = await openAfterTwoCommits();
   const { code, stdout } = await run("rollback shop --dry-run");
   expect(stdout).toMatch(/what the rollback to \w+ would do[^]*would change ConfigMap\/shop\/a/);
   expect([code, writes()]).toEqual([0, []]);
 });
 
 test("a parent's plan lists the versions of its children, in the published schema", async () => {
-  const { fake, run } = await open();
+  const { fake, run } = await openAfterTwoCommits();
   const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
@@ -53,7 +53,7 @@ test("a parent's plan lists the versions of its children, in the published schem
 });
 
 test("a parent's plan says that a new child stays if it holds data", async () => {
-  const { fake, run } = await open();
+  const { fake, run } = await openAfterTwoCommits();
   const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
@@ -64,7 +64,7 @@ test("a parent's plan says that a new child stays if it holds data", async () =>
 });
 
 test("without Git or an agent, the request is stored, and the output says so", async () => {
-  const { fake, good, run } = await open();
+  const { fake, good, run } = await openAfterTwoCommits();
   fake.source.error = new SourceError("unreachable", "no route to the repository");
   const first = await run("rollback shop");
   expect(first.code).toBe(1);
@@ -78,14 +78,14 @@ test.each([
   ["rollback shop --to abcdef0", [], 'no rollout of "abcdef0"'],
   ["rollback shop", ["mode: observe"], "has mode observe"],
 ])("%s with %j is refused", async (line, config, message) => {
-  const { run, writes } = await open();
+  const { run, writes } = await openAfterTwoCommits();
   const { code, stderr } = await run(line, ...config);
   expect(stderr).toContain(message);
   expect([code, writes()]).toEqual([2, []]);
 });
 
-test("resume ends a suspension first, and only then the rollback", async () => {
-  const { run } = await open();
+test("the first `resume` ends a suspension, and the second ends the rollback", async () => {
+  const { run } = await openAfterTwoCommits();
   await run("suspend shop --reason backup");
   expect((await run("rollback shop")).stdout).toContain("the stack is suspended (backup)");
   expect((await run("resume shop")).stdout).toContain("it stays rolled back");
@@ -93,8 +93,8 @@ test("resume ends a suspension first, and only then the rollback", async () => {
   expect((await run("resume shop")).stdout).toBe("shop: resumed\n");
 });
 
-test("a child that follows a rollback points to its ancestor", async () => {
-  const { fake, good, run } = await open();
+test("for a child that inherits a rollback, both commands name the ancestor to use instead", async () => {
+  const { fake, good, run } = await openAfterTwoCommits();
   const rollback = { to: good, from: "b", since: "", reason: "", inheritedFrom: "prod" };
   await fake.stack.state.write(({ status }) => ({
     status: JSON.stringify({ stacks: [{ ...readStatus(status), rollback }] }),
@@ -103,8 +103,8 @@ test("a child that follows a rollback points to its ancestor", async () => {
   expect((await run("resume shop")).stdout).toContain("lockstep resume prod");
 });
 
-test("a rollback warns of Secrets, and resume of the failure that it returns to", async () => {
-  const { fake, run } = await open();
+test("`rollback` warns of restored Secrets, and `resume` warns that the newest commit had failed", async () => {
+  const { fake, run } = await openAfterTwoCommits();
   const failure = { outcome: "failed", cause: "web: ErrImagePull", secrets: ["Secret/shop/db"] };
   await fake.stack.state.write(({ rollouts }) => ({
     rollouts: parseRollouts(rollouts)
@@ -119,8 +119,8 @@ test("a rollback warns of Secrets, and resume of the failure that it returns to"
   expect(JSON.parse((await run("resume shop -o json")).stdout).failure).toBe(failure.cause);
 });
 
-test("an object that only the bad commit has is not called removed from Git", async () => {
-  const { run } = await open({ "b.yaml": configMapText("b", "1") });
+test("an object that only the bad commit has is not described as removed from Git", async () => {
+  const { run } = await openAfterTwoCommits({ "b.yaml": configMapText("b", "1") });
   expect((await run("rollback shop --dry-run")).stdout).toContain(
     "ConfigMap/shop/b: not in the commit rolled back to, would be deleted",
   );
@@ -129,7 +129,7 @@ test("an object that only the bad commit has is not called removed from Git", as
 const HOOK = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
 
 test("the plan warns of an active hook, with or without Git", async () => {
-  const { fake, run } = await open({ "hook.yaml": HOOK });
+  const { fake, run } = await openAfterTwoCommits({ "hook.yaml": HOOK });
   const warning = /warning: .*still active.*kubectl delete job migrate -n shop/;
   expect((await run("rollback shop --dry-run")).stdout).toMatch(warning);
   fake.source.error = new SourceError("unreachable", "no route to the repository");
@@ -137,7 +137,7 @@ test("the plan warns of an active hook, with or without Git", async () => {
 });
 
 test("a parent's plan and result warn of a child's active hook", async () => {
-  const { fake, run } = await open();
+  const { fake, run } = await openAfterTwoCommits();
   const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   await agent.push({ "apps/web/hook.yaml": HOOK });
