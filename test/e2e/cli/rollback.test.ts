@@ -82,7 +82,7 @@ describeReal("lockstep rollback under the generated roles", () => {
     const result = await run("rollback shop --reason INC-43 --timeout 30s");
     expect(result).toMatchObject({ code: 0 });
     expect(result.stdout).toContain(`what the rollback to ${good.slice(0, 7)} would do`);
-    expect(result.stdout).toContain(`hooks ran for ${bad.slice(0, 7)}`);
+    expect(result.stdout).toContain(`hooks started for ${bad.slice(0, 7)}`);
     expect(result.stdout).toMatch(/would hold Deployment\/\S*api.*\n.*returns dependents first/);
     expect([await imageOf("api"), await imageOf("web")]).toEqual(["api:1.0.0", "web:1.0.0"]);
     expect(await get("job/migrate", ".metadata.uid")).toBe(hookUid);
