@@ -264,9 +264,10 @@ function validateCommit(values: OptionValues): readonly Problem[] {
 function validateUntil(values: OptionValues): readonly Problem[] {
   const argument = stringOption(values, "until");
   const isTime =
-    argument === undefined || parseDuration(argument) !== undefined || isTimestamp(argument);
+    argument === undefined || (parseDuration(argument) ?? 0) > 0 || isTimestamp(argument);
   if (isTime) return [];
-  const expected = "a duration such as 2h, or a time such as 2030-01-31T12:00:00Z";
+  const expected =
+    "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z";
   return [
     { where: "--until", what: `invalid duration or time ${JSON.stringify(argument)}`, expected },
   ];

@@ -99,11 +99,22 @@ function checkFields(
   for (const [index, field] of FIELDS.slice(-fieldTexts.length).entries()) {
     const found = valuesOf(fieldTexts[index] ?? "", field);
     if (found === undefined) {
-      return invalid(`has an invalid ${field.name} (${field.min} to ${field.max})`, expected);
+      const what = `has an invalid ${field.name} (${field.min} to ${field.max})`;
+      return invalid(what, adviseOnWrappedRange(fieldTexts[index] ?? "", field) ?? expected);
     }
     values.push([...new Set(found)].toSorted((a, b) => a - b));
   }
   return { ok: true, value: values };
+}
+
+/** What to write instead of a range that wraps around, such as `fri-mon`, if the field has one. */
+function adviseOnWrappedRange(text: string, field: Field): string | undefined {
+  for (const item of text.split(",")) {
+    const [from, to] = item.split(/[-/]/, 2).map((end) => numberOf(end, field));
+    if (!item.includes("-") || from === undefined || to === undefined || from <= to) continue;
+    return `ranges that ascend, because a range cannot wrap around; write ${from}-${field.max},${field.min}-${to}`;
+  }
+  return undefined;
 }
 
 /** The values of a field; `undefined` if it is not valid. */
