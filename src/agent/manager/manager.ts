@@ -161,6 +161,14 @@ export class StackManager {
     this.#update();
   }
 
+  /** Adds or removes the warning about an invalid configuration file in the configured stacks' statuses. */
+  setConfigRejected(isRejected: boolean): void {
+    const { registry } = this.#options;
+    if (registry.isConfigRejected === isRejected) return;
+    registry.isConfigRejected = isRejected;
+    for (const name of this.#declared.selected) registry.get(name)?.queue.requestPass();
+  }
+
   /** Runs the configured stacks, and the children that they declare now. */
   #update(): void {
     const { agentNamespace, onChanges, registry } = this.#options;

@@ -97,6 +97,6 @@ function holdsInputs(status: StackStatus): boolean {
  * deadline.
  */
 function findHeld({ rollback, tip, window }: StackStatus, deadlineMs: number): readonly string[] {
-  if (rollback !== undefined) return [rollback.from];
-  return window === undefined || Date.parse(window.opensAt) <= deadlineMs ? [] : [tip];
+  const isInTime = window === undefined || Date.parse(window.opensAt) <= deadlineMs;
+  return [...(rollback === undefined ? [] : [rollback.from]), ...(isInTime ? [] : [tip])];
 }

@@ -6,7 +6,7 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { assessRollout } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
-import { explainListForbidden } from "../../core/report/messages/errors.ts";
+import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
 import { markTenant } from "../../core/report/messages/permissions.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
@@ -31,6 +31,7 @@ import type { RolloutRecorder } from "./rollout-recorder.ts";
 
 interface Parts {
   readonly setup: StackSetup;
+  readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
   readonly state: Pick<InheritingStateStore, "current" | "suspension" | "awaitsSync">;
   readonly healthChecks: Pick<HealthChecks, "unmet">;
@@ -171,6 +172,7 @@ export class StatusTracker {
         ...(source.active?.warnings ?? []),
         ...explainListForbidden(snapshot.listForbidden.keys()),
         ...source.pins.warnings,
+        ...this.#configWarnings,
         ...staleWarnings,
         ...cache.findWarnings(),
       ],
@@ -246,6 +248,12 @@ export class StatusTracker {
     const { pins } = this.#parts.source;
     const { rollback: _, window: __, ...otherFields } = status;
     return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
+  }
+
+  /** Children leave it to their top-level stack, so that a typo does not cause thousands of writes. */
+  get #configWarnings(): StackStatus["lints"] {
+    const { registry, setup } = this.#parts;
+    return registry.isConfigRejected && setup.config.parent === undefined ? [CONFIG_REJECTED] : [];
   }
 
   get #otherAgent(): Pick<StackStatus, "otherAgent"> {

@@ -172,7 +172,8 @@ export class Pins {
 
   get status(): Pick<StackStatus, "rollback" | "window"> {
     const { rollback, window } = this.#passedPin;
-    const isHeld = window !== undefined && (this.isPinned || window.stacks.has(this.#name));
+    const isOwn = this.#choice.window?.kind === "held";
+    const isHeld = window !== undefined && (isOwn || window.stacks.has(this.#name));
     return { ...(rollback && { rollback }), ...(isHeld && { window: window.status }) };
   }
 
@@ -218,7 +219,9 @@ export class Pins {
     const rollback = this.#requestedRollback;
     if (rollback !== undefined) {
       const point = { commit: rollback.to, inputs: rollback.toInputs };
-      return { rollback, pin: { point, loaded: await this.#load(point, active, true) } };
+      const pin = { point, loaded: await this.#load(point, active, true) };
+      const window = rollback.seen?.isHeld === true ? await this.#decideWindow(newest) : undefined;
+      return { rollback, pin, ...(window?.kind === "held" && { window }) };
     }
     const window = await this.#decideWindow(newest);
     if (window?.kind !== "held" || window.point === undefined) {
@@ -259,7 +262,7 @@ export class Pins {
    * Ends the stored rollback if the tip has changed the stack since. The first call records the tip to
    * compare with.
    * @param rendered The tip's checkout, if it is valid.
-   * @returns whether the rollback has ended.
+   * @returns whether to choose again, because the rollback has ended or a window now holds its end.
    */
   async review(
     tip: string,
@@ -268,14 +271,20 @@ export class Pins {
   ): Promise<boolean> {
     const rollback = this.#requestedRollback;
     if (rollback === undefined || this.isOutdated) return false;
-    const next = await this.#review.assess(rollback, tip, rendered);
+    const next = await this.#review.assess(
+      rollback,
+      tip,
+      rendered,
+      async () => (await this.#decideWindow(rendered))?.kind === "held",
+    );
     if (next === rollback) return false;
     const isWritten = await this.#parts.state.write((newest) =>
       isLeader() && keyOf(parseRollback(newest.rollback)) === keyOf(rollback)
         ? { rollback: next === undefined ? "" : JSON.stringify(next) }
         : {},
     );
-    if (next !== undefined || !isWritten) return false;
+    if (!isWritten) return false;
+    if (next !== undefined) return next.seen?.isHeld === true || rollback.seen?.isHeld === true;
     this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
       stack: this.#name,
       commit: tip,

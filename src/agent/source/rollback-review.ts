@@ -27,6 +27,11 @@ export interface Origin {
 type Revision = RenderedInputs & { readonly commit: string };
 type Seen = NonNullable<StoredRollback["seen"]> & { readonly baseline: InputsBaseline };
 
+/**
+ * `held`: the tip ends the rollback once a window lets it begin. `open`: a comparison has no result yet.
+ */
+type Verdict = "over" | "held" | "stays" | "open";
+
 interface Parts {
   readonly state: Pick<StateStore, "read">;
   readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "keep">;
@@ -44,8 +49,8 @@ export function originOf({ commit, inputs, inputsId }: Revision, config: StackCo
 
 /**
  * Decides when a rollback ends: once a commit, a declared input or a newer chart changes what the stack
- * renders. A change in the cluster never ends it, and neither does a failed comparison. Async methods throw
- * `ClusterError`.
+ * renders, and no window holds that change. A change in the cluster never ends it, and neither does a failed
+ * comparison. Async methods throw `ClusterError`.
  */
 export class RollbackReview {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
@@ -81,6 +86,7 @@ export class RollbackReview {
     rollback: StoredRollback,
     tip: string,
     rendered: Revision | undefined,
+    isHeldByWindow: () => Promise<boolean>,
   ): Promise<StoredRollback | undefined> {
     const { inputs } = this.#parts;
     if (rendered === undefined && rollback.seen !== undefined) return rollback;
@@ -90,13 +96,13 @@ export class RollbackReview {
     const first = { commit: tip || rollback.from, inputs: now.inputs };
     const seen: Seen = { ...first, baseline: now, ...rollback.seen };
     const verdict =
-      rendered && (await this.#decideOutcome(rollback, seen, { ...first, baseline: now }));
+      rendered && (await this.#decide(rollback, seen, { ...first, baseline: now }, isHeldByWindow));
     if (verdict === "over") return undefined;
-    const baseline = verdict === "stays" ? nextBaseline(seen.baseline, now) : seen.baseline;
+    const next = nextSeen(seen, verdict, now);
     this.#hasNewInputs = rendered?.inputsId !== undefined && now.inputs !== seen.inputs;
-    if (dequal(rollback.seen, { ...seen, baseline })) return rollback;
-    if (rendered !== undefined && baseline.inputs === now.inputs) await inputs.keep(current);
-    return { ...rollback, seen: { ...seen, baseline } };
+    if (dequal(rollback.seen, next)) return rollback;
+    if (rendered !== undefined && next.baseline.inputs === now.inputs) await inputs.keep(current);
+    return { ...rollback, seen: next };
   }
 
   /**
@@ -120,11 +126,27 @@ export class RollbackReview {
     };
   }
 
-  async #decideOutcome(
+  /**
+   * A commit that is older than the rollback ends it only if a window held that commit. One that waited for
+   * anything else, such as a suspension, would end the rollback before it has begun.
+   */
+  async #decide(
     rollback: StoredRollback,
     seen: Seen,
     tip: Seen,
-  ): Promise<"over" | "stays" | "open"> {
+    isHeldByWindow: () => Promise<boolean>,
+  ): Promise<Verdict> {
+    const verdict = await this.#findLaterChange(rollback, seen, tip);
+    if (verdict === "over") return (await isHeldByWindow()) ? "held" : "over";
+    if (verdict === "open" || seen.isHeld === false) return verdict;
+    const sinceFrom = await this.#compare({ commit: rollback.from, inputs: tip.inputs }, tip);
+    if (!isChange(sinceFrom)) return isSame(sinceFrom) ? "stays" : "open";
+    if (await isHeldByWindow()) return "held";
+    return seen.isHeld === true ? "over" : "stays";
+  }
+
+  /** `over` if the stack's content has changed since the leader first saw the rollback. */
+  async #findLaterChange(rollback: StoredRollback, seen: Seen, tip: Seen): Promise<Verdict> {
     // Unless the declared inputs changed, compare both commits with the same inputs, so that a change in
     // the cluster makes no difference.
     const isDeclaredChange = hasDeclaredChange(seen.baseline, tip.baseline);
@@ -184,6 +206,12 @@ function hasDeclaredChange(before: InputsBaseline, now: InputsBaseline): boolean
   // have rendered a variable from the cluster into it.
   const [a, b] = [before.above, now.above];
   return a === undefined || a.declared !== b?.declared || a.inputs === b.inputs;
+}
+
+function nextSeen(seen: Seen, verdict: Verdict | undefined, now: InputsBaseline): Seen {
+  if (verdict === "held") return { ...seen, isHeld: true };
+  if (verdict !== "stays") return seen;
+  return { ...seen, isHeld: false, baseline: nextBaseline(seen.baseline, now) };
 }
 
 /** The baseline for the next review, which must see only what changes from now on. */

@@ -274,7 +274,7 @@ export class SourceTracker {
   /**
    * Ends a rollback if the tip has changed the stack since. Only the leader calls it.
    *
-   * @returns whether it has ended, so that another revision must be activated.
+   * @returns whether `activate` must be called again, because the rollback has ended or waits for a window.
    * @throws {ClusterError}
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {

@@ -1,8 +1,10 @@
 import { declaresChildren } from "../../core/config/children/tree.ts";
-import type { WindowCalendar } from "../../core/config/windows/calendar.ts";
+import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/calendar.ts";
+import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type CommitWithInputs, type Comparer, type Difference, isSame } from "./comparer.ts";
@@ -45,9 +47,12 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   if (!isWriting || parts.calendar.assess(config, nowMs, "").kind === "open") {
     return { kind: "open" };
   }
-  const [newest] = parseRollouts((await parts.state.read()).content.rollouts);
-  // A trailer covers one rollout, and not later changes of the inputs at the same commit.
-  const message = newest?.commit === candidate.commit ? "" : candidate.message;
+  const records = parseRollouts((await parts.state.read()).content.rollouts);
+  const [newest] = records;
+  // A trailer covers one rollout: not later changes of the inputs, nor a return after a rollback.
+  const message = records.some(({ commit }) => commit === candidate.commit)
+    ? ""
+    : candidate.message;
   const isInAncestorRollout = parts.state.ancestorRollouts.some((each) =>
     isStillPendingFor(each, newest, config),
   );
@@ -69,7 +74,47 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
     ? await parts.comparer.compare(point, candidate)
     : new Set([config.name]);
   if (isSame(difference)) return { kind: "unchanged" };
-  return { kind: "held", point, difference, status: statusOf(verdict, isLeftOut) };
+  const status = {
+    ...statusOf(verdict, isLeftOut),
+    ...findIgnoredOverride(message, difference, config),
+  };
+  return { kind: "held", point, difference, status };
+}
+
+/** The stack that a trailer of a held commit names, if it is this stack, an ancestor or a changed descendant. */
+function findIgnoredOverride(
+  message: string,
+  difference: Difference,
+  { name, parent }: Parts["setup"]["config"],
+): Pick<WindowHoldStatus, "ignoredOverride"> {
+  const changed = typeof difference === "string" ? [] : difference;
+  const named = [name, ...(parent?.lineage ?? []), ...changed].find(
+    (each) => message.includes(each) && hasTrailer(message, WINDOW_TRAILER, each),
+  );
+  return named === undefined ? {} : { ignoredOverride: named };
+}
+
+/**
+ * The `closedWindow` field of a status, from the configuration alone.
+ * @param message That of the commit in question, whose trailer may override the windows.
+ */
+export function findClosedWindow(
+  { config, ports }: Parts["setup"],
+  calendar: WindowCalendar,
+  message = "",
+): Pick<StackStatus, "closedWindow"> {
+  if (["observe", "off"].includes(config.mode)) return {};
+  const { parent, windows = [] } = config;
+  // A parent holds its commit for all the children at that commit, even if the trailer names one of them.
+  const asParent = parent?.sharesCommit === true && {
+    ...config,
+    name: parent.name,
+    windows: windows.filter(({ inheritedFrom }) => inheritedFrom !== undefined),
+  };
+  const closed = (asParent ? [config, asParent] : [config])
+    .map((each) => calendar.assess(each, ports.clock.now(), message))
+    .find((each) => each.kind === "closed");
+  return closed === undefined ? {} : { closedWindow: { opensAt: statusOf(closed, false).opensAt } };
 }
 
 function statusOf(

@@ -78,6 +78,8 @@ export class StackRegistry {
   readonly memos = new Memos();
   readonly secrets = new SecretCollector();
   readonly calendar = new WindowCalendar();
+  /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
+  isConfigRejected = false;
   readonly reaches = new ReachReader();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(

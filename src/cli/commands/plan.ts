@@ -1,6 +1,8 @@
 import { previewStack } from "../../agent/operations/preview.ts";
+import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { listConversionWarnings } from "../../core/config/children/conversion.ts";
 import { rootNameOf } from "../../core/config/children/tree.ts";
+import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { MARKDOWN_LENGTH_MAX, renderReview } from "../../core/report/diff/markdown.ts";
@@ -32,9 +34,11 @@ export async function showPlan(
   const preview = loaded.preview ?? {};
   const problems = await findPlanProblems(preview, loaded, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const plans = await withStacks(loaded, context, async ({ stack }) =>
-    previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true }),
-  );
+  const calendar = new WindowCalendar();
+  const plans = await withStacks(loaded, context, async ({ stack }) => ({
+    ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
+    ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
+  }));
   const stacks = withSummaries(plans, loaded);
   const ref = command.ref && shellQuote(command.ref);
   showDocument(command, { stacks }, context, (document, view) => {

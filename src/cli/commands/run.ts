@@ -73,6 +73,7 @@ async function runAgent(
     const { config: next, stacks } = watcher.current;
     if (!isDeepStrictEqual({ ...next, stacks: [] }, { ...config, stacks: [] })) restart.abort();
     manager.setStacks(next.stacks, stacks);
+    manager.setConfigRejected(watcher.isRejected);
   }
   try {
     watcher.onChange = applyConfig;

@@ -1,6 +1,8 @@
 import { readChildStatuses, readStatusWithLiveness } from "../../agent/operations/status.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { isRemoteUrl } from "../../core/config/git/address.ts";
+import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
@@ -42,13 +44,15 @@ export async function readStatuses(
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
   const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const calendar = new WindowCalendar();
   const families = await withStacks(topLevelSelection, context, async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
     const children = loaded.stacks.flatMap((config) => {
       const live = loaded.childStates?.get(config.name)?.live;
       return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
     });
-    return [status, ...(await readChildStatuses(stack, children))];
+    const closed = findClosedWindow(stack.setup, calendar);
+    return [{ ...status, ...closed }, ...(await readChildStatuses(stack, children))];
   });
   return withLaggingChildren(families.flat());
 }

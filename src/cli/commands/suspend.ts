@@ -2,12 +2,16 @@ import { suspendStack } from "../../agent/operations/controls.ts";
 import { endRollback } from "../../agent/operations/rollback.ts";
 import { identityOfStack, requireStackInCluster } from "../../agent/operations/stack-identity.ts";
 import type { Reconciler } from "../../agent/reconcile/reconciler.ts";
+import { findClosedWindow } from "../../agent/source/window-hold.ts";
 import { parseDuration } from "../../core/config/values/duration.ts";
+import { WindowCalendar } from "../../core/config/windows/calendar.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { RollbackStatus } from "../../core/report/documents/incident-status.ts";
+import type { StackStatus } from "../../core/report/documents/status-document.ts";
+import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import type { CommandOf } from "../arguments/command.ts";
 import { topStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
@@ -56,7 +60,7 @@ async function resume(
   const { content } = await stack.state.read();
   const wasSuspended = stack.state.suspension !== undefined;
   const ownRollback = parseRollback(content.rollback);
-  const statusRollback = readStatus(content.status)?.rollback;
+  const { rollback: statusRollback, window } = readStatus(content.status) ?? {};
   await suspendStack(stack, undefined);
   const inheritedSuspension = stack.state.suspension;
   const inherited = inheritedSuspension && {
@@ -70,9 +74,11 @@ async function resume(
       ({ commit, inputs }) => commit === ownRollback.from && inputs === ownRollback.fromInputs,
     );
     const failure = isEnded ? undoneRollout?.cause : undefined;
+    // Without Git, a child's own windows are known only from its stored status.
+    const { closedWindow = window } = findClosedWindow(stack.setup, new WindowCalendar());
     return {
       inherited,
-      rollback: { to: ownRollback.to, from: ownRollback.from, isEnded, failure },
+      rollback: { to: ownRollback.to, from: ownRollback.from, isEnded, failure, closedWindow },
     };
   }
   if (statusRollback?.inheritedFrom === undefined) return { inherited };
@@ -105,6 +111,7 @@ export interface SuspensionResult {
      * failure.
      */
     readonly failure?: string | undefined;
+    readonly closedWindow?: StackStatus["closedWindow"] | undefined;
   };
 }
 
@@ -133,14 +140,25 @@ export function renderSuspension(
 }
 
 function explainRollback(
-  { to, from, inheritedFrom, isEnded, failure }: NonNullable<SuspensionResult["rollback"]>,
+  {
+    to,
+    from,
+    inheritedFrom,
+    isEnded,
+    failure,
+    closedWindow,
+  }: NonNullable<SuspensionResult["rollback"]>,
   stack: string,
 ): readonly string[] {
   const [target, origin] = [shortCommit(to), shortCommit(from)];
   if (isEnded) {
     const warning = `warning: that deploys the change of ${origin} again, which failed: ${failure}`;
+    const next =
+      closedWindow === undefined
+        ? "so the newest commit will be applied again"
+        : `but the stack stays at ${target}: ${explainClosedWindow(closedWindow)}`;
     return [
-      `the rollback from ${origin} to ${target} has ended, so the newest commit will be applied again`,
+      `the rollback from ${origin} to ${target} has ended, ${next}`,
       ...(failure === undefined ? [] : [warning]),
     ];
   }

@@ -12,7 +12,7 @@ type Context = Pick<CommandContext, "log" | "readConfig">;
 
 /** Holds the newest valid configuration. An invalid file is rejected, and the old one stays active. */
 export class ConfigWatcher {
-  /** Called when `current` has changed. */
+  /** Called when `current` or `isRejected` has changed. */
   onChange: (() => void) | undefined;
   readonly #options: CommandOptions;
   readonly #context: Context;
@@ -35,10 +35,15 @@ export class ConfigWatcher {
     return this.#current;
   }
 
+  /** Whether the file is invalid, so that `current` is from an earlier version of it. */
+  get isRejected(): boolean {
+    return this.#lastRejection !== "";
+  }
+
   /** Reads the file again. Calls run one at a time. @returns whether the file is valid. */
   async reload(): Promise<boolean> {
     return this.#queue(async () => {
-      const previous = this.#current;
+      const [previous, wasRejected] = [this.#current, this.isRejected];
       const rejection = await this.#read().catch((error: unknown) => {
         // An unreadable file must not stop the agent.
         this.#lastFile = undefined;
@@ -48,7 +53,7 @@ export class ConfigWatcher {
         this.#context.log.error(CONFIG_REJECTED, { problems: rejection });
       }
       this.#lastRejection = rejection;
-      if (this.#current !== previous) this.onChange?.();
+      if (this.#current !== previous || this.isRejected !== wasRejected) this.onChange?.();
       return rejection === "";
     });
   }

@@ -4,6 +4,8 @@ import type {
   StatusDocument,
   WatchStatus,
 } from "../../core/report/documents/status-document.ts";
+import { CONFIG_REJECTED } from "../../core/report/messages/errors.ts";
+import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import {
   assessStack,
   DETAILED_STACKS_MAX,
@@ -66,6 +68,8 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
       ...listStale(stacks, "unwatched"),
       ...listStale(stacks, "unknown"),
       ...listOtherAgent(stacks),
+      ...listClosedWindows(stacks, view.nowMs),
+      ...listRejectedConfig(stacks),
     ],
     ...groups
       .filter((group) => GROUPS[group].rowsMax > 0)
@@ -106,6 +110,21 @@ function listOtherAgent(stacks: readonly StackStatus[]): readonly Line[] {
   if (messages.length === 0) return [];
   const text = `${countText(messages.length, "stack")}; for example, ${messages[0]}`;
   return [findingLine("only observed", text, "wait")];
+}
+
+function listClosedWindows(stacks: readonly StackStatus[], nowMs: number): readonly Line[] {
+  const texts = stacks.flatMap(({ name, closedWindow }) =>
+    closedWindow === undefined ? [] : `${name}: ${explainClosedWindow(closedWindow, nowMs)}`,
+  );
+  return [...texts.slice(0, NAMES_MAX), ...overflowNotice(texts.length - NAMES_MAX)].map((text) =>
+    findingLine("window", text, "wait"),
+  );
+}
+
+function listRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
+  const { where, what } = CONFIG_REJECTED;
+  const isRejected = stacks.some(({ lints }) => lints.some((each) => each.what === what));
+  return isRejected ? [findingLine("warning", `${where}: ${what}`, "wait")] : [];
 }
 
 function listGroup(

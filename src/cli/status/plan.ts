@@ -7,12 +7,18 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
+import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
 import { listFindings } from "./findings.ts";
-import { listChildren, listErrorsAndCycles, withoutRepeatedErrors } from "./summary.ts";
+import {
+  findingLine,
+  listChildren,
+  listErrorsAndCycles,
+  withoutRepeatedErrors,
+} from "./summary.ts";
 
 /**
  * The verbs for what a sync would do with an object. An unchanged object has none.
@@ -112,10 +118,13 @@ function listPlan(
   const isRollback = stack.rollback !== undefined;
   const view = { name: nameObjects(stack), nowMs, showsContent, isLarge, isRollback };
   // `leftOut` lists the skipped files, which yield no Kubernetes objects.
-  const { leftOut } = stack;
+  const { closedWindow, leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];
   const details: readonly Line[] = [
     ...listErrorsAndCycles(stack, ref),
+    ...(closedWindow
+      ? [findingLine("window", explainClosedWindow(closedWindow, nowMs), "wait")]
+      : []),
     ...listChildren(stack, "planned"),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...takenOverObjects.flatMap((object) => listObject(object, view)),

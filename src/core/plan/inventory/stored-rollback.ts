@@ -29,6 +29,11 @@ const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend
       commit: z.string(),
       inputs: z.string().exactOptional(),
       baseline: baselineSchema.exactOptional(),
+      /**
+       * Whether the newest commit would end the rollback, but a window holds it. Absent until that commit
+       * has been compared with `from`.
+       */
+      isHeld: z.boolean().exactOptional(),
     })
     .exactOptional(),
 });

@@ -27,6 +27,8 @@ const windowHoldSchema = z.object({
   opensAt: z.string(),
   /** Whether a commit trailer would let it begin now. */
   mayOverride: z.boolean(),
+  /** The stack that an override trailer of the held commit names, to no effect. */
+  ignoredOverride: z.string().exactOptional(),
   /** Set for a child that was suspended, and so takes no part in its parent's unfinished rollout. */
   wasSuspended: z.literal(true).exactOptional(),
   /** For a child whose change is held together with that of an ancestor, the ancestor's name. */
@@ -66,6 +68,8 @@ export const incidentFields = {
   rollback: rollbackSchema.exactOptional(),
   /** Set while a window holds a change. */
   window: windowHoldSchema.exactOptional(),
+  /** Only from `status` and `plan`: set while no rollout may begin, even if no change waits. */
+  closedWindow: windowHoldSchema.pick({ opensAt: true }).exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),
   endedHotfixes: z.array(endedHotfixSchema).exactOptional(),
   /** Set while `onFailure` waits, or does not do what it is configured to. */

@@ -4,7 +4,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { type ChildState, childStateOf } from "../status/children.ts";
-import type { Changes, Progress } from "./observation.ts";
+import type { Progress } from "./observation.ts";
 
 export interface ChildRollout {
   readonly name: string;
@@ -72,7 +72,7 @@ function findRedeclaredRollout(
 export function findChildChanges(
   children: readonly ChildRollout[],
   [newest, previous]: readonly RolloutRecord[],
-): readonly Changes[] {
+): readonly RolloutRecord[] {
   if (newest === undefined || newest.outcome === "succeeded") return [];
   const since = newest.declarations === previous?.declarations ? undefined : newest.start;
   return [

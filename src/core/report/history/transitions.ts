@@ -59,7 +59,11 @@ export function beginRollout(
 }
 
 /** Adds what the newest rollout changes. An object keeps the first version that was seen. */
-export function addChanges(records: Records, changes: readonly Changes[], mask: Mask): Records {
+export function addChanges(
+  records: Records,
+  changes: readonly (Changes & Pick<RolloutRecord, "overrodeWindow">)[],
+  mask: Mask,
+): Records {
   const [newest, ...older] = records;
   if (newest === undefined) return records;
   const versions = new Map(newest.versions.map((each) => [each.id, each]));
@@ -78,6 +82,7 @@ export function addChanges(records: Records, changes: readonly Changes[], mask: 
     versions: [...versions.values()],
     ...gatherSecrets([newest, ...added]),
     ...(startsHooks && { startedHooks: true }),
+    ...(added.some((each) => each.overrodeWindow) && { overrodeWindow: true }),
   };
   return dequal(next, newest) ? records : [next, ...older];
 }

@@ -39,7 +39,7 @@ export function describeCommits(stack: StackStatus, lengthMax: number): readonly
       verdicts.set(rollback.from, { state: "failure", text: `rolled back to ${target}${reason}` });
     }
   }
-  if (stack.window !== undefined && tip !== revision) {
+  if (stack.window !== undefined && tip !== revision && tip !== rollback?.from) {
     verdicts.set(tip, { state: "pending", text: explainWindow(stack.window, stack) });
   }
   if (isTipRejected(stack)) {

@@ -186,3 +186,9 @@ export function explainSkippedFiles({ count, files }: LeftOutStatus): string {
     : "";
   return `${countText(count, "file")} skipped: ${list}${advice}`;
 }
+
+/** It leaves out the errors, because they may quote the settings of other stacks. */
+export const CONFIG_REJECTED = {
+  where: "configuration",
+  what: "the changed file is invalid, so the previous one stays active; the agent's log has the errors",
+} as const;

@@ -34,10 +34,16 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
   const name = nameObjects(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
-    rollback && noteRollback(rollback, stack.name),
+    rollback && noteRollback(rollback, stack.name, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
     ...listLeftoverHooks(stack).map(noteActiveHook),
-    window && noteWindow(window, stack.name, nowMs),
+    window
+      ? noteWindow(window, stack.name, nowMs)
+      : stack.closedWindow && {
+          label: "window",
+          parts: [explainClosedWindow(stack.closedWindow, nowMs)],
+        },
+    window && noteIgnoredOverride(window, stack.name),
     ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, name(each.id), nowMs)),
     revertPullRequest && {
       label: "revert",
@@ -58,7 +64,11 @@ export function noteText({ parts, pullRequest }: IncidentNote): string {
     : `${text}pull request ${pullRequest.number}: ${pullRequest.url}`;
 }
 
-export function noteRollback(rollback: RollbackStatus, stack: string): IncidentNote {
+export function noteRollback(
+  rollback: RollbackStatus,
+  stack: string,
+  hasHeldChange = false,
+): IncidentNote {
   const { automatic, inheritedFrom, reason, since } = rollback;
   const origin =
     inheritedFrom === undefined
@@ -69,7 +79,7 @@ export function noteRollback(rollback: RollbackStatus, stack: string): IncidentN
     parts: [
       origin,
       reason === "" ? "" : ` (${reason})`,
-      "; it lasts until a commit changes the stack, or you run ",
+      `; it lasts until ${hasHeldChange ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you run `,
       { code: `lockstep resume ${inheritedFrom ?? stack}` },
     ],
   };
@@ -121,6 +131,21 @@ function noteWindow(
   return {
     label: "window",
     parts: [`${opening}; drift is still reverted`, ...(mayOverride ? override : [])],
+  };
+}
+
+function noteIgnoredOverride(
+  { ignoredOverride, inheritedFrom, mayOverride }: WindowHoldStatus,
+  stack: string,
+): IncidentNote | undefined {
+  if (ignoredOverride === undefined) return undefined;
+  const holder = inheritedFrom ?? stack;
+  const why = mayOverride
+    ? `stack ${holder} holds the commit for all its children; name ${holder} instead, which deploys every held change`
+    : "a window that holds the commit lacks allowOverride";
+  return {
+    label: "window",
+    parts: [{ code: `${WINDOW_TRAILER}: ${ignoredOverride}` }, ` has no effect, because ${why}`],
   };
 }
 
@@ -193,6 +218,16 @@ export function explainWindow(
   return opensAt === ""
     ? `${subject} waits for a deployment window, but none opens within a year`
     : `${subject} waits for the deployment window at ${timeText(opensAt)}`;
+}
+
+/** `no rollout may begin until the deployment window opens at …`. */
+export function explainClosedWindow(
+  { opensAt }: Pick<WindowHoldStatus, "opensAt">,
+  nowMs?: number,
+): string {
+  return opensAt === ""
+    ? "no rollout may begin, and no deployment window opens within a year"
+    : `no rollout may begin until the deployment window opens at ${deadlineText(opensAt, nowMs)}`;
 }
 
 /** `2 hot-fixes`. */

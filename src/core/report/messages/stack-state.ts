@@ -242,9 +242,10 @@ function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
   if (children === undefined || !waitsOnlyForChildren(stack)) return undefined;
   const { inSync, progressing, total } = children;
   const onHold = countOnHold(children);
+  const state = findHold(stack) === "window" ? "on hold" : "out of sync";
   const text =
     rollback === undefined
-      ? `out of sync at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${listChildHolds(children)}`
+      ? `${state} at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${listChildHolds(children)}`
       : `${explainRollback(rollback, false)}, ${inSync + onHold} of ${total} children done`;
   return { text, tone: inSync + progressing + onHold === total ? "wait" : "bad" };
 }

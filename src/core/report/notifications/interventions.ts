@@ -1,7 +1,7 @@
 import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
-import { warnOfSecrets } from "../messages/incidents.ts";
+import { explainWindow, warnOfSecrets } from "../messages/incidents.ts";
 import type { Notified } from "./notified.ts";
 
 /** The states that people, or `onFailure`, put a stack in. */
@@ -26,27 +26,37 @@ export function listInterventions(
 export function findSuspensionChange(
   before: Notified["suspension"],
   now: SuspensionStatus | undefined,
-  { name, nowMs }: { readonly name: string; readonly nowMs: number },
+  { status, nowMs }: { readonly status: StackStatus; readonly nowMs: number },
 ): readonly Change[] {
   if (before?.since === now?.since && before?.until === now?.until) return [];
   if (now === undefined) {
     const hasExpired = Date.parse(before?.until ?? "") <= nowMs;
-    const summary = hasExpired ? "resumed, because its suspension has expired" : "resumed";
+    const { rollback, window } = status;
+    const summary = withoutEmpty(
+      hasExpired ? "resumed, because its suspension has expired" : "resumed",
+      rollback === undefined ? "" : `it stays rolled back to ${shortCommit(rollback.to)}`,
+      window === undefined ? "" : explainWindow(window, status),
+    ).join("; ");
     return [{ event: "resumed", summary, details: [] }];
   }
   const summary = `suspended until ${timeText(now.until) ?? "it is resumed"}`;
-  const next = `lockstep resume ${name}`;
+  const next = `lockstep resume ${status.name}`;
   return [{ event: "suspended", summary, details: withoutEmpty(now.reason), next }];
 }
 
 export function findRollbackChange(
   before: Notified["rollback"],
-  { name, rollback, tip }: StackStatus,
+  status: StackStatus,
 ): readonly Change[] {
+  const { name, revision, rollback, tip, window } = status;
+  const held = window && explainWindow(window, status);
   if (rollback === undefined) {
-    const summary = `is no longer rolled back, and continues with commit ${shortCommit(tip)}`;
+    const [commit, summary] =
+      held === undefined
+        ? [tip, `is no longer rolled back, and continues with commit ${shortCommit(tip)}`]
+        : [revision, `is no longer rolled back, but stays at ${shortCommit(revision)}: ${held}`];
     // A new commit that ends a rollback gets its own message when it has rolled out.
-    return before?.tip === tip ? [{ event: "resumed", commit: tip, summary, details: [] }] : [];
+    return before?.tip === tip ? [{ event: "resumed", commit, summary, details: [] }] : [];
   }
   const { automatic, from, inheritedFrom, reason, since, to } = rollback;
   if (inheritedFrom !== undefined || since === before?.since) return [];
@@ -57,7 +67,10 @@ export function findRollbackChange(
       commit: to,
       summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
       details: withoutEmpty(reason, ...warnOfSecrets(rollback)),
-      next: `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`,
+      next:
+        held === undefined
+          ? `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`
+          : `${held}, and then ends the rollback; if it is not a fix, push one before then`,
     },
   ];
 }

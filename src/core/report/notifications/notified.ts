@@ -24,8 +24,13 @@ const notifiedSchema = z.object({
    * How many notifications the stack has produced. Of two records, the one with the higher count is newer.
    */
   count: z.int().optional(),
-  /** The last commit that was in sync, and the number of the newest rollout at that time. */
-  rolledOut: z.object({ commit: z.string(), rollout: z.int() }).optional(),
+  /**
+   * The last commit that was reported as rolled out, and the number of the newest rollout at that time.
+   * `isPartial`: some children still waited for their own windows.
+   */
+  rolledOut: z
+    .object({ commit: z.string(), rollout: z.int(), isPartial: z.literal(true).optional() })
+    .optional(),
   /** Digests of the present drift, fights, stalls and validation errors that were reported. */
   findings: z.array(z.string()).readonly().optional(),
   outage: outageSchema.optional(),

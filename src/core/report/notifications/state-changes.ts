@@ -1,6 +1,6 @@
 import type { Digest } from "../../model/base/digest.ts";
 import { shortCommit } from "../../model/base/text.ts";
-import { findHold } from "../documents/holds.ts";
+import { findHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { Change } from "../documents/notification.ts";
 import type { RolloutRecord } from "../documents/rollout-record.ts";
 import type { DriftStatus, StackStatus, SuspensionStatus } from "../documents/status-document.ts";
@@ -73,12 +73,11 @@ export class StateChanges {
     const isAssessed =
       status.rollout !== undefined || status.refusals.length + status.problems.length > 0;
     const isBlocked = isAssessed && assessObstacles(stored).kind === "blocked";
-    const isRolledOut = this.#settings.reportsRollouts && status.inSync;
     const wasSuspended = status.suspended?.since === suspension?.since;
     return {
       ...listInterventions(status, wasSuspended ? suspension : undefined),
       outage: isBlocked ? { sinceMs: nowMs, sent: "new" } : undefined,
-      rolledOut: isRolledOut ? rolledOutAt(status, rollouts) : undefined,
+      rolledOut: this.#settings.reportsRollouts ? findRolledOut(status, rollouts) : undefined,
     };
   }
 
@@ -97,7 +96,7 @@ export class StateChanges {
       ...(isComplete ? interventions : { suspension: interventions.suspension }),
     };
     const changes = [
-      ...findSuspensionChange(before.suspension, suspension, { name: status.name, nowMs }),
+      ...findSuspensionChange(before.suspension, suspension, { status, nowMs }),
       ...this.#findUnreported(view, drift),
       ...(isComplete ? findRollbackChange(before.rollback, status) : []),
       ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
@@ -179,40 +178,70 @@ export class StateChanges {
       // Forget the commit that was rolled back, so that it is reported if it rolls out again.
       this.#notified = { ...this.#notified, rolledOut: { ...before, commit: "" } };
     }
-    if (!status.inSync && !differsOnlyByHotfixes(status, rollouts)) return [];
-    this.#notified = { ...this.#notified, rolledOut: rolledOutAt(status, rollouts) };
-    if (status.revision === before?.commit) return [];
-    const hasChanged = rollouts.some(
-      ({ number, trigger }) => trigger !== "found" && number > (before?.rollout ?? 0),
-    );
-    const change: Change = {
-      event: "rolled-out",
-      summary: `rolled out commit ${shortCommit(status.revision)}`,
-      details: [],
-      ...(!hasChanged && { unchanged: true }),
-      ...(others.some(({ event }) => event === "recovered") && { repeats: ["recovered"] }),
-    };
-    return [change];
+    const rolledOut = findRolledOut(status, rollouts);
+    if (rolledOut === undefined) return [];
+    const change = describeRollout(rolledOut, before, { status, rollouts });
+    // Until the stack is in sync, `rolledOut` may be older than a reported commit that changed nothing.
+    if (status.inSync || change !== undefined) this.#notified = { ...this.#notified, rolledOut };
+    if (change === undefined) return [];
+    const hasRecovered = others.some(({ event }) => event === "recovered");
+    return [hasRecovered ? { ...change, repeats: ["recovered"] } : change];
   }
 
   readonly #digest = (key: string): string => this.#settings.digest(key).slice(0, DIGEST_LENGTH);
 }
 
-/** Whether the newest commit has rolled out, and only hot-fixes keep the stack or its children out of sync. */
-function differsOnlyByHotfixes(status: StackStatus, [newest]: readonly RolloutRecord[]): boolean {
-  const { rollback = 0, window = 0 } = status.children?.onHold ?? {};
+type RolledOut = NonNullable<Notified["rolledOut"]>;
+
+/**
+ * The commit that counts as rolled out: the one that is in sync, or else that of the newest rollout, if it
+ * has succeeded or only waits for the windows of some children.
+ */
+function findRolledOut(
+  status: StackStatus,
+  [newest]: readonly RolloutRecord[],
+): RolledOut | undefined {
+  if (status.inSync) return { commit: status.revision, rollout: newest?.number ?? 0 };
+  if (newest === undefined || newest.trigger === "rollback") return undefined;
+  // The history ignores rejected declarations, but they are a part of the commit that is not applied.
+  if ((status.children?.rejected.length ?? 0) > 0) return undefined;
+  const rolledOut = { commit: newest.commit, rollout: newest.number };
+  if (newest.outcome === "succeeded") return rolledOut;
+  const isPartial = newest.outcome === "in-progress" && waitsOnlyForChildWindows(status);
+  return isPartial ? { ...rolledOut, isPartial } : undefined;
+}
+
+function waitsOnlyForChildWindows(status: StackStatus): boolean {
+  const { children, reconciling } = status;
+  if (children === undefined || children.rolledOut === children.total) return false;
   return (
-    findHold(status) === "hotfix" &&
-    rollback + window === 0 &&
-    status.revision === status.tip &&
-    status.reconciling !== true &&
-    newest?.outcome === "succeeded"
+    findHold(status) === "window" &&
+    children.onHold?.rollback === undefined &&
+    !waitsForOtherWindow(status) &&
+    reconciling !== true
   );
 }
 
-function rolledOutAt(
-  { revision }: StackStatus,
-  [newest]: readonly RolloutRecord[],
-): Notified["rolledOut"] {
-  return { commit: revision, rollout: newest?.number ?? 0 };
+/** The `rolled-out` notification, or `undefined` if it would repeat the one about `before`. */
+function describeRollout(
+  { commit, isPartial, rollout }: RolledOut,
+  before: RolledOut = { commit: "", rollout: 0 },
+  { status, rollouts }: Pick<StackView, "status" | "rollouts">,
+): Change | undefined {
+  const completesPartial = before.isPartial === true && isPartial === undefined;
+  const isNew = commit !== before.commit && (status.inSync || rollout > before.rollout);
+  if (!isNew && !completesPartial) return undefined;
+  const hasChanged =
+    completesPartial ||
+    rollouts.some(({ number, trigger }) => trigger !== "found" && number > before.rollout);
+  const exception = isPartial ? ", except for the children that wait for a deployment window" : "";
+  return {
+    event: "rolled-out",
+    commit,
+    summary: `rolled out commit ${shortCommit(commit)}${exception}`,
+    details: isPartial
+      ? (status.children?.notInSync ?? []).map(({ name }) => `not in sync: ${name}`)
+      : [],
+    ...(!hasChanged && { unchanged: true }),
+  };
 }

@@ -215,10 +215,13 @@ export class IncidentChecker {
     return commit.content === begunContent || mayBegin(this.#policy, commit.message, atMs);
   }
 
-  #checkRollbackEnd({ to }: StoredRollback, { tip }: SimAgent): void {
+  #checkRollbackEnd({ from, to }: StoredRollback, { tip }: SimAgent): void {
     const { commits, trace } = this.#environment;
     trace(() => "  the rollback ends");
     if (tip?.content === this.#findCommit(to)?.content) return;
+    // A commit that a window held when the rollback was requested ends it at the opening.
+    const isChanged = tip?.content !== this.#findCommit(from)?.content;
+    if (this.#policy.window !== undefined && isChanged) return;
     const commitsSinceRollback = commits.slice(
       commits.findIndex((each) => each === this.#tipAtRollback),
     );

@@ -107,9 +107,9 @@ test("a rollback proceeds in a deny window, and the commit that would end the ro
   await shop.clock.advance(10_000);
   expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["1", shop.first]);
   await shop.push("fixed");
-  expect([shop.value(), shop.status()?.rollback, shop.status()?.window]).toEqual([
+  expect([shop.value(), shop.status()?.rollback?.reason, shop.status()?.window]).toEqual([
     "1",
-    undefined,
+    "INC-1",
     WINDOW_STATUS,
   ]);
   expect(shop.stackOf("shop")?.source.pins.isRollback).toBe(true);

@@ -150,7 +150,7 @@ test("the notes of a rollback, a window and a hot-fix say why, until when, and w
     revertPullRequest: { number: 8, url: "https://git.example/pulls/8" },
   });
   expect(listIncidentNotes(status, NOW_MS).map(noteText)).toEqual([
-    "follows stack apps above it (INC-42); it lasts until a commit changes the stack, or you run lockstep resume apps",
+    "follows stack apps above it (INC-42); it lasts until a held change of the stack is deployed, or you run lockstep resume apps",
     "opens at 2026-03-02 08:00 UTC, in 20h; drift is still reverted; to deploy now, push a commit with the trailer Lockstep-Override-Window: shop",
     "edits of Deployment/shop/web stay live until 2026-03-01 14:00 UTC, in 2h (INC-43); to keep them, merge pull request 7: https://git.example/pulls/7",
     "edits of Deployment/shop/web stay live until its merged commit is applied; one edit is left out; see pull request 7: https://git.example/pulls/7",

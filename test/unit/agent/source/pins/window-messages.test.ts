@@ -1,0 +1,167 @@
+import { describe, expect, test } from "vitest";
+import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
+import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { describeCommits } from "../../../../../src/core/report/messages/commit-status.ts";
+import { listIncidentNotes, noteText } from "../../../../../src/core/report/messages/incidents.ts";
+import { describeState } from "../../../../../src/core/report/messages/stack-state.ts";
+import { stackDocument } from "../../../../support/agent/child-stacks.ts";
+import { configMapText } from "../../../../support/agent/fake-stack.ts";
+import { liveValue, requestRollback, setStateText } from "../../../../support/agent/pins.ts";
+import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
+
+/** The fake clock starts at 00:16:40. */
+const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
+const WAITS = "waits for the deployment window at 1970-01-01 00:25 UTC";
+
+function app(name: string, value: string) {
+  return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
+}
+
+/** Runs the parent `prod` with the children `db` and `web`, before the freeze. */
+async function runProd(settings: JsonObject = { windows: [FREEZE] }, files = {}) {
+  const agent = await runReportingParent(
+    { ...app("db", "1"), ...app("web", "1"), ...files },
+    settings,
+  );
+  const { clock, cluster, notifications } = agent;
+  function stack() {
+    const running = agent.stackOf("prod");
+    if (running === undefined) throw new Error("not running");
+    return running;
+  }
+  return {
+    ...agent,
+    stack,
+    values: () => ["db/a", "web/a"].map((id) => liveValue(cluster, id)),
+    notes: () => listIncidentNotes(stack().status).map((note) => noteText(note)),
+    close: async () => clock.advance(20 * 60_000 - clock.now()),
+    open: async () => clock.advance(25.5 * 60_000 - clock.now()),
+    /** The notifications since the last call. */
+    take: () => notifications.splice(0),
+    async setRollback(isRolledBack: boolean): Promise<void> {
+      if (isRolledBack) requestRollback(cluster, "prod", clock.now());
+      else setStateText(cluster, "prod", "rollback", "");
+      await clock.advance(10_000);
+    },
+  };
+}
+
+async function runRolledBackWithHeldFix() {
+  const prod = await runProd();
+  await prod.push(app("web", "bad"));
+  await prod.close();
+  const fix = await prod.push(app("web", "fixed"));
+  prod.take();
+  await prod.setRollback(true);
+  return { ...prod, fix };
+}
+
+describe("a fix that a window holds when the stack is rolled back", () => {
+  test("is still reported as waiting, and deploys at the opening", async () => {
+    const prod = await runRolledBackWithHeldFix();
+    const waits = `${prod.fix.slice(0, 7)} ${WAITS}`;
+    expect(prod.take()).toMatchObject([
+      { event: "rollback", next: expect.stringContaining(waits) },
+    ]);
+    await prod.restart();
+    const { status } = prod.stack();
+    expect(prod.values()).toEqual(["1", "1"]);
+    expect(describeState(status).text).toMatch(new RegExp(`^rolled back to .*; ${waits}$`));
+    expect(describeCommits(status, 140)).toContainEqual(
+      expect.objectContaining({ commit: prod.fix, state: "pending" }),
+    );
+    prod.cluster.requests.length = 0;
+    await prod.clock.advance(30_000);
+    expect(prod.cluster.requests).toEqual([]);
+    await prod.open();
+    expect([prod.values(), prod.stack().status.inSync]).toEqual([["1", "fixed"], true]);
+  });
+
+  test("does not end the rollback if it is reverted before the opening", async () => {
+    const prod = await runRolledBackWithHeldFix();
+    await prod.push(app("web", "bad"));
+    expect(prod.stack().status.window).toBeUndefined();
+    await prod.open();
+    expect(prod.values()).toEqual(["1", "1"]);
+  });
+
+  test("is not announced as deploying after a resume", async () => {
+    const prod = await runRolledBackWithHeldFix();
+    prod.take();
+    await prod.setRollback(false);
+    expect(prod.take()).toMatchObject([
+      { event: "resumed", commit: prod.firstCommit, summary: expect.stringContaining(WAITS) },
+    ]);
+  });
+});
+
+test("the end of a suspension says that a rollback remains", async () => {
+  const prod = await runProd({});
+  await prod.push(app("web", "bad"));
+  await prod.setRollback(true);
+  for (const suspension of [{ reason: "", until: "" }, undefined]) {
+    await suspendStack(prod.stack(), suspension);
+    await prod.clock.advance(10_000);
+  }
+  expect(prod.take().at(-1)?.summary).toMatch(/^resumed; it stays rolled back to /);
+});
+
+test("a rollout that finishes while a newer commit is held is announced at once", async () => {
+  const prod = await runProd();
+  const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
+  const commit = await prod.push({
+    ...app("db", "2"),
+    "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
+  });
+  await prod.close();
+  await prod.push(app("web", "3"));
+  prod.take();
+  const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
+  prod.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
+  await prod.clock.advance(30_000);
+  expect(prod.take().filter(({ event }) => event === "rolled-out")).toMatchObject([{ commit }]);
+  await prod.restart();
+  expect(prod.take().filter(({ event }) => event === "rolled-out")).toEqual([]);
+});
+
+test.each([
+  ["web", true, "stack prod holds the commit for all its children; name prod instead"],
+  ["prod", false, "a window that holds the commit lacks allowOverride"],
+])("the status says why a trailer for %s has no effect", async (name, allowOverride, why) => {
+  const prod = await runProd({ windows: [{ ...FREEZE, allowOverride }] });
+  await prod.close();
+  await prod.push(app("web", "2"), `Fix\n\nLockstep-Override-Window: ${name}`);
+  expect(prod.values()).toEqual(["1", "1"]);
+  expect(prod.notes().at(-1)).toContain(`${name} has no effect, because ${why}`);
+});
+
+test("a child's own window puts its parent on hold, and its sibling's release is announced", async () => {
+  const web = stackDocument("web", { source: { path: "apps/web" }, windows: [FREEZE] });
+  const prod = await runProd({}, { "clusters/prod/web.yaml": web });
+  await prod.close();
+  prod.take();
+  const commit = await prod.push({ ...app("db", "2"), ...app("web", "2") });
+  await prod.restart();
+  expect(describeState(prod.stack().status).text).toMatch(/^on hold at .* 1 waiting for a window$/);
+  expect(prod.take()).toMatchObject([
+    { commit, summary: expect.stringContaining("except"), details: ["not in sync: web"] },
+  ]);
+  await prod.open();
+  const [last, ...others] = prod.take();
+  expect([last?.summary, last?.unchanged, others]).toEqual([
+    `rolled out commit ${commit.slice(0, 7)}`,
+    undefined,
+    [],
+  ]);
+});
+
+test("a parent's record says that a child overrode its own window", async () => {
+  const web = stackDocument("web", { source: { path: "apps/web" }, windows: [FREEZE] });
+  const prod = await runProd({}, { "clusters/prod/web.yaml": web });
+  await prod.close();
+  await prod.push(app("web", "2"), "Fix\n\nLockstep-Override-Window: web");
+  expect(prod.stack().rollouts.records[0]).toMatchObject({
+    outcome: "succeeded",
+    overrodeWindow: true,
+  });
+});
