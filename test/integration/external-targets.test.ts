@@ -31,7 +31,7 @@ describe("querying a target outside the cluster", () => {
   test("sends an API key to Kibana's status endpoint, below the URL's path", async () => {
     const server = await startVersionServer();
     server.handle = respondWithVersion("9.1.0");
-    // `keys` is the data of the Secret that has the address and credentials of the target.
+    // The data of the Secret that holds the target's address and credentials.
     const secretValues = {
       url: `https://127.0.0.1:${server.port}/kibana/`,
       "api-key": "aGVsbG8=\n",

@@ -130,7 +130,7 @@ test("a hanging program keeps the last good revision active, and is retried with
   await fetchAndPass(fake);
   await fake.clock.advance(5_000);
   await fetchAndPass(fake);
-  // From here on, an attempt would give a different error.
+  // Removes the program, so that a retry before the backoff ends would show as a different error.
   await rename(join(bin, "kustomize"), join(bin, "away"));
   await fake.clock.advance(9_999);
   expect((await fetchAndPass(fake)).status).toMatchObject({

@@ -67,7 +67,7 @@ async function startStacks({
   function watch(applySetId: string) {
     return pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${applySetId}` }, () => {});
   }
-  function sendAddedEvent(
+  function sendEvent(
     applySetId: string,
     name: string,
     resourceVersion: string,
@@ -78,56 +78,60 @@ async function startStacks({
   }
   const stacks = ["a", "b", "c", "d", "e", "f"].map(watch);
   async function waitForResourceVersion(version: string): Promise<void> {
-    await eventually(`all are at ${version}`, () =>
+    await eventually(`all watches are at resourceVersion ${version}`, () =>
       stacks.every((each) => each.state().resourceVersion === version),
     );
   }
   await waitForResourceVersion("10");
-  return { server, pool, stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion };
+  return { server, pool, stacks, watch, sendEvent, waitForResourceVersion };
 }
 
-test("stacks that start later take their objects from the one list, with the changes since", async () => {
+test("a stack that starts later gets its objects from the shared list and the events since, without a new request", async () => {
   const items = [member("a", "x", "5"), member("late", "kept", "6"), member("late", "gone", "7")];
-  const { server, stacks, watch, add, allAt } = await startStacks({ items });
-  add("late", "gone", "11", "DELETED");
-  add("late", "new", "12");
-  add("b", "kept", "13", "MODIFIED");
-  await allAt("13");
+  const { server, stacks, watch, sendEvent, waitForResourceVersion } = await startStacks({ items });
+  sendEvent("late", "gone", "11", "DELETED");
+  sendEvent("late", "new", "12");
+  sendEvent("b", "kept", "13", "MODIFIED");
+  await waitForResourceVersion("13");
   const lateWatch = watch("late");
-  await eventually("synced", () => lateWatch.state().kind === "synced");
+  await eventually("the watch has synced", () => lateWatch.state().kind === "synced");
   expect([lateWatch, ...stacks.slice(0, 3)].map(namesIn)).toEqual([["new"], ["x"], ["kept"], []]);
   expect([server.lists.length, server.watches.length]).toEqual([1, 1]);
 });
 
-test("an event wakes only the stacks that had or have the object", async () => {
-  const { pool, stacks, add, allAt } = await startStacks({ items: [member("a", "x", "5")] });
-  const woken: string[] = [];
+test("an event notifies only the stacks that owned or now own the object", async () => {
+  const { pool, stacks, sendEvent, waitForResourceVersion } = await startStacks({
+    items: [member("a", "x", "5")],
+  });
+  const notifiedStacks: string[] = [];
   for (const name of ["a", "b", "c"]) {
     pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${name}` }, (key) => {
-      if (key !== undefined) woken.push(name);
+      if (key !== undefined) notifiedStacks.push(name);
     });
   }
-  add("b", "x", "11", "MODIFIED");
-  await allAt("11");
-  expect(woken).toEqual(["a", "b"]);
+  sendEvent("b", "x", "11", "MODIFIED");
+  await waitForResourceVersion("11");
+  expect(notifiedStacks).toEqual(["a", "b"]);
   expect(stacks.slice(0, 2).map(namesIn)).toEqual([[], ["x"]]);
 });
 
-test("a new list wakes only the stacks whose objects changed, or whose write it lacks", async () => {
+test("a relist notifies only the stacks whose objects changed, or whose own write is missing from the list", async () => {
   const items = [member("a", "x", "5"), member("b", "y", "6")];
-  const { server, pool, allAt } = await startStacks({ items });
-  const woken = new Set<string>();
+  const { server, pool, waitForResourceVersion } = await startStacks({ items });
+  const notifiedStacks = new Set<string>();
   for (const name of ["a", "b", "c", "d"]) {
-    pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${name}` }, () => woken.add(name));
+    pool.watch({ ...CONFIG_MAPS, labelSelector: `${PART_OF}=${name}` }, () =>
+      notifiedStacks.add(name),
+    );
   }
-  await eventually("the first list is reported", () => woken.size === 4);
-  woken.clear();
+  await eventually("the first list is reported", () => notifiedStacks.size === 4);
+  notifiedStacks.clear();
   pool.recordWrite("ConfigMap", member("c", "deleted-since", "11"));
   items[1] = member("b", "y", "12");
   server.version = "20";
   server.watches[0].end();
-  await allAt("20");
-  expect([...woken].toSorted()).toEqual(["b", "c"]);
+  await waitForResourceVersion("20");
+  expect([...notifiedStacks].toSorted()).toEqual(["b", "c"]);
 });
 
 test.each([
@@ -135,51 +139,47 @@ test.each([
   { namespaces: 17, remainingItemCount: 0, lists: 2, watches: 1 },
   { namespaces: 17, remainingItemCount: 10_000, lists: 4, watches: 1 },
 ])(
-  "three of $namespaces namespaces, among $remainingItemCount other objects, take $lists lists and $watches watches",
+  "watching three of $namespaces namespaces, with $remainingItemCount other objects in the cluster, takes $lists lists and $watches watches",
   async ({ namespaces, remainingItemCount, lists, watches }) => {
     const { server, pool } = await startStacks({ namespaces });
     Object.assign(server, { lists: [], watches: [], remainingItemCount });
-    const parts = ["a", "b", "c"].map((namespace) =>
+    const namespaceWatches = ["a", "b", "c"].map((namespace) =>
       pool.watch({ ...CONFIG_MAPS, namespace }, () => {}),
     );
     await eventually(
-      "all watch",
+      "all watches have started and synced",
       () =>
-        server.watches.length >= watches && parts.every((each) => each.state().kind === "synced"),
+        server.watches.length >= watches &&
+        namespaceWatches.every((each) => each.state().kind === "synced"),
     );
     expect([server.lists.length, server.watches.length]).toEqual([lists, watches]);
   },
 );
 
 test("a stack that joins a shared watch again gets only the events that are newer than its list", async () => {
-  const { server, watch, add: sendAddedEvent, allAt: waitForResourceVersion } = await startStacks();
+  const { server, watch, sendEvent, waitForResourceVersion } = await startStacks();
   const firstWatch = watch("late");
-  await eventually("synced", () => firstWatch.state().kind === "synced");
+  await eventually("the watch has synced", () => firstWatch.state().kind === "synced");
   firstWatch.stop();
   server.version = "12";
   server.beforeList = async () => {
-    sendAddedEvent("late", "older", "11");
-    sendAddedEvent("late", "newer", "13");
+    sendEvent("late", "older", "11");
+    sendEvent("late", "newer", "13");
     await waitForResourceVersion("13");
   };
   const lateWatch = watch("late");
-  await eventually("synced", () => lateWatch.state().kind === "synced");
+  await eventually("the watch has synced", () => lateWatch.state().kind === "synced");
   expect([namesIn(lateWatch), server.watches.length]).toEqual([["newer"], 1]);
 });
 
 test("when one stack's list shows a rebuilt cluster, all stacks list again", async () => {
-  const {
-    server,
-    stacks,
-    add: sendAddedEvent,
-    allAt: waitForResourceVersion,
-  } = await startStacks();
-  sendAddedEvent("b", "lost", "11");
+  const { server, stacks, sendEvent, waitForResourceVersion } = await startStacks();
+  sendEvent("b", "lost", "11");
   await waitForResourceVersion("11");
   server.version = "3";
   stacks[0].relist();
   await waitForResourceVersion("3");
-  sendAddedEvent("b", "new", "4");
+  sendEvent("b", "new", "4");
   await eventually("the new watch delivers", () => stacks[1].state().resourceVersion === "4");
   expect(namesIn(stacks[1])).toEqual(["new"]);
 });
@@ -190,11 +190,11 @@ test("stacks watch separately if the shared watch is forbidden", async () => {
 });
 
 test("equal selections share one cache, which remains when the first watch stops", async () => {
-  const { stacks, watch, add: sendAddedEvent, allAt: waitForResourceVersion } = await startStacks();
+  const { stacks, watch, sendEvent, waitForResourceVersion } = await startStacks();
   const secondWatch = watch("a");
   expect(secondWatch.state().objects).toBe(stacks[0].state().objects);
   stacks[0].stop();
-  sendAddedEvent("a", "x", "11");
+  sendEvent("a", "x", "11");
   await waitForResourceVersion("11");
   expect(namesIn(secondWatch)).toEqual(["x"]);
 });

@@ -43,7 +43,7 @@ describe("Informer", () => {
     const informer = startInformer(api, {
       times: { ...TIMINGS, shortWatchMs: 10_000, backOffMs: 50, backOffMsMax: 10_000 },
     });
-    await eventually("five watches", () => watchedAtMs.length >= 5);
+    await eventually("five watches have started", () => watchedAtMs.length >= 5);
     // The backoff is 50, 100, 200, then 400 ms, and jitter may halve it. A busy machine only
     // lengthens it.
     expect(watchedAtMs[4] - watchedAtMs[3]).toBeGreaterThan(150);
@@ -67,7 +67,7 @@ describe("Informer", () => {
       }),
     );
     const informer = startInformer(api);
-    await eventually("the second watch", () => watchCount === 2);
+    await eventually("the second watch has started", () => watchCount === 2);
     expect(watchUrls(api).map((url) => url.searchParams.get("resourceVersion"))).toEqual([
       "10",
       "40",
@@ -151,7 +151,7 @@ describe("Informer", () => {
       }),
     );
     const informer = startInformer(api);
-    await eventually("the second watch", () => namesIn(informer).join() === "late");
+    await eventually("the second watch has started", () => namesIn(informer).join() === "late");
     expect(informer.state().kind).toBe("synced");
   });
 
@@ -168,7 +168,7 @@ describe("Informer", () => {
         }),
       );
       const informer = startInformer(api);
-      await eventually("the new list", () => namesIn(informer).join() === "rebuilt");
+      await eventually("the second list is cached", () => namesIn(informer).join() === "rebuilt");
       expect(countLists(api)).toBe(2);
     },
   );
@@ -177,7 +177,7 @@ describe("Informer", () => {
     const informer = startInformer(
       await startScriptedApi((_, response) => response.end("<html>Log in</html>")),
     );
-    await eventually("unreadable", () => informer.state().kind === "unreadable");
+    await eventually("the informer is unreadable", () => informer.state().kind === "unreadable");
     expect(informer.state().reason).toContain("not a Kubernetes list");
   });
 
@@ -196,15 +196,15 @@ describe("Informer", () => {
       else healthyHandler(request, response);
     });
     const informer = startInformer(api);
-    await eventually("synced", () => informer.state().kind === "synced");
+    await eventually("the informer has synced", () => informer.state().kind === "synced");
     isBroken = true;
-    await eventually("unreadable", () => informer.state().kind === "unreadable");
+    await eventually("the informer is unreadable", () => informer.state().kind === "unreadable");
     expect([namesIn(informer).join(), informer.state().reason]).toEqual([
       "a",
       "list of ConfigMap (v1) in namespace shop: etcd is gone",
     ]);
     isBroken = false;
-    await eventually("synced again", () => informer.state().kind === "synced");
+    await eventually("the informer has synced again", () => informer.state().kind === "synced");
   });
 
   test("a handler that throws is logged, and the watch continues", async () => {
@@ -235,7 +235,7 @@ describe("Informer", () => {
       }),
     );
     const informer = startInformer(api);
-    await eventually("synced", () => informer.state().kind === "synced");
+    await eventually("the informer has synced", () => informer.state().kind === "synced");
     const before = informer.state();
     await eventually("b is cached", () => namesIn(informer).join() === "a,b");
     expect(before.objects).toBe(informer.state().objects);

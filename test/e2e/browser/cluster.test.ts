@@ -27,7 +27,7 @@ describe("the status page of many stacks", () => {
     await tab.close();
   });
 
-  test("search results are accessible, and follow the stacks while the user types", async () => {
+  test("search results pass the accessibility check, and update live without losing what the user has typed", async () => {
     const cluster = clusterPage(30);
     const tab = await openPage(browser, cluster);
     const { page } = tab;

@@ -28,7 +28,7 @@ describe("live updates of the page", () => {
     tab.show(inSyncPage());
     await untilPageCondition(tab.page, "document.title.includes('in sync')");
     expect(await tab.page.locator(".state").innerText()).toBe("in sync at 1a2b3c4 (8 objects)");
-    // Every card still has its mark, so none was replaced.
+    // Every card still has the `mark` property that MARK_CARDS_SCRIPT set, so no element was replaced.
     expect(await tab.page.evaluate("cards().filter((card) => !card.mark).length")).toBe(0);
     expect(await tab.page.locator(".notes").count()).toBe(0);
     expect(tab.consoleErrors).toEqual([]);

@@ -26,7 +26,7 @@ const SETTINGS = [
   { name: "size", value: "small" },
 ];
 
-function release(name: string, spec = {}): string {
+function helmReleaseYaml(name: string, spec = {}): string {
   const sourceRef = { kind: "GitRepository", name: "flux-system", namespace: "flux-system" };
   const chart = { spec: { chart: "chart", sourceRef } };
   return `# The ${name}.\n${yamlOf(fluxObject("HelmRelease", name, { chart, ...spec }))}`;
@@ -38,19 +38,19 @@ const FILES = {
   "chart/values.yaml": "colour: red\n",
   "chart/templates/settings.yaml": TEMPLATE,
   "base/kustomization.yaml": "resources: [releases.yaml]\n",
-  "base/releases.yaml": `${release("patched", { values: { colour: "green" } })}---\n${release("bare")}`,
+  "base/releases.yaml": `${helmReleaseYaml("patched", { values: { colour: "green" } })}---\n${helmReleaseYaml("bare")}`,
   "staging/kustomization.yaml": "resources: [../base]\n",
   "prod/kustomization.yaml": "resources: [../base, own]\npatches:\n  - path: patch.yaml\n",
   "prod/patch.yaml": yamlOf(fluxObject("HelmRelease", "patched", { interval: "1h" })),
   "prod/own/kustomization.yaml": "resources: [release.yaml]\n",
-  "prod/own/release.yaml": release("own", {
+  "prod/own/release.yaml": helmReleaseYaml("own", {
     postRenderers: POST_RENDERERS,
     values: { settings: SETTINGS },
   }),
 };
 
 describeReal("adopt in a Flux repository", () => {
-  test("edits a HelmRelease in its own file or in the overlay, but no base and no variable", async () => {
+  test("edits a HelmRelease in its own file or in the overlay, but never edits a base or a value that comes from a variable", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { folder, namespace } = workspace;

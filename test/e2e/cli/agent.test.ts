@@ -109,7 +109,7 @@ describeReal("The agent as a process", () => {
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
     const driftPatch = { merge: { data: { sky: "green" } } };
     await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
-    await eventually("the report is pushed", () =>
+    await eventually("the push of the report has started", () =>
       server.requests.some((each) => each.includes("receive-pack")),
     );
     expect(await liveSkyColour()).toBe("blue");

@@ -26,7 +26,7 @@ function files(value: string): Record<string, string> {
 }
 
 describeReal("the settings of Flux and Argo CD", () => {
-  test("a health check in CEL, force and a pointer into a list work under the derived roles", async () => {
+  test("a CEL health check, apply.force and an ignore pointer into a list work under the generated roles", async () => {
     const workspace = await openWorkspace();
     const { folder, namespace, agentNamespace } = workspace;
     const server = await startGitServer({ root: folder, token: TOKEN });

@@ -112,7 +112,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     await expect.poll(() => agent.output(), { timeout: 20_000 }).toContain("in sync");
     const commit = await workspace.commit({ "values.yaml": "tag: 2.0.0\n" });
     await eventually(
-      "upgraded",
+      "the upgrade is in sync",
       () => agent.output().includes(`in sync at ${commit.slice(0, 7)}`),
       {
         timeoutMs: 40_000,
@@ -141,7 +141,7 @@ describeReal("a chart with SOPS values and a migration hook, pulled over SSH", (
     await kubectl(["-n", namespace, "edit", "configmap/settings"], {
       editor: "sed -i s/database/other/",
     });
-    const reports = await eventually("reported", async () => {
+    const reports = await eventually("both reverts are in the drift report", async () => {
       const log = await git(repository, ["log", "-p", "lockstep/test/shop"]);
       return (
         /reverted.*spec\.replicas.*kubectl-edit/.test(log) && /reverted.*data\.url/.test(log) && log

@@ -18,10 +18,13 @@ import { suiteSize } from "../../support/runner/soak.ts";
 const KILL_COUNT = suiteSize({ sample: 1, soak: 8 });
 const LONG_WAIT = { timeoutMs: 150_000 };
 
-/** Each commit declares the next four of these, in a ring, so a name that went comes back later. */
-const NAMES = Array.from({ length: 10 }, (_, index) => `child${index}`);
+/**
+ * The names of the child stacks. Each commit declares four consecutive names, wrapping around, so a removed
+ * child is declared again later.
+ */
+const CHILD_NAMES = Array.from({ length: 10 }, (_, index) => `child${index}`);
 
-async function until(what: string, read: () => Promise<unknown>, expected: unknown) {
+async function untilEqual(what: string, read: () => Promise<unknown>, expected: unknown) {
   async function check(): Promise<boolean> {
     await delay(200);
     expect(await read()).toEqual(expected);
@@ -30,24 +33,24 @@ async function until(what: string, read: () => Promise<unknown>, expected: unkno
   await eventually(what, check, LONG_WAIT);
 }
 
-function declaredAt(step: number): readonly string[] {
-  return NAMES.filter((_, index) => (index + 8 * step) % NAMES.length < 4);
+function childrenDeclaredAt(step: number): readonly string[] {
+  return CHILD_NAMES.filter((_, index) => (index + 8 * step) % CHILD_NAMES.length < 4);
 }
 
 /** The files of a step. Each child has one ConfigMap, whose value is the step. */
 function filesAt(step: number): Record<string, string | null> {
-  const entries = NAMES.flatMap((name) => {
+  const entries = CHILD_NAMES.flatMap((name) => {
     const files = {
       [`root/${name}.yaml`]: stackDocument(name, { source: { path: name } }),
       [`${name}/all.yaml`]: JSON.stringify(configMapManifest(name, { value: String(step) })),
     };
-    const isDeclared = declaredAt(step).includes(name);
+    const isDeclared = childrenDeclaredAt(step).includes(name);
     return Object.entries(files).map(([path, text]) => [path, isDeclared ? text : null] as const);
   });
   return Object.fromEntries(entries);
 }
 
-/** Writes to a stack's object or state by a user who was not the last to acquire its Lease. */
+/** Lists the writes to a stack's object or state ConfigMap by a replica that did not hold its Lease. */
 function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
   const holders = new Map<string, string>();
   return writes.flatMap((entry) => {
@@ -70,7 +73,7 @@ function valuesOf(writes: readonly AuditEntry[], object: string): readonly numbe
     .map(Number);
 }
 
-test("two replicas under kills, while children come and go, have one writer each, and delete all that left Git and nothing else", {
+test("while replicas are killed and children are added and removed, only a stack's leader writes it, and exactly the removed children are deleted", {
   timeout: 180_000 + KILL_COUNT * 120_000,
 }, async (context) => {
   const replicas = await openReplicaWorkspace(context);
@@ -92,12 +95,12 @@ test("two replicas under kills, while children come and go, have one writer each
       .toSorted((a, b) => a.at.localeCompare(b.at));
   }
   async function untilClusterIsAt(step: number): Promise<void> {
-    const names = declaredAt(step);
+    const names = childrenDeclaredAt(step);
     const values = Object.fromEntries(names.map((name) => [name, String(step)]));
-    await until("only the declared objects exist", replicas.values, values);
+    await untilEqual("only the declared objects exist", replicas.values, values);
     const states = { apiVersion: "v1", kind: "ConfigMap", namespace: replicas.agentNamespace };
-    await until(
-      "only the declared children have a state",
+    await untilEqual(
+      "only the declared children have a state ConfigMap",
       async () =>
         (await admin().list(states, "lockstep.dev/child-of")).map((each) =>
           textAt(each, "metadata", "name"),
@@ -111,7 +114,7 @@ test("two replicas under kills, while children come and go, have one writer each
   let [older, newer] = [await start(), await start()];
   await untilClusterIsAt(0);
   for (let step = 2; step <= 2 * KILL_COUNT; step += 2) {
-    await until("each replica leads a group", replicas.leaseCounts, [1, 2]);
+    await untilEqual("each replica leads a group", replicas.leaseCounts, [1, 2]);
     const mark = await auditMark();
     await replicas.commit(filesAt(step - 1));
     await eventually(
@@ -119,8 +122,8 @@ test("two replicas under kills, while children come and go, have one writer each
       async () => Object.values(await replicas.values()).includes(String(step - 1)),
       LONG_WAIT,
     );
-    // A write whose client dies can be stored without a successful audit entry, so the server
-    // gets time to respond before the kill.
+    // Pauses the replica before killing it, so that the server can answer its requests in flight. Otherwise
+    // a write could be stored without a successful audit entry.
     older.signal("SIGSTOP");
     await replicas.commit(filesAt(step));
     await delay(3_000);
@@ -130,12 +133,12 @@ test("two replicas under kills, while children come and go, have one writer each
     const deleted = (await writesSince(mark))
       .filter(({ verb, resource }) => verb === "delete" && resource === "configmaps")
       .map(({ name }) => name.replace("lockstep-", ""));
-    expect([...new Set(deleted)].toSorted()).toEqual(declaredAt(step - 2));
+    expect([...new Set(deleted)].toSorted()).toEqual(childrenDeclaredAt(step - 2));
   }
 
   const writes = await writesSince(firstMark);
   expect(writesWithoutLease(writes)).toEqual([]);
-  for (const name of NAMES) {
+  for (const name of CHILD_NAMES) {
     const values = valuesOf(writes, name);
     expect(values).toEqual([...new Set(values)].toSorted((a, b) => a - b));
   }

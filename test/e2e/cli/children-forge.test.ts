@@ -13,7 +13,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 describeReal("Children on Gitea", () => {
   const fixture = useGitea();
 
-  test("after one install, pull requests alone add, change and remove a chart in a new namespace", async () => {
+  test("after one install, merged pull requests add, change and remove a chart in a new namespace, with no further setup", async () => {
     const shop = await openPreviewedStack(fixture(), {
       schedule: "* * * * * *",
       children: { folders: ["/apps/*"] },
@@ -36,7 +36,9 @@ describeReal("Children on Gitea", () => {
     shop.start("--kubeconfig", kubeconfig);
     await shop.waitUntilInSync(firstCommit);
 
-    /** Merges a pull request after its preview. @returns the comment and the preview's status. */
+    /**
+     * Opens a pull request, waits for its preview and merges it. Returns its comments and commit statuses.
+     */
     async function merge(branch: string, files: Files): Promise<readonly string[]> {
       const head = await clone.push(branch, files, await forge.tipOf(repository, "main"));
       const pull = { head: branch, base: "main", title: branch };
@@ -45,7 +47,7 @@ describeReal("Children on Gitea", () => {
       await shop.previewOf({ number, head });
       await forge.merge(repository, number);
       const commit = await forge.tipOf(repository, "main");
-      const statuses = await eventually("the commit succeeds", async () => {
+      const statuses = await eventually("the merge commit has a success status", async () => {
         const found = await forge.statusesOf(repository, commit);
         return found[0]?.includes(" success ") === true && found;
       });

@@ -23,7 +23,7 @@ data: { revision: "{{ .Release.Revision }}" }
 };
 
 describeReal("a child stack with a chart", () => {
-  test("keeps its objects and password through a rename, and is removed with its state", async () => {
+  test("keeps its objects and password when it is renamed; removing it deletes its objects, state ConfigMap and inputs Secret", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { agentNamespace, folder, namespace } = workspace;
@@ -34,7 +34,7 @@ describeReal("a child stack with a chart", () => {
     async function find(kind: string, name: string, inNamespace = namespace) {
       return admin().find({ apiVersion: "v1", kind, namespace: inNamespace, name });
     }
-    async function read() {
+    async function readUidsAndValues() {
       const [secret = {}, hook = {}] = [
         await find("Secret", "db"),
         await find("ConfigMap", "hook"),
@@ -42,7 +42,7 @@ describeReal("a child stack with a chart", () => {
       const values = [textAt(secret, "data", "password"), textAt(hook, "data", "revision")];
       return [uidOf(secret), uidOf(hook), ...values];
     }
-    async function declare(name: string): Promise<void> {
+    async function declareChild(name: string): Promise<void> {
       const spec = { source: { path: "db" }, helm: { releaseName: "db" } };
       const files = {
         "cluster/README.md": "Stacks\n",
@@ -64,11 +64,11 @@ describeReal("a child stack with a chart", () => {
     await workspace.commit({ "cluster/README.md": "Stacks\n" });
     startLockstep(["run"], { folder, env: { PATH: pathWith("helm") } });
 
-    await declare("old");
-    const installed = await read();
-    await declare("new");
+    await declareChild("old");
+    const installed = await readUidsAndValues();
+    await declareChild("new");
     await waitUntilGone("old");
-    expect(await read()).toEqual(installed);
+    expect(await readUidsAndValues()).toEqual(installed);
 
     await workspace.commit({ "cluster/db.yaml": null });
     await waitUntilGone("new");

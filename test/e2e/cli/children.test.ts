@@ -17,7 +17,7 @@ import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 const TOKEN = "git-t0ken-of-the-test";
 
 describeReal("child stacks", () => {
-  test("run under the derived roles, which cover the children of --ref too", async () => {
+  test("sync under the roles that install generates, which also cover the children on the branch given with --ref", async () => {
     const workspace = await openWorkspace();
     const { folder, namespace, agentNamespace } = workspace;
     const server = await startGitServer({ root: folder, token: TOKEN });
@@ -70,11 +70,11 @@ describeReal("child stacks", () => {
     const kubeconfig = join(folder, "agent.kubeconfig");
     await writeKubeconfig(kubeconfig, { ...realCluster(), token: token.stdout.trim() });
     const account = `--as=system:serviceaccount:${agentNamespace}:lockstep`;
-    const answers = ["deployer", "admin"].map(async (name) => {
+    const canImpersonateAnswers = ["deployer", "admin"].map(async (name) => {
       const request = ["impersonate", `serviceaccounts/${name}`, "-n", "team-a"];
       return (await kubectl(["auth", "can-i", ...request, account])).stdout;
     });
-    expect(await Promise.all(answers)).toEqual(["yes\n", "no\n"]);
+    expect(await Promise.all(canImpersonateAnswers)).toEqual(["yes\n", "no\n"]);
     expect(await run("check --ref topic")).toMatchObject({
       code: 0,
       stdout: expect.stringContaining("manifests (web): rendered 2 objects at topic"),

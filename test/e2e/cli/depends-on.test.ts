@@ -63,7 +63,7 @@ describeReal("stacks[].dependsOn", () => {
     expect(sync.code, sync.stdout).toBe(0);
   });
 
-  test.concurrent("a commit to both stacks waits for the agent that syncs the dependency", async (context) => {
+  test.concurrent("after a commit to both stacks, `sync` of the dependent stack waits until another agent has rolled out its dependency", async (context) => {
     const { expect } = context;
     const { workspace, run, deployment } = await openTwoStacks(context);
     async function commit(version: string): Promise<string> {

@@ -25,7 +25,7 @@ async function openSyncedExample(): Promise<EmbeddedWorkspace> {
   const workspace = await openEmbeddedWorkspace();
   await writeFile(join(workspace.folder, "manifests-example/shop/login.yaml"), LOGIN);
   const agent = startLockstep(["run"], workspace);
-  await eventually("all is in sync", () => agent.output().includes("Everything is in sync"));
+  await eventually("everything is in sync", () => agent.output().includes("Everything is in sync"));
   agent.signal("SIGINT");
   await agent.exited;
   const cluster = startLockstep(["cluster"], workspace);
@@ -39,7 +39,7 @@ async function runKubectl(workspace: EmbeddedWorkspace, ...args: readonly string
 }
 
 describe("`drift` and `blame`", () => {
-  test("describes each difference with its author, the certainty and the planned action, and writes nothing", async () => {
+  test("describe each difference with its field manager, the certainty of that attribution and the planned action, and write nothing", async () => {
     const workspace = await openSyncedExample();
     const { folder } = workspace;
     const noDrift = await lockstep(["drift"], { folder });

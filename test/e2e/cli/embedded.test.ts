@@ -16,7 +16,7 @@ const SIGNALS = ["SIGINT", "SIGKILL"] as const;
 /** Starts `run` and waits until it prints that everything is in sync. */
 async function startInSync({ folder }: EmbeddedWorkspace): Promise<RunningLockstep> {
   const agent = startLockstep(["run"], { folder });
-  await eventually("all is in sync", () => agent.output().includes("Everything is in sync"));
+  await eventually("everything is in sync", () => agent.output().includes("Everything is in sync"));
   return agent;
 }
 
@@ -52,7 +52,7 @@ describe("`run` with the embedded cluster", () => {
 
     const [editCommand = "", showReportCommand = "", revertCommand = ""] = commandsIn(log);
     expect(await runInShell(editCommand, workspace.folder)).toContain("image updated");
-    await eventually("the edit is undone", async () =>
+    await eventually("the edit is reverted", async () =>
       (await imageOfWeb(workspace)).endsWith("shop-web:1.4.0"),
     );
     await eventually("the edit is reported", () => agent.output().includes("report committed"));

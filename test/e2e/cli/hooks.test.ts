@@ -25,7 +25,10 @@ describeReal("webhooks in a running agent", () => {
       folder: workspace.folder,
       env: { HOOK_SECRET: SECRET },
     });
-    await eventually("it is ready", async () => (await fetch(`${workspace.probesUrl}/readyz`)).ok);
+    await eventually(
+      "the agent is ready",
+      async () => (await fetch(`${workspace.probesUrl}/readyz`)).ok,
+    );
     expect(agent.output()).toContain(
       `listening for webhooks at http://127.0.0.1:${firstPort}/hooks/git`,
     );

@@ -8,9 +8,12 @@ import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { openGiteaStack } from "../../support/stack/gitea-stack.ts";
 
-const KEY = "lockstep.dev/hotfix";
-/** The image, and the number of pod templates so far. */
-const RUNNING = "jsonpath={..image}#{.metadata.annotations.deployment\\.kubernetes\\.io/revision}";
+const HOTFIX_ANNOTATION = "lockstep.dev/hotfix";
+/**
+ * A kubectl output format that prints `<image>#<Deployment revision>`. Each rollout adds 1 to the revision.
+ */
+const IMAGE_AND_REVISION =
+  "jsonpath={..image}#{.metadata.annotations.deployment\\.kubernetes\\.io/revision}";
 
 function deployment(name: string, tag: string, metadata = ""): string {
   return `apiVersion: apps/v1
@@ -59,7 +62,7 @@ async function openShop(forge: GiteaFixture) {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
   const { name, namespace, agentNamespace } = stack;
-  // The command must not need this repository.
+  // The repository does not exist, to prove that `lockstep hotfix` does not read Git.
   const source = { url: "missing.git" };
   await workspace.configure({
     agent: { namespace: agentNamespace },
@@ -72,16 +75,20 @@ async function openShop(forge: GiteaFixture) {
     run,
     workspace,
     hotfix: async (line: string) => lockstep(["hotfix", ...line.split(" ")], workspace),
-    running: async (each: string) => run(`get deploy/${each} -o ${RUNNING}`),
-    opened: async () =>
-      (await stack.until("it has a pull request", ({ hotfixes }) => !!hotfixes?.[0]?.pullRequest))
-        .hotfixes?.[0]?.pullRequest?.number ?? 0,
-    ended: async (why: string) =>
+    running: async (each: string) => run(`get deploy/${each} -o ${IMAGE_AND_REVISION}`),
+    untilPullRequestNumber: async () =>
+      (
+        await stack.until(
+          "the hot-fix has a pull request",
+          ({ hotfixes }) => !!hotfixes?.[0]?.pullRequest,
+        )
+      ).hotfixes?.[0]?.pullRequest?.number ?? 0,
+    untilHotfixEnded: async (why: string) =>
       stack.until(
         `the hot-fix is ${why}`,
         (status) => status.inSync && status.endedHotfixes?.at(-1)?.why === why,
       ),
-    async arrive(commit: string) {
+    async fetchUntilActive(commit: string) {
       stack.stack.source.fetchTrigger.fire();
       await stack.until("the commit is active", ({ revision }) => revision === commit);
     },
@@ -91,7 +98,7 @@ async function openShop(forge: GiteaFixture) {
 describeReal("hot-fixes with Gitea and kubectl", () => {
   const fixture = useGitea();
 
-  test("one is merged, one is closed and one expires, with no extra restart or message", async () => {
+  test("a hot-fix ends when its pull request is merged or closed, or when it expires, with no extra restart or notification", async () => {
     const shop = await openShop(fixture());
     const { hotfix, messages, repository, run, running, stack } = shop;
     function takeMessages(): readonly string[] {
@@ -99,44 +106,56 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     }
 
     await run('patch secret web -p {"stringData":{"A":"0"}}');
-    await eventually("it has a restart mark", async () => (await running("web")) === "web:2#3");
+    await eventually(
+      "the Secret change has restarted web",
+      async () => (await running("web")) === "web:2#3",
+    );
     const started = await hotfix("deploy/web --for 2h --reason INC-43");
     expect(started).toMatchObject({ code: 0, stdout: expect.stringContaining("stay live until") });
     await run("rollout undo deploy/web --to-revision=1");
-    const merged = await shop.opened();
-    expect(await shop.diffOf(merged)).toEqual(["web.yaml +1 -1"]);
+    const mergedPullNumber = await shop.untilPullRequestNumber();
+    expect(await shop.diffOf(mergedPullNumber)).toEqual(["web.yaml +1 -1"]);
     await run("scale deploy/web --replicas=2");
-    await eventually("it follows", async () => (await shop.diffOf(merged))[0] === "web.yaml +2 -2");
-    await shop.arrive(await shop.commit({ "README.md": "unrelated" }));
+    await eventually(
+      "the pull request includes the scaling",
+      async () => (await shop.diffOf(mergedPullNumber))[0] === "web.yaml +2 -2",
+    );
+    await shop.fetchUntilActive(await shop.commit({ "README.md": "unrelated" }));
     expect(stack.stack.status.inSync).toBe(false);
     expect(await running("web")).toBe("web:1#4");
     await run('patch secret web -p {"stringData":{"A":"2"}}');
-    await eventually("its Secret restarts it", async () => (await running("web")) === "web:1#5");
-    await fixture().merge(repository, merged);
-    await shop.arrive(await shop.ownerClient.tipOf(repository, "main"));
-    await shop.ended("merged");
+    await eventually(
+      "a Secret change restarts web with the hot-fix's image",
+      async () => (await running("web")) === "web:1#5",
+    );
+    await fixture().merge(repository, mergedPullNumber);
+    await shop.fetchUntilActive(await shop.ownerClient.tipOf(repository, "main"));
+    await shop.untilHotfixEnded("merged");
     expect(await running("web")).toBe("web:1#5");
     expect(takeMessages()).toEqual(["hotfix", "hotfix-ended"]);
 
-    await run(`annotate deploy/api ${KEY}=1h`);
+    await run(`annotate deploy/api ${HOTFIX_ANNOTATION}=1h`);
     await run("rollout undo deploy/api");
-    const closed = await shop.opened();
+    const closedPullNumber = await shop.untilPullRequestNumber();
     expect(await running("api")).toBe("api:1#3");
-    await shop.ownerClient.request("PATCH", `/repos/${repository}/pulls/${closed}`, {
+    await shop.ownerClient.request("PATCH", `/repos/${repository}/pulls/${closedPullNumber}`, {
       state: "closed",
     });
-    await shop.ended("closed");
+    await shop.untilHotfixEnded("closed");
     expect(await running("api")).toBe("api:2#4");
     expect(takeMessages()).toEqual(["hotfix", "hotfix-ended"]);
 
-    await run("apply -f -", deployment("worker", "3", `, annotations: { ${KEY}: 1h }`));
-    const expired = await shop.opened();
+    await run(
+      "apply -f -",
+      deployment("worker", "3", `, annotations: { ${HOTFIX_ANNOTATION}: 1h }`),
+    );
+    const expiredPullNumber = await shop.untilPullRequestNumber();
     expect(await running("worker")).toBe("worker:3#3");
     expect((await hotfix("deploy/worker --for 2s")).stdout).toContain("extended");
-    await shop.ended("expired");
+    await shop.untilHotfixEnded("expired");
     expect(await running("worker")).toBe("worker:2#4");
     await stack.stack.hotfixes.pullRequests.settle();
-    expect(await fixture().commentsOf(repository, expired)).toEqual([
+    expect(await fixture().commentsOf(repository, expiredPullNumber)).toEqual([
       expect.stringContaining("expired"),
     ]);
     expect(takeMessages()).toEqual(["hotfix", "hotfix-ended"]);
@@ -146,7 +165,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
       "closed",
     ]);
 
-    await run(`annotate rs -l app=api --overwrite ${KEY}=3h`);
+    await run(`annotate rs -l app=api --overwrite ${HOTFIX_ANNOTATION}=3h`);
     await run("rollout undo deploy/api");
     await eventually("the undo is reverted", async () => (await running("api")) === "api:2#6");
     expect(stack.stack.status.hotfixes).toBeUndefined();

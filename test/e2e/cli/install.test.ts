@@ -159,7 +159,7 @@ describeReal("init, check and install", () => {
     );
   }
 
-  test("the three commands write nothing to the cluster, and kubectl applies the manifests from `install`", async () => {
+  test("init, check and install write nothing to the cluster, and kubectl can apply the output of install", async () => {
     const mark = await auditMark();
     expect(
       await run(
@@ -200,7 +200,7 @@ describeReal("init, check and install", () => {
     }
   });
 
-  test("as the generated account, the agent syncs, restarts, prunes and rolls back", async () => {
+  test("as the generated service account, the agent syncs, restarts pods, prunes and downgrades", async () => {
     const pod = await preparePod();
     const mark = await auditMark();
     const agent = startLockstep(pod.args, pod);
@@ -280,7 +280,7 @@ describeReal("init, check and install", () => {
     await apply(roles);
   });
 
-  test("a tenant's permissions are checked, but never granted", async () => {
+  test("a tenant's permissions are checked by check, but never granted by install", async () => {
     await editConfig({ serviceAccount: "default" }, "tenant.yaml");
     const { items } = JSON.parse((await run("install --config tenant.yaml -o json")).stdout);
     expect(

@@ -65,7 +65,7 @@ describeReal("files of a repository", () => {
     return join(workspace.folder, "clone");
   }
 
-  test("a manifest that moves into a linked folder, then into Jsonnet, is pruned only once it is ignored", async () => {
+  test("a manifest that moves behind a symlink is kept; once replaced by Jsonnet, it is pruned only when .lockstepignore lists that file", async () => {
     await workspace.commit({ "prod/a.yaml": A, "prod/common/b.yaml": B });
     expect(await run("sync")).toMatchObject({ code: 0 });
     await workspace.commit({ "prod/common": { symlink: "../common" }, "common/b.yaml": B });

@@ -67,7 +67,7 @@ describeReal("Monitoring", () => {
     const target = targetIn(workspace.namespace, SKY);
     for (const colour of ["red", "green", "grey"]) {
       await eventually(
-        "it is blue",
+        "the colour is reverted to blue",
         async () => textAt(await admin().get(target), "data", "colour") === "blue",
       );
       await admin().patch(target, { merge: { data: { colour } } }, { as: "other-manager" });
@@ -110,7 +110,7 @@ describeReal("Monitoring", () => {
     ]);
   });
 
-  test("a restart repeats no notification, and a configuration error is JSON too", async () => {
+  test("a second sync repeats no notification, and a configuration error is also logged as JSON", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { url, requests } = await startReceiver();

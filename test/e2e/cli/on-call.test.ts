@@ -29,11 +29,11 @@ async function install(namespace: string, name: string, config): Promise<void> {
   expect(await kubectl(["apply", "-f", "-"], { input })).toMatchObject({ code: 0 });
 }
 
-async function get(namespace: string, name: string, path: string): Promise<string> {
+async function readConfigMapField(namespace: string, name: string, path: string): Promise<string> {
   return (await kubectl(["-n", namespace, "get", "cm", name, "-o", `jsonpath={${path}}`])).stdout;
 }
 
-async function setUp(args: readonly string[], input?: string): Promise<void> {
+async function runKubectl(args: readonly string[], input?: string): Promise<void> {
   expect(await kubectl(args, { input })).toMatchObject({ code: 0 });
 }
 
@@ -75,13 +75,13 @@ describeReal("on call with only a kubeconfig", () => {
     const [, role = ""] =
       /```yaml\n(# on-call\.yaml[^`]*)```/.exec(await readFile(GUIDE, "utf8")) ?? [];
     const input = role.replaceAll("lockstep-system", agentNamespace);
-    await setUp(["apply", "-f", "-"], input);
+    await runKubectl(["apply", "-f", "-"], input);
     for (const commandLine of [
       `-n ${agentNamespace} create rolebinding on-call --role lockstep-on-call --user ${user.name}`,
       `-n ${namespace} create role on-call --verb get --resource configmaps`,
       `-n ${namespace} create rolebinding on-call --role on-call --user ${user.name}`,
     ]) {
-      await setUp(commandLine.split(" "));
+      await runKubectl(commandLine.split(" "));
     }
     laptop = join(folder, "laptop");
     await mkdir(laptop);
@@ -93,7 +93,7 @@ describeReal("on call with only a kubeconfig", () => {
     await workspace.close();
   });
 
-  test("without an agent, the error names --config", async () => {
+  test("if no installed agent is found, the error suggests --config", async () => {
     const results = await Promise.all([run("status"), run("status", join(laptop, "missing"))]);
     expect(results).toMatchObject([
       { code: 2, stderr: expect.stringMatching(/no installed agent was found.*--config/) },
@@ -101,24 +101,24 @@ describeReal("on call with only a kubeconfig", () => {
     ]);
   });
 
-  test("all commands work with the documented role, and use nothing that the configuration names", async () => {
+  test("all commands work with the documented on-call role, and use no URL, file or credential from the agent's configuration", async () => {
     const { agentNamespace, namespace } = workspace;
-    const host = await startReceiver();
+    const untouchedServer = await startReceiver();
     await writeFile(join(laptop, "private"), "private");
     await install(agentNamespace, "lockstep", {
       ...config,
       cluster: { name: "test", connect: "kubeconfig", kubeconfig: workspace.user.kubeconfig },
       stacks: config.stacks.map((stack) => ({
         ...stack,
-        source: { url: `${host.url}/a/b.git`, path: "shop", tokenEnv: "PRIVATE" },
+        source: { url: `${untouchedServer.url}/a/b.git`, path: "shop", tokenEnv: "PRIVATE" },
         serviceAccount: "kube-system/admin",
         reports: { history: true, pullRequest: { forge: "gitea", tokenFile: "private" } },
         decryption: { ageKeyFile: "/var/run/secrets/lockstep/absent" },
-        notifications: [{ type: "webhook", url: host.url, secretFile: "private" }],
+        notifications: [{ type: "webhook", url: untouchedServer.url, secretFile: "private" }],
       })),
     });
     const mark = await auditMark();
-    const record = await get(agentNamespace, "lockstep-db", ".data");
+    const childStateBefore = await readConfigMapField(agentNamespace, "lockstep-db", ".data");
     const [status, history] = await Promise.all([run("status"), run("history shop")]);
     expect(status).toMatchObject({ code: 0, stdout: expect.stringContaining("in sync") });
     expect(history).toMatchObject({ code: 0, stdout: expect.stringContaining("succeeded") });
@@ -127,13 +127,15 @@ describeReal("on call with only a kubeconfig", () => {
       code: 0,
       stderr: expect.stringContaining(`and the agent ${agentNamespace}/lockstep`),
     });
-    expect(JSON.parse(await get(agentNamespace, "lockstep-db", ".data"))).toMatchObject({
+    expect(
+      JSON.parse(await readConfigMapField(agentNamespace, "lockstep-db", ".data")),
+    ).toMatchObject({
       suspendedReason: "INC-1",
-      "child.json": JSON.parse(record)["child.json"],
+      "child.json": JSON.parse(childStateBefore)["child.json"],
     });
     await kubectl(["-n", namespace, "patch", "cm", "db", "-p", '{"data":{"x":"edited"}}']);
     await eventually("the agent stores the drift", async () =>
-      (await get(agentNamespace, "lockstep-db", ".data")).includes("edited"),
+      (await readConfigMapField(agentNamespace, "lockstep-db", ".data")).includes("edited"),
     );
     expect(await run("drift")).toMatchObject({
       code: 1,
@@ -142,11 +144,11 @@ describeReal("on call with only a kubeconfig", () => {
     expect(await run("resume db")).toMatchObject({ code: 0, stdout: "db: resumed\n" });
 
     expect(await run("rollback shop")).toMatchObject({ code: 0 });
-    expect(await get(namespace, "sky", ".data.x")).toBe("blue");
+    expect(await readConfigMapField(namespace, "sky", ".data.x")).toBe("blue");
     expect(await run("hotfix cm/sky --for 1h --reason INC-2")).toMatchObject({ code: 0 });
     expect(await run("resume shop")).toMatchObject({ code: 0 });
 
-    expect(host.requests).toEqual([]);
+    expect(untouchedServer.requests).toEqual([]);
     const requests = await auditSince(mark, { user: user.name });
     const others = requests.filter(
       ({ resource }) => !["", "configmaps", "leases"].includes(resource),
@@ -158,7 +160,7 @@ describeReal("on call with only a kubeconfig", () => {
     );
   });
 
-  test("several agents are a choice, and --config never falls back to one", async () => {
+  test("with several installed agents the user must choose one, and a missing --config file is an error rather than a fallback", async () => {
     const { agentNamespace, user: administrator } = workspace;
     const other = await freshNamespace();
     await install(other, "other", config);

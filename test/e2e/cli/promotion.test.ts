@@ -93,18 +93,13 @@ describeReal("Promotion through Gitea", () => {
         files: { "web.yaml": versionedDeployment("web", version, { pod }) },
       });
     }
-    return { repository, person: giteaAdmin, forge, openCluster, bump: commitVersion };
+    return { repository, giteaAdmin, forge, openCluster, commitVersion };
   }
 
   test.concurrent("production gets a version bump that was previewed and merged, and never a commit that stalls in staging", async (context) => {
     const { expect } = context;
-    const {
-      repository,
-      person: giteaAdmin,
-      forge,
-      openCluster,
-      bump: commitVersion,
-    } = await openRepository(context);
+    const { repository, giteaAdmin, forge, openCluster, commitVersion } =
+      await openRepository(context);
     const firstCommit = await commitVersion("main", "1.0.0");
     const staging = await openCluster("staging", "main", {
       promote: { branch: "production", after: "1s" },
@@ -139,7 +134,9 @@ describeReal("Promotion through Gitea", () => {
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0"]));
 
     const stalled = await commitVersion("main", "1.2.0", NEVER_READY);
-    await eventually("staging applies it", async () => (await staging.images()).has("web:1.2.0"));
+    await eventually("staging applies the stalling commit", async () =>
+      (await staging.images()).has("web:1.2.0"),
+    );
     await agent.kill();
     // Deleting the Lease avoids waiting for it to expire.
     await admin().delete({
@@ -150,8 +147,8 @@ describeReal("Promotion through Gitea", () => {
     });
     staging.start();
     await staging.promotion(stalled, "held");
-    // On a busy machine, a wait may time out before it has read the repository.
-    const waits = await eventually(
+    // On a busy machine, `lockstep wait` may time out before it has read the repository, so it is retried.
+    const waitResults = await eventually(
       "both waits have read the repository",
       async () => {
         const results = await Promise.all([
@@ -164,7 +161,7 @@ describeReal("Promotion through Gitea", () => {
       },
       { timeoutMs: 120_000 },
     );
-    expect(waits).toMatchObject([
+    expect(waitResults).toMatchObject([
       {
         code: 1,
         stdout: expect.stringMatching(/Deployment\/\S+\/web[\s\S]*is not promoted to production/),
@@ -177,13 +174,8 @@ describeReal("Promotion through Gitea", () => {
     expect(await production.images()).toEqual(new Set(["web:1.0.0", "web:1.1.0", "web:1.2.1"]));
   }, 300_000);
 
-  test.concurrent("a hotfix on the target branch is kept, and promotion resumes once it is merged back", async (context) => {
-    const {
-      repository,
-      person: giteaAdmin,
-      openCluster,
-      bump: commitVersion,
-    } = await openRepository(context);
+  test.concurrent("a commit made directly on the production branch is kept, and promotion resumes once it is merged back into main", async (context) => {
+    const { repository, giteaAdmin, openCluster, commitVersion } = await openRepository(context);
     const { expect } = context;
     const hotfix = await giteaAdmin.commitFiles(repository, {
       branch: "production",
@@ -214,13 +206,8 @@ describeReal("Promotion through Gitea", () => {
 
   test.concurrent("a promotion pull request contains only commits that were healthy", async (context) => {
     const { expect } = context;
-    const {
-      repository,
-      person: giteaAdmin,
-      forge,
-      openCluster,
-      bump: commitVersion,
-    } = await openRepository(context);
+    const { repository, giteaAdmin, forge, openCluster, commitVersion } =
+      await openRepository(context);
     const base = await giteaAdmin.commitFiles(repository, {
       branch: "production",
       files: { "fix.md": "fix" },

@@ -60,8 +60,8 @@ async function openPublishedStack() {
   };
 }
 
-describeReal("a published chart with a version range", () => {
-  test("follows the range, adopts drift, and keeps its version while the repository fails", {
+describeReal("a chart from a Helm repository, with a version range", () => {
+  test("follows the range, lets drift be adopted, and keeps the current version while the chart repository fails", {
     timeout: 180_000,
   }, async () => {
     const { workspace, charts, options, run, read, edit } = await openPublishedStack();
@@ -89,7 +89,7 @@ describeReal("a published chart with a version range", () => {
     charts.isDown = false;
     charts.hangs = /\.tgz$/;
     const agent = startLockstep(["run"], options);
-    await eventually("started", () => agent.output().includes("in sync"));
+    await eventually("the agent is in sync", () => agent.output().includes("in sync"));
     await charts.publish(CHART, "1.1.0");
     async function readPage() {
       return fetch(workspace.pageUrl).then(
@@ -97,9 +97,11 @@ describeReal("a published chart with a version range", () => {
         () => "",
       );
     }
-    await eventually("pending", async () => (await readPage()).includes("1.1.0 is not active"));
+    await eventually("the page shows that 1.1.0 is not active", async () =>
+      (await readPage()).includes("1.1.0 is not active"),
+    );
     await edit("edited");
-    await eventually("reverted", async () => (await read("shop-words")) === "hello");
+    await eventually("the edit is reverted", async () => (await read("shop-words")) === "hello");
     expect(await read("version")).toBe("v1.0.0");
   });
 
@@ -116,8 +118,8 @@ describeReal("a published chart with a version range", () => {
     expect(await run("sync")).toMatchObject({ code: 0 });
     expect(await read("version")).toBe("v1.1.0");
     const agent = startLockstep(["run"], options);
-    await eventually("started", () => agent.output().includes("in sync"));
+    await eventually("the agent is in sync", () => agent.output().includes("in sync"));
     await charts.publish(CHART, "1.2.0");
-    await eventually("upgraded", async () => (await read("version")) === "v1.2.0");
+    await eventually("the chart is upgraded", async () => (await read("version")) === "v1.2.0");
   });
 });

@@ -83,7 +83,7 @@ test("the first start serves the page and syncs; a kubectl edit is reverted and 
 
   expect(edited).toMatchObject({ code: 0, stdout: "deployment.apps/web edited\n" });
   await eventually("the edit is reverted", async () => (await imageOf(quickStart)) === before);
-  await eventually("the report names it", async () => {
+  await eventually("the report has the edit", async () => {
     const report = await git(quickStart.repository, ["show", `${REPORT}.md`]);
     return report.includes("kubectl-edit") && report.includes("6.6.6");
   });
@@ -95,7 +95,9 @@ test("on the embedded cluster, an upgrade in one commit rolls out Elasticsearch,
 
   await upgradeElastic(quickStart);
 
-  await eventually("all run 9.1.0", () => versions.changes().includes("ApmServer runs 9.1.0"));
+  await eventually("the last object, ApmServer, runs 9.1.0", () =>
+    versions.changes().includes("ApmServer runs 9.1.0"),
+  );
   await versions.stop();
   // "wants" is the version in the spec, and "runs" the version in the status.
   const steps = ["Elasticsearch", "Kibana", "ApmServer"].flatMap((kind) => [
@@ -133,7 +135,7 @@ test("on the embedded cluster, fields added by three other managers are removed,
   );
   await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], quickStart);
 
-  await eventually("all three are gone", async () => {
+  await eventually("the three additions are removed", async () => {
     expect(withoutVolatileFields(await cluster.get(WEB))).toEqual(withoutVolatileFields(before));
     return true;
   });

@@ -11,7 +11,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { configMap } from "../../support/stack/render-stack.ts";
 
 describeReal("a private registry", () => {
-  test("serves an artifact and the chart that it declares, with a Secret's login", async () => {
+  test("serves an OCI artifact and the chart that the artifact declares, using the credentials in a Secret", async () => {
     const registry = await startRegistry();
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());

@@ -54,7 +54,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     });
     await admin().patch(target, { merge: { rules } });
     const account = `system:serviceaccount:${workspace.agentNamespace}:lockstep`;
-    await eventually("the right is gone", async () =>
+    await eventually("the permission is revoked", async () =>
       (await isAllowed(account, { resource, verb })) ? undefined : true,
     );
   }
@@ -87,7 +87,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
       ...(await managedFieldsEntries(SKY)),
       ...(await managedFieldsEntries(WEB)),
     ]).not.toContain("lockstep Apply");
-    await eventually("nothing of the stack is in the agent's namespace", async () => {
+    await eventually("the stack's state ConfigMap and Lease are deleted", async () => {
       const found = await Promise.all(
         stateAndLeaseOf(workspace).map(async (each) => admin().find(each)),
       );
@@ -98,7 +98,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
     expect(requests.filter(({ code }) => code === 403)).toEqual([]);
   });
 
-  test("an object that may not be patched is named, the others are released, and the exit code is 1", async () => {
+  test("an object that the user may not patch is reported, the others are released, and the exit code is 1", async () => {
     await revoke("lockstep-write", { resource: "configmaps", verb: "patch" });
     const releaseResult = await run("release", "shop", "--output", "json");
     expect(releaseResult.code).toBe(1);

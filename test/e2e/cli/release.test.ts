@@ -71,7 +71,7 @@ describeReal("lockstep release", () => {
       .filter((each) => !each.includes("events"));
   }
 
-  test("removes only Lockstep's managedFields entry and marks; Git can then drop the object or manage it again", async () => {
+  test("removes only Lockstep's managedFields entry, labels and annotations; Git can then drop the object or manage it again", async () => {
     await workspace.commit(manifestFiles(WEB, SKY));
     expect((await run("sync")).code).toBe(0);
     await kubectl(["-n", workspace.namespace, "set", "env", "deployment/web", "A=1"]);
@@ -91,7 +91,7 @@ describeReal("lockstep release", () => {
     expect(await writesSince(mark)).toEqual(["patch deployments/web 200"]);
     const after = await live(WEB);
     expect(after["spec"]).toEqual(before["spec"]);
-    expect(marksOf(after)).toEqual([]);
+    expect(lockstepMetadataKeys(after)).toEqual([]);
     expect(entriesOf(after)).not.toContain("lockstep Apply");
     const manager = "kubectl-annotate Update";
     expect(entryOf(before, manager)).toBeDefined();
@@ -101,7 +101,7 @@ describeReal("lockstep release", () => {
     await kubectl(["-n", workspace.namespace, "label", "deployment/web", "by=hand"]);
     await workspace.commit({ "deployment-web.yaml": null });
     expect((await run("sync")).code).toBe(0);
-    expect(marksOf(await live(WEB))).toEqual([]);
+    expect(lockstepMetadataKeys(await live(WEB))).toEqual([]);
     expect(await workloadUids()).toEqual(pods);
 
     await workspace.commit(manifestFiles(deployment("web")));
@@ -116,7 +116,7 @@ describeReal("lockstep release", () => {
     expect(await workloadUids()).toEqual(pods);
   });
 
-  test("an object that only Lockstep owned still records later managers, and causes no apply conflict", async () => {
+  test("after releasing an object that only Lockstep owned, managedFields still records later managers, and their applies do not conflict", async () => {
     await workspace.commit(manifestFiles(SKY));
     await run("sync");
     await workspace.commit(fileWithModeOff(SKY));
@@ -140,7 +140,7 @@ describeReal("lockstep release", () => {
   test("releases a stack that is no longer configured; a dry run writes nothing, and adding the stack again restarts no pod", async () => {
     await workspace.commit(manifestFiles(SKY, WEB));
     await run("sync");
-    const pods = await eventually("it runs", async () => {
+    const pods = await eventually("the ReplicaSet and its pod exist", async () => {
       const found = await workloadUids();
       return found.length === 2 ? found : undefined;
     });
@@ -165,8 +165,11 @@ describeReal("lockstep release", () => {
       0,
       true,
     ]);
-    expect([marksOf(await live(SKY)), marksOf(await live(WEB))]).toEqual([[], []]);
-    await eventually("its state ConfigMap is deleted", async () =>
+    expect([lockstepMetadataKeys(await live(SKY)), lockstepMetadataKeys(await live(WEB))]).toEqual([
+      [],
+      [],
+    ]);
+    await eventually("the stack's state ConfigMap is deleted", async () =>
       (await admin().find(stateConfigMapOf(workspace))) === undefined ? true : undefined,
     );
 
@@ -176,7 +179,7 @@ describeReal("lockstep release", () => {
     });
     await workspace.configure();
     expect((await run("sync")).code).toBe(0);
-    expect(marksOf(await live(WEB))).toHaveLength(3);
+    expect(lockstepMetadataKeys(await live(WEB))).toHaveLength(3);
     expect(await workloadUids()).toEqual(pods);
   });
 
@@ -194,14 +197,14 @@ describeReal("lockstep release", () => {
     const releaseResult = await run("release", idIn(workspace.namespace, SKY));
     expect(releaseResult).toMatchObject({ code: 0 });
     await untilInSync(await workspace.commit({ "configmap-sky.yaml": null }));
-    expect(marksOf(await live(SKY))).toEqual([]);
+    expect(lockstepMetadataKeys(await live(SKY))).toEqual([]);
     agent.signal("SIGTERM");
     await agent.exited;
   });
 });
 
 /** The keys of Lockstep's labels and annotations on the object. */
-function marksOf(object: JsonObject): readonly string[] {
+function lockstepMetadataKeys(object: JsonObject): readonly string[] {
   const keys = ["labels", "annotations"].flatMap((field) =>
     Object.keys(objectAt(object, "metadata", field) ?? {}),
   );

@@ -56,42 +56,43 @@ describeReal("A configuration that changes while the agent runs", () => {
   });
 
   test("adds and removes a stack while the other stack and the servers keep running", async () => {
-    const own = await openWorkspace();
-    onTestFinished(async () => own.close());
-    const { namespace, probesUrl } = own;
+    const ownWorkspace = await openWorkspace();
+    onTestFinished(async () => ownWorkspace.close());
+    const { namespace, probesUrl } = ownWorkspace;
     const [kept, moved] = [JSON.stringify(configMapManifest("kept", {})), JSON.stringify(COLOURS)];
     async function readMoved(): Promise<readonly (string | undefined)[]> {
       const live = (await admin().find(targetIn(namespace, COLOURS))) ?? {};
       return [textAt(live, "metadata", "uid"), labelOf(live, "lockstep.dev/stack")];
     }
     const source = { path: "shop" };
-    await own.configure({ source });
-    await own.commit({ "shop/kept.yaml": kept, "shop/moved.yaml": moved });
-    const agent = startLockstep(["run"], { folder: own.folder });
+    await ownWorkspace.configure({ source });
+    await ownWorkspace.commit({ "shop/kept.yaml": kept, "shop/moved.yaml": moved });
+    const agent = startLockstep(["run"], { folder: ownWorkspace.folder });
     await eventually("the object is applied", async () => (await readMoved())[1] === "shop");
     const [uid] = await readMoved();
 
-    // The agent sees the commit at once, but polls the file.
+    // The agent sees a commit at once, but only polls the configuration file. So it may see the object leave
+    // `shop` before it knows the new stack.
     const paint = { name: "paint", namespace, source: { url: "repository.git", path: "paint" } };
-    await own.configure({ source, extraStacks: [paint] });
-    await own.commit({ "shop/moved.yaml": null, "paint/moved.yaml": moved });
+    await ownWorkspace.configure({ source, extraStacks: [paint] });
+    await ownWorkspace.commit({ "shop/moved.yaml": null, "paint/moved.yaml": moved });
     await eventually("the object has moved", async () => (await readMoved())[1] === "paint");
     await eventually("the new stack has metrics", async () =>
       (await read(`${probesUrl}/metrics`)).includes('lockstep_passes_total{stack="paint"'),
     );
 
-    await own.configure({ source });
+    await ownWorkspace.configure({ source });
     await eventually(
       "the removed stack has no metrics",
       async () => !(await read(`${probesUrl}/metrics`)).includes('stack="paint"'),
     );
-    expect(await read(`${own.pageUrl}/status.json`)).not.toMatch(/"name": ?"paint"/);
+    expect(await read(`${ownWorkspace.pageUrl}/status.json`)).not.toMatch(/"name": ?"paint"/);
     expect(await readMoved()).toEqual([uid, "paint"]);
     expect(agent.output().match(/status page at|using the API server|folder shop/g)).toHaveLength(
       3,
     );
 
-    await own.configure({ source, agent: { concurrency: 3 } });
+    await ownWorkspace.configure({ source, agent: { concurrency: 3 } });
     await eventually(
       "a change of the agent's settings restarts everything",
       () => agent.output().match(/status page at|using the API server|folder shop/g)?.length === 6,

@@ -70,7 +70,7 @@ function writesWithoutLease(writes: readonly AuditEntry[]): readonly string[] {
 // Not concurrent: if a replica is starved of CPU and misses a Lease hand-over, the others stop
 // handing over Leases for five minutes.
 test(
-  "three replicas share the stacks, with one writer each through SIGKILL and SIGSTOP",
+  "three replicas share the stacks, and only a stack's leader writes it, even when replicas get SIGKILL and SIGSTOP",
   LONG_TEST,
   async (context) => {
     const replicas = await openReplicaWorkspace(context);
@@ -246,7 +246,7 @@ async function openBehindProxy(context: TestContext) {
     proxy.address,
   );
   return {
-    set: replicas,
+    replicas,
     proxy,
     start: async () => replicas.start([{ name: "shop" }], kubeconfig),
   };
@@ -256,7 +256,7 @@ test.concurrent(
   "a request that hangs delays only its object, and the stack is not in sync meanwhile",
   LONG_TEST,
   async (context) => {
-    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const { replicas, proxy, start } = await openBehindProxy(context);
     const first = await replicas.commit({ "all.yaml": manifests({ x: "1", y: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), first);
@@ -286,7 +286,7 @@ test.concurrent(
   "many new objects are created although the request to list their kind hangs",
   LONG_TEST,
   async (context) => {
-    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const { replicas, proxy, start } = await openBehindProxy(context);
     const first = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), first);
@@ -306,7 +306,7 @@ test.concurrent(
   "a stack is not in sync while the API server is unreachable, and an edit made then is reverted",
   LONG_TEST,
   async (context) => {
-    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const { replicas, proxy, start } = await openBehindProxy(context);
     const commit = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const agent = await start();
     await untilEqual(async () => syncedRevision(agent), commit);
@@ -326,7 +326,7 @@ test
     "a stack converges while every fifth request fails, and is not reported as in sync before that",
     LONG_TEST,
     async (context) => {
-      const { set: replicas, proxy, start } = await openBehindProxy(context);
+      const { replicas, proxy, start } = await openBehindProxy(context);
       const faults: readonly Fault[] = ["throttle", "cut-response", "fail", "cut-request", "hang"];
       let count = 0;
       proxy.choose = ({ socket }) => {
@@ -378,7 +378,7 @@ test
         await client.close();
         await newCluster.stop();
       });
-      const { set: replicas, proxy, start } = await openBehindProxy(context);
+      const { replicas, proxy, start } = await openBehindProxy(context);
       const { namespace } = replicas;
       await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } });
       const commit = await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
@@ -400,7 +400,7 @@ test.concurrent(
   "a paused replica that resumes without its Lease does not retry a pending create",
   LONG_TEST,
   async (context) => {
-    const { set: replicas, proxy, start } = await openBehindProxy(context);
+    const { replicas, proxy, start } = await openBehindProxy(context);
     await replicas.commit({ "all.yaml": manifests({ x: "1" }) });
     const paused = await start();
     await untilEqual(replicas.values, { x: "1" });

@@ -173,7 +173,7 @@ async function statusOf({ pageUrl }: Workspace): Promise<JsonObject> {
 }
 
 async function until(workspace: Workspace, check: (status: JsonObject) => boolean): Promise<void> {
-  await eventually(`the status shows it: ${check.toString()}`, async () =>
+  await eventually(`the status passes this check: ${check.toString()}`, async () =>
     check(await statusOf(workspace)),
   );
 }

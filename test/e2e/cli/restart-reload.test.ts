@@ -68,7 +68,9 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   async function untilInSync(): Promise<void> {
-    await eventually("it is in sync", async () => (await status()).includes('"inSync":true'));
+    await eventually("the stack is in sync", async () =>
+      (await status()).includes('"inSync":true'),
+    );
   }
 
   async function untilRestartDue(): Promise<void> {
@@ -97,7 +99,10 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   async function untilRevision(name: string, wanted: string): Promise<void> {
-    await eventually(`${name} is at ${wanted}`, async () => (await revisionOf(name)) === wanted);
+    await eventually(
+      `${name} is at revision ${wanted}`,
+      async () => (await revisionOf(name)) === wanted,
+    );
   }
 
   /** Marks all pods as ready. */
@@ -160,7 +165,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   test.runIf(IS_SOAK)("raising rollAtOnce starts the restarts that were waiting", async () => {
     const both = [secretConsumer("a", NEVER_READY), secretConsumer("b", NEVER_READY)];
     await startAgent({ window: "0s", rollAtOnce: 1 }, secret("db", { a: "one" }), ...both);
-    await eventually("their pods run", async () => {
+    await eventually("the pods of both Deployments run", async () => {
       const { namespace } = workspace;
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       return pods.length === 2 && pods.every((pod) => textAt(pod, "status", "phase") === "Running");

@@ -117,7 +117,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
         { merge: { data: { [dataKey]: "white" } } },
         { as: "kubectl-edit" },
       );
-      await eventually("it is reverted", async () => {
+      await eventually("the added key is reverted", async () => {
         const live = await admin().get(targetIn(workspace.namespace, SKY));
         return textAt(live, "data", dataKey) === undefined ? true : undefined;
       });

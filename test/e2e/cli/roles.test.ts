@@ -70,11 +70,11 @@ async function openInstallation() {
       await writeKubeconfig(agentKubeconfig, { ...realCluster(), token: stdout.trim() });
       return result;
     },
-    may: async (request: string) => {
+    isAgentAllowed: async (request: string) => {
       const { stdout } = await kubectl(["auth", "can-i", ...request.split(" "), "--as", account]);
       return stdout === "yes\n";
     },
-    /** Commits to a new branch on top of `base`, and leaves main there. */
+    /** Commits to a new branch on top of `base`, and resets main to `base`. */
     propose: async (branch: string, files, base: string) => {
       const commit = await workspace.commit(files, base);
       await git(workspace.repository, ["update-ref", `refs/heads/${branch}`, commit]);
@@ -89,8 +89,9 @@ function linesWith(text: string, output: string): readonly string[] {
 }
 
 describeReal("roles", () => {
-  test("a pull request's missing rights take one line, and install --ref grants them besides those of main", async () => {
-    const { workspace, account, run, runAsAgent, install, may, propose } = await openInstallation();
+  test("the permissions that a branch lacks are reported in one line, and install --ref grants them in addition to those of main", async () => {
+    const { workspace, account, run, runAsAgent, install, isAgentAllowed, propose } =
+      await openInstallation();
     const base = await workspace.commit(manifestFiles(SETTINGS));
     await install();
     const [settingsFile = ""] = Object.keys(manifestFiles(SETTINGS));
@@ -111,12 +112,12 @@ describeReal("roles", () => {
 
     await install("--ref topic");
     expect(await run(`check --ref ${topic}`)).toMatchObject({ code: 0 });
-    expect(await may(`patch configmaps -n ${workspace.namespace}`)).toBe(true);
+    expect(await isAgentAllowed(`patch configmaps -n ${workspace.namespace}`)).toBe(true);
     await workspace.reset(topic);
     expect(await runAsAgent("sync")).toMatchObject({ code: 0 });
   });
 
-  test("derived roles cover the commit that a rollback returns to", async () => {
+  test("generated roles cover the commit that a rollback returns to", async () => {
     const { workspace, run, runAsAgent, install } = await openInstallation();
     const services = manifestFiles(service("a"));
     await workspace.commit({ ...manifestFiles(SETTINGS), ...services });
@@ -130,8 +131,8 @@ describeReal("roles", () => {
     expect(await admin().get(id)).toBeDefined();
   });
 
-  test("--rbac cluster covers any later commit, and derived roles revoke it", async () => {
-    const { workspace, run, runAsAgent, install, may } = await openInstallation();
+  test("--rbac cluster covers any later commit, and a later install without it revokes the cluster-wide rights", async () => {
+    const { workspace, run, runAsAgent, install, isAgentAllowed } = await openInstallation();
     // The repository is still empty.
     expect((await install("--rbac cluster")).stderr).toContain("without a serviceAccount: shop");
     const namespace = await freshNamespace();
@@ -143,44 +144,53 @@ describeReal("roles", () => {
     });
 
     expect((await install()).stderr).toContain("revokes the agent's cluster-wide rights");
-    await eventually("the rights are revoked", async () => !(await may("get secrets -n default")));
-    expect(await may(`patch configmaps -n ${namespace}`)).toBe(true);
-  });
-
-  test.runIf(IS_SOAK)("a denied write takes one line in sync, status and the log", async () => {
-    const { workspace, source, account, runAsAgent, install } = await openInstallation();
-    await workspace.configure({ source, stack: { mode: "off" } });
-    await workspace.commit(manifestFiles(service("a"), service("b"), service("c")));
-    await install();
-    await workspace.configure({ source });
-    const sync = await runAsAgent("sync");
-    const logged = await runAsAgent("sync --log-format json");
-    const status = await runAsAgent("status");
-    for (const output of [sync.stdout, sync.stderr, logged.stderr, status.stdout]) {
-      expect(linesWith(account, output)).toEqual([
-        expect.stringContaining("run lockstep install and apply its output, or add the rule"),
-      ]);
-    }
-    expect(linesWith("Service/", sync.stderr + logged.stderr)).toEqual([]);
-  });
-
-  test.runIf(IS_SOAK)("a tenant gains nothing from --rbac cluster", async () => {
-    const { workspace, source, run, runAsAgent, install } = await openInstallation();
-    await workspace.configure({ source, stack: { serviceAccount: "default" } });
-    await workspace.commit(manifestFiles(SETTINGS, service("a")));
-    await install("--rbac cluster");
-    const sync = await runAsAgent("sync");
-    expect(sync.code).toBe(1);
-    expect(linesWith("system:serviceaccount", sync.stdout)).toEqual([
-      expect.stringMatching(/:default may not .*run lockstep check and grant what it lists/),
-    ]);
-    expect((await run("check")).stdout).toContain(":default lacks");
+    await eventually(
+      "the rights are revoked",
+      async () => !(await isAgentAllowed("get secrets -n default")),
+    );
+    expect(await isAgentAllowed(`patch configmaps -n ${namespace}`)).toBe(true);
   });
 
   test.runIf(IS_SOAK)(
-    "--ref covers the running commit behind an invalid tip, and a new stack's folder",
+    "denied writes are reported in a single line by sync, status and the log",
     async () => {
-      const { workspace, source, run, runAsAgent, install, may, propose } =
+      const { workspace, source, account, runAsAgent, install } = await openInstallation();
+      await workspace.configure({ source, stack: { mode: "off" } });
+      await workspace.commit(manifestFiles(service("a"), service("b"), service("c")));
+      await install();
+      await workspace.configure({ source });
+      const sync = await runAsAgent("sync");
+      const logged = await runAsAgent("sync --log-format json");
+      const status = await runAsAgent("status");
+      for (const output of [sync.stdout, sync.stderr, logged.stderr, status.stdout]) {
+        expect(linesWith(account, output)).toEqual([
+          expect.stringContaining("run lockstep install and apply its output, or add the rule"),
+        ]);
+      }
+      expect(linesWith("Service/", sync.stderr + logged.stderr)).toEqual([]);
+    },
+  );
+
+  test.runIf(IS_SOAK)(
+    "a tenant's service account gets no permissions from --rbac cluster",
+    async () => {
+      const { workspace, source, run, runAsAgent, install } = await openInstallation();
+      await workspace.configure({ source, stack: { serviceAccount: "default" } });
+      await workspace.commit(manifestFiles(SETTINGS, service("a")));
+      await install("--rbac cluster");
+      const sync = await runAsAgent("sync");
+      expect(sync.code).toBe(1);
+      expect(linesWith("system:serviceaccount", sync.stdout)).toEqual([
+        expect.stringMatching(/:default may not .*run lockstep check and grant what it lists/),
+      ]);
+      expect((await run("check")).stdout).toContain(":default lacks");
+    },
+  );
+
+  test.runIf(IS_SOAK)(
+    "install --ref covers the active commit when the tip is invalid, and a new stack's folder that only the ref has",
+    async () => {
+      const { workspace, source, run, runAsAgent, install, isAgentAllowed, propose } =
         await openInstallation();
       const { namespace } = workspace;
       const shop = { ...source, path: "shop" };
@@ -200,7 +210,7 @@ describeReal("roles", () => {
       });
       await install("--ref fix");
       for (const resource of ["configmaps", "services", "roles"]) {
-        expect(await may(`patch ${resource} -n ${namespace}`)).toBe(true);
+        expect(await isAgentAllowed(`patch ${resource} -n ${namespace}`)).toBe(true);
       }
       for (const command of ["install", "check"]) {
         const { code, stdout, stderr } = await run(`${command} --ref fix --ref fxi`);
@@ -211,10 +221,11 @@ describeReal("roles", () => {
 
   // These are the steps of docs/guides/self-management.md.
   test.runIf(IS_SOAK)(
-    "the agent manages its own installation, and neither prunes nor locks out itself",
+    "the agent manages its own installation, and neither prunes itself nor removes its own permissions",
     { timeout: 180_000 },
     async () => {
-      const { workspace, source, env, agentKubeconfig, install, may } = await openInstallation();
+      const { workspace, source, env, agentKubeconfig, install, isAgentAllowed } =
+        await openInstallation();
       const { agentNamespace: namespace, folder, pageUrl, probesUrl } = workspace;
       await workspace.configure({
         source: { ...source, path: "lockstep" },
@@ -316,7 +327,7 @@ describeReal("roles", () => {
       const { stacks } = await (await fetch(`${pageUrl}/status.json`)).json();
       expect(stacks[0].orphans.filter(({ action }) => action !== "keep")).toEqual([]);
       expect((await admin().get(deployment)).metadata.deletionTimestamp).toBeUndefined();
-      expect(await may("create secrets -n default")).toBe(true);
+      expect(await isAgentAllowed("create secrets -n default")).toBe(true);
 
       // Without the agent, kubectl restores the configuration of a good commit.
       agent.signal("SIGTERM");
@@ -332,7 +343,7 @@ describe.runIf(IS_SOAK)("on Gitea", () => {
   describeReal("the preview of a pull request that needs more rights", () => {
     const fixture = useGitea();
 
-    test("has one line with the command, and passes once that has been run", {
+    test("shows the install command in one line, and passes once that command has been run", {
       timeout: 240_000,
     }, async () => {
       const shop = await openPreviewedStack(fixture(), { schedule: "*/2 * * * * *" });

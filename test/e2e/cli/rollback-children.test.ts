@@ -11,7 +11,7 @@ import { eventually } from "../../support/runner/eventually.ts";
 
 const TOKEN = "git-t0ken-of-the-test";
 
-const RELEASE = `{{- $old := lookup "v1" "Secret" .Release.Namespace "login" }}
+const LOGIN_TEMPLATE = `{{- $old := lookup "v1" "Secret" .Release.Namespace "login" }}
 apiVersion: v1
 kind: Secret
 metadata: { name: login }
@@ -20,14 +20,14 @@ data:
   release: {{ cat .Release.Revision .Values.level | b64enc }}
 `;
 
-function declare(level: string) {
+function childDeclaration(level: string) {
   return {
     "prod/db.yaml": stackDocument("db", { source: { path: "db" }, helm: { values: { level } } }),
   };
 }
 
 describeReal("a rollback of a parent", () => {
-  test("takes its chart back after a restart while Git is down, and keeps the password", async () => {
+  test("restores the child's earlier Helm values after a restart while Git is down, and keeps the generated password", async () => {
     const workspace = await openWorkspace();
     const { folder, namespace } = workspace;
     const server = await startGitServer({ root: folder, token: TOKEN });
@@ -51,19 +51,19 @@ describeReal("a rollback of a parent", () => {
     }
     await workspace.commit({
       "db/Chart.yaml": "apiVersion: v2\nname: db\nversion: 1.0.0\n",
-      "db/templates/login.yaml": RELEASE,
-      ...declare("good"),
+      "db/templates/login.yaml": LOGIN_TEMPLATE,
+      ...childDeclaration("good"),
     });
     expect(await run("sync --timeout 30s")).toMatchObject({ code: 0 });
     const [password] = await readLogin();
-    await workspace.commit(declare("bad"));
+    await workspace.commit(childDeclaration("bad"));
     expect(await run("sync --timeout 30s")).toMatchObject({ code: 0 });
     expect(await readLogin()).toEqual([password, "2 bad"]);
 
     await stopServer();
     startLockstep(["run"], { folder, env });
     await run("rollback shop --timeout 20s");
-    await eventually("the rollback", async () => (await readLogin())[1] !== "2 bad");
+    await eventually("the rollback is applied", async () => (await readLogin())[1] !== "2 bad");
     expect(await readLogin()).toEqual([password, "3 good"]);
   }, 120_000);
 });

@@ -39,7 +39,7 @@ function shop(apiTag: string, webTag: string): readonly JsonObject[] {
 }
 
 describeReal("lockstep rollback under the generated roles", () => {
-  test("returns dependents first, runs no hook, keeps a claim, and ends on resume", async () => {
+  test("rolls back dependents first, runs no hook, keeps a PersistentVolumeClaim, and ends on resume", async () => {
     const workspace = await openWorkspace();
     onTestFinished(async () => workspace.close());
     const { agentNamespace, folder, namespace, repository } = workspace;
@@ -59,20 +59,20 @@ describeReal("lockstep rollback under the generated roles", () => {
     }
     const prune = { allowKinds: ["PersistentVolumeClaim"] };
     await workspace.configure({ source, stack: { prune, schedule: "* * * * * *" } });
-    const good = await workspace.commit(manifestFiles(...shop("1.0.0", "1.0.0")));
+    const goodCommit = await workspace.commit(manifestFiles(...shop("1.0.0", "1.0.0")));
     const added = [CLAIM, configMapManifest("flags", { on: "yes" })];
-    const bad = await workspace.commit(manifestFiles(...shop("2.0.0", "broken-2"), ...added));
+    const badCommit = await workspace.commit(manifestFiles(...shop("2.0.0", "broken-2"), ...added));
     const roles = await run("install --image registry.example/lockstep:1");
     expect(await kubectl(["apply", "-f", "-"], { input: roles.stdout })).toMatchObject({ code: 0 });
     const token = await kubectl(["-n", agentNamespace, "create", "token", "lockstep"]);
     const kubeconfig = join(folder, "agent.kubeconfig");
     await writeKubeconfig(kubeconfig, { ...realCluster(), token: token.stdout.trim() });
 
-    await workspace.reset(good);
+    await workspace.reset(goodCommit);
     const agent = startLockstep(["run", "--kubeconfig", kubeconfig], { folder, env });
     onTestFinished(() => agent.signal("SIGKILL"));
-    expect(await run(`wait --commit ${good} --timeout 30s`)).toMatchObject({ code: 0 });
-    await git(repository, ["update-ref", "refs/heads/main", bad]);
+    expect(await run(`wait --commit ${goodCommit} --timeout 30s`)).toMatchObject({ code: 0 });
+    await git(repository, ["update-ref", "refs/heads/main", badCommit]);
     await eventually(
       "the bad image is applied",
       async () => (await imageOf("web")) === "web:broken-2",
@@ -81,8 +81,8 @@ describeReal("lockstep rollback under the generated roles", () => {
 
     const result = await run("rollback shop --reason INC-43 --timeout 30s");
     expect(result).toMatchObject({ code: 0 });
-    expect(result.stdout).toContain(`what the rollback to ${good.slice(0, 7)} would do`);
-    expect(result.stdout).toContain(`hooks started for ${bad.slice(0, 7)}`);
+    expect(result.stdout).toContain(`what the rollback to ${goodCommit.slice(0, 7)} would do`);
+    expect(result.stdout).toContain(`hooks started for ${badCommit.slice(0, 7)}`);
     expect(result.stdout).toMatch(/would hold Deployment\/\S*api.*\n.*returns dependents first/);
     expect([await imageOf("api"), await imageOf("web")]).toEqual(["api:1.0.0", "web:1.0.0"]);
     expect(await get("job/migrate", ".metadata.uid")).toBe(hookUid);
@@ -91,7 +91,10 @@ describeReal("lockstep rollback under the generated roles", () => {
     expect(result.stdout).toContain("a rollback deletes nothing that may hold data");
 
     expect((await run("resume shop")).stdout).toContain("the newest commit will be applied again");
-    await eventually("it is applied again", async () => (await imageOf("api")) === "api:2.0.0");
+    await eventually(
+      "the newest commit is applied again",
+      async () => (await imageOf("api")) === "api:2.0.0",
+    );
     expect(await get("job/migrate", ".metadata.uid")).not.toBe(hookUid);
     expect(agent.output()).not.toContain("forbidden");
   });

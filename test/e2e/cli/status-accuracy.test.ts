@@ -111,7 +111,7 @@ describeReal("status is either current or marked as stale", () => {
     gitServer.intercept = () => false;
     await workspace.run("resume shop");
     expect(
-      (await workspace.until("it recovers", ({ inSync }) => inSync)).notEnforcing,
+      (await workspace.until("the stack is in sync again", ({ inSync }) => inSync)).notEnforcing,
     ).toBeUndefined();
   });
 
@@ -162,7 +162,7 @@ describeReal("status is either current or marked as stale", () => {
         const values = configMapManifest("settings", { step: String(index) });
         const commit = await workspace.commit(manifestFiles(web(each), values));
         await workspace.until(
-          "it is in sync",
+          "the commit is in sync",
           ({ inSync, revision }) => inSync && revision === commit,
         );
       }
@@ -174,7 +174,7 @@ describeReal("status is either current or marked as stale", () => {
       // Runs twice, because a wrongly detected fight would appear only in the second round.
       for (let round = 0; round < 2; round += 1) {
         await workspace.run("suspend shop");
-        await workspace.until("it is suspended", ({ suspended }) => suspended !== undefined);
+        await workspace.until("the stack is suspended", ({ suspended }) => suspended !== undefined);
         await kubectl(["-n", workspace.namespace, "rollout", "undo", "deployment/web"]);
         const rolledBackStatus = await workspace.until(
           "the rolled-back version runs",
@@ -185,7 +185,7 @@ describeReal("status is either current or marked as stale", () => {
         expect(differences).toMatchObject([{ ...change, open: true }]);
         expect(await liveImage()).toBe("web:1.0.0");
         await workspace.run("resume shop");
-        const after = await workspace.until("it is in sync again", ({ inSync }) => inSync);
+        const after = await workspace.until("the stack is in sync again", ({ inSync }) => inSync);
         expect(after.drift).toMatchObject([{ ...change, action: "reverted" }]);
         expect(JSON.stringify(after.fights)).not.toContain("lockstep.dev");
         expect(await liveImage()).toBe("web:2.0.0");

@@ -19,7 +19,7 @@ import { chart, configMap } from "../../support/stack/render-stack.ts";
 const KUSTOMIZATION = "Kustomization.kustomize.toolkit.fluxcd.io";
 const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
 
-/** The API server stores these values in another form. */
+/** A pod spec that the API server stores in another form, which must not count as a change. */
 const POD = {
   hostNetwork: false,
   containers: [{ name: "web", image: "web:1.0.0", resources: { requests: { cpu: 0.1 } } }],
@@ -29,7 +29,7 @@ function documents(...objects: readonly JsonObject[]): string {
   return objects.map((each) => JSON.stringify(each)).join("\n---\n");
 }
 
-/** Creates a tool's object, at the version that `installCrd` serves. */
+/** Creates a Flux or Argo CD object, at the API version that `installCrd` serves. */
 async function createLive(object: JsonObject): Promise<void> {
   const apiVersion = textAt(object, "apiVersion")?.replace(/\/.*/, "/v1alpha1") ?? "";
   await admin().create({ ...object, apiVersion });
@@ -39,24 +39,24 @@ async function metadataOf(object: JsonObject): Promise<JsonObject | undefined> {
   return objectAt(await admin().get(targetOf(object)), "metadata");
 }
 
-function isOnlyObserved(status: StackStatus): void {
+function expectOnlyObserved(status: StackStatus): void {
   expect(status).toMatchObject({ inSync: true, otherAgent: { state: "running" } });
   expect([status.writes, status.drift, status.refusals]).toEqual([0, [], []]);
 }
 
-function isEnforced({ drift, inSync, objects, otherAgent, refusals }: StackStatus): void {
+function expectEnforced({ drift, inSync, objects, otherAgent, refusals }: StackStatus): void {
   expect([inSync, otherAgent, drift, refusals]).toEqual([true, undefined, [], []]);
   expect(objects.flatMap(({ conditions }) => conditions)).toEqual([]);
 }
 
-describeReal("switching over", () => {
-  test("from Flux restarts no pod, deletes nothing and leaves the way back open", async () => {
+describeReal("switching over to Lockstep", () => {
+  test("from Flux restarts no pod, deletes nothing, and keeps the metadata that Flux needs to resume", async () => {
     const [registry] = await Promise.all([
       startRegistry(),
       ...[KUSTOMIZATION, HELM_RELEASE].map(async (kind) => installCrd(kind, { type: "object" })),
     ]);
-    const rig = await openSwitchOver("flux", [registry.host]);
-    const { namespace, workspace } = rig;
+    const switchOver = await openSwitchOver("flux", [registry.host]);
+    const { namespace, workspace } = switchOver;
     function object(apiVersion: string, kind: string, name: string, spec: JsonObject): JsonObject {
       const [group, version] = apiVersion.split("/");
       const metadata = { name, namespace };
@@ -78,7 +78,10 @@ describeReal("switching over", () => {
     const web = deployment("web", { metadata: { namespace }, pod: POD });
     await workspace.commit({
       "cluster/all.yaml": documents(
-        object("source/v1", "GitRepository", "own", { url: rig.url, ref: { branch: "main" } }),
+        object("source/v1", "GitRepository", "own", {
+          url: switchOver.url,
+          ref: { branch: "main" },
+        }),
         object("source/v1", "HelmRepository", "charts", {
           type: "oci",
           url: `oci://${registry.host}/team`,
@@ -92,18 +95,18 @@ describeReal("switching over", () => {
       "apps/releases.yaml": documents(release("main", `\${GREETING}`)),
     });
 
-    // What kustomize-controller and helm-controller leave in the cluster.
+    // Creates the objects that kustomize-controller and helm-controller would have left in the cluster.
     const stringData = { ...LOGIN, "ca.crt": await readFile(registry.caFile, "utf8") };
     const secret = { apiVersion: "v1", kind: "Secret" };
     await admin().create({ ...secret, metadata: { ...login, namespace }, stringData });
     const labels = { owner: "helm", name: "main", status: "deployed", version: "3" };
-    const record = { name: "sh.helm.release.v1.main.v3", namespace, labels };
-    await admin().create({ ...secret, metadata: record });
-    function originOf(group: string, name: string): JsonObject {
+    const releaseSecret = { name: "sh.helm.release.v1.main.v3", namespace, labels };
+    await admin().create({ ...secret, metadata: releaseSecret });
+    function fluxOriginLabels(group: string, name: string): JsonObject {
       const prefix = `${group}.toolkit.fluxcd.io`;
       return { [`${prefix}/name`]: name, [`${prefix}/namespace`]: namespace };
     }
-    function helmMarks(name: string, origin: JsonObject = {}) {
+    function helmMetadata(name: string, origin: JsonObject = {}) {
       return {
         labels: { "app.kubernetes.io/managed-by": "Helm", ...origin },
         annotations: {
@@ -112,48 +115,48 @@ describeReal("switching over", () => {
         },
       };
     }
-    const webMarks = { labels: originOf("kustomize", "apps") };
-    const mapMarks = helmMarks("main", originOf("helm", "main"));
-    const map = configMapManifest("main-db", { value: "hi" }, { namespace, ...mapMarks });
-    await admin().apply(withMetadata(web, webMarks), { as: "kustomize-controller" });
+    const webTracking = { labels: fluxOriginLabels("kustomize", "apps") };
+    const mapTracking = helmMetadata("main", fluxOriginLabels("helm", "main"));
+    const map = configMapManifest("main-db", { value: "hi" }, { namespace, ...mapTracking });
+    await admin().apply(withMetadata(web, webTracking), { as: "kustomize-controller" });
     await admin().apply(map, { as: "helm-controller" });
     for (const each of [root, apps, release("main", "hi")]) await createLive(each);
-    await rig.addControllers("kustomize-controller", "helm-controller");
+    await switchOver.addControllers("kustomize-controller", "helm-controller");
 
-    await rig.start();
-    await rig.untilAll(3, isOnlyObserved);
-    const before = await rig.readUids("Pod", "Secret", "ConfigMap");
+    await switchOver.start();
+    await switchOver.untilAll(3, expectOnlyObserved);
+    const before = await switchOver.readUids("Pod", "Secret", "ConfigMap");
 
-    await rig.scale(0);
-    await rig.untilAll(3, isEnforced);
+    await switchOver.scale(0);
+    await switchOver.untilAll(3, expectEnforced);
     await workspace.commit({
       "apps/releases.yaml": documents(release("main", "new"), release("added", "new")),
     });
-    await rig.untilAll(4, isEnforced);
+    await switchOver.untilAll(4, expectEnforced);
     expect(await admin().get(targetOf(map))).toMatchObject({
-      metadata: mapMarks,
+      metadata: mapTracking,
       data: { value: "new" },
     });
-    expect(await metadataOf(web)).toMatchObject(webMarks);
+    expect(await metadataOf(web)).toMatchObject(webTracking);
     expect(await metadataOf(web)).toHaveProperty(["labels", "lockstep.dev/stack"]);
     const added = configMapManifest("added-db", {}, { namespace });
-    expect(await metadataOf(added)).toMatchObject(helmMarks("added"));
-    expect(await rig.readUids("Pod", "Secret", "ConfigMap")).toMatchObject(before);
+    expect(await metadataOf(added)).toMatchObject(helmMetadata("added"));
+    expect(await switchOver.readUids("Pod", "Secret", "ConfigMap")).toMatchObject(before);
 
-    // Removing a HelmRelease deletes its objects, but not Helm's record.
+    // Removing a HelmRelease deletes its objects, but not Helm's release Secret.
     await workspace.commit({ "apps/releases.yaml": documents(release("added", "new")) });
-    await rig.untilAll(3, isEnforced);
+    await switchOver.untilAll(3, expectEnforced);
     expect(await admin().find(targetOf(map))).toBeUndefined();
-    expect(await rig.readUids("Secret")).toHaveProperty([record.name]);
+    expect(await switchOver.readUids("Secret")).toHaveProperty([releaseSecret.name]);
 
-    await rig.scale(1);
-    await rig.untilAll(3, ({ otherAgent }) => expect(otherAgent?.state).toBe("running"));
+    await switchOver.scale(1);
+    await switchOver.untilAll(3, ({ otherAgent }) => expect(otherAgent?.state).toBe("running"));
   }, 120_000);
 
-  test("from Argo CD reverts an edit only once its controller has stopped, and keeps its marks", async () => {
+  test("from Argo CD reverts an edit only once Argo CD's controller has stopped, and keeps Argo CD's tracking metadata", async () => {
     await installCrd("Application.argoproj.io", { type: "object" });
-    const rig = await openSwitchOver("argocd");
-    const { namespace, workspace } = rig;
+    const switchOver = await openSwitchOver("argocd");
+    const { namespace, workspace } = switchOver;
     function application(path: string, source: JsonObject = {}): JsonObject {
       return {
         apiVersion: "argoproj.io/v1alpha1",
@@ -161,7 +164,7 @@ describeReal("switching over", () => {
         metadata: { name: path, namespace },
         spec: {
           project: "default",
-          source: { repoURL: rig.url, targetRevision: "HEAD", path, ...source },
+          source: { repoURL: switchOver.url, targetRevision: "HEAD", path, ...source },
           destination: { server: "https://kubernetes.default.svc", namespace },
           syncPolicy: { automated: { prune: true, selfHeal: true } },
         },
@@ -178,8 +181,9 @@ describeReal("switching over", () => {
       ...chart("words", "db"),
     });
 
-    // What Argo CD's client-side apply leaves in the cluster, with both ways of tracking.
-    function marksOf(name: string, object: JsonObject) {
+    // The metadata that Argo CD's client-side apply leaves on an object, with both its tracking label and
+    // its tracking annotation.
+    function argoTrackingMetadata(name: string, object: JsonObject) {
       const { kind, name: objectName } = targetOf(object);
       const group = kind === "Deployment" ? "apps" : "";
       return {
@@ -191,15 +195,18 @@ describeReal("switching over", () => {
       };
     }
     const map = configMapManifest("words-db", { value: "hi" }, { namespace });
-    const [webMarks, mapMarks] = [marksOf("web", web), marksOf("words", map)];
-    await admin().create(withMetadata(web, webMarks), { as: "argocd-controller" });
-    await admin().create(withMetadata(map, mapMarks), { as: "argocd-controller" });
+    const [webTracking, mapTracking] = [
+      argoTrackingMetadata("web", web),
+      argoTrackingMetadata("words", map),
+    ];
+    await admin().create(withMetadata(web, webTracking), { as: "argocd-controller" });
+    await admin().create(withMetadata(map, mapTracking), { as: "argocd-controller" });
     for (const each of [application("cluster"), ...applications]) await createLive(each);
-    await rig.addControllers("argocd-application-controller");
+    await switchOver.addControllers("argocd-application-controller");
 
-    await rig.start();
-    await rig.untilAll(3, isOnlyObserved);
-    const before = await rig.readUids("Pod", "ConfigMap");
+    await switchOver.start();
+    await switchOver.untilAll(3, expectOnlyObserved);
+    const before = await switchOver.readUids("Pod", "ConfigMap");
     async function untilValueIs(value: string): Promise<void> {
       await eventually(`the value is ${value}`, async () => {
         return textAt(await admin().get(targetOf(map)), "data", "value") === value;
@@ -207,19 +214,19 @@ describeReal("switching over", () => {
     }
     const edit = { merge: { data: { value: "edited" } } };
     await admin().patch(targetOf(map), edit, { as: "kubectl-edit" });
-    await rig.untilAll(3, ({ drift, name }) => {
+    await switchOver.untilAll(3, ({ drift, name }) => {
       const expected = { path: "/data/value", manager: "kubectl-edit", action: "observed" };
       expect(drift).toMatchObject(name === "words" ? [expected] : []);
     });
 
-    await rig.scale(0);
+    await switchOver.scale(0);
     await untilValueIs("hi");
     await workspace.commit({ "words/templates/map.yaml": configMap("words-db", "new") });
     await untilValueIs("new");
-    await rig.untilAll(3, (status) => isEnforced({ ...status, drift: [] }));
-    expect(await metadataOf(map)).toMatchObject(mapMarks);
-    expect(await metadataOf(web)).toMatchObject(webMarks);
+    await switchOver.untilAll(3, (status) => expectEnforced({ ...status, drift: [] }));
+    expect(await metadataOf(map)).toMatchObject(mapTracking);
+    expect(await metadataOf(web)).toMatchObject(webTracking);
     expect(await metadataOf(web)).toHaveProperty(["labels", "lockstep.dev/stack"]);
-    expect(await rig.readUids("Pod", "ConfigMap")).toEqual(before);
+    expect(await switchOver.readUids("Pod", "ConfigMap")).toEqual(before);
   }, 120_000);
 });

@@ -93,12 +93,14 @@ describeReal("limited rights", () => {
     await workspace.commit(deletionsOf(DB, WEB));
     startLockstep(["run"], workspace);
     await eventually(
-      "pruned",
+      "the Secret is pruned",
       async () => (await admin().find(targetIn(namespace, DB))) === undefined,
     );
     for (let round = 0; round < 2; round += 1) {
       await admin().delete(targetIn(namespace, SKY));
-      await eventually("recreated", async () => admin().find(targetIn(namespace, SKY)));
+      await eventually("the ConfigMap is recreated", async () =>
+        admin().find(targetIn(namespace, SKY)),
+      );
     }
   });
 
@@ -209,7 +211,8 @@ describeReal("limited rights", () => {
       ]),
     ).not.toContain("bank-only");
 
-    // Here the agent is an administrator, and could read the variables itself.
+    // Here the agent is an administrator and could read the variables itself, but it must still read them as
+    // the tenant.
     await workspace.configure({
       stack: {
         ...stack,

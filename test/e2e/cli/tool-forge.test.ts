@@ -57,10 +57,10 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
         return yamlOf(fluxObject("HelmRelease", `${namespace}/${name}`, keys));
       }
       const clone = await openGiteaClone(fixture(), repository);
-      const own = { url: `${url}/${repository}.git`, ref: { branch: "main" } };
+      const ownRepositorySpec = { url: `${url}/${repository}.git`, ref: { branch: "main" } };
       const files = {
         "shop/all.yaml": yamlOf(
-          fluxObject("GitRepository", "flux-system", own),
+          fluxObject("GitRepository", "flux-system", ownRepositorySpec),
           fluxObject("HelmRepository", `${namespace}/charts`, { url: charts.url }),
           kustomization("apps"),
         ),
@@ -93,7 +93,7 @@ describeReal("A Flux repository on Gitea, in observe mode", () => {
       expect(comment).toContain("-   v1.0.0\n+   v1.1.0");
       expect(await fixture().commentsOf(repository, pull.number)).toEqual([comment]);
       expect(charts.requests.filter((path) => !/^\/(?:index|app1-)/.test(path))).toEqual([]);
-      // The Kustomization, and the HelmRelease.
+      // Two renders: the Kustomization and the one changed HelmRelease.
       expect(shop.countRenders()).toBe(2);
     },
     TIMEOUT_MS,

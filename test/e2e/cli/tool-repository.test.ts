@@ -35,7 +35,10 @@ function yaml(...objects) {
   return objects.map((each) => stringify(each)).join("---\n");
 }
 
-/** A local clone of a Flux repository, with a chart, a signed source and another cluster. */
+/**
+ * A local clone of a Flux repository. It has a HelmRelease, a Kustomization for another cluster (`edge`),
+ * and one with an unknown field (`future`).
+ */
 async function openRepository(chartSource = {}) {
   const workspace = await openWorkspace();
   onTestFinished(async () => workspace.close());
@@ -99,7 +102,7 @@ describeReal("a Flux repository without a configuration file", () => {
     expect(offline.stdout).toMatch(/3 of 4 applications can run; 1 of them not rendered;/);
   });
 
-  test("validate does not count a chart against a repository if it needs a Secret", async () => {
+  test("validate counts a chart whose repository needs a Secret as able to run, but not rendered", async () => {
     const { run, commit, host } = await openRepository();
     const url = `http://${host}/private`;
     const sourceRef = { kind: "HelmRepository", name: "private" };
@@ -113,7 +116,7 @@ describeReal("a Flux repository without a configuration file", () => {
     expect(stdout).toContain("4 of 5 applications can run; 1 of them not rendered;");
   });
 
-  test("validate reads past encrypted files, and says if no object names their key", async () => {
+  test("validate continues despite encrypted files, and warns if no Kustomization names their decryption Secret", async () => {
     const { run, commit } = await openRepository();
     await commit({ "clusters/prod/login.yaml": SOPS_SECRET });
     const keyless = await run(`validate ${FROM_FLUX} --offline`);
@@ -122,8 +125,8 @@ describeReal("a Flux repository without a configuration file", () => {
     expect((await run(`plan ${FROM_FLUX}`)).stdout).toContain("has no decryption key");
 
     const decryption = { provider: "sops", secretRef: { name: "age" } };
-    const own = kustomization("flux-system", { path: "./clusters/prod", decryption });
-    await commit({ "clusters/prod/own.yaml": yaml(own) });
+    const rootKustomization = kustomization("flux-system", { path: "./clusters/prod", decryption });
+    await commit({ "clusters/prod/own.yaml": yaml(rootKustomization) });
     const init = await run(`init ${FROM_FLUX} --dry-run`);
     expect(init.stderr).not.toContain("no object names the Secret");
     expect(parse(init.stdout).stacks).toMatchObject([
@@ -131,32 +134,32 @@ describeReal("a Flux repository without a configuration file", () => {
     ]);
   });
 
-  test("validate does not count zero of zero if the root cannot be read", async () => {
+  test('validate reports an unreadable root folder instead of counting "0 of 0" applications', async () => {
     const { run, commit } = await openRepository();
     await commit({ "clusters/prod/broken.yaml": "kind: [" });
     const { stdout } = await run(`validate ${FROM_FLUX} --offline`);
     expect(stdout).toMatch(/^no application can run: stack \S+ cannot be read\n$/);
   });
 
-  test("plan counts on a Namespace that a stack above would create, and on no other", async () => {
+  test("plan accepts a missing Namespace only if an ancestor stack would create it", async () => {
     const { run, commit, namespace } = await openRepository();
-    const [coming, missing] = [`${namespace}-new`, `${namespace}-none`];
+    const [plannedNamespace, missingNamespace] = [`${namespace}-new`, `${namespace}-none`];
     await commit({
       "apps/new.yaml": yaml(
-        { apiVersion: "v1", kind: "Namespace", metadata: { name: coming } },
-        kustomization("first", { path: "./plain", targetNamespace: coming }),
-        kustomization("second", { path: "./plain", targetNamespace: missing }),
+        { apiVersion: "v1", kind: "Namespace", metadata: { name: plannedNamespace } },
+        kustomization("first", { path: "./plain", targetNamespace: plannedNamespace }),
+        kustomization("second", { path: "./plain", targetNamespace: missingNamespace }),
       ),
       "plain/map.yaml": yaml(configMapManifest("plain", {})),
     });
     const { stdout } = await run(`plan ${FROM_FLUX}`);
-    expect(stdout).toContain(`would create ConfigMap/${coming}/plain`);
+    expect(stdout).toContain(`would create ConfigMap/${plannedNamespace}/plain`);
     expect(stdout.match(/namespaces "\S+" not found/g)).toEqual([
-      `namespaces "${missing}" not found`,
+      `namespaces "${missingNamespace}" not found`,
     ]);
   });
 
-  test("plan shows the objects of a HelmRelease, and init writes the one stack", async () => {
+  test("plan shows the objects of a HelmRelease, and init writes a single stack for the repository", async () => {
     const { run, host, namespace } = await openRepository();
     const mark = await auditMark();
     const { stdout } = await run(`plan ${FROM_FLUX} --show-content`);
@@ -173,7 +176,7 @@ describeReal("a Flux repository without a configuration file", () => {
     ]);
   });
 
-  test("plan does not allow by itself a host that would get a Secret", async () => {
+  test("plan requires --allow-host for a chart host that would be sent a Secret's credentials", async () => {
     const { run, host } = await openRepository({ secretRef: { name: "login" } });
     const { stdout } = await run(`plan ${FROM_FLUX}`);
     expect(stdout).toContain(`not allowed; expected --allow-host ${host}`);

@@ -234,7 +234,7 @@ describeReal("an upgrade from a release", () => {
     },
   );
 
-  test("a chart stays at its install until it changes, and warns of a denied lookup", async ({
+  test("a chart is not upgraded until it changes, and a denied lookup gives a warning", async ({
     onTestFinished,
   }) => {
     const workspace = await openWorkspace();

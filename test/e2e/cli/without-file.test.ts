@@ -139,7 +139,7 @@ describeReal("starting without a configuration file", () => {
     expect(code).toBe(exitCode);
   });
 
-  test("`plan` of a local app of apps says which earlier wave an Application waits for", async () => {
+  test("`plan` of a local Argo CD app of apps says which earlier sync wave an Application waits for", async () => {
     const fleet = join(workspace.folder, "fleet");
     const destination = { name: "in-cluster", namespace: workspace.namespace };
     const files = {

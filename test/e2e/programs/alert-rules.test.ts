@@ -39,7 +39,8 @@ const CASES = [
   ["LockstepStalled", 5, { 'objects phase="Stalled"': 2 }],
   ["LockstepFight", 15, { 'contested_reverts object="web",path="/a",manager="m"': 5 }],
   ["LockstepRolledBack", 5, { stack_rolled_back: 1, stack_on_hold: 1, stack_in_sync: 0 }],
-  // It lasts as long as LockstepOutOfSync waits, which must stay silent for a stack on hold.
+  // The 30 minutes equal the delay of LockstepOutOfSync, so this also checks that that alert stays silent
+  // for a stack on hold.
   ["LockstepHotfix", 30, { stack_hotfixes: 2, stack_on_hold: 1, stack_in_sync: 0 }],
   ["LockstepSuspended", 1440, { stack_suspended: 1, stack_in_sync: 0 }],
 ] as const;

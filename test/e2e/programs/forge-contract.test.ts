@@ -51,14 +51,14 @@ describe.each([
   }
 
   test("is found once it is opened, with its head commit and URL", async () => {
-    const { host, repository, forge, commit } = await setUp();
+    const { host: forgeFixture, repository, forge, commit } = await setUp();
     expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
     const created = await forge.createPullRequest(newPullRequest());
     expect(summarize(created)).toBe("1 open Adopt 2 changes: as *found*");
     expect(created.headCommit).toBe(commit);
     expect(created.url).toMatch(new RegExp(`^https?://.*${repository}/.*/1$`));
     expect(await forge.findPullRequest(newPullRequest())).toEqual(created);
-    const next = await host.push(repository, HEAD);
+    const next = await forgeFixture.push(repository, HEAD);
     expect((await forge.findPullRequest(newPullRequest()))?.headCommit).toBe(next);
     expect(await forge.findPullRequest({ head: HEAD, base: "other" })).toMatchObject({
       number: 1,
@@ -68,10 +68,10 @@ describe.each([
   });
 
   test("is still found after its base is changed, and by its number after it is closed", async () => {
-    const { host, repository, forge } = await setUp();
+    const { host: forgeFixture, repository, forge } = await setUp();
     const { number } = await forge.createPullRequest(newPullRequest());
-    await host.push(repository, "release");
-    await host.retarget(repository, number, "release");
+    await forgeFixture.push(repository, "release");
+    await forgeFixture.retarget(repository, number, "release");
     const retargeted = { number, state: "open", base: "release" };
     expect(await forge.findPullRequest(newPullRequest())).toMatchObject(retargeted);
     const other = await forge.createPullRequest(newPullRequest());
@@ -92,8 +92,8 @@ describe.each([
   });
 
   test("is returned unchanged if another client opened it first", async () => {
-    const { host, repository, forge } = await setUp();
-    const first = await host
+    const { host: forgeFixture, repository, forge } = await setUp();
+    const first = await forgeFixture
       .open(repository)
       .createPullRequest({ ...newPullRequest(), title: "By hand" });
     const second = await forge.createPullRequest(newPullRequest());
@@ -101,16 +101,16 @@ describe.each([
   });
 
   test("gets existing and new labels, and keeps those it has", async () => {
-    const { host, repository, forge } = await setUp();
+    const { host: forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forge.addLabels(1, ["drift", "kind: report"]);
-    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
+    expect(await forgeFixture.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
     await forge.addLabels(1, ["drift", "🚦"]);
-    expect(await host.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
+    expect(await forgeFixture.labelsOf(repository, 1)).toEqual(["drift", "kind: report", "🚦"]);
   });
 
   test("can be updated and commented on", async () => {
-    const { host, repository, forge } = await setUp();
+    const { host: forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
     expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
@@ -122,10 +122,10 @@ describe.each([
     );
     await forge.comment(1, "one");
     await forge.comment(1, "two\n<!-- marker -->");
-    expect(await host.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
+    expect(await forgeFixture.commentsOf(repository, 1)).toEqual(["one", "two\n<!-- marker -->"]);
   });
 
-  test("stays closed, and the next one gets a new number", async () => {
+  test("stays closed, and the next pull request gets a new number", async () => {
     const { forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forge.closePullRequest(1);
@@ -144,9 +144,9 @@ describe.each([
   });
 
   test("is reported as merged after a merge, and closing it then changes nothing", async () => {
-    const { host, repository, forge } = await setUp();
+    const { host: forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
-    await host.merge(repository, 1);
+    await forgeFixture.merge(repository, 1);
     expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
       "1 merged Adopt 2 changes: as *found*",
     );
@@ -155,8 +155,8 @@ describe.each([
   });
 
   test("from a fork is ignored, even if its branch has the same name", async () => {
-    const { host, repository, forge } = await setUp();
-    await host.openFromFork(repository, HEAD);
+    const { host: forgeFixture, repository, forge } = await setUp();
+    await forgeFixture.openFromFork(repository, HEAD);
     expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
     const created = await forge.createPullRequest(newPullRequest());
     expect(created.title).toBe("Adopt 2 changes");
@@ -188,7 +188,7 @@ describe.each([
   });
 
   test("the newest commit status of a context wins, and repeating a status is not an error", async () => {
-    const { host, repository, forge, commit } = await setUp();
+    const { host: forgeFixture, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";
     const pending = { context, state: "pending", description: "holds tier 2" } as const;
     await forge.setCommitStatus(commit, pending);
@@ -197,13 +197,13 @@ describe.each([
     const url = "https://lockstep.example/";
     const failure = { context, state: "failure", description: "no such kind", url } as const;
     await forge.setCommitStatus(commit, failure);
-    const statuses = await host.statusesOf(repository, commit);
+    const statuses = await forgeFixture.statusesOf(repository, commit);
     expect(statuses[0]).toBe(`${context} ${name === "GitLab" ? "failed" : "failure"} no such kind`);
     expect(statuses.some((each) => each === `${context} success in sync`)).toBe(true);
   });
 
   test("texts up to the limits are accepted, and longer ones are not sent", async () => {
-    const { host, repository, forge, commit } = await setUp();
+    const { host: forgeFixture, repository, forge, commit } = await setUp();
     const { title, body, description } = forge.limits;
     const longestTexts = {
       title: "t".repeat(title),
@@ -230,13 +230,15 @@ describe.each([
       oversizedCalls.map(async (call) => (await errorOf(call)).split(":")[0]),
     );
     expect(codes).toEqual(["too-large", "too-large", "too-large", "too-large"]);
-    expect(await host.commentsOf(repository, 1)).toEqual([]);
+    expect(await forgeFixture.commentsOf(repository, 1)).toEqual([]);
   });
 
   test("API errors have codes", async () => {
-    const { host, repository, forge } = await setUp();
-    const missingRepository = host.open(`${repository}-lost`);
-    const wrongTokenClient = host.open(repository, { connection: { token: "0123456789abcdef" } });
+    const { host: forgeFixture, repository, forge } = await setUp();
+    const missingRepository = forgeFixture.open(`${repository}-lost`);
+    const wrongTokenClient = forgeFixture.open(repository, {
+      connection: { token: "0123456789abcdef" },
+    });
     const codes = await Promise.all(
       [
         wrongTokenClient.findPullRequest(newPullRequest()),

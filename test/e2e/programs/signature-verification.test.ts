@@ -32,7 +32,8 @@ function exportKey(name: string): string {
 beforeAll(async () => {
   fixture = await makeServedFixture();
   home = await mkdtemp(join(fixture.root, "g"));
-  // Keys and signatures are dated 2020, so that a key can sign and have expired since.
+  // gpg runs with its clock set to 2020, so the key that is valid for one day can sign, and has expired by
+  // now.
   await writeFile(
     join(home, "gpg"),
     `#!/bin/sh\nexec ${programPath("gpg")} --homedir ${home} --batch --faked-system-time 20200101T000000! "$@"\n`,

@@ -64,7 +64,7 @@ describe.each([
     expect(await readFileAt(source, old, "a")).toBe("old");
   });
 
-  test("serves annotated tags, even when only the commit is asked for", async () => {
+  test("serves annotated tags, even when the source is configured with the commit instead of the tag", async () => {
     await server.intercept(script);
     const { folder, url } = await fixture.makeRepository();
     const commit = await commitFiles(folder, { files: { a: "tagged" } });

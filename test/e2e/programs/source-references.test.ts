@@ -44,7 +44,7 @@ test.each([
   expect(await errorOf(missing.findTip())).toContain("revision abc1234 matches no branch or tag");
 });
 
-test("reads a repository with the login and authority that a Secret has at the time", async () => {
+test("reads a repository with the credentials and CA that are currently in its Secret", async () => {
   const fixture = await makeServedFixture({ token: "open-sesame" });
   onTestFinished(async () => fixture.close());
   const { folder, url } = await fixture.makeRepository();
@@ -78,14 +78,14 @@ test("sends a bearer token to the repository, but not across a redirect", async 
   onTestFinished(async () => void (await Promise.all([first.close(), second.close()])));
   const { folder } = await second.makeRepository();
   const tip = await commitFiles(folder, { files: { a: "moved" } });
-  const seen = new Set<string>();
+  const authorizationsByServer = new Set<string>();
   first.server.intercept = ({ url, headers }, response) => {
-    seen.add(`first ${headers.authorization}`);
+    authorizationsByServer.add(`first ${headers.authorization}`);
     response.writeHead(302, { location: `${second.server.url}${url}` }).end();
     return true;
   };
   second.server.intercept = ({ headers }) => {
-    seen.add(`second ${headers.authorization}`);
+    authorizationsByServer.add(`second ${headers.authorization}`);
     return false;
   };
   const login = { bearerToken: "a-token\n", "ca.crt": await readFile(first.server.caFile, "utf8") };
@@ -94,5 +94,5 @@ test("sends a bearer token to the repository, but not across a redirect", async 
     readSecret: secretReaderOf({ login }),
   });
   expect(await source.findTip()).toBe(tip);
-  expect([...seen]).toEqual(["first Bearer a-token", "second undefined"]);
+  expect([...authorizationsByServer]).toEqual(["first Bearer a-token", "second undefined"]);
 });

@@ -44,7 +44,7 @@ stacks:
   const files = manifestFiles(configMapManifest("a", {}), configMapManifest("b", {}));
   await commitFiles(repository, { files });
   const agent = startLockstep(["run"], { folder });
-  await eventually("in sync", async () => agent.output().includes("in sync"));
+  await eventually("the stack is in sync", async () => agent.output().includes("in sync"));
   const tip = await commitFiles(repository, { files: { [Object.keys(files)[0]]: null } });
   await eventually("the limit is reported", async () =>
     (await lockstep(["status"], { folder })).stdout.includes("prune limit exceeded"),

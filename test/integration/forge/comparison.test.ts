@@ -27,7 +27,7 @@ test.each([
   },
 );
 
-test("GitLab: a full page of commits does not count as all of them", async () => {
+test("GitLab: a full page of commits may be incomplete, so no commit list is returned", async () => {
   const { previews } = await openScriptedForge("gitlab", ({ path }) => ({
     json: path.endsWith("merge_base")
       ? { id: BASE }

@@ -9,7 +9,10 @@ const OLD = { id: 4, sha: "old", ref: "refs/merge-requests/1/head" };
 const OLD_MERGED = { id: 5, sha: "merge-of-old", ref: "refs/merge-requests/1/merge" };
 const CREATED_ID = 99;
 
-/** A GitLab that selects pipelines as `Ci::CreateCommitStatusService` does. The last one is the head pipeline. */
+/**
+ * A mock GitLab that selects pipelines as its `Ci::CreateCommitStatusService` does. The last of `pipelines`
+ * is the merge request's head pipeline.
+ */
 async function openGitLab(pipelines: (typeof BRANCH)[]) {
   const statuses = [];
   const { previews } = await openScriptedForge("gitlab", ({ method, path, body }) => {
@@ -34,6 +37,7 @@ async function openGitLab(pipelines: (typeof BRANCH)[]) {
       : { json: { parent_ids: ["tip", commit.replace("merge-of-", "")] } };
   });
   return {
+    /** Sets the status if needed, and returns whether the call must be repeated later. */
     ensure: async (state) => previews.ensureStatus(PULL, "preview", { state, description: state }),
     pipelineIds: () => statuses.map((each) => each.pipeline_id),
   };
@@ -43,7 +47,7 @@ test.each([
   ["a branch pipeline", [BRANCH], BRANCH.id],
   ["a merge request pipeline", [BRANCH, DETACHED], DETACHED.id],
   ["a merged results pipeline", [BRANCH, MERGED], MERGED.id],
-])("a status joins %s, once", async (_, pipelines, id) => {
+])("a status is added to %s, and is not posted twice", async (_, pipelines, id) => {
   const gitLab = await openGitLab(pipelines);
   expect([await gitLab.ensure("success"), await gitLab.ensure("success")]).toEqual([false, false]);
   expect(gitLab.pipelineIds()).toEqual([id]);
@@ -61,7 +65,7 @@ test.each([
   expect(gitLab.pipelineIds()).toEqual([CREATED_ID]);
 });
 
-test("a failure follows the head pipeline", async () => {
+test("a failure status is posted again when the merge request gets a new head pipeline", async () => {
   const pipelines = [BRANCH];
   const gitLab = await openGitLab(pipelines);
   expect(await gitLab.ensure("failure")).toBe(true);

@@ -6,7 +6,7 @@ function range(length: number): number[] {
   return Array.from({ length }, (_, index) => index + 1);
 }
 
-/** A pull request in the fields of every forge. */
+/** A pull request with the fields of GitHub, Gitea and GitLab at once. `length` is its description's. */
 function pull(number: number, length = 0) {
   const side = { ref: "main", sha: "a".repeat(40), repo: { id: 1 } };
   return {
@@ -27,7 +27,7 @@ async function listNumbers({ previews }): Promise<number[]> {
   return (await previews.listOpen("main")).map(({ number }) => number);
 }
 
-test("an unchanged list is revalidated, and a changed one is read again", async () => {
+test("an unchanged list is answered with 304 Not Modified, and a changed page is read again", async () => {
   const pulls = range(120).map((number) => pull(number));
   const forge = await openScriptedForge("github", (request) => pageOf(pulls, request));
   await listNumbers(forge);
@@ -49,18 +49,21 @@ test.each([
   ["at the start", [1, 2, 3, 4, 5]],
   ["across two pages", [99, 100, 101, 102]],
   ["far apart", [7, 60, 130, 230]],
-])("long descriptions %s are read in smaller pages, which are remembered", async (_, long) => {
-  const pulls = range(230).map((number) =>
-    pull(number, long.includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
-  );
-  const forge = await openScriptedForge("gitlab", (request) => pageOf(pulls, request));
-  expect(await listNumbers(forge)).toEqual(range(230));
-  const firstCount = forge.server.requests.splice(0).length;
-  expect(await listNumbers(forge)).toEqual(range(230));
-  expect(forge.server.requests.length).toBeLessThan(Math.min(firstCount, 40));
-});
+])(
+  "long descriptions %s are read in smaller pages, and the next listing reuses those page sizes",
+  async (_, long) => {
+    const pulls = range(230).map((number) =>
+      pull(number, long.includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
+    );
+    const forge = await openScriptedForge("gitlab", (request) => pageOf(pulls, request));
+    expect(await listNumbers(forge)).toEqual(range(230));
+    const firstCount = forge.server.requests.splice(0).length;
+    expect(await listNumbers(forge)).toEqual(range(230));
+    expect(forge.server.requests.length).toBeLessThan(Math.min(firstCount, 40));
+  },
+);
 
-test("smaller pages skip nothing at a Gitea that lowers the page size", async () => {
+test("no pull request is skipped when Gitea returns smaller pages than requested", async () => {
   const pulls = range(50).map((number) =>
     pull(number, [23, 24].includes(number) ? RESPONSE_BYTES_MAX * 0.6 : 0),
   );
@@ -71,7 +74,7 @@ test("smaller pages skip nothing at a Gitea that lowers the page size", async ()
   expect(await listNumbers(forge)).toEqual(range(50));
 });
 
-test("one entry over the limit is an error that does not blame the API's address", async () => {
+test("a single pull request over the response limit is an error that does not suggest a wrong API address", async () => {
   const forge = await openScriptedForge("gitlab", (request) =>
     pageOf([pull(1, RESPONSE_BYTES_MAX)], request),
   );

@@ -83,7 +83,7 @@ test.each([
     expectedBody: "\\/merge",
   },
 ])(
-  "$name: forks are skipped, and only our own comment is edited",
+  "$name: pull requests from forks are skipped, and only Lockstep's own comment is edited",
   async ({ forge, dialect, routes, expectedBody }) => {
     const bodies: unknown[] = [];
     function respond({ method, path, body }) {

@@ -26,7 +26,7 @@ async function git(repository: string, ...args: readonly string[]): Promise<stri
   return (await run("git", ["-C", repository, ...args], { env })).stdout.trim();
 }
 
-async function seed(): Promise<string> {
+async function createExampleRepository(): Promise<string> {
   const repository = join(await makeFolder(), "repository");
   expect(await seedRepository({ repository, manifests: EXAMPLE_MANIFESTS, branch: "main" })).toBe(
     true,
@@ -35,7 +35,7 @@ async function seed(): Promise<string> {
 }
 
 test("the example has a short history that ends in the current manifests", async () => {
-  const repository = await seed();
+  const repository = await createExampleRepository();
   expect((await git(repository, "log", "--reverse", "--format=%s, by %an")).split("\n")).toEqual([
     "Add the shop, by Example author",
     "Add the Elastic stack, by Example author",
@@ -47,7 +47,7 @@ test("the example has a short history that ends in the current manifests", async
 });
 
 test("the shop starts at 1.3.0, and the second commit adds Elastic", async () => {
-  const repository = await seed();
+  const repository = await createExampleRepository();
   expect(await git(repository, "grep", "-hoE", "shop-[a-z]+:[0-9.]+", "HEAD~2")).toBe(
     "shop-api:1.3.0\nshop-db:1.3.0\nshop-web:1.3.0",
   );
@@ -56,7 +56,7 @@ test("the shop starts at 1.3.0, and the second commit adds Elastic", async () =>
 });
 
 test("`git commit` and `git revert` work in it without a global Git identity", async () => {
-  const repository = await seed();
+  const repository = await createExampleRepository();
   await git(repository, "revert", "--no-edit", "HEAD");
   expect(await git(repository, "grep", "-c", "1.3.0", "--", "shop")).not.toBe("");
   await git(repository, "revert", "--no-edit", "HEAD");
@@ -85,7 +85,7 @@ test("when several processes start at once, one creates the repository and the o
   expect((await stat(repository)).mode).toBe((await stat(join(repository, "shop"))).mode);
 });
 
-test("leftovers of a process that died after the rename are removed at the next start", async () => {
+test("temporary folders of a process that died after creating the repository are removed at the next start", async () => {
   const folder = await makeFolder();
   const repository = join(folder, "repository");
   await mkdir(repository);
@@ -161,7 +161,7 @@ test.each([
 );
 
 test("commits an edit, lists the changed files, and keeps the others", async () => {
-  const repository = await seed();
+  const repository = await createExampleRepository();
   const { commit, changes } = await commitEdit({
     repository,
     message: "Raise the database",

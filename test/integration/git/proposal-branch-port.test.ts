@@ -87,7 +87,7 @@ describe("The branch of a pull request", () => {
     await git(folder, ["fsck", "--strict"]);
   });
 
-  test("keeps a commit that a user pushed to it, and no longer counts as ours", async () => {
+  test("keeps a commit that a user pushed to it, and then no longer counts as Lockstep's", async () => {
     const { folder, base, branch } = await open();
     const agentCommit = await rebuild(branch, { base, files: EDIT });
     const files = { README: "mine\n" };
@@ -103,7 +103,7 @@ describe("The branch of a pull request", () => {
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${userCommit}\n`);
   });
 
-  test("keeps a commit that a user pushes just before our push arrives", async () => {
+  test("keeps a commit that a user pushes just before Lockstep's push arrives", async () => {
     const { folder, base, branch } = await open();
     const agentCommit = await rebuild(branch, { base, files: EDIT });
     const userCommit = await commitFiles(folder, { branch: BRANCH, files: { README: "mine\n" } });

@@ -57,7 +57,11 @@ describe("a server's response to a push", () => {
       "protected branch",
     ],
     ["a rejected pack", encodePushStatus("unpack index-pack failed"), "index-pack failed"],
-    ["a push status that omits our branch", encodePushStatus("unpack ok"), "rejected the push"],
+    [
+      "a push status that omits the pushed branch",
+      encodePushStatus("unpack ok"),
+      "rejected the push",
+    ],
   ])("%s: push-refused, with the server's message", async (_, pushStatus, expectedText) => {
     const bands = Buffer.concat([sideband(1, pushStatus), FLUSH_PACKET]);
     expect(await push({ post: bands })).toMatchObject({

@@ -37,7 +37,7 @@ describe("a report branch in a local repository", () => {
   });
 
   test.each(["", `${"a".repeat(40)}\n`])(
-    "waits for Git's lock file with %j, leaves it in place however old, and names it",
+    "fails on a Git lock file that contains %j, names the file, and never removes it, however old",
     async (text) => {
       const { folder, url } = await fixture.makeRepository();
       await fixture.openReportBranch(url).commit(reportChange("1"));

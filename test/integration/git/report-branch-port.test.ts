@@ -247,7 +247,7 @@ function raceClock(fixture: GitFixture, folder: string, commits: readonly string
 }
 
 /**
- * Simulates races on a server. A competing push lands alternately just before our push and just
+ * Simulates races on a server. A competing push lands alternately just before the agent's push and just
  * before the refs are advertised.
  */
 function injectCompetingPushes(

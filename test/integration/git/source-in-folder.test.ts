@@ -127,7 +127,7 @@ describe("a source in a folder", () => {
     expect(notifications.count).toBe(countAtStop);
   });
 
-  test("notifies of a commit that the watch's first read already sees", async () => {
+  test("notifies of a commit made between the last fetch and the start of the watch", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { a: "1" } });
     const source = fixture.openSource(url, { clock: clockWithoutPolling });

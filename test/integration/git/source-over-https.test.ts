@@ -44,15 +44,15 @@ describe("a source over HTTPS", () => {
     expect(fixture.server.requests).toHaveLength(4);
   });
 
-  test("merging a branch older than the clone does not bring in a large deleted file", async () => {
+  test("merging a branch older than the clone does not download a large file that was deleted earlier", async () => {
     const { folder, url } = await fixture.makeRepository();
     await commitFiles(folder, { files: { big: randomText(7_000_000, 0) } });
-    const fork = await commitFiles(folder, { files: { big: null, a: "1" } });
+    const forkPoint = await commitFiles(folder, { files: { big: null, a: "1" } });
     const clonedCommit = await commitFiles(folder, { files: { a: "2" } });
     const workDir = join(fixture.root, "merged");
     const source = fixture.openSource(url, { workDir });
     await source.findTip();
-    await commitFiles(folder, { branch: "topic", from: fork, files: { a: "3" } });
+    await commitFiles(folder, { branch: "topic", from: forkPoint, files: { a: "3" } });
     const merge = await git(folder, [
       "commit-tree",
       "-mMerge",

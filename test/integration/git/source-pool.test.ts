@@ -70,7 +70,7 @@ test("the clone stays open until its last stack closes, and can be opened again"
   expect(await fixture.openSource(url, { pool, token }).findTip()).toBe(commit);
 });
 
-test("a stack whose credentials change leaves its clone to the stacks that still use it", async () => {
+test("a stack whose credentials change cannot read the old clone, which the other stacks keep using", async () => {
   const { folder, url } = await fixture.makeRepository();
   const commit = await commitFiles(folder, { files: { "a/x": "1" } });
   const shared = { pool: new SourcePool(), workDir: `${folder}-work` };
@@ -102,7 +102,7 @@ test.each([
   expect(await other.readTree(commit)).toMatchObject([{ path: "a/x" }]);
 });
 
-test("a local commit reaches the stacks that still watch", async () => {
+test("a local commit notifies the stacks that still watch, but not a closed one", async () => {
   const { folder, a, b } = await openStacks(true);
   const notifiedStacks = new Set<string>();
   a.watch(() => notifiedStacks.add("a"));

@@ -152,7 +152,7 @@ describe("/events", () => {
     expect(single.events.map(({ data }) => data).join("")).not.toContain("cart-web");
   });
 
-  test("the page of a stack follows it as it is added and removed", async () => {
+  test("a stack's page is updated when the stack is added and removed", async () => {
     const { port, setDocument } = await serve();
     expect((await httpRequest(port, "/stacks/new")).status).toBe(404);
     const stream = await subscribe(port, "/events?page=/stacks/new");
@@ -165,7 +165,7 @@ describe("/events", () => {
     expect(isMissing).toEqual([true, false, true]);
   });
 
-  test("pages without readers are forgotten, and those with readers are not", async () => {
+  test("the server keeps state for only a few pages without readers, and never drops a page that has one", async () => {
     const { port, setDocument, subscriberCount } = await serve();
     const stream = await subscribe(port);
     for (let count = 0; count < 10; count += 1) await httpRequest(port, `/search?q=${count}`);

@@ -68,13 +68,13 @@ describeReal("Adopting many live edits through Gitea", () => {
     expect(allEdits).toHaveLength(BATCHES * EDITS_PER_BATCH);
     for (let batch = 0; batch < BATCHES; batch += 1) {
       const edits = allEdits.slice(batch * EDITS_PER_BATCH, (batch + 1) * EDITS_PER_BATCH);
-      const status = await adopt(fixture, edits);
+      const status = await editAndMerge(fixture, edits);
       expect(status.drift.map(({ id, path, action }) => `${id} ${path} ${action}`)).toEqual([]);
     }
     expect(await writesSince(stack, mark)).toEqual([]);
     expect(await fixture.listPullRequests()).toHaveLength(BATCHES);
     await expectClusterMatchesGit(fixture);
-    expect(commentsOf(await filesOf(fixture))).toEqual(commentsOf(styledFiles()));
+    expect(commentsOf(await readFilesFromMain(fixture))).toEqual(commentsOf(styledFiles()));
   });
 
   test.runIf(IS_SOAK)(
@@ -107,7 +107,7 @@ describeReal("Adopting many live edits through Gitea", () => {
   );
 });
 
-async function adopt(fixture: Fixture, edits: readonly FieldEdit[]): Promise<StackStatus> {
+async function editAndMerge(fixture: Fixture, edits: readonly FieldEdit[]): Promise<StackStatus> {
   await editAndPropose(fixture, edits);
   return merge(fixture);
 }
@@ -129,7 +129,7 @@ async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Pr
   );
   // A pass cannot compute a Deployment's drift while its controller keeps writing it.
   await eventually(
-    "the controllers are at rest",
+    "the controllers have stopped writing the edited objects",
     async () => {
       const before = await Promise.all(targets.map(async (target) => admin().get(target)));
       await untilSeen(stack, ...targets);
@@ -156,7 +156,7 @@ async function merge(fixture: Fixture): Promise<StackStatus> {
   return stack.pass();
 }
 
-async function filesOf({ clone }: Fixture): Promise<Readonly<Record<string, string>>> {
+async function readFilesFromMain({ clone }: Fixture): Promise<Readonly<Record<string, string>>> {
   const texts: [string, string][] = [];
   for (const path of Object.keys(styledFiles())) {
     texts.push([path, await clone.git(["show", `main:${path}`])]);
@@ -169,7 +169,7 @@ async function filesOf({ clone }: Fixture): Promise<Readonly<Record<string, stri
  * extra keys.
  */
 async function expectClusterMatchesGit(fixture: Fixture): Promise<void> {
-  const texts = Object.values(await filesOf(fixture));
+  const texts = Object.values(await readFilesFromMain(fixture));
   const manifests = texts
     .flatMap((text) => parseAllDocuments(text))
     .map((document): unknown => document.toJS())

@@ -37,10 +37,10 @@ describeReal("An open pull request on Gitea", () => {
     return { ...giteaStack, clock };
   }
 
-  test("the description links to the full report and stays stable", async () => {
+  test("the description links to the full report, and a later pass does not change it", async () => {
     const giteaStack = await open();
     await edit(giteaStack, "grey");
-    const body = await bodyOf(giteaStack);
+    const body = await pullRequestBody(giteaStack);
     const [, reportUrl = ""] = /\[`drift-reports\/\S+\.md`\]\((\S+)\)/.exec(body) ?? [];
     expect(reportUrl).toContain(
       `/${giteaStack.repository}/src/branch/lockstep/test/${giteaStack.stack.name}/`,
@@ -50,7 +50,7 @@ describeReal("An open pull request on Gitea", () => {
     expect(await response.text()).toContain("ConfigMap/");
     giteaStack.clock.move(REPORT_INTERVAL_MS);
     await giteaStack.pass();
-    expect(await bodyOf(giteaStack)).toBe(body);
+    expect(await pullRequestBody(giteaStack)).toBe(body);
   });
 
   test("the agent still updates its pull request after reports.author changes", async () => {
@@ -78,15 +78,17 @@ describeReal("An open pull request on Gitea", () => {
     // `refusals` are the stack's errors from the repository or the cluster.
     expect((await restarted.pass()).refusals).toEqual([]);
     expect(await restarted.listPullRequests()).toHaveLength(1);
-    expect(await restarted.read(FILE, branchOf(restarted))).toBe(MANIFEST.replace("blue", "red"));
+    expect(await restarted.read(FILE, adoptionBranch(restarted))).toBe(
+      MANIFEST.replace("blue", "red"),
+    );
   });
 });
 
-async function bodyOf(giteaStack: GiteaStack): Promise<string> {
+async function pullRequestBody(giteaStack: GiteaStack): Promise<string> {
   return (await giteaStack.listPullRequests())[0]?.body ?? "";
 }
 
-function branchOf({ stack }: GiteaStack): string {
+function adoptionBranch({ stack }: GiteaStack): string {
   return `lockstep/test/${stack.name}-adopt`;
 }
 

@@ -111,7 +111,7 @@ interface AdoptionResult {
   readonly paths: readonly string[];
 }
 
-function targets({ namespace }: TestStack): readonly Target[] {
+function managedObjects({ namespace }: TestStack): readonly Target[] {
   return [
     { apiVersion: "apps/v1", kind: "Deployment", namespace, name: "web" },
     { apiVersion: "v1", kind: "ConfigMap", namespace, name: "web" },
@@ -121,7 +121,9 @@ function targets({ namespace }: TestStack): readonly Target[] {
 
 /** The objects' specs and data. */
 async function readLiveValues(stack: TestStack): Promise<readonly unknown[]> {
-  const objects = await Promise.all(targets(stack).map(async (target) => admin().get(target)));
+  const objects = await Promise.all(
+    managedObjects(stack).map(async (target) => admin().get(target)),
+  );
   return objects.map(({ spec, data }) => ({ spec, data }));
 }
 
@@ -141,7 +143,7 @@ async function editAndAdopt(
   for (const editArgs of edits) await edit(observer, editArgs);
   // A pass cannot compute drift while the Deployment controller keeps writing.
   await edit(observer, ["rollout", "status", "deployment/web", "--timeout=60s"]);
-  await untilSeen(observer, ...targets(stack));
+  await untilSeen(observer, ...managedObjects(stack));
   const adopted = await adopt(observer, text);
   expect((await adopt(observer, adopted.text)).paths).toEqual([]);
   expect(describeDrift(await observer.sync())).toEqual([]);

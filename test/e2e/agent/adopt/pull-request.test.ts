@@ -76,14 +76,14 @@ describeReal("A stack's pull request on Gitea", () => {
     const { stack, ownerClient, repository } = giteaStack;
 
     await edit(giteaStack, { sky: "grey" });
-    expect(await skyOf(giteaStack)).toBe("blue");
+    expect(await liveSkyColour(giteaStack)).toBe("blue");
     const [pull] = await giteaStack.listPullRequests();
     expect(pull?.body).toContain("| reverted |");
 
     const mark = await auditMark();
     await ownerClient.merge(repository, 1);
     expect(await giteaStack.pass()).toMatchObject({ inSync: true });
-    expect(await skyOf(giteaStack)).toBe("grey");
+    expect(await liveSkyColour(giteaStack)).toBe("grey");
     expect(await writesSince(stack, mark)).toHaveLength(1);
     await giteaStack.pass();
     expect(await writesSince(stack, mark)).toHaveLength(1);
@@ -110,7 +110,7 @@ describeReal("A stack's pull request on Gitea", () => {
     await admin().patch(target, { merge: { data: { sky: "grey" } } }, { as: "some-operator" });
     await untilSeen(giteaStack.stack, target);
     await giteaStack.pass();
-    expect(await skyOf(giteaStack)).toBe("blue");
+    expect(await liveSkyColour(giteaStack)).toBe("blue");
     expect(await giteaStack.listPullRequests()).toEqual([]);
   });
 
@@ -151,6 +151,6 @@ async function advanceAndSync(
   await giteaStack.pass();
 }
 
-async function skyOf({ stack }: GiteaStack): Promise<string | undefined> {
+async function liveSkyColour({ stack }: GiteaStack): Promise<string | undefined> {
   return textAt(await admin().get(targetIn(stack.namespace, COLOURS)), "data", "sky");
 }

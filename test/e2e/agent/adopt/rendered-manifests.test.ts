@@ -87,7 +87,7 @@ function drawRounds(seed: number): readonly (readonly Edit[])[] {
   return suiteSize({ sample: rounds.slice(1), soak: rounds });
 }
 
-async function runForStack<Stack>(
+async function runCliForStackJson<Stack>(
   { folder }: Workspace,
   ...args: readonly string[]
 ): Promise<Stack> {
@@ -100,12 +100,12 @@ async function runForStack<Stack>(
 }
 
 async function currentDriftPaths(workspace: Workspace): Promise<readonly string[]> {
-  const { differences } = await runForStack<StackDifferences>(workspace, "drift");
+  const { differences } = await runCliForStackJson<StackDifferences>(workspace, "drift");
   // A `present` difference is still in the cluster, and a `past` one was reverted.
   return differences.filter(({ state }) => state === "present").map(({ path }) => path);
 }
 
-async function expectLive(
+async function expectAdoptedValuesLive(
   { namespace }: Workspace,
   edited: StackAdoption["edited"],
 ): Promise<void> {
@@ -140,7 +140,7 @@ describeReal("seeded live edits of overlays and charts", () => {
       const stagingBefore = await runTool(tool, renderStagingArgs, tree);
       await workspace.configure({ source: { path }, stack });
       await workspace.commit(files);
-      await runForStack(workspace, "sync");
+      await runCliForStackJson(workspace, "sync");
 
       for (const edits of drawRounds(seed)) {
         for (const [command] of edits) {
@@ -152,7 +152,7 @@ describeReal("seeded live edits of overlays and charts", () => {
           edited,
           refused,
           files: changedFiles,
-        } = await runForStack<StackAdoption>(workspace, "adopt", "--folder", tree);
+        } = await runCliForStackJson<StackAdoption>(workspace, "adopt", "--folder", tree);
         const reasons = edits.flatMap(([, byTool]) => byTool?.[tool] ?? []);
         const scenario = JSON.stringify({ edits, edited, refused });
         expect(refused.map(({ reason }) => reason).toSorted(), `in ${scenario}`).toEqual(
@@ -168,8 +168,8 @@ describeReal("seeded live edits of overlays and charts", () => {
         await workspace.configure({ source: { path }, stack: { ...stack, mode: "observe" } });
         expect(await currentDriftPaths(workspace)).toEqual(refused.map((each) => each.path));
         await workspace.configure({ source: { path }, stack });
-        await runForStack(workspace, "sync");
-        await expectLive(workspace, edited);
+        await runCliForStackJson(workspace, "sync");
+        await expectAdoptedValuesLive(workspace, edited);
       }
       expect(await currentDriftPaths(workspace)).toEqual([]);
       expect(await runTool(tool, renderStagingArgs, tree)).toBe(stagingBefore);

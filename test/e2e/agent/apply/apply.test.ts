@@ -96,7 +96,7 @@ describeReal("Applying", () => {
     );
   });
 
-  test("a container that Git drops is removed with its foreign additions", async () => {
+  test("a container that Git drops is removed, including the fields that other managers added to it", async () => {
     const stack = await openTestStack();
     const containers = [
       { name: "web", image: "web:1.0.0" },

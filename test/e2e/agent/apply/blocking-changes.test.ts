@@ -27,7 +27,7 @@ function withVolume(source: JsonObject): JsonObject {
   return deployment("files", { pod: { volumes: [{ name: "data", ...source }] } });
 }
 
-function storage(
+function classClaimAndVolume(
   name: string,
   volumeBindingMode: string,
 ): readonly [JsonObject, JsonObject, JsonObject] {
@@ -123,26 +123,29 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const [storageClass, claim, volume] = storage(stack.namespace, "WaitForFirstConsumer");
+    const [storageClass, claim, volume] = classClaimAndVolume(
+      stack.namespace,
+      "WaitForFirstConsumer",
+    );
     await syncExactly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
   });
 
-  test.concurrent("an unused claim of a late-binding class outside Git is in sync", async ({
+  test.concurrent("an unused claim counts as in sync if its StorageClass is outside Git and uses WaitForFirstConsumer", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const [storageClass, claim] = storage(stack.namespace, "WaitForFirstConsumer");
+    const [storageClass, claim] = classClaimAndVolume(stack.namespace, "WaitForFirstConsumer");
     await admin().create(storageClass);
     await syncExactly(stack, claim);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Pending" } });
   });
 
-  test.concurrent("a claim that should bind immediately holds the next wave", async ({
+  test.concurrent("a pending claim whose StorageClass binds immediately holds the next sync wave", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const [storageClass, claim] = storage(stack.namespace, "Immediate");
+    const [storageClass, claim] = classClaimAndVolume(stack.namespace, "Immediate");
     await commitExactly(stack, storageClass, claim, CLAIM_CONSUMER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>

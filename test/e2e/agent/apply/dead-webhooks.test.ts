@@ -68,7 +68,7 @@ async function imageOf(stack: TestStack): Promise<string | undefined> {
   return textAt(live, "spec", "template", "spec", "containers", 0, "image");
 }
 
-function deadlocksOf({ objects }: StackStatus): readonly string[] {
+function deadlockMessages({ objects }: StackStatus): readonly string[] {
   return objects.flatMap(({ conditions }) =>
     conditions.filter(({ type }) => type === "Deadlock").map(({ message }) => message),
   );
@@ -99,22 +99,22 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
     const stack = await openWithDeadWebhook(onTestFinished, {});
     await commitExactly(stack, SERVICE, backend("2.0.0"), webhook(stack, {}));
     const advice = [expect.stringContaining("in Git, exempt the backend in Validating")];
-    expect(deadlocksOf(await stack.preview())).toEqual(advice);
-    expect(deadlocksOf(await stack.sync())).toEqual(advice);
+    expect(deadlockMessages(await stack.preview())).toEqual(advice);
+    expect(deadlockMessages(await stack.sync())).toEqual(advice);
     expect(await imageOf(stack)).toBe("policy:1.0.0");
 
     await syncExactly(stack, SERVICE, backend("2.0.0"));
     expect(await imageOf(stack)).toBe("policy:2.0.0");
   });
 
-  test.concurrent("a webhook that rejects the pods of its backend can be exempted", async ({
+  test.concurrent("a commit that exempts the backend's pods from the webhook ends the deadlock", async ({
     onTestFinished,
   }) => {
     const podRules = rulesFor("", "pods", "CREATE");
     const stack = await openWithDeadWebhook(onTestFinished, podRules);
     stack.start();
     await commitExactly(stack, SERVICE, backend("2.0.0"), webhook(stack, podRules));
-    await stack.until("the deadlock is reported", (status) => deadlocksOf(status).length > 0);
+    await stack.until("the deadlock is reported", (status) => deadlockMessages(status).length > 0);
 
     await commitExactly(
       stack,
@@ -123,6 +123,6 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
       webhook(stack, { ...podRules, ...BACKEND_EXEMPTION }),
     );
     await stack.until("the backend runs", ({ inSync }) => inSync);
-    expect(deadlocksOf(stack.stack.status)).toEqual([]);
+    expect(deadlockMessages(stack.stack.status)).toEqual([]);
   });
 });

@@ -20,7 +20,7 @@ const COUNT = suiteSize({ sample: 40, soak: 200 });
 const NAMES = Array.from({ length: COUNT - 1 }, (_, index) => `settings-${index}`);
 
 /** Objects that fail permanently at version 2, each in a different way. */
-const FAILING: readonly {
+const FAILING_OBJECTS: readonly {
   readonly what: string;
   readonly before: JsonObject | undefined;
   readonly after: JsonObject;
@@ -72,7 +72,7 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
     await stack.commit(
       manifestFiles(
         ...healthyObjects("1"),
-        ...FAILING.map(({ before }) => before).filter((each) => each !== undefined),
+        ...FAILING_OBJECTS.map(({ before }) => before).filter((each) => each !== undefined),
       ),
     );
     await passUntil(stack, "the stack is in sync", (status) => status.inSync);
@@ -83,15 +83,17 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
       NAMES.filter((_name, index) => index % 10 === 0),
     );
 
-    await stack.commit(manifestFiles(...healthyObjects("2"), ...FAILING.map(({ after }) => after)));
+    await stack.commit(
+      manifestFiles(...healthyObjects("2"), ...FAILING_OBJECTS.map(({ after }) => after)),
+    );
     await passUntil(stack, "each failure is reported", () =>
-      FAILING.every(({ after, expectedState }) =>
+      FAILING_OBJECTS.every(({ after, expectedState }) =>
         expectedState.test(describeFailure(stack, idIn(namespace, after))),
       ),
     );
     await runPasses(stack, 3);
-    const stored = await dataByName(namespace);
-    expect(NAMES.filter((name) => stored.get(name) !== VERSION_2)).toEqual([]);
+    const dataAfterCommit = await dataByName(namespace);
+    expect(NAMES.filter((name) => dataAfterCommit.get(name) !== VERSION_2)).toEqual([]);
 
     // A failing object is reverted to its last applied version.
     const editedNames = ["settings-7", "settings-17", "settings-37", "denied", "waiting"];
@@ -103,7 +105,7 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
       VERSION_1,
       VERSION_1,
     ]);
-    for (const { what, after, expectedState } of FAILING) {
+    for (const { what, after, expectedState } of FAILING_OBJECTS) {
       expect.soft(describeFailure(stack, idIn(namespace, after)), what).toMatch(expectedState);
     }
     expect(stack.stack.status.inSync).toBe(false);
@@ -133,9 +135,12 @@ async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
 }
 
 async function dataByName(namespace: string): Promise<ReadonlyMap<string, string>> {
-  const stored = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
+  const dataAfterCommit = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
   return new Map(
-    stored.map((each) => [textAt(each, "metadata", "name") ?? "", JSON.stringify(each["data"])]),
+    dataAfterCommit.map((each) => [
+      textAt(each, "metadata", "name") ?? "",
+      JSON.stringify(each["data"]),
+    ]),
   );
 }
 

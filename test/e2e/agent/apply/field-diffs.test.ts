@@ -63,15 +63,15 @@ function randomObjects(random: Random): JsonObject[] {
 }
 
 /** Lists every scalar with its path, without using the product's diff code. */
-function leaves(value: Json | undefined, path: string): [string, Json][] {
+function scalarsByPath(value: Json | undefined, path: string): [string, Json][] {
   if (Array.isArray(value)) {
     return value.flatMap((item, index) =>
-      leaves(item, `${path}/${item.name ? `[name=${item.name}]` : index}`),
+      scalarsByPath(item, `${path}/${item.name ? `[name=${item.name}]` : index}`),
     );
   }
   if (isJsonObject(value)) {
     return Object.entries(value).flatMap(([key, each]) =>
-      leaves(each, `${path}/${key.replaceAll("/", "~1")}`),
+      scalarsByPath(each, `${path}/${key.replaceAll("/", "~1")}`),
     );
   }
   const isBookkeeping = /^\/status|^\/metadata\/(?!labels|annotations)|~1revision$/.test(path);
@@ -87,14 +87,14 @@ function applyDiff(
   diff: ObjectDiff | undefined,
   expect: ExpectStatic,
 ): Map<string, Json> {
-  const predicted = new Map(leaves(old, ""));
+  const predicted = new Map(scalarsByPath(old, ""));
   for (const field of diff?.fields ?? []) {
     expect(field.before).not.toEqual(field.after);
-    for (const [path, value] of leaves(field.before, field.path)) {
+    for (const [path, value] of scalarsByPath(field.before, field.path)) {
       expect(predicted.get(path), path).toBe(value);
       predicted.delete(path);
     }
-    for (const [path, value] of leaves(field.after, field.path)) predicted.set(path, value);
+    for (const [path, value] of scalarsByPath(field.after, field.path)) predicted.set(path, value);
   }
   return predicted;
 }
@@ -162,7 +162,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
             isNew: !existsBeforeAndAfter && current !== undefined,
             isPruned: !existsBeforeAndAfter && old !== undefined,
             restartsPods: existsBeforeAndAfter && templateOf(old) !== templateOf(current),
-            fields: existsBeforeAndAfter && new Map(leaves(current, "")),
+            fields: existsBeforeAndAfter && new Map(scalarsByPath(current, "")),
           });
         }
       }

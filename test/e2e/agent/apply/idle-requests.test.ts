@@ -79,7 +79,7 @@ async function requestsSince(stack: TestStack, mark: number): Promise<readonly A
  * Runs passes until a pass sends no request and the state ConfigMap is current. The ConfigMap is
  * written at most once a second.
  */
-async function settle(stack: TestStack): Promise<void> {
+async function passUntilIdle(stack: TestStack): Promise<void> {
   const { agentNamespace: namespace, name } = stack;
   const stateConfigMap = {
     apiVersion: "v1",
@@ -99,7 +99,7 @@ async function settle(stack: TestStack): Promise<void> {
   });
 }
 
-async function versionsOf(targets: readonly Target[]): Promise<readonly string[]> {
+async function resourceVersionsOf(targets: readonly Target[]): Promise<readonly string[]> {
   return Promise.all(
     targets.map(async (target) => {
       const live: JsonObject = await admin().get(target);
@@ -111,12 +111,12 @@ async function versionsOf(targets: readonly Target[]): Promise<readonly string[]
 describeReal("A stack that is in sync", () => {
   test("manifests that the server normalizes cause no further requests, and a restart dry-runs only the Secret", async () => {
     const { stack, targets } = await openNormalizedStack();
-    await settle(stack);
-    const before = await versionsOf(targets);
+    await passUntilIdle(stack);
+    const before = await resourceVersionsOf(targets);
     const mark = await auditMark();
     await runPasses(stack, 20);
     expect((await requestsSince(stack, mark)).map(summarizeEntry)).toEqual([]);
-    expect(await versionsOf(targets)).toEqual(before);
+    expect(await resourceVersionsOf(targets)).toEqual(before);
 
     const restarted = await openTestStack({ reuseFrom: stack });
     const restartMark = await auditMark();
@@ -128,7 +128,7 @@ describeReal("A stack that is in sync", () => {
       ({ isDryRun, verb }) => !isDryRun && !["get", "list"].includes(verb),
     );
     expect(others.map(summarizeEntry)).toEqual([]);
-    await settle(restarted);
+    await passUntilIdle(restarted);
     const quietMark = await auditMark();
     await runPasses(restarted, 5);
     expect((await requestsSince(restarted, quietMark)).map(summarizeEntry)).toEqual([]);

@@ -174,7 +174,7 @@ describeReal("Jobs", () => {
     expect(uidOf(await admin().get(targetIn(stack.namespace, old)))).toBe(uidOf(before));
   });
 
-  test("a changed Job is rejected with advice, and recreated without leftover pods once that is allowed", async () => {
+  test("a change to a Job is rejected with advice; once recreation is allowed, the Job is recreated and its old pods are deleted", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(migrationJob("1"), DEPENDENT));
     await stack.sync();

@@ -16,7 +16,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
-/** A foreign addition to the metadata. */
+/** Labels that another field manager adds to the object. */
 const FOREIGN_LABELS = { labels: { evil: "yes" } };
 
 describeReal("Immutable objects with foreign changes", () => {

@@ -52,14 +52,18 @@ describeReal("The order of recreation", () => {
     );
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));
-    await eventually("it is deleted", async () => {
+    await eventually("the agent has sent the delete", async () => {
       return (await listAgentWrites(stack, mark, after)).includes("delete 200");
     });
     await first.kill();
     await clearDeadAgent(stack);
-    await eventually("it is gone", async () => (await admin().find(target)) === undefined, {
-      timeoutMs: 20_000,
-    });
+    await eventually(
+      "the Deployment is gone",
+      async () => (await admin().find(target)) === undefined,
+      {
+        timeoutMs: 20_000,
+      },
+    );
     expect(await listAgentWrites(stack, mark, after)).toEqual(["delete 200"]);
 
     const second = await startAgent(stack);
@@ -108,7 +112,7 @@ describeReal("The order of recreation", () => {
     });
     const downgraded = apiAfterDb("0.9.0", { app: "api", part: "front" });
     await stack.commit(manifestFiles(neverReadyDb, downgraded));
-    await passUntil(stack, "db hangs", ({ objects }) =>
+    await passUntil(stack, "a pod of db runs 2.0.0 without becoming ready", ({ objects }) =>
       objects.some(({ version }) => version.running.includes("2.0.0")),
     );
     await runPasses(stack, 3);

@@ -150,7 +150,7 @@ describeReal("Immutable fields", () => {
     },
   );
 
-  test("a cluster-scoped StorageClass is recreated in the same way", async () => {
+  test("a cluster-scoped StorageClass is deleted and recreated when an immutable field changes", async () => {
     const stack = await openTestStack();
     const after = storageClass(stack.namespace, "fast");
     await stack.commit(manifestFiles(storageClass(stack.namespace, "slow")));

@@ -65,14 +65,14 @@ async function podUids({ namespace }: TestStack): Promise<readonly string[]> {
 }
 
 /** The StatefulSet's cause and condition messages, joined. */
-function adviceOf(stack: TestStack): string {
+function statusMessages(stack: TestStack): string {
   const { cause, conditions = [] } = stack.object(`StatefulSet.apps/${stack.namespace}/db`) ?? {};
   return [cause, ...conditions].map((each) => each?.message ?? "").join("; ");
 }
 
 /** Runs the first kubectl command in the status, verbatim. */
 async function followAdvice(stack: TestStack): Promise<void> {
-  const [, command = ""] = /kubectl ([^;]+)/.exec(adviceOf(stack)) ?? [];
+  const [, command = ""] = /kubectl ([^;]+)/.exec(statusMessages(stack)) ?? [];
   const { code, stderr } = await kubectl(command.replaceAll("'", "").split(" "));
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
 }
@@ -86,7 +86,7 @@ describeReal("StatefulSets that need a manual step", () => {
     const larger = withClaims(stack, "2Gi");
     await commitExactly(stack, larger);
     expect(await stack.sync()).toMatchObject({ inSync: false });
-    expect(adviceOf(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
+    expect(statusMessages(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
 
     await followAdvice(stack);
     stack.start();
@@ -103,16 +103,19 @@ describeReal("StatefulSets that need a manual step", () => {
     const pods = await podUids(stack);
     await commitExactly(stack, withClaims(stack, "2Gi"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
-    expect(adviceOf(stack)).toContain("does not allow expansion");
+    expect(statusMessages(stack)).toContain("does not allow expansion");
 
     await followAdvice(stack);
     stack.start();
     // `refusals` lists the errors of rejected manifests and requests.
-    const { inSync } = await stack.until("it is created again", ({ refusals, objects }) => {
-      return refusals.length === 0 && objects.some(({ phase }) => phase === "Stalled");
-    });
+    const { inSync } = await stack.until(
+      "the StatefulSet is recreated and stalls",
+      ({ refusals, objects }) => {
+        return refusals.length === 0 && objects.some(({ phase }) => phase === "Stalled");
+      },
+    );
     expect(inSync).toBe(false);
-    expect(adviceOf(stack)).toContain("data-db-0, data-db-1");
+    expect(statusMessages(stack)).toContain("data-db-0, data-db-1");
     expect(await podUids(stack)).toEqual(pods);
   });
 
@@ -125,7 +128,7 @@ describeReal("StatefulSets that need a manual step", () => {
     await stack.sync();
     await commitExactly(stack, withImage("1.0.0"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
-    expect(adviceOf(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
+    expect(statusMessages(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
 
     await followAdvice(stack);
     stack.start();

@@ -55,7 +55,7 @@ describeReal("a push during a bad rollout", () => {
       (row) => [row.what, row] as const,
     ),
   )(
-    "%s: the next commit is applied, and the bad one is not written after it",
+    "%s: the next commit is applied, and the failed commit is not written again afterwards",
     async (_, { tag, isNeverReady = false, deniedData = {}, isReported }) => {
       const stack = await openTestStack();
       await denyForbiddenConfigMaps(stack.namespace);
@@ -75,10 +75,14 @@ describeReal("a push during a bad rollout", () => {
       );
       const sent = await writesSince(stack, mark);
       // The refused write may be retried until the agent has fetched the good commit.
-      const sinceGood = sent.slice(sent.findIndex((entry) => revisionOf(entry) === goodCommit));
-      const written = sent.filter(({ code }) => code < 300);
-      expect(new Set([...sinceGood, ...written].map(revisionOf))).toEqual(new Set([goodCommit]));
-      expect(written.map(({ name }) => name).toSorted()).toEqual(["api", "db", "notes"]);
+      const writesSinceGoodCommit = sent.slice(
+        sent.findIndex((entry) => revisionOf(entry) === goodCommit),
+      );
+      const successfulWrites = sent.filter(({ code }) => code < 300);
+      expect(new Set([...writesSinceGoodCommit, ...successfulWrites].map(revisionOf))).toEqual(
+        new Set([goodCommit]),
+      );
+      expect(successfulWrites.map(({ name }) => name).toSorted()).toEqual(["api", "db", "notes"]);
     },
   );
 
@@ -95,8 +99,8 @@ describeReal("a push during a bad rollout", () => {
       "the restored commit is in sync",
       (status) => status.inSync && status.revision === restoredCommit,
     );
-    const written = await writesSince(stack, mark);
-    expect(new Set(written.map(revisionOf))).toEqual(new Set([restoredCommit]));
+    const successfulWrites = await writesSince(stack, mark);
+    expect(new Set(successfulWrites.map(revisionOf))).toEqual(new Set([restoredCommit]));
     await eventually("db runs its earlier version", () => {
       const running = stack.object(idOf(stack, "db"))?.version.running;
       return running?.join() === "1.0.0";

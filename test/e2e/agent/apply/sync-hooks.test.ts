@@ -19,8 +19,8 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { HookStack } from "../../../support/stack/hook-stack.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 
-const PRE = argoHook("PreSync");
-const MIGRATE = hookJob("migrate", PRE);
+const PRE_SYNC = argoHook("PreSync");
+const MIGRATE = hookJob("migrate", PRE_SYNC);
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const NOT_IN_SYNC = { inSync: false };
@@ -28,7 +28,7 @@ const NOT_IN_SYNC = { inSync: false };
  * The writes when the hook runs again. In this file, `+` is a create, `~` an update and `-` a
  * delete.
  */
-const RERUN = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
+const RERUN_WRITES = ["-jobs/migrate", "+jobs/migrate", "~configmaps/app"];
 
 function app(version: number): JsonObject {
   return configMapManifest("app", { version: String(version) });
@@ -54,7 +54,7 @@ describeReal("hook order", () => {
   test.concurrent.for(
     sampleRows(
       [
-        ["Argo CD", PRE, argoHook("PostSync")],
+        ["Argo CD", PRE_SYNC, argoHook("PostSync")],
         ["Helm", helmHook("pre-install"), helmHook("post-install")],
       ] as const,
       ([tool]) => tool === "Argo CD",
@@ -82,7 +82,7 @@ describeReal("hook order", () => {
     const pod = {
       apiVersion: "v1",
       kind: "Pod",
-      metadata: { name: "check", annotations: PRE },
+      metadata: { name: "check", annotations: PRE_SYNC },
       spec,
     };
     await stack.commit(pod, app(1));
@@ -102,7 +102,7 @@ describeReal("hook order", () => {
 });
 
 describeReal("hook runs", () => {
-  test.concurrent("a hook runs again when it or a main object changes, and plan shows that", async (context) => {
+  test.concurrent("a hook runs again when the hook or a main object changes, and the plan shows the rerun", async (context) => {
     const stack = await HookStack.open(context);
     await stack.commit(MIGRATE, app(1));
     await stack.sync();
@@ -111,11 +111,11 @@ describeReal("hook runs", () => {
       { action: "recreate", conditions: [{ type: "Hook" }] },
       { action: "hold", blockers: [{ origin: "hook:pre" }] },
     ]);
-    expect(await stack.sync()).toEqual(RERUN);
-    await stack.commit(hookJob("migrate", PRE, { tag: "2" }), app(3));
-    expect(await stack.sync()).toEqual(RERUN);
+    expect(await stack.sync()).toEqual(RERUN_WRITES);
+    await stack.commit(hookJob("migrate", PRE_SYNC, { tag: "2" }), app(3));
+    expect(await stack.sync()).toEqual(RERUN_WRITES);
     await stack.commit(MIGRATE, app(3));
-    expect(await stack.sync()).toEqual(RERUN.slice(0, 2));
+    expect(await stack.sync()).toEqual(RERUN_WRITES.slice(0, 2));
     expect(stack.agent.stack.status.drift).toEqual([]);
   });
 
@@ -141,7 +141,10 @@ describeReal("hook runs", () => {
 
   test.concurrent("a Job with a TTL that finishes while the agent is down runs once", async (context) => {
     const stack = await HookStack.open(context);
-    await stack.commit(hookJob("migrate", PRE, { spec: { ttlSecondsAfterFinished: 0 } }), app(1));
+    await stack.commit(
+      hookJob("migrate", PRE_SYNC, { spec: { ttlSecondsAfterFinished: 0 } }),
+      app(1),
+    );
     await stack.agent.pass();
     await untilComplete(stack, MIGRATE);
     await stack.restart();
@@ -194,11 +197,11 @@ describeReal("hook failures", () => {
 });
 
 describeReal("hooks that would wait for ever", () => {
-  test.concurrent("a commit replaces a run that is past the progress deadline", async (context) => {
+  test.concurrent("a new commit replaces a hook Job that has exceeded the progress deadline", async (context) => {
     const stack = await HookStack.open(context, { config: ["gates: { progressDeadline: 2s }"] });
-    await stack.commit(hookJob("migrate", PRE, PAUSED), app(1));
+    await stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
     await stack.agent.pass();
-    await stack.commit(hookJob("renamed", PRE), app(1));
+    await stack.commit(hookJob("renamed", PRE_SYNC), app(1));
     await passUntil(stack.agent, "the stack is in sync", ({ inSync }) => inSync);
     expect(await stack.writes()).toEqual([
       "+jobs/migrate",
@@ -225,10 +228,10 @@ describeReal("hooks that would wait for ever", () => {
   );
 });
 
-describeReal("a removed stack", () => {
+describeReal("a stack whose objects were all deleted", () => {
   test.concurrent.for([
     ["runs its install hook again", false, ["+jobs/setup", "+statefulsets/db", "-jobs/setup"]],
-    ["is only restored if a claim has survived", true, ["+statefulsets/db"]],
+    ["is restored without its install hook if a claim survived", true, ["+statefulsets/db"]],
   ] as const)("%s", async ([, hasClaim, writes], context) => {
     const stack = await HookStack.open(context);
     const claim = {
@@ -252,7 +255,7 @@ describeReal("a removed stack", () => {
 });
 
 describeReal("hook permissions", () => {
-  test.concurrent("a hook's permissions exist from before the first Job until after the last", async (context) => {
+  test.concurrent("the hooks' ServiceAccount and role are created before the first Job and deleted after the last", async (context) => {
     const stack = await HookStack.open(context);
     const pod = { serviceAccountName: "runner" };
     const hooks = [
@@ -284,12 +287,17 @@ describeReal("hook permissions", () => {
 describeReal("hooks of a chart", () => {
   test("random values neither repeat a hook nor rotate its Secret", async (context) => {
     const stack = await HookStack.open(context);
-    const always = helmHook("pre-install,pre-upgrade", "before-hook-creation,hook-succeeded");
+    const onInstallAndUpgrade = helmHook(
+      "pre-install,pre-upgrade",
+      "before-hook-creation,hook-succeeded",
+    );
     const random = "{{ randAlphaNum 16 }}";
     await stack.agent.commit({
       "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
-      "templates/login.yaml": JSON.stringify(secret(random, always)),
-      "templates/migrate.yaml": JSON.stringify(hookJob("migrate", { ...always, nonce: random })),
+      "templates/login.yaml": JSON.stringify(secret(random, onInstallAndUpgrade)),
+      "templates/migrate.yaml": JSON.stringify(
+        hookJob("migrate", { ...onInstallAndUpgrade, nonce: random }),
+      ),
       "templates/app.yaml": JSON.stringify(app(1)),
     });
     await stack.sync();
@@ -312,7 +320,7 @@ describeReal("hooks that depend on the release", () => {
       helmHook("pre-upgrade", "hook-succeeded"),
     );
     const login = secret("a", helmHook("pre-install"));
-    const install = ["+secrets/login", "+jobs/setup-1", "+configmaps/app", "-jobs/setup-1"];
+    const installWrites = ["+secrets/login", "+jobs/setup-1", "+configmaps/app", "-jobs/setup-1"];
     await stack.agent.commit({
       "Chart.yaml": "apiVersion: v2\nname: shop\nversion: 1.0.0\n",
       "templates/hooks.yaml": `{{ if .Release.IsInstall }}
@@ -324,13 +332,13 @@ ${JSON.stringify(migrate)}
 {{ end }}`,
       "templates/app.yaml": JSON.stringify(app(1)),
     });
-    expect(await stack.sync()).toEqual(install);
+    expect(await stack.sync()).toEqual(installWrites);
     await stack.agent.commit({ "templates/app.yaml": JSON.stringify(app(2)) });
     expect(await stack.sync()).toEqual(["+jobs/migrate-2", "~configmaps/app", "-jobs/migrate-2"]);
     await stack.delete(login);
     await stack.delete(app(2));
     await stack.restart();
-    expect(await stack.sync()).toEqual(install);
+    expect(await stack.sync()).toEqual(installWrites);
     await stack.restart();
     expect(await stack.sync()).toEqual([]);
   });

@@ -12,7 +12,7 @@ function withEnv(variable: JsonObject, metadata: JsonObject = {}): JsonObject {
 }
 
 /** A CRD with these spec fields for each version. The last version is stored. */
-function definition(group: string, fields: Readonly<Record<string, JsonObject>>): JsonObject {
+function serverCrd(group: string, fields: Readonly<Record<string, JsonObject>>): JsonObject {
   const versions = Object.entries(fields).map(([name, properties], at, all) => ({
     name,
     served: true,
@@ -40,7 +40,7 @@ const HELD = { annotations: { "lockstep.dev/after": "ConfigMap/go@exists" } };
 
 describeReal("Problems reported against other tools", () => {
   // https://github.com/kubernetes/kubernetes/issues/46861
-  test.concurrent("a variable moves from value to valueFrom after a take-over", async ({
+  test.concurrent("an environment variable can change from value to valueFrom after a takeover from Helm", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
@@ -95,7 +95,7 @@ describeReal("Problems reported against other tools", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const group = freshGroup();
-    const crd = definition(group, {
+    const crd = serverCrd(group, {
       v1: { port: STRING_SCHEMA },
       v2: { port: STRING_SCHEMA, policy: { ...STRING_SCHEMA, default: "deny" } },
     });
@@ -113,13 +113,13 @@ describeReal("Problems reported against other tools", () => {
     const group = freshGroup();
     await syncExactly(
       stack,
-      definition(group, { v1: { port: STRING_SCHEMA } }),
+      serverCrd(group, { v1: { port: STRING_SCHEMA } }),
       server(`${group}/v1`, { port: "a" }),
     );
     const changed = server(`${group}/v1`, { port: "a", host: "b" });
     await syncExactly(
       stack,
-      definition(group, { v1: { port: STRING_SCHEMA, host: STRING_SCHEMA } }),
+      serverCrd(group, { v1: { port: STRING_SCHEMA, host: STRING_SCHEMA } }),
       changed,
     );
     expect(await findLive(stack, changed)).toMatchObject(changed);

@@ -31,7 +31,7 @@ describeReal("The test control plane", () => {
         force: true,
       },
     );
-    const reasons = await eventually("a pod waits", async () => {
+    const reasons = await eventually("a pod's container has a waiting reason", async () => {
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       const found = pods.map((pod) =>
         textAt(pod, "status", "containerStatuses", 0, "state", "waiting", "reason"),

@@ -47,10 +47,10 @@ describeReal("the generated roles", () => {
     { what: "with a ConfigMap in another namespace", hasSettings: true },
   ])("a stack $what rolls back", async ({ hasSettings }, { onTestFinished }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    const others = hasSettings
+    const configMaps = hasSettings
       ? [configMapManifest("a", {}, { namespace: await freshNamespace() })]
       : [];
-    await sync(stack, taggedDeployment("web", "1.0.0"), ...others);
+    await sync(stack, taggedDeployment("web", "1.0.0"), ...configMaps);
     await sync(stack, taggedDeployment("web", "2.0.0"));
     await sync(stack, taggedDeployment("web", "1.0.0"));
     const live = await admin().get(targetIn(stack.namespace, deployment("web")));
@@ -83,7 +83,7 @@ describeReal("the generated roles", () => {
       "Deployment/api VersionAhead wants 1.0.0 has 2.0.0",
     ]);
     await sync(second, withMetadata(taggedDeployment("api", "1.0.0"), { annotations }));
-    await passUntil(first, "it rolls back", ({ inSync }) => inSync);
+    await passUntil(first, "db is downgraded", ({ inSync }) => inSync);
   });
 
   test("a kind is removed from the ApplySet's kinds when its last object is pruned", async () => {
@@ -91,14 +91,18 @@ describeReal("the generated roles", () => {
     const namespace = await freshNamespace();
     await sync(stack, service("web"), configMapManifest("a", {}, { namespace }));
     await remove(stack, service("web"));
-    await passUntil(stack, "it is pruned", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await passUntil(
+      stack,
+      "the Service is pruned",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
     await sync(stack, configMapManifest("b", {}, { namespace }));
     const state = await admin().get(stateConfigMapOf(stack));
     expect(annotationOf(state, "applyset.kubernetes.io/contains-group-kinds")).toBe("ConfigMap");
     expect(stack.stack.status.lints).toEqual([]);
   });
 
-  test("an orphan that the stored status omits is pruned if its kind is in enforce mode", async () => {
+  test("an orphan is pruned if its kind is in enforce mode, even after the stored status is lost", async () => {
     const stack = await openTestStack({
       config: [
         "mode: observe",

@@ -114,7 +114,7 @@ describeReal("LeasePort on a real API server", () => {
     expect(await write("a", heartbeat)).toEqual({ a: heartbeat });
   });
 
-  test("hold reports that the Lease was lost or deleted since the last renewal", async () => {
+  test("hold() reports that the Lease was lost or deleted since the last renewal", async () => {
     const namespace = await freshNamespace();
     const { lease } = await connectTestCluster({ namespace, holder: "first" });
     const target = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace, name: "shop" };

@@ -31,7 +31,7 @@ describeReal("ClusterPort across API server restarts", () => {
     await plane.stop();
   });
 
-  test("an outage is reported with the address, and afterwards a watch relists past a compaction and misses no deletion", async () => {
+  test("an outage is reported with the server's address; afterwards a watch relists after an etcd compaction and sees every deletion", async () => {
     const cluster = connect(plane.address.kubeconfig);
     await admin.create(configMap("default", "kept"));
     await admin.create(configMap("default", "deleted"));

@@ -170,7 +170,7 @@ describeReal("Unmanaged paths", () => {
     await stack.commit(manifestFiles(web()));
     const target = targetIn(namespace, web());
     const status = await passUntilInSync(stack);
-    expect(status.lints.map(({ where: namespaceFlag }) => namespaceFlag)).toEqual([
+    expect(status.lints.map(({ where }) => where)).toEqual([
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
     await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);

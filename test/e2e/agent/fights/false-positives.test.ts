@@ -26,9 +26,9 @@ const CONFIG = [
   "fights: { budget: 2 }",
 ];
 /** The number of foreign writes: twice the revert budget. */
-const WRITES = 4;
+const FOREIGN_WRITE_COUNT = 4;
 
-const REWRITES: readonly {
+const WEBHOOK_REWRITES: readonly {
   readonly what: string;
   readonly data: JsonObject;
   /** The data after the webhook has changed it. */
@@ -53,7 +53,7 @@ const REWRITES: readonly {
 async function writeAllowedAnnotations(fixture: FightFixture, manifest: JsonObject): Promise<void> {
   const { namespace } = fixture.stack;
   const id = idIn(namespace, manifest);
-  for (let round = 0; round < WRITES; round += 1) {
+  for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
     const patch = { metadata: { annotations: { tuned: String(round) } } };
     const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, manifest), {
       as: TUNER,
@@ -66,8 +66,8 @@ async function writeAllowedAnnotations(fixture: FightFixture, manifest: JsonObje
   await passUntil(fixture.stack, "the stack is in sync", ({ inSync }) => inSync);
 }
 
-describeReal("Not a fight", () => {
-  test.each(sampleRows(REWRITES, ({ data }) => "mode" in data))(
+describeReal("Repeated changes that are not a fight", () => {
+  test.each(sampleRows(WEBHOOK_REWRITES, ({ data }) => "mode" in data))(
     "a webhook that $what causes no fight or loop",
     async ({ data, stored }) => {
       const namespace = await freshNamespace();
@@ -84,7 +84,7 @@ describeReal("Not a fight", () => {
     },
   );
 
-  test.each(sampleRows(REWRITES, ({ data }) => "interval" in data))(
+  test.each(sampleRows(WEBHOOK_REWRITES, ({ data }) => "interval" in data))(
     "a webhook that is installed after the first apply and $what causes no fight or loop",
     async ({ data, stored }) => {
       const manifest = configMapManifest("web", data);
@@ -116,7 +116,7 @@ describeReal("Not a fight", () => {
     const manifest = configMapManifest("web", { mode: "fast" });
     const fixture = await openFightFixture([manifest], { config: CONFIG });
     const target = targetIn(fixture.stack.namespace, manifest);
-    for (let round = 0; round < WRITES; round += 1) {
+    for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
       const change = { as: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
       const { writes, status } = await changeAndReconcile(fixture, target, change);
       expect([writes, status.fights]).toEqual([[], []]);
@@ -128,7 +128,7 @@ describeReal("Not a fight", () => {
     const fixture = await openFightFixture([web], { config: CONFIG });
     const { namespace } = fixture.stack;
     const target = targetIn(namespace, web);
-    for (let round = 0; round < WRITES; round += 1) {
+    for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
       const conditions = [{ type: "Busy", status: "True", reason: `round-${round}` }];
       const { status, writes } = await changeAndReconcile(fixture, target, {
         as: "churner",

@@ -53,7 +53,7 @@ async function exhaustBudget(sky: SkyFixture): Promise<void> {
   }
 }
 
-/** Changes the contested field, and checks that it is reverted after this many minutes. */
+/** Changes a field whose revert budget is used up, and checks that the revert comes after `minutes`. */
 async function expectDelayedRevert(
   sky: SkyFixture,
   { colour, minutes }: { readonly colour: string; readonly minutes: number },
@@ -66,7 +66,7 @@ async function expectDelayedRevert(
   const dueMs = Date.parse(rateLimited.status.drift[0]?.nextRevertAt ?? "");
   expect(Math.ceil((dueMs - clock.now()) / MINUTE_MS)).toBe(minutes);
   expect(contestedMessage(rateLimited.status, id)).toMatch(/^painter changed data\.sky \d times/);
-  expect(await skyOf(sky)).toBe(colour);
+  expect(await liveSkyColour(sky)).toBe(colour);
 
   clock.move(dueMs - clock.now() - 5_000);
   const early = await reconcile(sky, sky.target);
@@ -74,14 +74,14 @@ async function expectDelayedRevert(
   clock.move(5_000);
   const due = await reconcile(sky, sky.target);
   expect(due.writes).toEqual(ONE_WRITE);
-  expect(await skyOf(sky)).toBe("blue");
+  expect(await liveSkyColour(sky)).toBe("blue");
   const after = await reconcile(sky, sky.target);
   expect([after.writes, after.status.inSync]).toEqual([[], true]);
   expect(contestedMessage(after.status, id)).toBeDefined();
   expect(after.status.drift[0]).toMatchObject({ action: "contested" });
 }
 
-async function skyOf({ target }: SkyFixture): Promise<string | undefined> {
+async function liveSkyColour({ target }: SkyFixture): Promise<string | undefined> {
   return textAt(await admin().get(target), "data", "sky");
 }
 

@@ -59,45 +59,49 @@ async function restart(fixture: FightFixture): Promise<FightFixture> {
 
 describeReal("Fights and restarts", () => {
   test("a restart during a fight writes nothing, and keeps the count, managers, rate limit and Event series", async () => {
-    const before = await openFightFixture([COLOURS, UNTOUCHED]);
-    const target = targetIn(before.stack.namespace, COLOURS);
-    const id = idIn(before.stack.namespace, COLOURS);
+    const firstAgent = await openFightFixture([COLOURS, UNTOUCHED]);
+    const target = targetIn(firstAgent.stack.namespace, COLOURS);
+    const id = idIn(firstAgent.stack.namespace, COLOURS);
     for (let round = 1; round <= 6; round += 1) {
-      await changeColour(before, target, `grey-${round}`);
+      await changeColour(firstAgent, target, `grey-${round}`);
     }
-    await untilPersisted(before);
+    await untilPersisted(firstAgent);
 
     const mark = await auditMark();
-    const after = await restart(before);
+    const restartedAgent = await restart(firstAgent);
     await passUntil(
-      after.stack,
+      restartedAgent.stack,
       "the first pass has finished",
       ({ objects }) => objects.length === 2,
     );
-    await runPasses(after.stack, 5);
-    expect(await objectWrites(after.stack, mark)).toEqual([]);
+    await runPasses(restartedAgent.stack, 5);
+    expect(await objectWrites(restartedAgent.stack, mark)).toEqual([]);
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
-    expect(formatFights(after.stack.stack.status.fights)).toEqual([
+    expect(formatFights(restartedAgent.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);
-    expect(contestedMessage(after.stack.stack.status, id)).toMatch(
+    expect(contestedMessage(restartedAgent.stack.stack.status, id)).toMatch(
       /^painter changed data\.sky 5 times/,
     );
 
-    after.clock.move(MINUTE_MS);
-    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
-    expect((await changeColour(after, target, "grey-7")).writes).toEqual([]);
-    after.clock.move(MINUTE_MS);
-    expect((await reconcile(after, target)).writes).toEqual([]);
-    after.clock.move(MINUTE_MS);
-    expect((await reconcile(after, target)).writes).toEqual(["patch configmaps/colours 200"]);
-    expect(formatFights(after.stack.stack.status.fights)).toEqual([
+    restartedAgent.clock.move(MINUTE_MS);
+    expect((await reconcile(restartedAgent, target)).writes).toEqual([
+      "patch configmaps/colours 200",
+    ]);
+    expect((await changeColour(restartedAgent, target, "grey-7")).writes).toEqual([]);
+    restartedAgent.clock.move(MINUTE_MS);
+    expect((await reconcile(restartedAgent, target)).writes).toEqual([]);
+    restartedAgent.clock.move(MINUTE_MS);
+    expect((await reconcile(restartedAgent, target)).writes).toEqual([
+      "patch configmaps/colours 200",
+    ]);
+    expect(formatFights(restartedAgent.stack.stack.status.fights)).toEqual([
       "/data/sky by painter: 7, contested",
     ]);
     const events = await admin().list({
       apiVersion: "v1",
       kind: "Event",
-      namespace: after.stack.namespace,
+      namespace: restartedAgent.stack.namespace,
     });
     expect(events.filter((each) => textAt(each, "reason") === "Contested")).toMatchObject([
       { count: 3, message: "painter changed data.sky 7 times: further reverts are rate-limited" },

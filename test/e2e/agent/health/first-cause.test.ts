@@ -8,7 +8,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
-/** Why the new revision cannot run, and the expected reason and message. */
+/** Each row gives a fault that keeps the new pods from running, and the expected reason and message. */
 const ROWS: readonly {
   readonly what: string;
   readonly kind: string;
@@ -58,7 +58,7 @@ describeReal("the first cause of a stall", () => {
       const stack = await openStackWithOldPod(kind);
       const { namespace } = stack;
       await stack.commit(manifestFiles(workload(kind, { tag, pod })));
-      await passUntil(stack, "it stalls", () => phaseOf(stack, kind) === "Stalled");
+      await passUntil(stack, "the workload stalls", () => phaseOf(stack, kind) === "Stalled");
       const cause = stack.object(idOf(stack, kind))?.cause;
       expect(cause?.reason).toBe(reason);
       expect(cause?.message).toMatch(message);
@@ -80,12 +80,12 @@ describeReal("the first cause of a stall", () => {
       metadata: { name: quota.name, namespace },
       spec: { hard: { pods: "1" } },
     });
-    await eventually("the quota counts", async () => {
+    await eventually("the quota has counted the existing pod", async () => {
       const liveQuota = await admin().get(quota);
       return JSON.stringify(liveQuota["status"] ?? {}).includes('"used":{"pods":"1"}');
     });
     await stack.commit(manifestFiles(workload("Deployment", { tag: "2.0.0", pod: {} })));
-    await passUntil(stack, "it stalls", () => phaseOf(stack, "Deployment") === "Stalled");
+    await passUntil(stack, "the workload stalls", () => phaseOf(stack, "Deployment") === "Stalled");
     const cause = stack.object(idOf(stack, "Deployment"))?.cause;
     expect(cause?.reason).toBe("FailedCreate");
     expect(cause?.message).toMatch(/^pods "db-[^"]*" is forbidden: exceeded quota: one-pod/);
@@ -93,7 +93,7 @@ describeReal("the first cause of a stall", () => {
 
     // The rollout continues once the quota is deleted.
     await admin().delete(quota);
-    await passUntil(stack, "it runs", (status) => status.inSync);
+    await passUntil(stack, "the workload is ready", (status) => status.inSync);
   });
 });
 
@@ -105,7 +105,7 @@ async function openStackWithOldPod(kind: string): Promise<TestStack> {
   const stack = await openTestStack({ config: ["gates: { progressDeadline: 3s }"] });
   const { namespace } = stack;
   await stack.commit(manifestFiles(workload(kind, { tag: "1.0.0", pod: {} })));
-  await passUntil(stack, "it runs", (status) => status.inSync);
+  await passUntil(stack, "the workload is ready", (status) => status.inSync);
   const [oldPod] = await podsOf(namespace, "db");
   const name = oldPod === undefined ? "" : nameOf(oldPod);
   const waiting = { reason: "CrashLoopBackOff", message: "the old one" };

@@ -213,7 +213,7 @@ describeReal("the status that operators write", () => {
     );
     await passUntil(
       stack,
-      "only the version gates hold",
+      "only the dependents with a version gate are held",
       ({ writes }) =>
         writes === 3 &&
         heldDependents.every((each) =>

@@ -116,7 +116,7 @@ async function untilStalled(
   object: JsonObject,
   clock: ReturnType<typeof stoppedClock>,
 ): Promise<ObjectStatus> {
-  return eventually("it stalls", async () => {
+  return eventually("the object stalls", async () => {
     await stack.pass();
     const status = stack.object(idIn(stack.namespace, object));
     if (status?.phase !== "Stalled") clock.advance(1_000);
@@ -205,7 +205,7 @@ describeReal("a custom resource that runs pods", () => {
     expect(await dependentStep(stack)).toBe("two");
   });
 
-  test("an APIcast waits during a transient error and for a pending pod, and stalls on a lasting error", async () => {
+  test("(APIcast) keeps rolling out during a transient error or while a pod is pending, and stalls on a lasting error", async () => {
     await installCrd(APICAST, ANY_OBJECT_SCHEMA);
     const clock = stoppedClock();
     const stack = await openTestStack({ clock });

@@ -40,7 +40,7 @@ describeReal("health rules of the config", () => {
     await stack.pass();
     // A reported failure stalls the object only after ten seconds.
     clock.move(10_000);
-    await passUntil(stack, "it is stalled", () => stack.object(id)?.phase === "Stalled");
+    await passUntil(stack, "the database is stalled", () => stack.object(id)?.phase === "Stalled");
     expect(stack.object(id)?.cause).toEqual({
       pod: "",
       reason: "Failed",
@@ -112,7 +112,7 @@ describeReal("health rules of the config", () => {
     const target = targetIn(stack.namespace, app("1.5.0"));
     expect(textAt(await admin().get(target), "data", "version")).toBe("1.4.0");
     await writeStatus(database, { phase: "Ready", image: "1.5.0" });
-    await eventually("the app follows", async () => {
+    await eventually("the app is updated to 1.5.0", async () => {
       await stack.pass();
       return textAt(await admin().get(target), "data", "version") === "1.5.0";
     });

@@ -154,19 +154,19 @@ describeReal("Health of objects with real controllers", () => {
     const done = fixture.job("done", {});
     const suspended = fixture.job("suspended", { suspend: true });
     const timedOut = fixture.job("late", { activeDeadlineSeconds: 1 }, unschedulable);
-    const waiting = fixture.job("waiting", {}, unschedulable);
+    const unscheduledJob = fixture.job("waiting", {}, unschedulable);
     const cron = fixture.object("batch/v1", "CronJob", {
       schedule: "0 0 1 1 *",
       jobTemplate: { spec: { template: { spec: JOB_POD_SPEC } } },
     });
-    await fixture.create(done, suspended, timedOut, waiting, cron);
+    await fixture.create(done, suspended, timedOut, unscheduledJob, cron);
     await fixture.untilVerdict(done, "ok");
     await fixture.untilVerdict(suspended, "NotReady: it is suspended (spec.suspend)");
     await fixture.untilVerdict(
       timedOut,
       "failed: Failed is True: DeadlineExceeded: Job was active longer than specified deadline",
     );
-    await fixture.untilVerdict(waiting, "NotReady: it has not completed");
+    await fixture.untilVerdict(unscheduledJob, "NotReady: it has not completed");
     expect(await fixture.verdictOf(cron)).toBe("ok");
   });
 

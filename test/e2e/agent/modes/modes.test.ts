@@ -96,7 +96,9 @@ describeReal("Modes", () => {
     await eventually("the first pass has finished", () => agent.output().includes("in sync"));
     const mark = await auditMark();
     await edit(stack, SKY, "s/blue/red/");
-    await eventually("it has seen the edit", () => agent.output().includes("left unchanged"));
+    await eventually("the agent has seen the edit", () =>
+      agent.output().includes("left unchanged"),
+    );
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     await agent.configure(["modes: [{ kind: ConfigMap, mode: enforce }]", "mode: observe"]);
     await eventually("the edit is reverted", async () => (await colourOf(stack, SKY)) === "blue");

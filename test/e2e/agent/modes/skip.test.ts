@@ -42,7 +42,7 @@ describeReal("Skip", () => {
     await runPasses(restarted, 3);
     await readReportBranch(restarted);
 
-    // Later passes send no requests for it.
+    // Later passes send no requests for the skipped object.
     const quietMark = await auditMark();
     await runPasses(restarted, 5);
     const requests = await auditSince(quietMark, { user: restarted.user.name });
@@ -101,10 +101,10 @@ describeReal("Skip", () => {
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
     await skipAndEditColour(stack);
-    await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
+    await stack.until("the object is skipped", () => skyStatus(stack)?.phase === "Skipped");
     await label(skyTarget(stack), `${SKIP_LABEL}-`);
     const colour = await eventually(
-      "it is reverted",
+      "the edit is reverted",
       async () => (await colourOf(stack)) === "blue" && "blue",
     );
     expect(colour).toBe("blue");
@@ -118,10 +118,10 @@ describeReal("Skip", () => {
     const until = inSeconds(600);
     await annotate(skyTarget(stack), `${SKIP_UNTIL_ANNOTATION}=${until}`);
     await skipAndEditColour(stack);
-    await stack.until("it is skipped", () => skyStatus(stack)?.phase === "Skipped");
+    await stack.until("the object is skipped", () => skyStatus(stack)?.phase === "Skipped");
     expect(await colourOf(stack)).toBe("red");
     await resumeShortlyBefore(stack, clock, until);
-    await eventually("it is reverted", async () => (await colourOf(stack)) === "blue");
+    await eventually("the edit is reverted", async () => (await colourOf(stack)) === "blue");
     expect(clock.now()).toBeGreaterThanOrEqual(Date.parse(until));
     const live = await admin().get(skyTarget(stack));
     expect(labelOf(live, SKIP_LABEL)).toBe("true");

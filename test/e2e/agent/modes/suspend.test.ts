@@ -23,7 +23,7 @@ async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
 }
 
 describeReal("A suspended stack", () => {
-  test("after a hot-fix is reverted, the stack is not in sync while the hot-fix's pods still run", async () => {
+  test("when resuming reverts a manual edit, the stack is not in sync until the edited pods are replaced", async () => {
     const stack = await openTestStack();
     const web = targetIn(stack.namespace, deployment("web"));
     await stack.commit(manifestFiles(deployment("web")));
@@ -34,12 +34,12 @@ describeReal("A suspended stack", () => {
     });
     await passUntil(
       stack,
-      "the hot-fix has rolled out",
+      "the manual edit has rolled out",
       ({ drift, objects }) => drift.length > 0 && objects[0]?.phase === "Ready",
     );
     // `undefined` resumes the stack.
     await suspendStack(stack.stack, undefined);
-    const status = await passUntil(stack, "it is reverted", ({ drift }) =>
+    const status = await passUntil(stack, "the manual edit is reverted", ({ drift }) =>
       drift.some(({ action }) => action === "reverted"),
     );
     expect(status).toMatchObject({ inSync: false, objects: [{ phase: "ApplyingChanges" }] });

@@ -31,7 +31,7 @@ function bucket(spec: JsonObject = { public: false }): JsonObject {
 describeReal("What operators add", () => {
   beforeAll(async () => serveKind("Bucket", GROUP));
 
-  test.concurrent("a controller's additions survive reverts, commits and restarts, but not strict ownership", async ({
+  test.concurrent("a controller's additions survive reverts, commits and restarts, but are removed under ownership.strict", async ({
     onTestFinished: registerCleanup,
   }) => {
     const object = await OperatedObject.open({ registerCleanup }, bucket());
@@ -86,7 +86,7 @@ describeReal("What operators add", () => {
     expect(objectAt(await object.live(), "spec")).toEqual({ public: false, region: "north" });
   });
 
-  test.concurrent("a spec that holds only a list that the controller took over survives a commit", async ({
+  test.concurrent("a list that the controller took over survives a commit, even if it is the only field of the spec", async ({
     onTestFinished: registerCleanup,
   }) => {
     const manifest = bucket({ rules: [{ days: 1 }] });
@@ -229,7 +229,7 @@ describeReal("What operators add", () => {
     expect(textAt(await object.live(), "spec", "selector", "app")).toBe("web");
   });
 
-  test.concurrent("the ownership.allow entries that a fight suggests end the fight", async ({
+  test.concurrent("a fight ends when the ownership.allow entries suggested in the status are configured", async ({
     onTestFinished: registerCleanup,
   }) => {
     const manifest = configMapManifest("sky", { colour: "blue" });

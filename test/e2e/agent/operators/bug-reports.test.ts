@@ -79,7 +79,7 @@ const REPORTS = [
 
 describeReal("Harmful reverts from public bug reports", () => {
   test.concurrent.for(sampleRows(REPORTS, ({ manifest }) => manifest.kind !== "Secret"))(
-    "what $manager wrote survives a pass and a commit",
+    "the fields that $manager wrote survive a pass and a commit",
     async (report, { onTestFinished: registerCleanup }) => {
       const { manifest, manager, written, laterChange } = report;
       if (manifest.kind === "Installation") await serveKind(manifest.kind, "reports.example");

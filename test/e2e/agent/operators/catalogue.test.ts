@@ -81,7 +81,7 @@ const VERSION_RULES = [
  * Waits until, of `objects`, exactly `expected` exist, and checks that further passes create no
  * more.
  */
-async function expectLive(
+async function expectExactlyLive(
   stack: TestStack,
   objects: readonly JsonObject[],
   expected = objects,
@@ -99,7 +99,9 @@ async function expectLive(
 }
 
 describeReal("Operators' references and versions", () => {
-  test.concurrent("a resource waits for the one that it refers to", async ({ onTestFinished }) => {
+  test.concurrent("a resource is held until the resource that it references is ready", async ({
+    onTestFinished,
+  }) => {
     const kinds = REFERENCES.flatMap(([kind, , target]) => [kind, target]);
     await Promise.all(
       kinds
@@ -129,7 +131,7 @@ describeReal("Operators' references and versions", () => {
     const dependentsOfStatuslessTargets = rows
       .filter(({ status }) => status === "")
       .map(({ dependent }) => dependent);
-    await expectLive(
+    await expectExactlyLive(
       stack,
       [...targets, ...dependents],
       [...targets, ...dependentsOfStatuslessTargets],
@@ -138,7 +140,7 @@ describeReal("Operators' references and versions", () => {
     for (const { target, status } of rows) {
       if (status !== "") await writeStatus(stack, target, `| ${status}`);
     }
-    await expectLive(stack, dependents);
+    await expectExactlyLive(stack, dependents);
   });
 
   test.concurrent("a version gate opens when the declared version runs", async ({
@@ -178,7 +180,7 @@ describeReal("Operators' references and versions", () => {
       }
     }
     await commitExactly(stack, ...targets, ...dependents);
-    await expectLive(stack, targets);
+    await expectExactlyLive(stack, targets);
     await reportRunningVersion("16.1.0");
     await eventually("every gate names the old version", async () => {
       await stack.pass();
@@ -190,6 +192,6 @@ describeReal("Operators' references and versions", () => {
     });
     expect(await findLive(stack, dependents)).toEqual([]);
     await reportRunningVersion("17.2.0");
-    await expectLive(stack, dependents);
+    await expectExactlyLive(stack, dependents);
   });
 });

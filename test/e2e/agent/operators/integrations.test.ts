@@ -43,7 +43,7 @@ describeReal("Integrations", () => {
     expect(await object.explainOwners("/spec/size")).toMatch(/^released: PoolScaler/);
   });
 
-  test.concurrent("MariaDB's failover survives an unrelated commit", async ({
+  test.concurrent("the primary that MariaDB's operator chose in a failover survives an unrelated commit", async ({
     onTestFinished: registerCleanup,
   }) => {
     await serveKind("MariaDB", "k8s.mariadb.com");

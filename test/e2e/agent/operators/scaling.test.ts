@@ -138,7 +138,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     expect(await object.live()).toMatchObject(scaled);
   });
 
-  test.concurrent("an ignore rule reaches into an atomic list of named items", async ({
+  test.concurrent("an ignore rule can select a field inside an atomic list of named items", async ({
     onTestFinished: registerCleanup,
   }) => {
     const config = ['ignore: [{ path: "/spec/nodeSets/*/count" }]'];
@@ -151,7 +151,7 @@ describeReal("Operators that scale and rewrite custom resources", () => {
     expect(await nodeSetsOf(object)).toEqual([{ ...HOT, count: 5 }, MASTERS]);
   });
 
-  test.concurrent("a whole-object update is not drift, and hides no later change", async ({
+  test.concurrent("an operator's update of the whole object is not drift, and a later real change is still reverted", async ({
     onTestFinished: registerCleanup,
   }) => {
     const hot = { ...HOT, podTemplate: podWith({ cpu: 0.5, memory: "2048Mi" }) };

@@ -23,10 +23,10 @@ describeReal("Changes while a gate is closed", () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana, apm } = fixture;
     const mark = await auditMark();
-    const first = await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
+    const firstCommit = await stack.commit(elasticFiles(NEW, { kibanaCount: 3 }));
     await fixture.untilApplied("Elasticsearch");
     await runPasses(stack, 3);
-    const second = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
+    const secondCommit = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
     await rollOut(es);
     await untilSeen(stack, es);
     await runPasses(stack, 3);
@@ -34,37 +34,37 @@ describeReal("Changes while a gate is closed", () => {
 
     const written = await writesSince(stack, mark);
     expect(written.map(briefWrite)).toEqual([
-      `elasticsearches/logs at ${first} version ${NEW}`,
-      `elasticsearches/logs at ${second} version ${NEWER}`,
-      `kibanas/ui at ${second} version ${NEWER}`,
-      `apmservers/traces at ${second} version ${NEWER}`,
+      `elasticsearches/logs at ${firstCommit} version ${NEW}`,
+      `elasticsearches/logs at ${secondCommit} version ${NEWER}`,
+      `kibanas/ui at ${secondCommit} version ${NEWER}`,
+      `apmservers/traces at ${secondCommit} version ${NEWER}`,
     ]);
     expect(numberAt(await admin().get(kibana), "spec", "count")).toBe(5);
   });
 
   test("a commit during a pass ends the pass after the write in flight", async () => {
     const names = ["a0", "a1", "a2", "a3", "a4", "a5"];
-    let second = "";
+    let secondCommit = "";
     const stack = await openTestStack({
       wrapCluster: (cluster) =>
         interpose(cluster, {
           async afterApply({ ref }) {
-            if (ref.id.name !== "a2" || second !== "") return;
-            second = await stack.commit(configMapsInOrder(names, "second"));
+            if (ref.id.name !== "a2" || secondCommit !== "") return;
+            secondCommit = await stack.commit(configMapsInOrder(names, "second"));
             await eventually(
               "the agent has fetched the second commit",
-              () => stack.stack.source.tip === second,
+              () => stack.stack.source.tip === secondCommit,
             );
           },
         }),
     });
     const mark = await auditMark();
-    const first = await stack.commit(configMapsInOrder(names, "first"));
+    const firstCommit = await stack.commit(configMapsInOrder(names, "first"));
     stack.start();
-    await stack.until("in sync", (status) => status.inSync && status.revision === second);
+    await stack.until("in sync", (status) => status.inSync && status.revision === secondCommit);
     const written = await writesSince(stack, mark);
     // Each write as the object's name and the number of its commit.
-    const order = written.map((each) => `${each.name} ${revisionOf(each) === first ? 1 : 2}`);
+    const order = written.map((each) => `${each.name} ${revisionOf(each) === firstCommit ? 1 : 2}`);
     expect(order.slice(0, 3)).toEqual(["a0 1", "a1 1", "a2 1"]);
     expect(order.slice(3)).toEqual(["a0 2", "a1 2", "a2 2", "a3 2", "a4 2", "a5 2"]);
   });
@@ -77,7 +77,7 @@ describeReal("Changes while a gate is closed", () => {
     await fixture.untilApplied("Elasticsearch");
     await rollOut(es);
     await admin().delete(es);
-    const recreated = await eventually("it is recreated", async () => {
+    const recreated = await eventually("Elasticsearch is recreated", async () => {
       await stack.pass();
       return admin().find(es);
     });

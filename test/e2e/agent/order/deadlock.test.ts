@@ -47,7 +47,7 @@ describeReal("A deadlock caused by running versions", () => {
     const since = deadlockSince(stack, kibana);
     await runPasses(stack, 3);
     expect(deadlockSince(stack, kibana)).toBe(since);
-    // The sync returns instead of waiting for the deadlock.
+    // `sync` returns "not in sync" instead of waiting for the deadlock to end.
     expect((await stack.sync()).inSync).toBe(false);
     expect(await writesSince(stack, mark)).toEqual([]);
 
@@ -80,7 +80,7 @@ describeReal("A deadlock caused by running versions", () => {
     expect(stack.object(id)?.blockers).toHaveLength(1);
     expect(deadlocks(stack.stack.status)).toEqual(new Map());
     await rollOut(kibana);
-    await passUntil(stack, "it is reported", (status) => deadlocks(status).size === 3);
+    await passUntil(stack, "the deadlock is reported", (status) => deadlocks(status).size === 3);
   });
 });
 

@@ -19,7 +19,7 @@ const CLAIM = {
   spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "1Gi" } } },
 };
 
-function tier(name: string, version: string, after?: string, tag = version): string {
+function deploymentYaml(name: string, version: string, after?: string, tag = version): string {
   const annotations = { "lockstep.dev/version": version };
   const template = {
     metadata: { labels: { app: name }, annotations },
@@ -33,9 +33,9 @@ function tier(name: string, version: string, after?: string, tag = version): str
 
 function files(version: string, apiTag = version): Record<string, string> {
   return {
-    "db.yaml": tier("db", version),
-    "api.yaml": tier("api", version, "db", apiTag),
-    "web.yaml": tier("web", version, "api"),
+    "db.yaml": deploymentYaml("db", version),
+    "api.yaml": deploymentYaml("api", version, "db", apiTag),
+    "web.yaml": deploymentYaml("web", version, "api"),
   };
 }
 
@@ -46,7 +46,7 @@ function imageOf(body: JsonObject | undefined): string | undefined {
 describeReal("onFailure on Gitea", () => {
   const fixture = useGitea();
 
-  test("a bad upgrade is rolled back in order and gets one pull request, with a kill after each step", async () => {
+  test("a failed upgrade is rolled back in order and gets one revert pull request, although the agent is killed after each step", async () => {
     const shop = await openGiteaStack(fixture(), {
       name: "shop",
       configLines: [
@@ -55,12 +55,12 @@ describeReal("onFailure on Gitea", () => {
       ],
     });
     const { stack, ownerClient, repository } = shop;
-    const own = { namespace: stack.agentNamespace, name: "lockstep-shop" };
+    const stateObjectName = { namespace: stack.agentNamespace, name: "lockstep-shop" };
     async function readState(key: string): Promise<string> {
-      const state = await admin().find({ apiVersion: "v1", kind: "ConfigMap", ...own });
+      const state = await admin().find({ apiVersion: "v1", kind: "ConfigMap", ...stateObjectName });
       return textAt(state, "data", key) ?? "";
     }
-    async function readStored() {
+    async function readStoredStatus() {
       return readStatus(await readState("status.json"));
     }
     async function readOutcomes() {
@@ -78,10 +78,10 @@ describeReal("onFailure on Gitea", () => {
         );
       });
       await agent.kill();
-      const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...own };
+      const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", ...stateObjectName };
       await admin().patch(lease, { merge: { spec: { holderIdentity: "" } } });
     }
-    const good = await shop.commit(files("1.0.0"));
+    const goodCommit = await shop.commit(files("1.0.0"));
     await runUntil("the first rollout ends", async () =>
       (await readOutcomes()).includes("commit succeeded"),
     );
@@ -96,7 +96,7 @@ describeReal("onFailure on Gitea", () => {
     function hasWritten(count: number) {
       return async () => (await readImages()).length >= count;
     }
-    const bad = await shop.commit({
+    const badCommit = await shop.commit({
       ...files("2.0.0", "broken-2.0.0"),
       "claim.yaml": stringify(CLAIM),
     });
@@ -107,7 +107,7 @@ describeReal("onFailure on Gitea", () => {
     await runUntil("api is rolled back", hasWritten(3));
     await runUntil("db is rolled back", hasWritten(4));
     await runUntil("the rollback ends, and the pull request is open", async () => {
-      const status = await readStored();
+      const status = await readStoredStatus();
       return (
         (await readOutcomes())[0] === "rollback succeeded" &&
         status?.revertPullRequest !== undefined
@@ -116,7 +116,10 @@ describeReal("onFailure on Gitea", () => {
 
     const images = ["db:2.0.0", "api:broken-2.0.0", "api:1.0.0", "db:1.0.0"];
     expect(await readImages()).toEqual(images);
-    expect(await readStored()).toMatchObject({ inSync: false, rollback: { from: bad, to: good } });
+    expect(await readStoredStatus()).toMatchObject({
+      inSync: false,
+      rollback: { from: badCommit, to: goodCommit },
+    });
     expect(await readOutcomes()).toEqual([
       "rollback succeeded",
       "commit failed",
@@ -133,7 +136,7 @@ describeReal("onFailure on Gitea", () => {
     await ownerClient.merge(repository, 1);
     const merged = await ownerClient.tipOf(repository, "main");
     await runUntil("the stack is in sync", async () => {
-      const status = await readStored();
+      const status = await readStoredStatus();
       return status?.inSync === true && status.revision === merged && !(await readState("failure"));
     });
     expect(await readImages()).toEqual(images);

@@ -88,7 +88,7 @@ describeReal("gates of a reference", () => {
         `${elasticId("Elasticsearch", stack.namespace, "logs")} (lockstep) is allowed by unknownVersion: status reports no version`,
       );
     });
-    // ApmServer's association does not allow it.
+    // ApmServer's association has no `unknownVersion: allow`, so ApmServer stays held.
     expect(blockersOf(stack, elasticId("ApmServer", stack.namespace, "traces"))).toContain(
       `Elasticsearch/logs VersionUnknown wants ${OLD} has status reports no version`,
     );
@@ -160,7 +160,7 @@ describeReal("gates of a reference", () => {
     ]);
 
     await admin().create(elasticsearch(stack.namespace, "logs", NEW));
-    await stack.until("it is seen without status", () =>
+    await stack.until("the target is seen, without a status", () =>
       blockersOf(stack, kibanaId).some((line) => line.includes("VersionUnknown")),
     );
     expect(await writesSince(stack, mark)).toEqual([]);

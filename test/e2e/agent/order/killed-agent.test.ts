@@ -46,7 +46,8 @@ describeReal("an agent that is killed", () => {
       namespace: stack.agentNamespace,
       name: `lockstep-${stack.name}`,
     };
-    // `receipts` holds digests of the applied objects. Without them, the agent needs dry runs.
+    // Deletes the receipts (digests of the applied objects), so that the next agent must send a dry run for
+    // each object. The test waits for those dry runs.
     await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
     const restartMark = await auditMark();
     const third = await startAgent(stack);

@@ -27,8 +27,14 @@ describeReal("references with mutually exclusive fields", () => {
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
     const mark = await auditMark();
-    const broken = { ...kibana, count: 3, elasticsearchRef: { name: "logs", secretName: "x" } };
-    await stack.commit(manifestFiles(es, elasticObject("Kibana", { name: "ui" }, broken)));
+    const invalidKibanaSpec = {
+      ...kibana,
+      count: 3,
+      elasticsearchRef: { name: "logs", secretName: "x" },
+    };
+    await stack.commit(
+      manifestFiles(es, elasticObject("Kibana", { name: "ui" }, invalidKibanaSpec)),
+    );
     await runPasses(stack, 5);
     // `refusals` lists the errors of rejected manifests and requests.
     expect(stack.stack.status.refusals.map(({ id }) => id)).toEqual([

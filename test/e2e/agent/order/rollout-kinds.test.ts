@@ -49,13 +49,13 @@ describeReal("the order of workloads of each kind", () => {
       const stack = await openTestStack();
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
       stack.start();
-      await stack.until("both run", ({ inSync }) => inSync);
+      await stack.until("db and api are ready", ({ inSync }) => inSync);
       const mark = await auditMark();
       const revision = await stack.commit(
         manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")),
       );
       await stack.until(
-        "both run the new version",
+        "db and api run the new version",
         (status) => status.inSync && status.revision === revision,
       );
       const events = await rolloutEvents(stack, mark);
@@ -73,7 +73,7 @@ describeReal("the order of workloads of each kind", () => {
       const stack = await openTestStack();
       const spec = { updateStrategy: { type: "OnDelete" } };
       await stack.commit(manifestFiles(db(kind, "1.0.0", spec), api(kind, "1.0.0")));
-      await passUntil(stack, "both run", ({ inSync }) => inSync);
+      await passUntil(stack, "db and api are ready", ({ inSync }) => inSync);
       const revision = await stack.commit(
         manifestFiles(db(kind, "2.0.0", spec), api(kind, "2.0.0")),
       );
@@ -88,7 +88,7 @@ describeReal("the order of workloads of each kind", () => {
         const { namespace } = stack;
         await admin().delete({ apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) });
       }
-      await passUntil(stack, "both run the new version", ({ inSync }) => inSync);
+      await passUntil(stack, "db and api run the new version", ({ inSync }) => inSync);
     },
   );
 });

@@ -10,7 +10,7 @@ describeReal("the order of rolling updates", () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(workload("db", "1.0.0"), apiAfterDb("1.0.0")));
     stack.start();
-    await stack.until("both run", (status) => status.inSync);
+    await stack.until("db and api are ready", (status) => status.inSync);
     const oldPods = new Set((await podsOf(stack, "db")).map(nameOf));
     expect(oldPods.size).toBe(2);
 
@@ -19,7 +19,7 @@ describeReal("the order of rolling updates", () => {
       manifestFiles(workload("db", "2.0.0"), apiAfterDb("2.0.0")),
     );
     await stack.until(
-      "both run the new version",
+      "db and api run the new version",
       (status) => status.inSync && status.revision === revision,
     );
     const { user } = stack;

@@ -33,7 +33,7 @@ describeReal("A stalled upgrade", () => {
     const stack = await openTestStack({ config: CONFIG, clock });
     const { namespace } = stack;
     await stack.commit(files("1.0.0", "1.0.0"));
-    await passUntil(stack, "all run", (status) => status.inSync);
+    await passUntil(stack, "the stack is in sync", (status) => status.inSync);
     const mark = await auditMark();
     const revision = await stack.commit(files("broken-2.0.0", "2.0.0"));
     const db = idOf(stack, "db");
@@ -74,7 +74,7 @@ describeReal("A stalled upgrade", () => {
 
     // A fix in Git resumes the rollout.
     await stack.commit(files("2.0.1", "2.0.0"));
-    await passUntil(stack, "all run", (status) => status.inSync);
+    await passUntil(stack, "the stack is in sync", (status) => status.inSync);
   });
 
   test("a stalled rollout that resumes completes without another write", async () => {
@@ -108,7 +108,7 @@ describeReal("A stalled upgrade", () => {
   });
 });
 
-/** A chain of three objects that starts at `db`, and two independent branches. */
+/** `db`, `api` and `web` form a dependency chain. `other`, `on-other` and `notes` do not depend on it. */
 function files(dbTag: string, version: string): ReturnType<typeof manifestFiles> {
   return manifestFiles(
     workload("db", dbTag),

@@ -55,7 +55,7 @@ describeReal("the order of tiers", () => {
     await rollOutAll(stack, [es, kibana, apm]);
   });
 
-  test("a new version in a status with an old generation opens no gate", async () => {
+  test("a status that reports the new version with an outdated observedGeneration opens no gate", async () => {
     const fixture = await openElasticStack();
     const { stack, es, kibana } = fixture;
     const mark = await auditMark();

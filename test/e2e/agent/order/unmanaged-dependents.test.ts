@@ -155,7 +155,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     stack.start();
     await stack.commit(targetFiles(OLD));
     const id = elasticId("Elasticsearch", namespace, "logs");
-    await stack.until("it is held", () => blockersOf(stack, id).length > 0);
+    await stack.until("the downgrade is held", () => blockersOf(stack, id).length > 0);
     expect(blockersOf(stack, id)).toEqual([`Kibana/ui VersionAhead wants ${OLD} has ${NEW}`]);
     await admin().delete(ui);
     await stack.until("the target is downgraded", hasNoBlockers);

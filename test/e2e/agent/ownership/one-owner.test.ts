@@ -62,7 +62,7 @@ function blockersOfShared(stack: TestStack): readonly string[] {
 describeReal("An object has only one owning stack", () => {
   test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two agents")))(
     "$who declare the same object: the second is held for that object only, and ownership does not flip",
-    async ({ second }) => {
+    async ({ second: secondStackOptions }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
@@ -70,7 +70,7 @@ describeReal("An object has only one owning stack", () => {
       const before = await admin().get(target);
       const mark = await auditMark();
 
-      const secondStack = await openTestStack(second(first));
+      const secondStack = await openTestStack(secondStackOptions(first));
       await secondStack.commit(
         manifestFiles(SHARED_IN_SECOND_STACK, configMapManifest("own", { from: "two" })),
       );
@@ -90,12 +90,12 @@ describeReal("An object has only one owning stack", () => {
 
   test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two stacks")))(
     "$who: a take-over in Git moves the object once, with all its fields",
-    async ({ second }) => {
+    async ({ second: secondStackOptions }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
       await first.sync();
-      const secondStack = await openTestStack(second(first));
+      const secondStack = await openTestStack(secondStackOptions(first));
       await secondStack.commit(manifestFiles(takeOverManifest(first)));
       const mark = await auditMark();
       expect((await secondStack.sync()).inSync).toBe(true);
@@ -132,14 +132,14 @@ describeReal("An object has only one owning stack", () => {
     expect((await writesSince(secondStack, mark)).map(summarizeEntry)).toEqual([]);
   });
 
-  test("two stacks that take over from each other move the object only once", async () => {
+  test("if two stacks each have a take-over annotation that names the other, the object moves only once", async () => {
     const first = await openTestStack();
     const { namespace, agentNamespace, name } = first;
     const secondStack = await openTestStack({ namespace, agentNamespace, name: `${name}-later` });
-    const takeBackManifest = withMetadata(SHARED, {
+    const reverseTakeOverManifest = withMetadata(SHARED, {
       annotations: { "lockstep.dev/take-over": secondStack.name },
     });
-    await first.commit(manifestFiles(takeBackManifest));
+    await first.commit(manifestFiles(reverseTakeOverManifest));
     await first.sync();
     await secondStack.commit(manifestFiles(takeOverManifest(first)));
     await secondStack.sync();

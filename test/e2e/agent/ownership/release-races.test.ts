@@ -46,11 +46,11 @@ async function releaseSky(
   point: keyof RequestHooks,
   concurrentWrite: () => Promise<unknown>,
 ): Promise<ReleasedObject> {
-  let isDone = false;
+  let hasInterfered = false;
   const cluster = interpose(stack.stack.setup.ports.agentCluster, {
     [point]: async () => {
-      if (isDone) return;
-      isDone = true;
+      if (hasInterfered) return;
+      hasInterfered = true;
       await concurrentWrite();
     },
   });
@@ -58,7 +58,7 @@ async function releaseSky(
   const ref = { id: { ...idOf(SKY), namespace: stack.namespace }, apiVersion: "v1" };
   const options = { ...releasedStack.ports, ...ownershipOptions(releasedStack), isDryRun: false };
   const releaseResult = await releaseObject(ref, options);
-  expect(isDone).toBe(true);
+  expect(hasInterfered).toBe(true);
   return releaseResult;
 }
 
@@ -163,9 +163,9 @@ describeReal("A second writer between two requests of a release", () => {
     expect([await admin().get(target)]).toEqual(recreatedObjects);
   });
 
-  test("an object under constant writes is left unchanged, with advice", async () => {
+  test("an object that another manager writes before every patch is not released, and the result gives advice", async () => {
     const { stack, target } = await openStackWithSky();
-    const before = await admin().get(target);
+    const originalStack = await admin().get(target);
     let count = 0;
     const cluster = interpose(stack.stack.setup.ports.agentCluster, {
       beforePatch: async () => {
@@ -182,7 +182,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["refused"]);
     expect(result.objects[0]?.message).toMatch(/stop it, then retry$/);
     const after = await admin().get(target);
-    expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(before, "lockstep Apply"));
+    expect(entryOf(after, "lockstep Apply")).toEqual(entryOf(originalStack, "lockstep Apply"));
     expect([valueAt(after, "data", "count"), labelOf(after, STACK_LABEL)]).toEqual([
       "5",
       stack.name,
@@ -190,7 +190,7 @@ describeReal("A second writer between two requests of a release", () => {
     expect(await admin().find(stateConfigMapOf(stack))).toBeDefined();
   });
 
-  test("a webhook that restores our labels is reported as the cause of the failure", async () => {
+  test("a webhook that restores Lockstep's labels is reported as the cause of a failed release", async () => {
     const { stack, target } = await openStackWithSky();
     const value = labelOf(await admin().get(target), PART_OF_LABEL) ?? "";
     await installWebhook({
@@ -213,12 +213,12 @@ describeReal("A second writer between two requests of a release", () => {
 
 describeReal("Cleanup of the agent's namespace", () => {
   test("the Lease and the state ConfigMaps of current and earlier names are deleted, but foreign objects with those names stay", async () => {
-    const before = await openTestStack({ asAdminBecause });
-    await before.commit(manifestFiles(SKY));
-    await before.sync();
-    const { name, agentNamespace: namespace } = before;
+    const originalStack = await openTestStack({ asAdminBecause });
+    await originalStack.commit(manifestFiles(SKY));
+    await originalStack.sync();
+    const { name, agentNamespace: namespace } = originalStack;
     const renamed = await openTestStack({
-      reuseFrom: { ...before, name: `${name}-new` },
+      reuseFrom: { ...originalStack, name: `${name}-new` },
       config: [`renamedFrom: [${name}, ${name}-older]`],
     });
     const foreignManifest = configMapManifest(
@@ -235,10 +235,10 @@ describeReal("Cleanup of the agent's namespace", () => {
     });
 
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["released"]);
-    expect(entriesOf(await admin().get(targetIn(before.namespace, SKY)))).not.toContain(
+    expect(entriesOf(await admin().get(targetIn(originalStack.namespace, SKY)))).not.toContain(
       "lockstep Apply",
     );
-    await eventually("its state ConfigMaps are deleted", async () => {
+    await eventually("the stack's state ConfigMaps are deleted", async () => {
       const configMaps = await admin().list({ apiVersion: "v1", kind: "ConfigMap", namespace });
       return configMaps.filter((each) => valueAt(each, "metadata", "name") !== ROOT_CA_CONFIG_MAP)
         .length === 1
@@ -257,11 +257,11 @@ describeReal("Cleanup of the agent's namespace", () => {
     const apiVersion = "coordination.k8s.io/v1";
     const lease = { apiVersion, kind: "Lease", namespace, name: `lockstep-${name}` };
     await admin().patch(lease, { merge: { spec: { holderIdentity: "replica-2" } } });
-    let isDone = false;
+    let hasInterfered = false;
     const cluster = interpose(stack.stack.setup.ports.agentCluster, {
       beforeDelete: async () => {
-        if (isDone) return;
-        isDone = true;
+        if (hasInterfered) return;
+        hasInterfered = true;
         await admin().patch(stateConfigMapOf(stack), { merge: { data: { note: "late" } } });
       },
     });
@@ -270,7 +270,7 @@ describeReal("Cleanup of the agent's namespace", () => {
       beforeEachWrite: async () => undefined,
     });
     expect(result).toMatchObject({ objects: [{ outcome: "released" }], mayHaveMoreMembers: false });
-    expect(isDone).toBe(true);
+    expect(hasInterfered).toBe(true);
     await eventually("the state ConfigMap is gone", async () =>
       (await admin().find(stateConfigMapOf(stack))) === undefined ? true : undefined,
     );

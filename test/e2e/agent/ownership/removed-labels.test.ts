@@ -27,7 +27,7 @@ const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
 
 interface Fixture {
   /** The two stacks' shared setup, which makes them stacks of one agent. */
-  readonly family: StackPair;
+  readonly agentStacks: StackPair;
   readonly first: TestStack;
   readonly second: TestStack;
   readonly target: Target;
@@ -35,15 +35,15 @@ interface Fixture {
 
 /** Opens two stacks with the same object in Git. The first stack has applied it. */
 async function openBothStacks(): Promise<Fixture> {
-  const family = await makeStackPair();
-  const first = await openFirst(family);
+  const agentStacks = await makeStackPair();
+  const first = await openFirst(agentStacks);
   await first.commit(manifestFiles(SHARED));
   await first.sync();
-  await family.commitSecond(manifestFiles(SHARED_IN_SECOND_STACK));
-  const second = await openSecond(family, first);
+  await agentStacks.commitSecond(manifestFiles(SHARED_IN_SECOND_STACK));
+  const second = await openSecond(agentStacks, first);
   await second.pass();
   expect(blockersOf(second)).toEqual([`OwnedByOther ${first.name}`]);
-  return { family, first, second, target: targetIn(first.namespace, SHARED) };
+  return { agentStacks, first, second, target: targetIn(first.namespace, SHARED) };
 }
 
 function blockersOf(stack: TestStack): readonly string[] {
@@ -58,7 +58,7 @@ async function removeLabelsAndAnnotations(target: Target): Promise<void> {
 
 describeReal("An object whose ownership labels were removed", () => {
   test("its owner restores the labels, and another stack does not take it", async () => {
-    const { family: agentStacks, first, second, target } = await openBothStacks();
+    const { agentStacks, first, second, target } = await openBothStacks();
     await removeLabelsAndAnnotations(target);
     const mark = await auditMark();
     await runPasses(second, 2);

@@ -91,7 +91,7 @@ describeReal("Several foreign managers at once", () => {
     },
   );
 
-  test("a write before our ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
+  test("a write before Lockstep's ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
     const raceTargets: Target[] = [];
     async function beforePatch(): Promise<void> {
@@ -135,7 +135,7 @@ describeReal("Several foreign managers at once", () => {
     ]);
   });
 
-  test("a write between our ownership patch and apply causes a conflict, and is then reverted and attributed", async () => {
+  test("a write between Lockstep's ownership patch and its apply causes a conflict, and the retry reverts and attributes the drift", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
     const raceTargets: Target[] = [];
     const stack = await openTestStack({

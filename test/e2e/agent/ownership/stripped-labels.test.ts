@@ -15,7 +15,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 
 const SKY = configMapManifest("sky", { day: "blue" });
 
-describeReal("A webhook that removes our labels", () => {
+describeReal("A webhook that removes Lockstep's labels", () => {
   test.each(
     sampleRows(
       [

@@ -49,7 +49,7 @@ async function workloadUids(namespace: string): Promise<readonly string[]> {
   return lists.flat().map(uidOf).toSorted();
 }
 
-function keysOf(object: JsonObject): readonly string[] {
+function metadataKeysOf(object: JsonObject): readonly string[] {
   return ["labels", "annotations"].flatMap((field) =>
     Object.keys(objectAt(object, "metadata", field) ?? {}),
   );
@@ -67,15 +67,15 @@ describeReal("Taking over", () => {
       ({ name }) => name === "kubectl apply" || name.startsWith("Argo CD (server-side"),
     ),
   )(
-    "from $name: the plan reports it, no pod restarts, and the tool's marks and dropped fields are removed",
-    // `agent` is the tool's name in the `OtherAgent` condition. `marks` are the keys of its
+    "from $name: the plan reports the takeover, no pod restarts, and the tool's tracking metadata and the fields that Git dropped are removed",
+    // `displayName` is the tool's name in the `OtherAgent` condition. `trackingKeys` are the keys of its
     // tracking labels and annotations.
     async ({ displayName, manager, trackingKeys, ...tool }) => {
       const namespace = await freshNamespace();
       for (const manifest of INSTALLED_MANIFESTS) {
         await tool.install(namespace, manifest);
       }
-      const before = await eventually("it runs", async () => {
+      const before = await eventually("the workloads have created their pods", async () => {
         const found = await workloadUids(namespace);
         return found.length === 4 ? found : undefined;
       });
@@ -103,7 +103,9 @@ describeReal("Taking over", () => {
       const liveObjects = await Promise.all(
         GIT_MANIFESTS.map(async (each) => admin().get(targetIn(namespace, each))),
       );
-      expect(liveObjects.flatMap(keysOf).filter((key) => trackingKeys.includes(key))).toEqual([]);
+      expect(
+        liveObjects.flatMap(metadataKeysOf).filter((key) => trackingKeys.includes(key)),
+      ).toEqual([]);
       expect(objectAt(liveObjects[0], "data")).toEqual({ colour: "blue", cloud: "white" });
 
       await stack.commit(
@@ -111,7 +113,7 @@ describeReal("Taking over", () => {
       );
       expect((await stack.sync()).inSync).toBe(true);
       const web = await admin().get(targetIn(namespace, WEB));
-      expect(keysOf(web).filter((key) => key === "team" || key === "zone")).toEqual([]);
+      expect(metadataKeysOf(web).filter((key) => key === "team" || key === "zone")).toEqual([]);
       const sky = await admin().get(targetIn(namespace, SKY));
       expect(sky["data"]).toEqual({ colour: "blue" });
       expect(textAt(sky, "metadata", "labels", "lockstep.dev/stack")).toBe(stack.name);
@@ -123,7 +125,7 @@ describeReal("Taking over", () => {
     const namespace = await freshNamespace();
     const [tool] = EARLIER_TOOLS;
     await tool?.install(namespace, WEB);
-    const before = await eventually("it runs", async () => {
+    const before = await eventually("the workloads have created their pods", async () => {
       const found = await workloadUids(namespace);
       return found.length === 2 ? found : undefined;
     });
@@ -164,6 +166,6 @@ describeReal("Taking over", () => {
     ]);
     expect((await enforcingStack.sync()).inSync).toBe(true);
     const sky = await admin().get(targetIn(namespace, SKY));
-    expect(keysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);
+    expect(metadataKeysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);
   });
 });

@@ -78,21 +78,21 @@ async function runCases(
   }
   await forEachScenario(async (scenario) => createInitialObject(scenario, stack.namespace));
   await stack.commit(manifestFiles(...scenarios.map(({ firstManifest }) => firstManifest)));
-  await settle(stack, targets);
+  await passUntilNoWrites(stack, targets);
   await forEachScenario(async (scenario) => {
     for (const write of scenario.writes) {
       await tryForeignWrite(write, scenario, stack.namespace);
     }
   });
   await untilSeen(stack, ...targets);
-  if (reconcilesBetween) await settle(stack, targets);
+  if (reconcilesBetween) await passUntilNoWrites(stack, targets);
   const objectsBefore = await readAll(targets);
   await stack.commit(manifestFiles(...scenarios.map(({ lastManifest }) => lastManifest)));
   const snapshot = { scenarios, objectsBefore };
   const firstPassFailures = await findLeftoversAfterOnePass(stack, snapshot, hasNoOwnership);
   await untilSeen(stack, ...targets);
   const secondPassFailures = await findLeftoversAfterOnePass(stack, snapshot, () => false);
-  await settle(stack, targets);
+  await passUntilNoWrites(stack, targets);
   const objectsAfter = await readAll(targets);
   const freshObjects = await Promise.all(
     scenarios.map(async ({ lastManifest }) => dryRunCreate(lastManifest, stack.namespace)),
@@ -181,7 +181,7 @@ function describeFailures(
   ];
 }
 
-async function settle(stack: TestStack, targets: readonly Target[]): Promise<void> {
+async function passUntilNoWrites(stack: TestStack, targets: readonly Target[]): Promise<void> {
   for (let passCount = 0; passCount < PASSES_MAX; passCount += 1) {
     const { writes } = stack.stack.status;
     const status = await stack.pass();

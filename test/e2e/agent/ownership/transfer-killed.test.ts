@@ -55,7 +55,7 @@ const SCENARIOS: readonly Scenario[] = [
 
 describeReal("An agent that is killed during a revert", () => {
   test.each(sampleRows(SCENARIOS, ({ what }) => what.includes("Git drops")))(
-    "$what: wherever the agent is killed, the next one reaches the same state and settles",
+    "$what: wherever the agent is killed, the next agent reaches the same state and then stops writing",
     async (scenario) => {
       const finalStates = await Promise.all(
         KILL_POINTS.map(async (killPoint) => finalStateOf(scenario, killPoint)),

@@ -21,7 +21,7 @@ import { openTestStack, type TestStack } from "../../../support/stack/test-stack
 import { untilSeen } from "../../../support/stack/until-seen.ts";
 
 const MANAGER_COUNT = suiteSize({ sample: 100, soak: 1_000 });
-const BIG_BYTES = 900_000;
+const LARGE_VALUE_BYTES = 900_000;
 /**
  * A long timeout, because the server is slow to update an object with a thousand field managers.
  */
@@ -134,7 +134,7 @@ describeReal("Ownership transfer in extreme cases", () => {
   });
 
   test("a co-owned field is removed from an object of nearly 1 MiB", async () => {
-    const big = { big: "x".repeat(BIG_BYTES) };
+    const big = { big: "x".repeat(LARGE_VALUE_BYTES) };
     const { stack, target } = await openWithConfigMap(big);
     const { namespace } = stack;
     const peerManifest = configMapManifest("a", { two: "2", zz: "1" }, { namespace });

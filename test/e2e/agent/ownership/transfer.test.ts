@@ -163,7 +163,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     expect((await admin().get(target))["data"]).toEqual({ one: "1" });
   });
 
-  test("a forged manager name gets only that name's allow rule, and an Update under our name is foreign", async () => {
+  test("a forged manager name gets only that name's allow rule, and an Update by a manager named lockstep is foreign", async () => {
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner, paths: [/metadata/annotations] }] }"],
     });

@@ -58,7 +58,7 @@ async function finishDeletion(stack: TestStack, gadget: JsonObject): Promise<voi
 }
 
 describeReal("Pruning custom kinds", () => {
-  test("a CRD is pruned with its resources, and nothing keeps waiting for them", async () => {
+  test("a CRD is pruned with its resources, and their kinds are removed from the inventory", async () => {
     const { definition, gadget } = createGadgetManifests();
     const stack = await openTestStack({
       config: ["prune: { protected: [CustomResourceDefinition.apiextensions.k8s.io] }"],
@@ -70,7 +70,7 @@ describeReal("Pruning custom kinds", () => {
     await finishDeletion(stack, gadget);
     await passUntil(
       stack,
-      "all is gone, and the kinds are forgotten",
+      "all orphans are pruned, and their kinds have left the inventory",
       ({ inSync, orphans }) =>
         inSync && orphans.length === 0 && inventoryKinds(stack).join() === "ConfigMap",
     );
@@ -93,14 +93,18 @@ describeReal("Pruning custom kinds", () => {
 
     const removed = Object.keys({ ...typo, ...manifestFiles(BASE) });
     await stack.commit(Object.fromEntries(removed.map((file) => [file, null])));
-    await passUntil(stack, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await passUntil(
+      stack,
+      "all orphans are pruned",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
   test("objects of an unserved kind do not count as deleted, so their dependencies stay", async () => {
     const { definition, gadget } = createGadgetManifests();
     await admin().create(definition);
-    await eventually("it is served", async () => {
+    await eventually("the CRD is established", async () => {
       const live = await admin().get(targetOf(definition));
       return listAt(live, "status", "conditions").length > 1;
     });
@@ -124,7 +128,11 @@ describeReal("Pruning custom kinds", () => {
     expect(inventoryKinds(stack).some((kind) => kind.startsWith("Gadget."))).toBe(true);
     await setServed(definition, true);
     await finishDeletion(stack, gadget);
-    await passUntil(stack, "all is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await passUntil(
+      stack,
+      "all orphans are pruned",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
     expect(
       await admin().list({

@@ -32,21 +32,23 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     const { shop, billing } = await openCycle(TWO);
     shop.start();
     billing.start();
-    await Promise.all([shop, billing].map(async (each) => each.until("it runs", isInSync)));
+    await Promise.all(
+      [shop, billing].map(async (each) => each.until("the stack is in sync", isInSync)),
+    );
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
-    await eventually("both are gone", async () => {
+    await eventually("both ConfigMaps are pruned", async () => {
       const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
       return (await Promise.all(found)).every((each) => each === undefined);
     });
-    await shop.until("it is in sync", isInSync);
+    await shop.until("the stack is in sync", isInSync);
     expect(shop.stack.status.orphans).toEqual([]);
   });
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
     // Stacks that share `agentStacks` belong to one agent.
-    const { shop, billing, family } = await openCycle(TWO);
-    const replica = { ...family, registry: new StackRegistry() };
+    const { shop, billing, stackPair } = await openCycle(TWO);
+    const replica = { ...stackPair, registry: new StackRegistry() };
     const [otherShop, otherBilling] = [
       await openTestStack({ reuseFrom: shop, agentStacks: withRepositoryOf(replica, billing) }),
       await openTestStack({ reuseFrom: billing, agentStacks: withRepositoryOf(replica, shop) }),
@@ -56,7 +58,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     setLeader(otherShop.stack, false);
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
-    await eventually("both are gone", async () => {
+    await eventually("both ConfigMaps are pruned", async () => {
       for (const each of [shop, billing, otherBilling, otherShop]) {
         await each.pass();
       }
@@ -92,14 +94,14 @@ function reasonsOf({ stack }: TestStack): readonly string[] {
 
 /** Opens two stacks whose ConfigMaps `one` and `two` depend on each other. */
 async function openCycle(two: typeof TWO): Promise<{
-  readonly family: StackPair;
+  readonly stackPair: StackPair;
   readonly shop: TestStack;
   readonly billing: TestStack;
   readonly mark: number;
 }> {
-  const family = await makeStackPair();
-  const shop = await openFirst(family);
-  const billing = await openSecond(family, shop);
+  const stackPair = await makeStackPair();
+  const shop = await openFirst(stackPair);
+  const billing = await openSecond(stackPair, shop);
   await shop.commit(manifestFiles(KEPT, ONE));
   await passUntil(shop, "ConfigMap one is applied", isInSync);
   const after = { annotations: { "lockstep.dev/after": "ConfigMap/one@exists" } };
@@ -110,12 +112,13 @@ async function openCycle(two: typeof TWO): Promise<{
   const reverseEdge = { annotations: { "lockstep.dev/after": "ConfigMap/two@exists" } };
   await shop.commit(manifestFiles(withMetadata(ONE, reverseEdge)));
   await passUntil(shop, "the cycle is applied", isInSync);
-  return { family, shop, billing, mark: await auditMark() };
+  return { stackPair, shop, billing, mark: await auditMark() };
 }
 
 /**
- * Returns the stack pair with only the other stack's repository, which is what one stack is given.
+ * Returns the pair with only the repository of `other`. A stack is given the repositories of its agent's
+ * other stacks, not its own.
  */
-function withRepositoryOf(family: StackPair, other: TestStack): StackPair {
-  return { ...family, repositories: new Map([[other.name, other.repository]]) };
+function withRepositoryOf(stackPair: StackPair, other: TestStack): StackPair {
+  return { ...stackPair, repositories: new Map([[other.name, other.repository]]) };
 }

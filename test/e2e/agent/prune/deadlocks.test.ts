@@ -36,7 +36,7 @@ function nodePortService(name: string, nodePort: number, port = 80): JsonObject 
 const UNSCHEDULABLE = deployment("trainer", { pod: { nodeSelector: { pool: "none" } } });
 
 describeReal("Pruning that could deadlock", () => {
-  test.concurrent("an operator and its permissions outlive the resources that it finalizes", async ({
+  test.concurrent("an operator and its Role are not pruned while a resource still has the operator's finalizer", async ({
     onTestFinished,
   }) => {
     const queue = (await serveKind("Queue", freshGroup()))("orders", { size: 1 });
@@ -58,7 +58,7 @@ describeReal("Pruning that could deadlock", () => {
     );
     await commitExactly(stack);
     stack.start();
-    await stack.until("the queue drains", ({ orphans }) =>
+    await stack.until("the Queue's deletion waits for its finalizer", ({ orphans }) =>
       orphans.some(({ reason }) => reason.includes("example.org/drain")),
     );
     expect(await findLive(stack, consumer)).toBeUndefined();
@@ -139,7 +139,7 @@ describeReal("Pruning that could deadlock", () => {
         const volumes = [{ name: "config", configMap: { name: "mounted" } }];
         await applyOwnedWorkload(owner, deployment("orders-broker", { pod: { volumes } }));
         await eventually(
-          "its pod exists",
+          "the Queue's pod exists",
           async () =>
             (await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }))[0],
         );
@@ -147,7 +147,11 @@ describeReal("Pruning that could deadlock", () => {
       // The part after `|` lists the status conditions.
       await writeStatus(stack, changedQueue, "| Ready=False");
       await commitExactly(stack, changedQueue, ...keptConfigMaps);
-      await passUntil(stack, "the rest is pruned", ({ orphans }) => orphans.length <= held.length);
+      await passUntil(
+        stack,
+        "the orphans that are not held are pruned",
+        ({ orphans }) => orphans.length <= held.length,
+      );
       await runPasses(stack, 2);
       const live = await Promise.all(droppedObjects.map(async (each) => findLive(stack, each)));
       expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));

@@ -47,7 +47,7 @@ async function untilOrphanHeld(stack: TestStack, text: string): Promise<StackSta
   );
 }
 
-describeReal("Pruning what pods use", () => {
+describeReal("Pruning objects that pods use", () => {
   test.concurrent("a ConfigMap that a CronJob's Job uses is not pruned until the Job's pod has finished", async ({
     onTestFinished,
   }) => {
@@ -100,7 +100,7 @@ describeReal("Pruning what pods use", () => {
     expect(await auditSince(mark, { user: stack.user.name, resource: "pods" })).toEqual([]);
 
     await admin().delete(targetIn(namespace, pod));
-    await passUntil(stack, "it is pruned", ({ inSync }) => inSync);
+    await passUntil(stack, "the ConfigMap is pruned", ({ inSync }) => inSync);
     expect(await findLive(stack, configMapManifest("shared", {}))).toBeUndefined();
   });
 
@@ -119,7 +119,7 @@ describeReal("Pruning what pods use", () => {
     await admin().delete(targetIn(namespace, pod));
     await commitExactly(stack, deployment("web"));
     const syncPromise = stack.sync();
-    await stack.until("it is held", ({ orphans }) => orphans[0]?.action === "hold");
+    await stack.until("the prune is held", ({ orphans }) => orphans[0]?.action === "hold");
     await admin().patch(targetIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
     expect(await syncPromise).toMatchObject({ inSync: true, orphans: [] });
   });
@@ -150,7 +150,7 @@ describeReal("Pruning what pods use", () => {
   });
 });
 
-describeReal("Pruning what is replaced", () => {
+describeReal("Pruning objects that are replaced under a new name", () => {
   test.concurrent("a renamed Deployment stays until its successor is ready", async ({
     onTestFinished,
   }) => {
@@ -200,7 +200,7 @@ describeReal("Pruning what is replaced", () => {
     await passUntil(stack, "the successor starts", ({ inSync }) => inSync);
   });
 
-  test.concurrent("ConfigMaps with a new hash do not count toward the prune limit", async ({
+  test.concurrent("generated ConfigMaps that are replaced under a new hash suffix do not count toward the prune limit", async ({
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });

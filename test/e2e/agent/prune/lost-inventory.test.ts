@@ -134,7 +134,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     const stack = await openSyncedStack(DATABASE);
     stack.start();
     await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
-    await stack.until("it was reverted", ({ inSync, drift }) => inSync && drift.length > 0);
+    await stack.until("the edit is reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
     const before = await eventually("the status is stored", async () => {
       const live = await admin().get(targetOf(stateConfigMapOf(stack)));
@@ -186,7 +186,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     const restartedStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     const status = await passUntil(
       restartedStack,
-      "it is held",
+      "the prune is held",
       ({ orphans }) => orphans.length > 0,
     );
     expect(status.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([
@@ -199,7 +199,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await admin().delete(targetOf(api));
     await passUntil(
       restartedStack,
-      "all is gone",
+      "all orphans are pruned",
       ({ inSync, orphans }) => inSync && orphans.length === 0,
     );
     expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
@@ -222,7 +222,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     const restartedStack = await openTestStack({ reuseFrom: stack });
     const status = await passUntil(
       restartedStack,
-      "it is held",
+      "the prune is held",
       ({ orphans }) => orphans.length > 0,
     );
     expect(status.orphans[0]?.reason).toContain(`Boat.${group} cannot be listed`);
@@ -232,7 +232,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     await admin().delete(targetOf(api));
     await passUntil(
       restartedStack,
-      "all is gone",
+      "all orphans are pruned",
       ({ inSync, orphans }) => inSync && orphans.length === 0,
     );
     expect(await inventoryKinds(restartedStack)).toEqual(["ConfigMap"]);
@@ -250,7 +250,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     });
     const clock = movableClock();
     const restartedStack = await openTestStack({ reuseFrom: stack, clock });
-    await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(restartedStack, "the stack is in sync", ({ inSync }) => inSync);
     for (let minutes = 0; minutes < 7; minutes += 1) {
       clock.move(MINUTE_MS);
       await restartedStack.pass();

@@ -69,9 +69,9 @@ describeReal("Pruning with several stacks in one agent", () => {
   });
 
   test("an orphan stays until another stack's workload has stopped using it", async () => {
-    const family = await makeStackPair();
-    const shop = await openFirst(family);
-    const billing = await openSecond(family, shop);
+    const stackPair = await makeStackPair();
+    const shop = await openFirst(stackPair);
+    const billing = await openSecond(stackPair, shop);
     await shop.commit(manifestFiles(KEPT, ONE));
     await billing.commit(manifestFiles(deploymentUsing("one")));
     await Promise.all([shop.sync(), billing.sync()]);
@@ -86,7 +86,7 @@ describeReal("Pruning with several stacks in one agent", () => {
       manifestFiles(deploymentUsing(undefined, { "test.lockstep.dev/ready": "never" })),
     );
     const webId = idIn(shop.namespace, deploymentUsing(undefined));
-    await shop.until("its pods hold the prune", ({ orphans }) =>
+    await shop.until("the other stack's old pods hold the prune", ({ orphans }) =>
       orphans.some(
         ({ reason }) =>
           reason ===
@@ -95,7 +95,10 @@ describeReal("Pruning with several stacks in one agent", () => {
     );
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
     await billing.commit(manifestFiles(deploymentUsing(undefined)));
-    await shop.until("it is gone", ({ inSync, orphans }) => inSync && orphans.length === 0);
+    await shop.until(
+      "the ConfigMap is pruned",
+      ({ inSync, orphans }) => inSync && orphans.length === 0,
+    );
     await Promise.all([shop.stop(), billing.stop()]);
     expect(await admin().find(targetIn(shop.namespace, ONE))).toBeUndefined();
     expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
@@ -103,10 +106,10 @@ describeReal("Pruning with several stacks in one agent", () => {
     ]);
   });
 
-  test("a sync of all stacks waits until the other stack's rollout frees the orphan", async () => {
-    const family = await makeStackPair();
-    const shop = await openFirst(family);
-    const billing = await openSecond(family, shop);
+  test("a sync of all stacks waits until the other stack's pods stop using the orphan, and then prunes it", async () => {
+    const stackPair = await makeStackPair();
+    const shop = await openFirst(stackPair);
+    const billing = await openSecond(stackPair, shop);
     await shop.commit(manifestFiles(KEPT, ONE));
     await billing.commit(manifestFiles(deploymentUsing("one")));
     await Promise.all([shop.sync(), billing.sync()]);

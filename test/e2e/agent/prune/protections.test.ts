@@ -60,7 +60,7 @@ describeReal("Protections of other tools", () => {
   });
 
   test("objects that Flux metadata protects are kept, and Prune=confirm waits without holding other prunes", async () => {
-    const kept = [
+    const protectedObjects = [
       { labels: { [`${FLUX_PREFIX}/prune`]: "disabled" } },
       { annotations: { [`${FLUX_PREFIX}/prune`]: "Disabled" } },
       { annotations: { [`${FLUX_PREFIX}/reconcile`]: "disabled" } },
@@ -72,7 +72,7 @@ describeReal("Protections of other tools", () => {
       { annotations: { [ARGO_SYNC_OPTIONS]: "Prune=confirm" } },
     );
     const plain = configMapManifest("plain", { a: "b" });
-    const all = [...kept, needsConfirmation, plain];
+    const all = [...protectedObjects, needsConfirmation, plain];
     const stack = await openTestStack();
     await stack.commit(manifestFiles(UNCHANGED, ...all));
     await stack.sync();

@@ -92,7 +92,7 @@ describeReal("Prune", () => {
     await stack.pass();
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeDefined();
     await patchAsForeignManager(web, { metadata: { finalizers: null } });
-    await passUntil(stack, "all is gone", ({ inSync }) => inSync);
+    await passUntil(stack, "all orphans are pruned", ({ inSync }) => inSync);
     expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
@@ -164,7 +164,11 @@ describeReal("Prune", () => {
     await removeFromGit(sourceStack, "configmap-kept.yaml");
     await destinationStack.commit(manifestFiles(KEPT));
     await sourceStack.pass();
-    await passUntil(destinationStack, "it is taken over", ({ inSync }) => inSync);
+    await passUntil(
+      destinationStack,
+      "the destination stack has taken over the ConfigMap",
+      ({ inSync }) => inSync,
+    );
     const status = await sourceStack.sync();
     expect([status.inSync, status.orphans]).toEqual([true, []]);
     const moved = await admin().get(targetIn(namespace, KEPT));
@@ -202,7 +206,7 @@ describeReal("Prune", () => {
       annotations: { "lockstep.dev/prune": "disabled" },
     });
     await stack.commit(manifestFiles(KEPT, claim, disabled));
-    await passUntil(stack, "all is applied", ({ objects }) =>
+    await passUntil(stack, "all objects are applied", ({ objects }) =>
       objects.every(({ appliedRevision }) => appliedRevision !== ""),
     );
     await removeFromGit(stack, "persistentvolumeclaim-data.yaml", "configmap-disabled.yaml");

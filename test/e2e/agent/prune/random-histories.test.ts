@@ -148,7 +148,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
         await commitExactly(stack, ...manifestsOf(commit));
         await runPasses(stack, 1 + random.int(6));
       }
-      await eventually("it converges", async () => (await stack.pass()).inSync, {
+      await eventually("the stack is in sync", async () => (await stack.pass()).inSync, {
         timeoutMs: 80_000,
       });
       expect(unsafeDeletes).toEqual([]);

@@ -224,7 +224,7 @@ describeReal("The drift report in the repository", () => {
     const merged = await stack.preview();
     expect(merged.revision).not.toBe(tip);
     expect(merged).toMatchObject({ inSync: true, problems: [], lints: before.lints });
-    expect(planOf(merged)).toEqual(planOf(before));
+    expect(plannedActions(merged)).toEqual(plannedActions(before));
     expect(await writesSince(stack, mark)).toEqual([]);
   });
 
@@ -240,7 +240,7 @@ describeReal("The drift report in the repository", () => {
     await runPasses(stack, 3);
     const status = await stack.preview();
     expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.source.tip });
-    expect(planOf(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
+    expect(plannedActions(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
     const target = targetIn(stack.namespace, configMapManifest("stray", {}));
     expect(await admin().find(target)).toBeUndefined();
   });
@@ -250,7 +250,7 @@ function epochSeconds(): number {
   return Math.floor(Date.now() / 1_000);
 }
 
-function planOf({ objects }: StackStatus): readonly string[] {
+function plannedActions({ objects }: StackStatus): readonly string[] {
   return objects.map(({ id, action }) => `${id} ${action}`);
 }
 

@@ -99,7 +99,7 @@ describeReal("Report outages on Gitea", () => {
   }
 
   test.each(FAULTS.filter((fault) => IS_SOAK || fault !== GITEA_STOPPED))(
-    "$fault for an hour: drift is reverted, the status has the error, and the report and pull request arrive once",
+    "$fault for an hour: drift is reverted, the status shows the error, and the report and pull request are published once after the repair",
     async ({ inject, repair, errors }) => {
       const clock = movableClock();
       const outage = await open({ clock });
@@ -115,7 +115,7 @@ describeReal("Report outages on Gitea", () => {
       await editAndRunPass(outage, { sea: "green" });
       clock.move(RETRY_MS);
       const status = await passAndPublish(outage);
-      expect(await dataOf(outage)).toEqual({ sky: "blue" });
+      expect(await liveConfigMapData(outage)).toEqual({ sky: "blue" });
       // `refusals` is the status field that lists failed requests.
       expect(describeErrors(status)).toEqual(errors);
       await repair(outage);
@@ -150,13 +150,17 @@ describeReal("Report outages on Gitea", () => {
       await patch(outage, { sky: "grey" });
       await eventually(
         "the drift is reverted",
-        async () => textAt(await dataOf(outage), "sky") === "blue",
+        async () => textAt(await liveConfigMapData(outage), "sky") === "blue",
       );
       await untilStatusContains(outage, "no-work-folder");
       await limitFileSize(agent.pid, "unlimited");
-      await eventually("the report is pushed", async () => (await commitsOf(outage)).length > 0, {
-        timeoutMs: 50_000,
-      });
+      await eventually(
+        "the report is pushed",
+        async () => (await reportCommits(outage)).length > 0,
+        {
+          timeoutMs: 50_000,
+        },
+      );
       await untilStatusContains(outage, '"pullRequest"');
       expect(await summarizePublished(outage)).toEqual(ONE_CHANGE_REPORTED);
     },
@@ -172,7 +176,7 @@ async function runWithKill(outage: Outage, { inject, repair }: Fault): Promise<r
   await patch(outage, { sky: "grey" });
   await eventually(
     "the drift is reverted",
-    async () => textAt(await dataOf(outage), "sky") === "blue",
+    async () => textAt(await liveConfigMapData(outage), "sky") === "blue",
   );
   await untilState(outage, (data) => (textAt(data, "queue") ?? "").includes("/data/sky"));
   // The report is queued in the state ConfigMap before the push fails.
@@ -235,7 +239,7 @@ function describeErrors({ refusals }: StackStatus): readonly string[] {
     .toSorted();
 }
 
-async function dataOf({ stack }: Outage): Promise<JsonObject | undefined> {
+async function liveConfigMapData({ stack }: Outage): Promise<JsonObject | undefined> {
   const data = (await admin().find(targetIn(stack.namespace, COLOURS)))?.["data"];
   return isJsonObject(data) ? data : undefined;
 }
@@ -262,7 +266,7 @@ async function untilState({ stack }: Outage, check: (data: JsonObject) => boolea
   );
 }
 
-async function commitsOf({ clone, reportBranch }: Outage): Promise<readonly string[]> {
+async function reportCommits({ clone, reportBranch }: Outage): Promise<readonly string[]> {
   const tip = await clone.git([
     "for-each-ref",
     "--format=%(objectname)",
@@ -275,7 +279,7 @@ async function commitsOf({ clone, reportBranch }: Outage): Promise<readonly stri
 /** The number of report commits, the reported paths and the pull requests, one line each. */
 async function summarizePublished(outage: Outage): Promise<readonly string[]> {
   const { clone, reportBranch, stack } = outage;
-  const commits = await commitsOf(outage);
+  const commits = await reportCommits(outage);
   const text = await clone.git(["show", `${reportBranch}:drift-reports/test/${stack.name}.json`]);
   const report: unknown = JSON.parse(text);
   const entries = isJsonObject(report) ? summarizeEntries(report) : [];

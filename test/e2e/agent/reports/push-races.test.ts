@@ -57,13 +57,13 @@ describeReal("Drift reports on Gitea", () => {
   test.each(
     suiteSize({ sample: ["a new branch"], soak: ["a new branch", "a branch with a report"] }),
   )(
-    "after losing five push races on %s, the report is on top of all commits, without a merge",
+    "after losing five push races on %s, the report is pushed on top of the competing commits, without a merge",
     async (branchState) => {
       const proxy = await startInterposingProxy(gitea().gitea.url);
       const fixture = await openWithManifests(proxy.url);
       const { clone, reportBranch } = fixture;
       if (branchState === "a branch with a report") await causeReportedDrift(fixture, "first");
-      const before = await linesOf(clone, ["rev-list", "--all", "--not", "main"]);
+      const before = await gitOutputLines(clone, ["rev-list", "--all", "--not", "main"]);
       const foreignCommits: string[] = [];
       proxy.before = async (request) => {
         if (
@@ -80,11 +80,11 @@ describeReal("Drift reports on Gitea", () => {
       await causeReportedDrift(fixture, "raced");
 
       expect(foreignCommits).toHaveLength(RACE_COUNT);
-      const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
+      const [newest, ...older] = await gitOutputLines(clone, ["rev-list", reportBranch]);
       expect(older).toEqual([...foreignCommits.toReversed(), ...before]);
-      expect(await linesOf(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
+      expect(await gitOutputLines(clone, ["rev-list", "--merges", reportBranch])).toEqual([]);
       expect(await pathsChangedBy(clone, newest ?? "")).toEqual(reportPathsOf(fixture));
-      expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual([
+      expect(await gitOutputLines(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual([
         ...reportPathsOf(fixture),
         ...foreignCommits.map((_, index) => `notes/${index}.md`),
       ]);
@@ -106,7 +106,7 @@ describeReal("Drift reports on Gitea", () => {
 
       await causeReportedDrift(fixture, "second");
 
-      const [newest, ...older] = await linesOf(clone, ["rev-list", reportBranch]);
+      const [newest, ...older] = await gitOutputLines(clone, ["rev-list", reportBranch]);
       expect(older).toEqual([foreignCommit]);
       expect(await pathsChangedBy(clone, newest ?? "")).toEqual(reportPathsOf(fixture));
       expect(await clone.git(["show", `${reportBranch}:README.md`])).toBe("begun anew");
@@ -115,7 +115,7 @@ describeReal("Drift reports on Gitea", () => {
       await clone.deleteBranch(reportBranch);
       await causeReportedDrift(fixture, "third");
 
-      expect(await linesOf(clone, ["rev-list", reportBranch])).toHaveLength(1);
+      expect(await gitOutputLines(clone, ["rev-list", reportBranch])).toHaveLength(1);
       expect(summarizeEntries(await reportOf(fixture))).toContain(expectedEntry("third"));
       expect((await fixture.pass()).refusals).toEqual([]);
     },
@@ -125,7 +125,7 @@ describeReal("Drift reports on Gitea", () => {
     const fixture = await openWithManifests();
     const { clone, reportBranch, stack } = fixture;
     await causeReportedDrift(fixture, "first");
-    const before = await linesOf(clone, ["rev-list", reportBranch]);
+    const before = await gitOutputLines(clone, ["rev-list", reportBranch]);
     const rewritten = await clone.push(
       "main",
       manifestFiles(configMapManifest("colours", { sky: "red" })),
@@ -138,10 +138,10 @@ describeReal("Drift reports on Gitea", () => {
 
     expect(status).toMatchObject({ inSync: true, revision: rewritten, refusals: [], problems: [] });
     expect((await admin().get(targetIn(stack.namespace, COLOURS)))["data"]).toEqual({ sky: "red" });
-    const after = await linesOf(clone, ["rev-list", reportBranch]);
+    const after = await gitOutputLines(clone, ["rev-list", reportBranch]);
     expect(after.slice(-before.length)).toEqual(before);
     expect(after.length).toBeGreaterThan(before.length);
-    expect(await linesOf(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual(
+    expect(await gitOutputLines(clone, ["ls-tree", "-r", "--name-only", reportBranch])).toEqual(
       reportPathsOf(fixture),
     );
     expect(await clone.git(["rev-parse", "main"])).toBe(`${rewritten}\n`);
@@ -172,8 +172,12 @@ describeReal("Drift reports on Gitea", () => {
       const [first] = stacks;
       if (first === undefined) throw new Error("no stack");
       const reportBranches = [...new Set(stacks.map(({ reportBranch }) => reportBranch))];
-      expect(await linesOf(first.clone, ["rev-list", ...reportBranches])).toHaveLength(2 * ROUNDS);
-      expect(await linesOf(first.clone, ["rev-list", "--merges", ...reportBranches])).toEqual([]);
+      expect(await gitOutputLines(first.clone, ["rev-list", ...reportBranches])).toHaveLength(
+        2 * ROUNDS,
+      );
+      expect(
+        await gitOutputLines(first.clone, ["rev-list", "--merges", ...reportBranches]),
+      ).toEqual([]);
       for (const [index, each] of stacks.entries()) {
         const cluster = index === 0 ? "east" : "west";
         const reportHistory = await each.clone.git([
@@ -252,9 +256,19 @@ async function reportOf(fixture: ReportingStack, cluster?: string): Promise<Json
 }
 
 async function pathsChangedBy(clone: GiteaClone, commit: string): Promise<readonly string[]> {
-  return linesOf(clone, ["diff-tree", "--root", "--no-commit-id", "--name-only", "-r", commit]);
+  return gitOutputLines(clone, [
+    "diff-tree",
+    "--root",
+    "--no-commit-id",
+    "--name-only",
+    "-r",
+    commit,
+  ]);
 }
 
-async function linesOf(clone: GiteaClone, args: readonly string[]): Promise<readonly string[]> {
+async function gitOutputLines(
+  clone: GiteaClone,
+  args: readonly string[],
+): Promise<readonly string[]> {
   return (await clone.git(args)).split("\n").filter((line) => line !== "");
 }

@@ -97,7 +97,7 @@ describeReal("A repository that rejects drift reports", () => {
       clock.move(RETRY_MS);
       const status = await passAndPublish(stack);
 
-      expect(await dataOf(stack)).toEqual({ sky: "blue" });
+      expect(await liveConfigMapData(stack)).toEqual({ sky: "blue" });
       // `refusals` is the status field that lists failed requests.
       // These errors concern no object, so their `id` is empty.
       expect(status.refusals.map(({ id, code }) => `${id}${code}`).toSorted()).toEqual(errors);
@@ -157,6 +157,6 @@ async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   return stack.pass();
 }
 
-async function dataOf(stack: TestStack): Promise<unknown> {
+async function liveConfigMapData(stack: TestStack): Promise<unknown> {
   return (await admin().get(targetIn(stack.namespace, COLOURS)))["data"];
 }

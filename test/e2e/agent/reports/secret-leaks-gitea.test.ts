@@ -66,7 +66,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
       );
       await causeDrift(stack.namespace, planted);
       const reportBranch = `lockstep/test/${stack.name}`;
-      await eventually("all is reported", async () => {
+      await eventually("every class of drift is reported", async () => {
         const text = await dumpGitObjects(clone, [reportBranch, "--not", "main"]);
         return (
           DRIFT_CLASSES.every((kind) => text.includes(`"class": "${kind}"`)) &&
@@ -87,7 +87,7 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
         ...(await readForgeOutputs(giteaStack, clone)),
         gitObjects: await dumpGitObjects(clone, ["--all"]),
       };
-      const withoutMain = {
+      const outputsWithoutSourceBranch = {
         ...outputs,
         gitObjects: await dumpGitObjects(clone, ["--all", "--not", "main"]),
       };
@@ -97,11 +97,12 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
       expect(outputs.metrics).toContain("lockstep_");
       expect(outputs.page).toContain("links");
       for (const kind of DRIFT_CLASSES) {
-        expect(withoutMain.gitObjects).toContain(`"class": "${kind}"`);
+        expect(outputsWithoutSourceBranch.gitObjects).toContain(`"class": "${kind}"`);
       }
       expect(findLeaks(planted.live, outputs)).toEqual([]);
-      expect(findLeaks(planted.inGit, withoutMain)).toEqual([]);
-      // Shows that the search can find a leak.
+      expect(findLeaks(planted.inGit, outputsWithoutSourceBranch)).toEqual([]);
+      // A control: the search must find the values on the source branch, which proves that it can find a
+      // leak.
       expect(findLeaks(planted.inGit, { gitObjects: outputs.gitObjects })).not.toEqual([]);
     },
   );

@@ -24,7 +24,7 @@ describeReal("Changes that restart nothing", () => {
     await create(stack, DB);
     await create(stack, WEB);
     await stack.commit(manifestFiles(WEB));
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
     expect([await countRollouts(stack, WEB), await contentAnnotationKeys(stack, WEB)]).toEqual([
       1,

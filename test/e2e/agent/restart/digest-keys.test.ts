@@ -103,7 +103,7 @@ describeReal("the digest keys that two agents share", () => {
       // `lints` are the stack's warnings.
       expect(stacks.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
       for (const stack of stacks) {
-        await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+        await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
         await runPasses(stack, 3);
         expect(await countRollouts(stack, WEB)).toBe(1);
         await setData(stack, "db", { a: "two" });

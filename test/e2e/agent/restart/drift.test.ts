@@ -55,7 +55,7 @@ async function untilNoWrites(stack: TestStack): Promise<void> {
   });
 }
 
-describeReal("Changes of ownership only", () => {
+describeReal("Changes to a workload that affect only managedFields", () => {
   test("an agent with a new manager name keeps the digests and restarts nothing", async () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
@@ -70,10 +70,10 @@ describeReal("Changes of ownership only", () => {
       renamedFrom: ["oldstep"],
       config: ["secrets: { window: 300ms }"],
     });
-    await passUntil(renamed, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(renamed, "the stack is in sync", ({ inSync }) => inSync);
     await untilNoWrites(renamed);
     await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
-    // Only the pod template that existed when the watch began, so no restart.
+    // The watch has seen only the pod template that existed when it began, so the pods did not restart.
     expect(templates.count("web")).toBe(1);
     await setData(renamed, "db", { a: "three" });
     await passUntilRolled(renamed, [WEB], 3);
@@ -119,7 +119,7 @@ describeReal("A foreign change to a Secret in Git", () => {
       reuseFrom: stack,
       config: ["secrets: { window: 300ms }"],
     });
-    await passUntil(restartedStack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(restartedStack, "the stack is in sync", ({ inSync }) => inSync);
     await untilNoWrites(restartedStack);
     await runPasses(restartedStack, 2);
     await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));

@@ -49,7 +49,7 @@ const COMMIT = "a commit changes a Secret and its consumers";
 
 interface Fault {
   readonly what: string;
-  /** Runs instead of the request. */
+  /** Runs in place of the intercepted request. Calling `send` sends the original request. */
   readonly inject: (state: TestState, send: () => Promise<unknown>) => Promise<void>;
   /** The most pod templates that one change may cause. */
   readonly templatesMax: number;

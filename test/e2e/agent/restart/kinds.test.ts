@@ -81,7 +81,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
     expect(await engineDigests(stack)).toHaveLength(1);
     const before = (await engineDigests(stack))[0];
     await setData(stack, "db", { a: "two" });
-    await eventually("its template changes", async () => {
+    await eventually("the Engine's pod template changes", async () => {
       await stack.pass();
       return (await engineDigests(stack))[0] === before ? undefined : true;
     });
@@ -100,7 +100,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
     const stack = await openWithManifests([WEB, ...others], "secrets: { window: 300ms }");
     const mark = await auditMark();
     await setData(stack, "db", { a: "two" });
-    await eventually("web rolls", async () => {
+    await eventually("web restarts", async () => {
       await stack.pass();
       return (await countRollouts(stack, WEB)) === 2 ? true : undefined;
     });

@@ -65,11 +65,11 @@ async function watchAndChangeSecret(stack: TestStack): Promise<{
   await setData(stack, "db", { password: "two" });
   const status = await passUntil(
     stack,
-    "it is reported",
+    "the pending restart is reported",
     (each) => restartDueMessage(stack, each) !== "",
   );
   const windowEndsAt = Date.now() + PAST_WINDOW_MS;
-  await passUntil(stack, "the window is over", () => Date.now() > windowEndsAt);
+  await passUntil(stack, "secrets.window has elapsed", () => Date.now() > windowEndsAt);
   await runPasses(stack, 2);
   const writes = (await writesSince(stack, mark)).map(summarizeEntry);
   return {
@@ -132,7 +132,7 @@ const ROWS: readonly Row[] = [
     what: "a person's label skips it",
     async stopEnforcing(stack) {
       await label(targetIn(stack.namespace, WEB), "lockstep.dev/skip-reconciliation=true");
-      await passUntil(stack, "it is skipped", ({ objects }) =>
+      await passUntil(stack, "the workload is skipped", ({ objects }) =>
         objects.some(({ phase }) => phase === "Skipped"),
       );
       return stack;
@@ -143,7 +143,7 @@ const ROWS: readonly Row[] = [
     what: "the stack is suspended",
     async stopEnforcing(stack) {
       await suspendStack(stack.stack, { reason: "freeze", until: "" });
-      await passUntil(stack, "it is suspended", ({ suspended }) => suspended !== undefined);
+      await passUntil(stack, "the stack is suspended", ({ suspended }) => suspended !== undefined);
       return stack;
     },
     reason: "while the stack is suspended",
@@ -178,7 +178,7 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     expect(text.replaceAll(stack.namespace, "shop")).toContain(`: ${expected}`);
 
     const enforcingStack = await reopen(stack);
-    await passUntil(enforcingStack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(enforcingStack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(enforcingStack, 3);
     expect(await countRollouts(stack, WEB)).toBe(1);
     await setData(stack, "db", { password: "three" });

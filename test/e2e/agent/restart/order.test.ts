@@ -60,7 +60,7 @@ function secretAndConsumer(value: string, tag: string): readonly JsonObject[] {
 }
 
 describeReal("restarts among other changes", () => {
-  test("other template annotations stay, and ours has one owner and is not drift", async () => {
+  test("other pod template annotations stay, and the restart annotation is owned only by Lockstep and is not drift", async () => {
     const web = deployment("web", {
       spec: {
         template: {
@@ -93,7 +93,7 @@ describeReal("restarts among other changes", () => {
       },
     });
     await stack.commit(manifestFiles(withoutNote));
-    const status = await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    const status = await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     const after = await annotationsOf(stack, web);
     expect([after["note"], after[contentKeys[0] ?? ""], status.drift]).toEqual([
       undefined,
@@ -117,7 +117,7 @@ describeReal("restarts among other changes", () => {
         { merge: { spec: { template: { metadata: { annotations } } } } },
         { as: "kubectl-edit" },
       );
-      await eventually("it is reverted", async () => {
+      await eventually("the restart annotation is restored", async () => {
         await stack.pass();
         return (await digestOf(stack)) === digest ? true : undefined;
       });
@@ -158,9 +158,9 @@ describeReal("restarts among other changes", () => {
       return (await podsOf(stack.namespace, "db")).length > 0 ? true : undefined;
     });
     await makePodsReady(stack);
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await setData(stack, "db", { a: "two" });
-    await eventually("it rolls", async () => {
+    await eventually("db restarts", async () => {
       await stack.pass();
       return (await countRollouts(stack, slowDb)) === 2 ? true : undefined;
     });
@@ -172,7 +172,7 @@ describeReal("restarts among other changes", () => {
     await passUntil(stack, "app is held", () => stack.object(id)?.phase === "DelayingChanges");
     expect(blockersOf(stack, id)[0]).toMatch(/^Deployment\/db RollingOut /);
     await makePodsReady(stack);
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     expect(await countRollouts(stack, slowDb)).toBe(2);
   });
 });

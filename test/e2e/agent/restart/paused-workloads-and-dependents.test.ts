@@ -103,7 +103,7 @@ describeReal("Workloads that do not count toward rollAtOnce", () => {
     await untilPhase(stack, [web], "Ready");
     const before = await templateAnnotations(stack, halted);
     await setData(stack, "x", { a: "two" });
-    await eventually("its pod template has changed", async () => {
+    await eventually("the halted workload's pod template has changed", async () => {
       await stack.pass();
       return (await templateAnnotations(stack, halted)) !== before;
     });
@@ -122,19 +122,19 @@ describeReal("A dependent of a restarting workload", () => {
         annotations: { "lockstep.dev/after": "Deployment.apps/db" },
       }),
     );
-    const written: string[] = [];
+    const appliedObjects: string[] = [];
     const stack = await openInSync([secret("db", { a: "one" }), db, app ?? {}], [], {
       wrapCluster: (cluster) =>
         interpose(cluster, {
           async beforeApply({ ref: { id } }) {
-            if (id.kind !== "ConfigMap") written.push(`${id.kind}/${id.name}`);
+            if (id.kind !== "ConfigMap") appliedObjects.push(`${id.kind}/${id.name}`);
           },
         }),
     });
-    written.length = 0;
+    appliedObjects.length = 0;
     await stack.commit(manifestFiles(secret("db", { a: "two" }), db, scaledApp ?? {}));
     await passUntilRolled(stack, [db], 2);
     await runPasses(stack, 3);
-    expect(written).toEqual(["Secret/db", "Deployment/db", "Deployment/app"]);
+    expect(appliedObjects).toEqual(["Secret/db", "Deployment/db", "Deployment/app"]);
   });
 });

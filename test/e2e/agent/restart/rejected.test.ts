@@ -48,7 +48,7 @@ describeReal("a restart that the server refuses", () => {
     const other = idIn(stack.namespace, OTHER);
     await passUntil(
       stack,
-      "it is refused, and the other one has restarted",
+      "the restart of web is rejected, and the other workload has restarted",
       // `refusals` is the status field that lists failed requests.
       ({ refusals }) =>
         refusals.some((each) => each.id === id) &&

@@ -51,7 +51,7 @@ async function openReleased(): Promise<TestStack> {
   expect(await baselineKeyPrefixes(stack)).toEqual(["lockstep.dev/seen-", "source.lockstep.dev/"]);
   const modeOff = { annotations: { "lockstep.dev/mode": "off" } };
   await stack.commit(manifestFiles(withMetadata(WEB, modeOff)));
-  await passUntil(stack, "it is off", ({ objects }) =>
+  await passUntil(stack, "the workload is in mode off", ({ objects }) =>
     objects.every(({ phase }) => phase === "Skipped"),
   );
   const releasedStack = stackToRelease(stack);
@@ -82,7 +82,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       await untilSeen(stack, targetIn(stack.namespace, DB));
       await runPasses(stack, 2);
       await stack.commit(manifestFiles(WEB));
-      await passUntil(stack, "it is managed again", ({ inSync }) => inSync);
+      await passUntil(stack, "the workload is managed again", ({ inSync }) => inSync);
       await runPasses(stack, 4);
       expect(await countRollouts(stack, WEB)).toBe(2);
       expect(await contentAnnotationKeys(stack, WEB)).toEqual(initialAnnotationKeys);

@@ -44,7 +44,7 @@ describeReal("Taking over restarts from another tool", () => {
       { as: "Reloader" },
     );
     await stack.commit(manifestFiles(WEB));
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
     const live = await admin().get(targetIn(stack.namespace, WEB));
@@ -55,7 +55,7 @@ describeReal("Taking over restarts from another tool", () => {
     await stack.commit(
       manifestFiles(withMetadata(WEB, { annotations: { "lockstep.dev/restart": "on" } })),
     );
-    await passUntil(stack, "it is in sync", ({ inSync }) => inSync);
+    await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
     await setData(stack, "db", { a: "two" });

@@ -85,7 +85,7 @@ describeReal("Secrets and ConfigMaps that are not in Git", () => {
 
       expect(await readSources(stack)).toEqual(changed);
       expect(await strayWrites(stack, mark, ["secrets/own"])).toEqual([]);
-      // A control: without the exception, the check finds the write to the Secret in Git.
+      // A control: when no write is excepted, the check must find the write to the Secret that is in Git.
       expect(await strayWrites(stack, mark, [])).not.toEqual([]);
     },
   );

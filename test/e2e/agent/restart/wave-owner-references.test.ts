@@ -94,7 +94,7 @@ async function openOwned(): Promise<{ readonly stack: TestStack; readonly others
 }
 
 describeReal("A Secret with Wave's owner references", () => {
-  test("disown removes only Wave's references to the stack's workloads, in one write", async () => {
+  test("lockstep disown removes only Wave's references to the stack's workloads, in one write", async () => {
     const { stack, others } = await openOwned();
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
@@ -127,7 +127,7 @@ describeReal("A Secret with Wave's owner references", () => {
     expect(await writesSince(stack, mark)).toHaveLength(1);
   });
 
-  test("a concurrent write is not lost", async () => {
+  test("a concurrent change of the owner references is not overwritten", async () => {
     const { stack, others } = await openOwned();
     const web = await waveOwnerReference(stack, WEB);
     const concurrentOwners = [...others.toReversed(), web];
@@ -146,7 +146,7 @@ describeReal("A Secret with Wave's owner references", () => {
     expect(await ownersOf(stack, "db")).toEqual(others.toReversed());
   });
 
-  test("a disowned Secret survives its consumer's deletion, and one that Wave still owns does not", async () => {
+  test("a Secret whose Wave references were removed survives its consumer's deletion, and one that keeps them is garbage-collected", async () => {
     const stack = await openInSync([WEB, deployment("other")], SECRETS, { asAdminBecause });
     const web = await waveOwnerReference(stack, WEB);
     await setOwners(stack, "db", [web]);
@@ -154,8 +154,8 @@ describeReal("A Secret with Wave's owner references", () => {
     await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
     expect(await ownersOf(stack, "db")).toEqual([]);
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
-    await passUntil(stack, "it is gone", ({ inSync }) => inSync);
-    await eventually("what it owned is gone", async () => {
+    await passUntil(stack, "the consumer is pruned", ({ inSync }) => inSync);
+    await eventually("the Secret that the consumer still owned is gone", async () => {
       const target = targetIn(stack.namespace, secret("still-owned", {}));
       return (await admin().find(target)) === undefined;
     });

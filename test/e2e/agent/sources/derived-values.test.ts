@@ -52,7 +52,11 @@ spec:
         - { name: web, image: "web:1.0.0", envFrom: [{ configMapRef: { name: settings } }] }
 `;
 
-async function read({ namespace }: TestStack, name: string, key: string): Promise<string> {
+async function readSecretValue(
+  { namespace }: TestStack,
+  name: string,
+  key: string,
+): Promise<string> {
   const secret = await admin().get({ apiVersion: "v1", kind: "Secret", namespace, name });
   return atob(textAt(secret, "data", key) ?? "");
 }
@@ -68,8 +72,8 @@ async function syncAfterRestart(stack: TestStack, values: string): Promise<reado
   return writes.map(summarizeEntry);
 }
 
-describeReal("values that a chart derives", () => {
-  test("a certificate, a hash and a list follow the values as a change, and then stay", async () => {
+describeReal("generated values that depend on a chart's values", () => {
+  test("a certificate, a password hash and a password list are updated without drift when their input values change, and then stay stable", async () => {
     const stack = await openTestStack();
     await stack.commit({
       "Chart.yaml": CHART_FILE,
@@ -78,26 +82,31 @@ describeReal("values that a chart derives", () => {
     });
     await stack.sync();
     const [ca, password] = [
-      await read(stack, "ca", "cert"),
-      await read(stack, "users", "passwords"),
+      await readSecretValue(stack, "ca", "cert"),
+      await readSecretValue(stack, "users", "passwords"),
     ];
     const values = "{ host: new.example.org, robot: new, users: [ann, bob] }";
     await stack.commit({ "values.yaml": values });
     expect(await stack.preview()).toMatchObject({ inSync: false, drift: [] });
     expect(await stack.sync()).toMatchObject({ inSync: true, drift: [] });
-    const leaf = new X509Certificate(await read(stack, "web", "cert"));
+    const leaf = new X509Certificate(await readSecretValue(stack, "web", "cert"));
     expect(leaf.subjectAltName).toBe("DNS:new.example.org, IP Address:10.0.0.1");
-    expect(await read(stack, "ca", "cert")).toBe(ca);
+    expect(await readSecretValue(stack, "ca", "cert")).toBe(ca);
     expect(leaf.checkIssued(new X509Certificate(ca))).toBe(true);
     expect(leaf.verify(new X509Certificate(ca).publicKey)).toBe(true);
-    expect(leaf.checkPrivateKey(createPrivateKey(await read(stack, "web", "key")))).toBe(true);
-    expect(compareSync("new", (await read(stack, "hash", "auth")).slice(6))).toBe(true);
-    expect(await read(stack, "users", "passwords")).toMatch(new RegExp(`^${password},\\w{10}$`));
+    expect(leaf.checkPrivateKey(createPrivateKey(await readSecretValue(stack, "web", "key")))).toBe(
+      true,
+    );
+    expect(compareSync("new", (await readSecretValue(stack, "hash", "auth")).slice(6))).toBe(true);
+    expect(await readSecretValue(stack, "users", "passwords")).toMatch(
+      new RegExp(`^${password},\\w{10}$`),
+    );
     expect(await syncAfterRestart(stack, `${values} # unrelated`)).toEqual([]);
   });
 
-  test("a random annotation restarts pods only for a change, also without earlier marks", async () => {
-    // Without watching, the workload is applied as by a version that ignored such annotations.
+  test("a random pod annotation restarts pods only when their ConfigMap changes, even on a workload that has no restart marks yet", async () => {
+    // With `secrets.watch: off` the workload gets no restart marks, as if an earlier Lockstep release had
+    // applied it.
     const stack = await openTestStack({ config: ['secrets: { watch: "off" }'] });
     const { namespace } = stack;
     await stack.commit({

@@ -12,7 +12,7 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 const CHART = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
 const PRUNES_CRDS = "prune: { allowKinds: [CustomResourceDefinition.apiextensions.k8s.io] }";
 
-/** A kind `Route` in a group of its own. */
+/** Builders for the CRD and chart of a kind `Route`, in a random API group so that tests do not collide. */
 function newRouteKind() {
   const group = `g${randomBytes(4).toString("hex")}.example.org`;
   const type = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
@@ -42,7 +42,7 @@ function newRouteKind() {
 }
 
 describeReal("the CRDs of a chart", () => {
-  test("a newer CRD of someone else is left as it is, until helm.takeOverCrds asks", async () => {
+  test("an existing CRD with more fields than the chart's is left unchanged, unless helm.takeOverCrds is set", async () => {
     const { target, crd, chart, liveFields } = newRouteKind();
     await admin().create(crd("auth", "host"));
     const stack = await openTestStack();
@@ -55,16 +55,16 @@ describeReal("the CRDs of a chart", () => {
     expect(await restarted.preview()).toMatchObject({ inSync: true });
     expect(labelOf(await admin().get(target), "lockstep.dev/stack")).toBeUndefined();
 
-    const asked = await openTestStack({
+    const takeOverStack = await openTestStack({
       reuseFrom: stack,
       config: ["helm: { takeOverCrds: true }"],
     });
-    expect(await asked.sync()).toMatchObject({ inSync: true, lints: [] });
+    expect(await takeOverStack.sync()).toMatchObject({ inSync: true, lints: [] });
     expect(await liveFields()).toEqual(["host"]);
   });
 
   test.runIf(IS_SOAK).each(["someone else", "the stack"])(
-    "a CRD that %s installed gains fields, and drift correction does not narrow it",
+    "a CRD that %s installed gains the chart's new fields, and fields that another manager adds are not reverted",
     async (installer) => {
       const { crd, chart, liveFields } = newRouteKind();
       const stack = await openTestStack();
@@ -79,13 +79,13 @@ describeReal("the CRDs of a chart", () => {
       expect(await liveFields()).toEqual(installer === "the stack" ? ["host"] : ["host", "path"]);
 
       await admin().apply(crd("auth", "host", "path"), { as: "other-team", force: true });
-      const again = await openTestStack({ reuseFrom: stack });
-      expect(JSON.stringify((await again.sync()).lints)).toContain("spec.auth");
+      const restartedAgain = await openTestStack({ reuseFrom: stack });
+      expect(JSON.stringify((await restartedAgain.sync()).lints)).toContain("spec.auth");
       expect(await liveFields()).toEqual(["auth", "host", "path"]);
     },
   );
 
-  test("two stacks share a CRD that two aliases render, and it outlives its first owner", async () => {
+  test("two stacks share a CRD that two aliases of a subchart render, and the second stack takes it over when the first drops it", async () => {
     const { target, chart } = newRouteKind();
     const { "crds/routes.yaml": crd, ...parent } = chart("host");
     const files = {
@@ -103,10 +103,10 @@ describeReal("the CRDs of a chart", () => {
     const second = await openTestStack({ name: names[1], agentStacks, agentNamespace });
     await Promise.all([first.commit(files), second.commit(files)]);
     expect(await first.sync()).toMatchObject({ inSync: true, problems: [] });
-    const installed = resourceVersionOf(await admin().get(target));
+    const installedResourceVersion = resourceVersionOf(await admin().get(target));
     expect(await second.sync()).toMatchObject({ inSync: true, lints: [], refusals: [] });
     await runPasses(first, 2);
-    expect(resourceVersionOf(await admin().get(target))).toBe(installed);
+    expect(resourceVersionOf(await admin().get(target))).toBe(installedResourceVersion);
 
     await first.commit({ "charts/dns/crds/routes.yaml": "" });
     expect(await first.sync()).toMatchObject({ inSync: true });

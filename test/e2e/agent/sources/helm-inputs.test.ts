@@ -45,7 +45,7 @@ spec:
 
 const LOGIN = { apiVersion: "v1", kind: "Secret", name: "login" };
 
-async function stateOf({ namespace }: TestStack) {
+async function secretDataAndRollouts({ namespace }: TestStack) {
   const data = objectAt(await admin().get({ ...LOGIN, namespace }), "data");
   const replicaSets = await admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
   return { data, rollouts: replicaSets.length };
@@ -56,11 +56,11 @@ async function install() {
   await stack.commit(CHART);
   // `refusals` is the status field that lists failed requests.
   expect(await stack.sync()).toMatchObject({ inSync: true, problems: [], refusals: [] });
-  return { stack, installed: await stateOf(stack) };
+  return { stack, installed: await secretDataAndRollouts(stack) };
 }
 
 describeReal("a chart that depends on an API", () => {
-  test("keeps its object while the API's server is down, even after a restart, and drops it with the API", async () => {
+  test("keeps the object that needs the API while its server is down, even after a restart, and drops it once the API is removed", async () => {
     let apis = { apiVersions: ["metrics.example/v1"], unavailableGroups: new Array<string>() };
     function wrapCluster(cluster: ClusterPort) {
       return Object.assign(cluster, {
@@ -83,7 +83,7 @@ describeReal("a chart that depends on an API", () => {
 });
 
 describeReal("a chart that generates values", () => {
-  test("a restart and a new commit write nothing, and a deleted Secret returns with its values", async () => {
+  test("a restart and an unrelated commit write nothing, and a deleted Secret is recreated with the same values", async () => {
     const { stack, installed: installedState } = await install();
     const { namespace, user } = stack;
     const mark = await auditMark();
@@ -98,7 +98,9 @@ describeReal("a chart that generates values", () => {
     ).toEqual([]);
     await admin().delete({ ...LOGIN, namespace });
     restarted.start();
-    expect(await eventually("recreated", async () => stateOf(stack))).toEqual(installedState);
+    expect(
+      await eventually("the Secret is recreated", async () => secretDataAndRollouts(stack)),
+    ).toEqual(installedState);
   });
 
   test("a renamed stack must set helm.releaseName, and then keeps its objects", async () => {
@@ -115,7 +117,7 @@ describeReal("a chart that generates values", () => {
       config: [renamedFromLine, `helm: { releaseName: ${stack.name} }`],
     });
     expect(await withReleaseName.sync()).toMatchObject({ inSync: true });
-    expect(await stateOf(stack)).toEqual(installedState);
+    expect(await secretDataAndRollouts(stack)).toEqual(installedState);
   });
 
   test("changed values update the Secret and restart its pods, cause no drift, and keep the password", async () => {
@@ -124,7 +126,7 @@ describeReal("a chart that generates values", () => {
     const changedStack = await openTestStack({ reuseFrom: stack, config });
     expect(await changedStack.sync()).toMatchObject({ inSync: true, drift: [] });
     const password = atob(textAt(installedState.data, "password") ?? "");
-    expect(await stateOf(stack)).toEqual({
+    expect(await secretDataAndRollouts(stack)).toEqual({
       rollouts: 2,
       data: {
         ...installedState.data,
@@ -143,10 +145,10 @@ describeReal("a chart that generates values", () => {
         `install ${stack.name} . -n ${stack.namespace} --wait --kubeconfig ${realCluster().kubeconfig}`,
         await folderWith(CHART),
       );
-      const installedState = await stateOf(stack);
+      const installedState = await secretDataAndRollouts(stack);
       await stack.commit(CHART);
       expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [], helmRevision: 1 });
-      expect(await stateOf(stack)).toEqual(installedState);
+      expect(await secretDataAndRollouts(stack)).toEqual(installedState);
     },
   );
 });

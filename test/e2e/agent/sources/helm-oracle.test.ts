@@ -6,7 +6,10 @@ import type { Observation } from "../../../support/helm/observer.ts";
 import { Release } from "../../../support/helm/releases.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 
-/** A field whose values differ, or with the field `exists`, an object that only one side has. */
+/**
+ * A field whose value differs between Helm and Lockstep. The field name `exists` stands for an object that
+ * only one of the two has.
+ */
 interface Difference {
   readonly object: string;
   readonly field: string;
@@ -16,7 +19,7 @@ interface Difference {
 
 interface Circumstances {
   readonly step: Step;
-  /** Lockstep's namespace after the previous step. */
+  /** The objects in Lockstep's namespace after the previous step. */
   readonly before: Observation | undefined;
   /** The objects that Helm deleted in the step in which Lockstep took over. */
   readonly droppedAtTakeOver: readonly string[];
@@ -63,7 +66,10 @@ const INTENDED_DIFFERENCES: Readonly<
     helm === undefined,
 };
 
-/** Together, the sample's histories have an install, a take-over and most kinds of step. */
+/**
+ * The sample's seeds are chosen so that their histories cover an install, a take-over and most kinds of
+ * step.
+ */
 const SEEDS = suiteSize({ sample: [6, 77], soak: Array.from({ length: 40 }, (_, seed) => seed) });
 const STEP_COUNT = suiteSize({ sample: 4, soak: 8 });
 
@@ -93,15 +99,20 @@ describeReal("a chart under Helm and under Lockstep", () => {
     { concurrent: !IS_SOAK },
     async ([seed, program], { expect, onTestFinished }) => {
       const options = { helm: program, registerCleanup: onTestFinished };
-      const [oracle, subject] = await Promise.all([Release.open(options), Release.open(options)]);
+      const [helmRelease, lockstepRelease] = await Promise.all([
+        Release.open(options),
+        Release.open(options),
+      ]);
       const history = generateHistory(seed, STEP_COUNT);
       let before: Observation | undefined;
       let droppedAtTakeOver: readonly string[] = [];
       let isAtHelmRevision = false;
       for (const [index, step] of history.entries()) {
         const [expected, actual] = await Promise.all([
-          oracle.runHelm(step),
-          step.runner === "Helm" ? subject.runHelm(step) : subject.runLockstep(step),
+          helmRelease.runHelm(step),
+          step.runner === "Helm"
+            ? lockstepRelease.runHelm(step)
+            : lockstepRelease.runLockstep(step),
         ]);
         if (step.isTakeOver && before !== undefined) {
           droppedAtTakeOver = keysOf(before.objects).filter((id) => !expected.objects.has(id));
@@ -111,17 +122,19 @@ describeReal("a chart under Helm and under Lockstep", () => {
         const differences = differencesOf(expected, actual).filter(
           (each) => !isIntended(each, circumstances),
         );
-        // A take-over without a change is no step for Helm. Lockstep keeps the revision, but runs
-        // its upgrade hooks once.
+        // If Lockstep takes over an unchanged release, Helm runs no hook in that step. Lockstep keeps the
+        // revision number but runs the upgrade hooks once, so those are expected instead.
         const jobs =
-          step.isTakeOver && !step.isRelease ? await oracle.recordedUpgradeHooks() : expected.jobs;
+          step.isTakeOver && !step.isRelease
+            ? await helmRelease.recordedUpgradeHooks()
+            : expected.jobs;
         const needlessWrites =
           step.isRelease || step.isTakeOver ? [] : actual.writes.map(summarizeEntry);
-        const where = history
+        const stepsSoFar = history
           .slice(0, index + 1)
           .map(describeStep)
           .join("; ");
-        expect({ differences, jobs: actual.jobs, needlessWrites }, where).toEqual({
+        expect({ differences, jobs: actual.jobs, needlessWrites }, stepsSoFar).toEqual({
           differences: [],
           jobs,
           needlessWrites: [],

@@ -44,7 +44,7 @@ spec:
     spec: { restartPolicy: Never, containers: [{ name: main, image: "tools:1.0.0" }] }
 `;
 
-async function valueOf({ namespace }: TestStack, name: string) {
+async function configMapValue({ namespace }: TestStack, name: string) {
   const object = await admin().find({ apiVersion: "v1", kind: "ConfigMap", namespace, name });
   return textAt(object, "data", "value");
 }
@@ -92,17 +92,17 @@ async function install(files = {}) {
   return stack;
 }
 
-describeReal("the revision of a release", () => {
-  test("advances with the chart, but not with a restart, another commit or its own objects", async () => {
+describeReal("the revision number of a Helm release", () => {
+  test("advances when the chart's values change, but not after a restart, an unrelated commit or an edit of its own Secret", async () => {
     const stack = await install({ "templates/login.yaml": LOGIN_TEMPLATE, ".helmignore": "*.md" });
     const { password } = await loginOf(stack);
     await stack.commit({ "README.md": "unrelated" });
     expect(await writesAfterRestart(stack)).toEqual([]);
-    expect(await valueOf(stack, "release")).toBe("1 true false info");
+    expect(await configMapValue(stack, "release")).toBe("1 true false info");
 
     await stack.commit({ "values.yaml": "level: debug\n" });
     expect(await stack.sync()).toMatchObject({ helmRevision: 2 });
-    expect(await valueOf(stack, "release")).toBe("2 false true debug");
+    expect(await configMapValue(stack, "release")).toBe("2 false true debug");
     expect(await loginOf(stack)).toEqual({ password, found: "yes" });
     expect(await writesAfterRestart(stack)).toEqual([]);
 
@@ -111,10 +111,10 @@ describeReal("the revision of a release", () => {
       inSync: true,
     });
     expect(await loginOf(stack)).toMatchObject({ password: "rotated-by-hand" });
-    expect(await valueOf(stack, "release")).toBe("2 false true debug");
+    expect(await configMapValue(stack, "release")).toBe("2 false true debug");
   });
 
-  test("keeps a password that is rotated twice while a hook holds the upgrade", async () => {
+  test("is not replayed with a stale password when the Secret is rotated twice while a hook holds the upgrade", async () => {
     const stack = await install({ "templates/login.yaml": LOGIN_TEMPLATE });
     await stack.commit({ "values.yaml": "level: debug\n" });
     await stack.sync();
@@ -129,20 +129,26 @@ describeReal("the revision of a release", () => {
     }
   });
 
-  test("starts again under another release name", async () => {
-    const own = configMap("{{ .Release.Name }}", "{{ .Release.IsInstall | quote }}");
+  test("starts at 1 when helm.releaseName changes", async () => {
+    const releaseNameConfigMap = configMap(
+      "{{ .Release.Name }}",
+      "{{ .Release.IsInstall | quote }}",
+    );
     const stack = await openTestStack();
-    await stack.commit({ "Chart.yaml": CHART["Chart.yaml"], "templates/own.yaml": own });
+    await stack.commit({
+      "Chart.yaml": CHART["Chart.yaml"],
+      "templates/own.yaml": releaseNameConfigMap,
+    });
     await stack.sync();
     const renamed = await openTestStack({
       reuseFrom: stack,
       config: ["helm: { releaseName: next }"],
     });
     expect(await renamed.sync()).toMatchObject({ helmRevision: 1 });
-    expect(await valueOf(stack, "next")).toBe("true");
+    expect(await configMapValue(stack, "next")).toBe("true");
   });
 
-  test("survives the loss of the inputs Secret, and starts again when nothing is left", async () => {
+  test("survives the loss of the inputs Secret, and starts at 1 once all of the release's objects are deleted", async () => {
     const stack = await install();
     for (const level of ["debug", "warn"]) {
       await stack.commit({ "values.yaml": `level: ${level}\n` });
@@ -166,7 +172,7 @@ describeReal("the revision of a release", () => {
       });
     }
     await (await openTestStack({ reuseFrom: stack })).sync();
-    expect(await valueOf(stack, "release")).toBe("1 true false warn");
+    expect(await configMapValue(stack, "release")).toBe("1 true false warn");
   });
 
   test.each(
@@ -180,7 +186,7 @@ describeReal("the revision of a release", () => {
       ({ runs, level }) => runs === 2 || (runs === 1 && level === "debug"),
     ),
   )(
-    "is $expected when taking over revision $runs of $helm",
+    "renders as $expected (revision, IsInstall, IsUpgrade, level) after taking over revision $runs from $helm",
     async ({ helm, runs, level, expected }) => {
       const stack = await openTestStack();
       await setPassword(stack, "db", "first-password");
@@ -199,20 +205,20 @@ describeReal("the revision of a release", () => {
         { where: "take-over", what: expect.stringMatching(/: ConfigMap\/other$/) },
       ]);
       expect(await stack.sync()).toMatchObject({ inSync: true });
-      expect(await valueOf(stack, "release")).toBe(expected);
-      expect(await valueOf(stack, "url")).toBe("pg://web:first-password@db");
+      expect(await configMapValue(stack, "release")).toBe(expected);
+      expect(await configMapValue(stack, "url")).toBe("pg://web:first-password@db");
     },
   );
 });
 
-describeReal("lookup", () => {
-  test("follows a foreign Secret, keeps its value while it is missing, and never shows it", async () => {
+describeReal("Helm's lookup function", () => {
+  test("follows changes to a Secret outside the chart, keeps the last value while the Secret is missing, and never shows the value", async () => {
     const stack = await install({ "templates/url.yaml": URL_TEMPLATE });
     await setPassword(stack, "db", "second-password");
     const plan = await stack.preview();
     await stack.sync();
-    expect(await valueOf(stack, "url")).toBe("pg://web:second-password@db");
-    expect(await valueOf(stack, "release")).toBe("2 false true info");
+    expect(await configMapValue(stack, "url")).toBe("pg://web:second-password@db");
+    expect(await configMapValue(stack, "release")).toBe("2 false true info");
 
     await admin().delete({
       apiVersion: "v1",
@@ -223,11 +229,11 @@ describeReal("lookup", () => {
     await editValue(stack, "url");
     const status = await (await openTestStack({ reuseFrom: stack })).sync();
     expect(status.drift).toHaveLength(1);
-    expect(await valueOf(stack, "url")).toBe("pg://web:second-password@db");
+    expect(await configMapValue(stack, "url")).toBe("pg://web:second-password@db");
     expect(JSON.stringify([plan, status, stack.logLines])).not.toMatch(/(first|second)-password/);
   });
 
-  test("is an error if it is denied, or names a Secret of the agent", async () => {
+  test("fails if the read is forbidden, or if it names one of the agent's own Secrets", async () => {
     let isDenied = true;
     function wrapCluster(cluster: ClusterPort) {
       const read = cluster.read.bind(cluster);
@@ -248,18 +254,18 @@ describeReal("lookup", () => {
     expect((await stack.sync()).problems[0]?.what).toBe(
       `${lookup} is denied: the Secret belongs to the agent`,
     );
-    expect(await valueOf(stack, "release")).toBeUndefined();
+    expect(await configMapValue(stack, "release")).toBeUndefined();
   });
 
-  test("that hangs delays the change, but not the revert of drift", async () => {
+  test("delays the new commit while its request hangs, but drift is still reverted", async () => {
     const hang = new AbortController();
-    const released = once(hang.signal, "abort");
+    const hangEnded = once(hang.signal, "abort");
     let isHanging = false;
     function wrapCluster(cluster: ClusterPort) {
       const read = cluster.read.bind(cluster);
       cluster.read = async (ref) => {
         isHanging ||= ref.id.name === "db";
-        if (ref.id.name === "db") await released;
+        if (ref.id.name === "db") await hangEnded;
         return read(ref);
       };
       return cluster;
@@ -273,10 +279,13 @@ describeReal("lookup", () => {
     await stack.stack.source.fetch();
     await eventually("the lookup is sent", () => isHanging);
     await editValue(stack, "other");
-    await eventually("reverted", async () => (await valueOf(stack, "other")) === "x");
+    await eventually(
+      "the edit is reverted",
+      async () => (await configMapValue(stack, "other")) === "x",
+    );
     expect(stack.stack.status.inSync).toBe(false);
     hang.abort();
     await stack.until("in sync", ({ inSync }) => inSync);
-    expect(await valueOf(stack, "url")).toBe("pg://web:first-password@db");
+    expect(await configMapValue(stack, "url")).toBe("pg://web:first-password@db");
   });
 });

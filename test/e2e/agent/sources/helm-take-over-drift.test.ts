@@ -76,7 +76,7 @@ function chartAt(version: string) {
 
 describeReal("taking over a Helm release", () => {
   test.each(sampleRows(RELEASES, ({ helm }) => helm === "helm3"))(
-    "of $helm shows only hand edits as drift, and Helm can take the objects back",
+    "from $helm reports only manual edits as drift, and Helm can still adopt the objects afterwards",
     async ({ helm, port }) => {
       const stack = await openTestStack();
       const { name, namespace } = stack;
@@ -101,14 +101,15 @@ describeReal("taking over a Helm release", () => {
       ]);
       expect(inSync).toBe(true);
 
-      // Without its records, Helm accepts only objects that have all of its marks.
+      // Without its release Secret, Helm installs over existing objects only if they have its ownership
+      // label and annotations.
       const record = `sh.helm.release.v1.${name}.v1`;
       await admin().delete({ apiVersion: "v1", kind: "Secret", namespace, name: record });
       await runTool(helm, `${install} --dry-run=server`, folder);
     },
   );
 
-  test("keeps the counter that Flux appended to the chart's version, also for a later chart", async () => {
+  test("keeps the build counter (+3) that Flux appended to the chart's version, also after the chart is upgraded", async () => {
     const config = ["helm: { releaseName: shop, versionCounter: true }"];
     const namespace = await freshNamespace();
     async function liveVersion() {

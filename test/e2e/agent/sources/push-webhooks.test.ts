@@ -42,7 +42,7 @@ async function openWithWebhookServer(): Promise<{
   onTestFinished(async () => webhookServer.close());
   await stack.commit(manifestFiles(configMapManifest("colours", { sky: "blue" })));
   stack.start();
-  await stack.until("all is applied", ({ inSync }) => inSync);
+  await stack.until("the stack is in sync", ({ inSync }) => inSync);
   await stack.stack.reports.settle();
   return {
     stack,
@@ -61,7 +61,10 @@ describeReal("A push webhook", () => {
     const response = await sendWebhook(port, { body, headers: githubHeaders(SECRET, body) });
     await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
     expect(response.status).toBe(202);
-    await stack.until("it is applied", ({ revision, inSync }) => inSync && revision === commit);
+    await stack.until(
+      "the commit is applied",
+      ({ revision, inSync }) => inSync && revision === commit,
+    );
     const live = await admin().get(targetIn(stack.namespace, configMapManifest("colours", {})));
     expect(live["data"]).toEqual({ sky: "grey" });
   });

@@ -36,7 +36,7 @@ describeReal("a commit that cannot be rendered", () => {
         ["a wrong key", valuesEncryptedWithOtherKey, /values\.yaml.*cannot be decrypted/],
         ["an unreachable registry", unreachableDependency, /Chart\.yaml:5: cannot download/],
         [
-          "a path out of the repository",
+          "a symlink that leaves the repository",
           async () => ({ "templates/out.yaml": { symlink: "../../out.yaml" } }),
           /leaves the repository/,
         ],

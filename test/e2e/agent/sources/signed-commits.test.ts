@@ -48,7 +48,7 @@ function elasticManifestFiles(version: string, count: number): Files {
 }
 
 describeReal("a stack that requires signed commits", () => {
-  test("keeps enforcing the last signed commit, even after a restart, until the next one", async () => {
+  test("keeps enforcing the last signed commit, even after a restart, until another signed commit arrives", async () => {
     const { stack, sign } = await openVerifyingStack();
     const colours = configMapManifest("colours", { sky: "blue" });
     const kept = configMapManifest("kept", {});

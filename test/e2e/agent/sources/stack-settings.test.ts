@@ -18,7 +18,7 @@ import {
   type TestStackOptions,
 } from "../../../support/stack/test-stack.ts";
 
-const CREATE = "createNamespace: true";
+const CREATE_NAMESPACE = "createNamespace: true";
 const IN_SYNC = { inSync: true, problems: [], refusals: [], drift: [] };
 const SETTINGS = configMapManifest("settings", { url: "git" });
 const HOOK = configMapManifest(
@@ -35,7 +35,7 @@ async function openWithoutNamespace(options: TestStackOptions = {}): Promise<Tes
   return openTestStack({
     namespace: randomName(),
     asAdminBecause: "roles cannot be put into a namespace that does not exist",
-    config: [CREATE],
+    config: [CREATE_NAMESPACE],
     ...options,
   });
 }
@@ -51,7 +51,7 @@ async function syncWrites(stack: TestStack): Promise<readonly string[]> {
 }
 
 describeReal("createNamespace", () => {
-  test("creates the namespace first, and leaves it to another stack's manifest", async () => {
+  test("creates the namespace before other objects, and lets another stack's Namespace manifest take it over", async () => {
     const [name, ownerName] = [randomName(), randomName()];
     const agentStacks = { names: [name, ownerName], registry: new StackRegistry() };
     const stack = await openWithoutNamespace({ name, agentStacks });
@@ -103,7 +103,7 @@ describeReal("createNamespace", () => {
   });
 
   test("writes nothing in mode observe", async () => {
-    const stack = await openWithoutNamespace({ config: [CREATE, "mode: observe"] });
+    const stack = await openWithoutNamespace({ config: [CREATE_NAMESPACE, "mode: observe"] });
     await stack.commit(manifestFiles(SETTINGS));
     expect(await stack.pass()).toMatchObject({ inSync: false, problems: [] });
     expect(await findNamespace(stack)).toBeUndefined();
@@ -119,7 +119,7 @@ describeReal("createNamespace", () => {
       "templates/hook.json": JSON.stringify(HOOK),
     });
     expect(await syncWrites(first)).toHaveLength(2);
-    const second = await openTestStack({ reuseFrom: first, config: [CREATE] });
+    const second = await openTestStack({ reuseFrom: first, config: [CREATE_NAMESPACE] });
     expect(await syncWrites(second)).toEqual([]);
     await runPasses(second, 2);
     const mark = await auditMark();
@@ -129,14 +129,16 @@ describeReal("createNamespace", () => {
     expect(await syncWrites(await openTestStack({ reuseFrom: first }))).toEqual([]);
   });
 
-  test("is limited by allow", async () => {
-    const stack = await openTestStack({ config: [CREATE, "allow: { kinds: [ConfigMap] }"] });
+  test("is rejected if allow.kinds does not include Namespace", async () => {
+    const stack = await openTestStack({
+      config: [CREATE_NAMESPACE, "allow: { kinds: [ConfigMap] }"],
+    });
     await stack.commit(manifestFiles(SETTINGS));
     expect(JSON.stringify((await stack.pass()).problems)).toMatch(/createNamespace.*allow\.kinds/);
   });
 });
 
-function patching(url: string, minReadySeconds: number): readonly string[] {
+function kustomizePatchConfig(url: string, minReadySeconds: number): readonly string[] {
   const patches = [
     ["ConfigMap", "/data/url", url],
     ["Deployment", "/spec/minReadySeconds", minReadySeconds],
@@ -149,8 +151,8 @@ function patching(url: string, minReadySeconds: number): readonly string[] {
 }
 
 describeReal("kustomize settings", () => {
-  test("a change waits for its gate, drift is reverted to the old settings meanwhile, and removing them rolls out", async () => {
-    const first = await openTestStack({ config: patching("old", 0) });
+  test("a changed patch waits for its gate, drift is meanwhile reverted to the old patch's value, and removing the patches rolls out", async () => {
+    const first = await openTestStack({ config: kustomizePatchConfig("old", 0) });
     const after = { annotations: { "lockstep.dev/after": "Deployment.apps/db@rolled-out" } };
     await first.commit(
       manifestFiles(deployment("db"), configMapManifest("settings", { url: "git" }, after)),
@@ -161,12 +163,15 @@ describeReal("kustomize settings", () => {
       return textAt(await admin().get(targetIn(namespace, SETTINGS)), "data", "url");
     }
 
-    const stack = await openTestStack({ reuseFrom: first, config: patching("new", 500) });
+    const stack = await openTestStack({
+      reuseFrom: first,
+      config: kustomizePatchConfig("new", 500),
+    });
     expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
     expect(stack.object(idIn(namespace, SETTINGS))?.action).toBe("hold");
     await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { url: "edited" } } });
     stack.start();
-    await stack.until("reverted", ({ drift }) => drift[0]?.action === "reverted");
+    await stack.until("the edit is reverted", ({ drift }) => drift[0]?.action === "reverted");
     expect(await readUrl()).toBe("old");
     await stack.stop();
 

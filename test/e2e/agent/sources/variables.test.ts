@@ -52,7 +52,7 @@ describeReal("variables", () => {
     await applyConfigMap(stack, "address", { url: "edited" });
     stack.start();
     const { drift } = await stack.until(
-      "reverted",
+      "the edit is reverted",
       (status) => status.drift[0]?.action === "reverted",
     );
     // `rendered`: the value comes from a variable, so it cannot be adopted into Git.
@@ -89,7 +89,9 @@ describeReal("variables", () => {
       problems: [{ what: "variable DOMAIN is not set" }],
       orphans: [],
     };
-    expect(await stack.until("rejected", ({ problems }) => problems.length > 0)).toMatchObject({
+    expect(
+      await stack.until("the unset variable is reported", ({ problems }) => problems.length > 0),
+    ).toMatchObject({
       ...rejectedStatus,
       drift: [],
     });
@@ -113,13 +115,16 @@ describeReal("variables", () => {
     await stack.sync();
     await applyConfigMap(stack, "address", { url: "edited" });
     stack.start();
-    const status = await stack.until("reverted", ({ drift }) => drift[0]?.action === "reverted");
+    const status = await stack.until(
+      "the edit is reverted",
+      ({ drift }) => drift[0]?.action === "reverted",
+    );
     expect(await urlOf(stack)).toBe("https://shop.classified value!/");
     expect(status.refusals[0]?.message).toContain("(secret)");
     expect(JSON.stringify([status, stack.logLines])).not.toContain("classified");
   });
 
-  test("a process that rendered the manifests before another process stored the digest key switches to the stored key", async () => {
+  test("an agent that rendered before the digest key was stored switches to the stored key, and rewrites nothing", async () => {
     const staleStack = await openTestStack({ config: SUBSTITUTE_CONFIG });
     await applyConfigMap(staleStack, "vars", {});
     await admin().create({

@@ -66,7 +66,7 @@ describeReal("CronJobs and versions", () => {
     await passUntil(stack, "both are applied", ({ inSync }) => inSync);
     const job = jobOf(await admin().get(targetIn(namespace, dependent)));
     await admin().create(job);
-    await eventually("its pod exists", async () => {
+    await eventually("the Job's pod exists", async () => {
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
       return pods.some((pod) => labelOf(pod, "job-name") === JOB_NAME);
     });

@@ -14,7 +14,7 @@ function deploymentAt(name: string, tag: string, after?: string): JsonObject {
   return deployment(name, { metadata, pod: { containers: [{ name, image: `${name}:${tag}` }] } });
 }
 
-describeReal("Version gates beyond Elastic", () => {
+describeReal("Version gates on custom kinds outside the catalogue", () => {
   test.concurrent.for(
     sampleRows(
       [
@@ -52,7 +52,7 @@ describeReal("Version gates beyond Elastic", () => {
         () => stack.object(id)?.blockers[0]?.reason === "VersionUnknown",
       );
       await applyOwnedWorkload(owner, { ...deploymentAt("db", "16.3-alpine"), kind: workloadKind });
-      await passUntil(stack, "it is installed", ({ inSync }) => inSync);
+      await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
       await commit("16.4");
       await runPasses(stack, 3);
       expect(blockersOf(stack, id)).toEqual([

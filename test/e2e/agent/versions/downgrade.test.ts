@@ -69,7 +69,7 @@ describeReal("Downgrades", () => {
     const stack = await openTestStack();
     await stack.commit(workloads("2.0.0"));
     stack.start();
-    await stack.until("both run", ({ inSync }) => inSync);
+    await stack.until("db and api are ready", ({ inSync }) => inSync);
     const mark = await auditMark();
     const downgradeCommit = await stack.commit(workloads("1.0.0"));
     await stack.until(
@@ -92,7 +92,7 @@ describeReal("Downgrades", () => {
           { preflight: true, downgradeWrites: [] },
         ],
         [
-          "found by its write",
+          "found by the write itself, without preflight",
           { preflight: false, downgradeWrites: [`traces ${OLD}`, `ui ${OLD}`] },
         ],
       ],
@@ -111,7 +111,7 @@ describeReal("Downgrades", () => {
       await denyDowngrades(es);
       const mark = await auditMark();
       await stack.commit(elasticFiles(OLD));
-      await eventually("it is refused", async () => {
+      await eventually("the downgrade is rejected", async () => {
         // `refusals` is the status field that lists failed requests.
         if ((await stack.pass()).refusals.length > 0) return true;
         await rollOut(apm);

@@ -48,7 +48,7 @@ describeReal("targets outside the cluster", () => {
     await eventually("a poll causes no write", async () => {
       const mark = await auditMark();
       const before = server.requests.length;
-      await eventually("it was polled again", () => server.requests.length > before);
+      await eventually("the server is polled again", () => server.requests.length > before);
       return (await auditSince(mark, { user: stack.user.name, isWrite: true })).length === 0;
     });
     server.handle = respondWithVersion(NEW);
@@ -146,7 +146,8 @@ describeReal("targets outside the cluster", () => {
       for (const secret of [USERNAME, PASSWORD, basicCredentials()]) {
         expect(allOutput).not.toContain(secret);
       }
-      // The digits alone could also be part of a commit, a uid or a resource version.
+      // Looks for the port only after a colon or the word "port", because the digits alone could also be
+      // part of a commit, a uid or a resource version.
       expect(allOutput).not.toMatch(new RegExp(`(:|port\\W+)${server.port}\\b`, "i"));
     },
   );

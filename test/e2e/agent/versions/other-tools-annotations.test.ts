@@ -54,7 +54,7 @@ const ANNOTATIONS_BY_TOOL: Readonly<Record<string, OrderAnnotations>> = {
 
 describeReal("ordering annotations of other tools", () => {
   test.each(sampleRows(Object.entries(ANNOTATIONS_BY_TOOL), ([tool]) => tool === "sync waves"))(
-    "%s: the last object is written after both others have replaced their pods",
+    "%s: web is written after db and mq have replaced their pods",
     async (_, orderAnnotations) => {
       const stack = await openTestStack();
       const annotations = orderAnnotations(stack.namespace);

@@ -41,7 +41,7 @@ describeReal("Targets that are scaled to zero", () => {
 
       // The condition applies only at zero replicas.
       await stack.commit(manifestFiles(...databaseAndApi(kind, { version: "2.0.0", replicas: 1 })));
-      await passUntil(stack, "it runs", ({ inSync }) => inSync);
+      await passUntil(stack, "db runs one pod", ({ inSync }) => inSync);
       expect(stack.object(db)?.version.running).toEqual(["2.0.0"]);
       expect(conditionsOf(stack, db)).toEqual([]);
     },

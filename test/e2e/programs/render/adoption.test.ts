@@ -42,7 +42,10 @@ interface Case {
   /** Whether another stack has the same settings. */
   readonly hasIdenticalStack?: boolean;
   readonly isCancelled?: () => boolean;
-  /** Makes it a child that this file declares. Each reason is then followed by its file. */
+  /**
+   * Makes the stack a child that is declared in this file. The result then gives a file after each reason
+   * code.
+   */
   readonly declaredIn?: string;
 }
 
@@ -103,7 +106,7 @@ async function adopt(
   return [...refused, ...added].join(" ").replace(/\s+/g, " ").trim();
 }
 
-function withProd(lines: string): Files {
+function appendToProdKustomization(lines: string): Files {
   return { [PROD_KUSTOMIZATION]: OVERLAYS[PROD_KUSTOMIZATION] + lines };
 }
 
@@ -116,7 +119,7 @@ test.each<[string, Case, string]>([
   ["a new replica count", {}, `${PROD_KUSTOMIZATION} replicas: - name: web count: 3`],
   [
     "an existing replica count",
-    { files: withProd("replicas:\n  - name: web\n    count: 2\n") },
+    { files: appendToProdKustomization("replicas:\n  - name: web\n    count: 2\n") },
     `${PROD_KUSTOMIZATION} count: 3`,
   ],
   [
@@ -169,7 +172,9 @@ test.each<[string, Case, string]>([
   [
     "a generator's literal",
     {
-      files: withProd(`${GENERATOR}    options: { disableNameSuffixHash: true }\n`),
+      files: appendToProdKustomization(
+        `${GENERATOR}    options: { disableNameSuffixHash: true }\n`,
+      ),
       drifts: [configMapDrift("shop-flags", "/data/a", "2")],
     },
     `${PROD_KUSTOMIZATION} literals: [a=2]`,
@@ -177,7 +182,7 @@ test.each<[string, Case, string]>([
   [
     "a literal that is hashed into the name",
     {
-      files: withProd(GENERATOR),
+      files: appendToProdKustomization(GENERATOR),
       drifts: [configMapDrift("shop-flags-h29d89cmmt", "/data/a", "2")],
     },
     "side-effects",
@@ -219,7 +224,11 @@ test.each<[string, Case, string]>([
     "kustomize",
   ],
   ["a value that is already in Git", { drifts: [webDrift("/spec/replicas", 1)] }, "already"],
-  ["a broken build", { files: withProd("  - path: missing.yaml\n") }, "render-failed"],
+  [
+    "a broken build",
+    { files: appendToProdKustomization("  - path: missing.yaml\n") },
+    "render-failed",
+  ],
   [
     "text that ends in a line break",
     {
@@ -304,11 +313,11 @@ test("Helm: a packaged dependency's default is overridden in the chart that wrap
 });
 
 test("polling an unchanged pull request renders nothing", async () => {
-  let renders = 0;
+  let renderCount = 0;
   const renderers = (await openRenderStack()).renderers.map((each) => ({
     ...each,
     async prepare(...input: Parameters<typeof each.prepare>) {
-      renders += 1;
+      renderCount += 1;
       return each.prepare(...input);
     },
   }));
@@ -319,11 +328,11 @@ test("polling an unchanged pull request renders nothing", async () => {
   });
   await pass(fixture);
   await publishReverted(fixture, "2");
-  renders = 0;
+  renderCount = 0;
   await fixture.clock.advance(REPORT_INTERVAL_MS);
   await fixture.stack.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
-  expect(renders).toBe(0);
+  expect(renderCount).toBe(0);
 });
 
 test.each([
@@ -338,7 +347,7 @@ test.each([
   expect(await adopt(file, { drifts, files, kustomize })).toBe(`kustomize ${edit}`);
 });
 
-test("an image that a child's declaration sets is reported with that declaration", async () => {
+test("drift of an image that a child's declaration sets is not adopted, and the reason names the declaring file", async () => {
   const drifts = [webDrift(`${PROXY_CONTAINER}/image`, "proxy:2.0.0")];
   const kustomize = { images: [{ name: "proxy", newTag: "1.5.0" }] };
   const result = await adopt(PROD_KUSTOMIZATION, { drifts, kustomize, declaredIn: "shop.yaml" });

@@ -13,7 +13,7 @@ import { pathWith } from "../../../support/real/programs.ts";
 import { chart, type Files, folderWith, renderOnce } from "../../../support/stack/render-stack.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
-const NAME = "charts.example.invalid";
+const HOSTNAME = "charts.example.invalid";
 
 async function resolveToLoopback(): Promise<{ address: string; family: number }[]> {
   return [{ address: "127.0.0.1", family: 4 }];
@@ -33,31 +33,41 @@ test.each<[string, (host: string) => Files]>([
   ["a remote file", (host) => overlay(`http://${host}/v1.0/install.yaml`)],
   ["a Git base", (host) => overlay(`https://${host}/bases.git//web?ref=v1`)],
   ["a Git base over SSH", (host) => overlay(`ssh://git@${host}/bases.git//web?ref=v1`)],
-])("a wildcard does not reach %s on loopback, by address or by name", async (_, filesFor) => {
-  const { host, authorizations } = await serve((_request, response) => response.end());
-  const options = { source: { allowHosts: ["*"] }, network: { resolveHost: resolveToLoopback } };
-  expect((await renderOnce(filesFor(host), options)).errors).toEqual([
-    expect.stringContaining(`downloads from ${host} are not allowed`),
-  ]);
-  expect((await renderOnce(filesFor(host.replace("127.0.0.1", NAME)), options)).errors).toEqual([
-    expect.stringContaining(`${NAME} has a private address, so source.allowHosts must list it`),
-  ]);
-  expect(authorizations).toEqual([]);
-});
+])(
+  "a wildcard in allowHosts does not allow %s on loopback, by address or by name",
+  async (_, filesFor) => {
+    const { host, authorizations } = await serve((_request, response) => response.end());
+    const options = { source: { allowHosts: ["*"] }, network: { resolveHost: resolveToLoopback } };
+    expect((await renderOnce(filesFor(host), options)).errors).toEqual([
+      expect.stringContaining(`downloads from ${host} are not allowed`),
+    ]);
+    expect(
+      (await renderOnce(filesFor(host.replace("127.0.0.1", HOSTNAME)), options)).errors,
+    ).toEqual([
+      expect.stringContaining(
+        `${HOSTNAME} has a private address, so source.allowHosts must list it`,
+      ),
+    ]);
+    expect(authorizations).toEqual([]);
+  },
+);
 
 test.each<[string, (host: string) => Files]>([
   ["a registry", (host) => dependingOn(`oci://${host}`)],
   ["a Git base", (host) => overlay(`http://${host}/bases.git//web?ref=v1`)],
-])("a wildcard does not let %s redirect to a name on loopback", async (_, filesFor) => {
-  const target = await serve((_request, response) => response.end());
-  const { host } = await serve(redirectTo(target.host.replace("127.0.0.1", NAME)));
-  const { errors } = await renderOnce(filesFor(host), {
-    source: { allowHosts: [host, "*.example.invalid"] },
-    network: { resolveHost: resolveToLoopback },
-  });
-  expect(errors).toEqual([expect.stringContaining(`${NAME} has a private address`)]);
-  expect(target.authorizations).toEqual([]);
-});
+])(
+  "a wildcard in allowHosts does not let %s redirect to a name on loopback",
+  async (_, filesFor) => {
+    const target = await serve((_request, response) => response.end());
+    const { host } = await serve(redirectTo(target.host.replace("127.0.0.1", HOSTNAME)));
+    const { errors } = await renderOnce(filesFor(host), {
+      source: { allowHosts: [host, "*.example.invalid"] },
+      network: { resolveHost: resolveToLoopback },
+    });
+    expect(errors).toEqual([expect.stringContaining(`${HOSTNAME} has a private address`)]);
+    expect(target.authorizations).toEqual([]);
+  },
+);
 
 test("a pull from a host that a wildcard allows goes through HTTPS_PROXY", async () => {
   const tunnels: unknown[] = [];
@@ -71,19 +81,19 @@ test("a pull from a host that a wildcard allows goes through HTTPS_PROXY", async
   const httpsProxy = `127.0.0.1:${typeof address === "string" ? 0 : address?.port}`;
   const source = { allowHosts: ["*.example.invalid"] };
   const network = { httpsProxy, resolveHost: async () => [] };
-  const files = dependingOn(`oci://${NAME}`);
+  const files = dependingOn(`oci://${HOSTNAME}`);
   await expect(renderOnce(files, { source, network })).rejects.toMatchObject({
     code: "unreachable",
   });
   await expect(
-    renderOnce(files, { source, network: { ...network, noProxy: NAME } }),
-  ).rejects.toThrow(`cannot resolve ${NAME}`);
-  expect(tunnels).toEqual([`${NAME}:443`]);
+    renderOnce(files, { source, network: { ...network, noProxy: HOSTNAME } }),
+  ).rejects.toThrow(`cannot resolve ${HOSTNAME}`);
+  expect(tunnels).toEqual([`${HOSTNAME}:443`]);
 });
 
 test("an HTTP request goes to the address that was checked", async () => {
   const { host } = await serve(({ headers }, response) => response.end(headers.host));
-  const url = new URL(`http://${host.replace("127.0.0.1", NAME)}`);
+  const url = new URL(`http://${host.replace("127.0.0.1", HOSTNAME)}`);
   const network = { httpsProxy: undefined, noProxy: undefined, connectTimeoutMs: 10_000 };
   const client = new HttpClient({ ...network, checkAddresses: resolveToLoopback });
   onTestFinished(async () => client.close());
@@ -101,9 +111,9 @@ test("ssh connects to the address that was checked, and verifies the host key by
   const { sshKeyFile, knownHostsFile } = ssh;
   await writeFile(
     knownHostsFile,
-    (await readFile(knownHostsFile, "utf8")).replaceAll("127.0.0.1", NAME),
+    (await readFile(knownHostsFile, "utf8")).replaceAll("127.0.0.1", HOSTNAME),
   );
-  const url = ssh.urlOf(repository).replace("127.0.0.1", NAME);
+  const url = ssh.urlOf(repository).replace("127.0.0.1", HOSTNAME);
   const source = openSource(
     { url, branch: "main", path: ".", sshKeyFile, knownHostsFile },
     {

@@ -30,7 +30,7 @@ const ELEMENT = {
   map: { a: [1] },
 };
 
-/** Renders a set whose Application has these templates as its annotations. */
+/** Renders an ApplicationSet whose Application has these templates as its annotations. */
 async function render(
   annotations: JsonObject,
   spec: JsonObject = {},
@@ -55,7 +55,7 @@ async function render(
   if (stack === undefined) throw new Error(JSON.stringify(parsed));
   const { renderers } = await openRenderStack({ variables: { PATH: pathWith(helm) } });
   const source = new FakeSource();
-  let runs = 0;
+  let helmRunCount = 0;
   const { files, setProblems } = await renderApplicationSet(source.commit(FILES), stack, {
     source,
     cache: openSourceCache(),
@@ -63,7 +63,7 @@ async function render(
       ...renderer,
       ...(renderChart && {
         async renderChart(...input: Parameters<typeof renderChart>) {
-          runs += 1;
+          helmRunCount += 1;
           return renderChart(...input);
         },
       }),
@@ -75,10 +75,10 @@ async function render(
   });
   const manifests = files.flatMap((each) => (each.ok ? each.value.manifests : []));
   const results = manifests.map(({ body }) => objectAt(body, "metadata", "annotations"));
-  return { results, runs, errors: setProblems.map(({ what }) => what) };
+  return { results, runs: helmRunCount, errors: setProblems.map(({ what }) => what) };
 }
 
-const COMMON = [
+const TEMPLATE_CASES = [
   ["{{ .name | normalize }}", "feature-my-long.branch--name"],
   ["{{ slugify .name }}", "feature-my-long-branch-name"],
   [
@@ -94,16 +94,16 @@ const COMMON = [
   ['{{ dig "x" "y" "z" . }} {{ hasKey . "none" }}', "z true"],
 ] as const;
 
-const MISSING = [
+const MISSING_KEY_CASE = [
   "{{ .x }} {{ .x.y.z | default 1 }} {{ if .x.y }}!{{ end }}",
   "<no value> 1 ",
 ] as const;
 
 test.each([
-  ["helm", {}, [...COMMON, MISSING]],
-  ["helm3", STRICT, COMMON],
+  ["helm", {}, [...TEMPLATE_CASES, MISSING_KEY_CASE]],
+  ["helm3", STRICT, TEMPLATE_CASES],
 ] as const)(
-  "%s renders Go templates with %j as Argo CD does, in one run",
+  "%s renders Go templates with %j as Argo CD does, in one helm run",
   async (helm, spec, rows) => {
     const texts = Object.fromEntries(rows.map(([text], index) => [`a${index}`, text]));
     const expected = Object.fromEntries(rows.map(([, result], index) => [`a${index}`, result]));
@@ -111,7 +111,7 @@ test.each([
   },
 );
 
-test("a matrix passes parameters to its second generator, with one run for each step", async () => {
+test("a matrix passes parameters to its second generator, with one helm run for each step", async () => {
   const values = {
     outer: "{{ .path.basename }}",
     own: '{{ .name }}{{ index .metadata.labels "x" }}',

@@ -19,7 +19,7 @@ import {
 import { pathWith } from "../../../support/real/programs.ts";
 import { folderWith } from "../../../support/stack/render-stack.ts";
 
-/** `helm pull` does not look inside an archive. */
+/** Not a real chart, which is enough because `helm pull` does not look inside an archive. */
 const ARCHIVE = gzipSync("chart");
 const VERSIONS = ["1.2.0", "1.10.0+build.1", "2.0.0", "1.11.0-rc.1", "latest"];
 const TIMEOUT_MS = 60_000;
@@ -55,10 +55,13 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   test.each([
     ["names the scope", ',scope="repository:team/db:pull"'],
     ["names no scope", ""],
-  ])("pulls from a registry that rejects unasked credentials and %s", async (_, scope) => {
-    const { host } = await serve(withTokens(registryOf(ARCHIVE), scope));
-    expect(await pull(`oci://${host}/team`, host)).toEqual(ARCHIVE);
-  });
+  ])(
+    "pulls from a registry that rejects credentials sent before its challenge, and whose challenge %s",
+    async (_, scope) => {
+      const { host } = await serve(withTokens(registryOf(ARCHIVE), scope));
+      expect(await pull(`oci://${host}/team`, host)).toEqual(ARCHIVE);
+    },
+  );
 
   test("sends neither credentials nor the token to a registry's storage", async () => {
     const registry = registryOf(ARCHIVE);
@@ -106,7 +109,8 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     expect(await pull(`http://${host}`, registry.host, host)).toEqual(ARCHIVE);
   });
 
-  // Go connects to a loopback address directly, whatever its proxy variables say.
+  // Go connects to a loopback address directly, whatever its proxy variables say, so a proxy for helm could
+  // not block these.
   test.each<[string, string, (other: string) => RequestListener]>([
     ["a registry's redirect", "oci", redirectTo],
     ["a token service", "oci", (other) => challengeWith(`http://${other}/token`)],
@@ -144,7 +148,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     );
   });
 
-  test("shows both digests and the way out for a stale index", async () => {
+  test("reports both digests and advice when the index's digest does not match the archive", async () => {
     const digest = "ab".repeat(32);
     const entries = [{ version: "1.0.0", digest, urls: ["db.tgz"] }];
     const { host } = await serve(repositoryOf(entries, ARCHIVE));

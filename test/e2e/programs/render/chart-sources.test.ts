@@ -43,7 +43,7 @@ async function archiveAt(version = "1.0.0"): Promise<Buffer> {
   return readFile(join(folder, `db-${version}.tgz`));
 }
 
-function printing(version: string): object {
+function renderedVersion(version: string): object {
   return { errors: [], objects: [{ data: { value: version } }] };
 }
 
@@ -52,7 +52,7 @@ async function digestAt(host: string): Promise<string> {
   return sha256Hex(await response.text());
 }
 
-function helmOf(host: string, fields: object, settings: object = {}): { helm: object } {
+function chartConfig(host: string, fields: object, settings: object = {}): { helm: object } {
   return { helm: { chart: { repository: `oci://${host}`, name: "db", ...fields }, ...settings } };
 }
 
@@ -65,12 +65,14 @@ function withPassword(listener: RequestListener): RequestListener {
 
 test("replaces the version's build metadata with the digest, as Flux does", async () => {
   const { host } = await serve(registryOf(await archiveAt("v1.0.0-rc.1+build")));
-  const config = helmOf(host, { version: "v1.0.0-rc.1+build" }, { versionSuffix: "digest" });
+  const config = chartConfig(host, { version: "v1.0.0-rc.1+build" }, { versionSuffix: "digest" });
   const suffix = (await digestAt(host)).slice(0, 12);
-  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing(`1.0.0-rc.1+${suffix}`));
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(
+    renderedVersion(`1.0.0-rc.1+${suffix}`),
+  );
 });
 
-test("adds the commit to the version of a chart in Git, which then depends on every file", async () => {
+test("adds the commit to the version of a chart in Git, so the render depends on every file of the repository", async () => {
   const config = { helm: { versionSuffix: "commit" } };
   expect(await renderOnce(chartAt("app", "1.2.3"), { config })).toMatchObject({
     objects: [{ data: { value: expect.stringMatching(/^1\.2\.3\+[0-9a-f]{12}$/) } }],
@@ -84,13 +86,13 @@ test.each(["latest", "1.2"])("resolves the tag %s to its current digest", async 
     if (request.url?.includes("/tags/list") === true) response.end(`{"tags":["${version}"]}`);
     else registry(request, response);
   });
-  const { renderers, render } = await openRenderStack({ config: helmOf(host, { version }) });
+  const { renderers, render } = await openRenderStack({ config: chartConfig(host, { version }) });
   registry = registryOf(await archiveAt("2.0.0"));
   const resolve = renderers.find((each) => each.resolveVersion)?.resolveVersion;
   expect(await resolve?.({ repository: `oci://${host}`, name: "db", version })).toBe(
     `${version}@sha256:${await digestAt(host)}`,
   );
-  expect(await render(NO_FILES)).toMatchObject(printing("2.0.0"));
+  expect(await render(NO_FILES)).toMatchObject(renderedVersion("2.0.0"));
 });
 
 test("follows a range among tags that start with v, as Flux does", async () => {
@@ -102,8 +104,8 @@ test("follows a range among tags that start with v, as Flux does", async () => {
     else if (/manifests\/v(?!1\.10\.0)/.test(url)) response.writeHead(404).end();
     else registry(request, response);
   });
-  const config = helmOf(host, { version: "1.x" });
-  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing("v1.10.0"));
+  const config = chartConfig(host, { version: "1.x" });
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(renderedVersion("v1.10.0"));
 });
 
 test.each([
@@ -121,41 +123,46 @@ test.each([
 
 test("pulls by digest, and rejects other content", async () => {
   const { host } = await serve(registryOf(await archiveAt()));
-  const config = helmOf(host, { digest: `sha256:${await digestAt(host)}` });
-  expect(await renderOnce(NO_FILES, { config })).toMatchObject(printing("1.0.0"));
-  const other = helmOf(host, { digest: `sha256:${"0".repeat(64)}` });
+  const config = chartConfig(host, { digest: `sha256:${await digestAt(host)}` });
+  expect(await renderOnce(NO_FILES, { config })).toMatchObject(renderedVersion("1.0.0"));
+  const other = chartConfig(host, { digest: `sha256:${"0".repeat(64)}` });
   expect((await renderOnce(NO_FILES, { config: other })).errors.join()).toContain(
     "the content does not match its digest",
   );
 });
 
-test("speaks plain HTTP to an insecure registry, although it has a CA", async () => {
+test("uses plain HTTP for a registry marked insecure, even if a CA file is configured", async () => {
   const { host } = await serve(registryOf(await archiveAt()));
   const source = { credentials: [{ host, caFile: join(await folderWith({ ca: "" }), "ca") }] };
-  const config = helmOf(host, { version: "1.0.0", insecure: true });
-  expect(await renderOnce(NO_FILES, { config, source })).toMatchObject(printing("1.0.0"));
+  const config = chartConfig(host, { version: "1.0.0", insecure: true });
+  expect(await renderOnce(NO_FILES, { config, source })).toMatchObject(renderedVersion("1.0.0"));
 });
 
-test.each(["1.0.0", "latest"])("logs in with a Secret once it is right (%s)", async (version) => {
-  const { host } = await serve(withTokens(registryOf(await archiveAt())));
-  const secrets: Secrets = {};
-  const { render } = await openRenderStack({
-    config: helmOf(host, { version, secretRef: SECRET_REF }),
-    // They would work, but the chart names other credentials.
-    source: { credentials: [{ host, username: "robot", tokenEnv: "TOKEN" }] },
-    variables: { TOKEN: LOGIN.password },
-    network: { readSecret: secretReaderOf(secrets) },
-  });
-  expect((await render(NO_FILES)).errors).toEqual([
-    "helm.chart: the Secret store/login (helm.chart.secretRef) does not exist; will retry",
-  ]);
-  secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { "other.example": LOGIN } }) };
-  expect((await render(NO_FILES)).errors.join()).toMatch(
-    /HTTP 401; check the Secret \S+ \(helm.chart.secretRef\)/,
-  );
-  secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { [host]: LOGIN } }) };
-  expect(await render(NO_FILES)).toMatchObject(printing("1.0.0"));
-});
+test.each(["1.0.0", "latest"])(
+  "fails until the login Secret exists and matches the host, and then pulls (%s)",
+  async (version) => {
+    const { host } = await serve(withTokens(registryOf(await archiveAt())));
+    const secrets: Secrets = {};
+    const { render } = await openRenderStack({
+      config: chartConfig(host, { version, secretRef: SECRET_REF }),
+      // These credentials would work, but must not be used, because the chart names its own Secret.
+      source: { credentials: [{ host, username: "robot", tokenEnv: "TOKEN" }] },
+      variables: { TOKEN: LOGIN.password },
+      network: { readSecret: secretReaderOf(secrets) },
+    });
+    expect((await render(NO_FILES)).errors).toEqual([
+      "helm.chart: the Secret store/login (helm.chart.secretRef) does not exist; will retry",
+    ]);
+    secrets["login"] = {
+      ".dockerconfigjson": JSON.stringify({ auths: { "other.example": LOGIN } }),
+    };
+    expect((await render(NO_FILES)).errors.join()).toMatch(
+      /HTTP 401; check the Secret \S+ \(helm.chart.secretRef\)/,
+    );
+    secrets["login"] = { ".dockerconfigjson": JSON.stringify({ auths: { [host]: LOGIN } }) };
+    expect(await render(NO_FILES)).toMatchObject(renderedVersion("1.0.0"));
+  },
+);
 
 test("sends a Secret neither across a redirect nor to a host that the index links to", async () => {
   const archive = await archiveAt();
@@ -166,11 +173,11 @@ test("sends a Secret neither across a redirect nor to a host that the index link
   const { host } = await serve(withPassword(redirectTo(mirror.host)));
   const fields = { repository: `http://${host}`, version: "1.0.0", secretRef: SECRET_REF };
   const rendered = await renderOnce(NO_FILES, {
-    config: helmOf(host, fields),
+    config: chartConfig(host, fields),
     source: { allowHosts: [mirror.host, storage.host] },
     network: { readSecret: secretReaderOf({ login: LOGIN }) },
   });
-  expect(rendered).toMatchObject(printing("1.0.0"));
+  expect(rendered).toMatchObject(renderedVersion("1.0.0"));
   expect([...mirror.authorizations, ...storage.authorizations]).toEqual([undefined, undefined]);
 });
 
@@ -179,13 +186,13 @@ test("a child sends its Secret only to an allowed host, and shares no download w
   const child = {
     isChild: true,
     workDir: join(await folderWith({}), "shop"),
-    config: helmOf(host, { version: "1.0.0", secretRef: SECRET_REF }),
+    config: chartConfig(host, { version: "1.0.0", secretRef: SECRET_REF }),
     network: { readSecret: secretReaderOf({ login: LOGIN }) },
   };
   expect((await renderOnce(NO_FILES, child)).errors.join()).toContain("are not allowed");
   expect(authorizations).toEqual([]);
   const allowed = { ...child, source: { allowHosts: [host] } };
-  expect(await renderOnce(NO_FILES, allowed)).toMatchObject(printing("1.0.0"));
-  const config = helmOf(host, { version: "1.0.0" });
+  expect(await renderOnce(NO_FILES, allowed)).toMatchObject(renderedVersion("1.0.0"));
+  const config = chartConfig(host, { version: "1.0.0" });
   expect((await renderOnce(NO_FILES, { ...allowed, config })).errors.join()).toContain("HTTP 401");
 });

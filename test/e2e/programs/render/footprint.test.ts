@@ -12,8 +12,8 @@ const SHARED: Files = {
   "values/other.yaml": "greeting: ho",
 };
 
-/** Those of the paths at which a new or changed file touches what the render read. */
-async function findTouching(files: Files, config: object, paths: readonly string[]) {
+/** Returns those of `paths` at which a new or changed file would affect the render. */
+async function pathsAffectingRender(files: Files, config: object, paths: readonly string[]) {
   const { errors, accessedPaths } = await renderOnce(files, { config });
   expect(errors).toEqual([]);
   const source = new FakeSource();
@@ -28,16 +28,24 @@ async function findTouching(files: Files, config: object, paths: readonly string
 
 test("a kustomization depends on the folder of its base", async () => {
   const files = { ...SHARED, "app/kustomization.yaml": "resources: [../base]" };
-  const touching = ["base/kustomization.yaml", "base/map.yaml", "base/kustomization.yml"];
+  const affectingPaths = ["base/kustomization.yaml", "base/map.yaml", "base/kustomization.yml"];
   const others = ["values/shop.yaml", "README.md"];
-  expect(await findTouching(files, {}, [...touching, ...others])).toEqual(touching);
+  expect(await pathsAffectingRender(files, {}, [...affectingPaths, ...others])).toEqual(
+    affectingPaths,
+  );
 });
 
 test("a chart depends on its values files, and on every file of a local dependency", async () => {
   const dependencies = [{ name: "db", version: "1.0.0", repository: "file://../charts/db" }];
   const files = { ...SHARED, ...chart("app", "shop", { dependencies }) };
   const config = { helm: { valuesFiles: ["/values/shop.yaml"] } };
-  const touching = ["values/shop.yaml", "charts/db/values.yaml", "charts/db/templates/new/a.yaml"];
+  const affectingPaths = [
+    "values/shop.yaml",
+    "charts/db/values.yaml",
+    "charts/db/templates/new/a.yaml",
+  ];
   const others = ["values/other.yaml", "values/new.yaml", "charts/other/values.yaml"];
-  expect(await findTouching(files, config, [...touching, ...others])).toEqual(touching);
+  expect(await pathsAffectingRender(files, config, [...affectingPaths, ...others])).toEqual(
+    affectingPaths,
+  );
 });

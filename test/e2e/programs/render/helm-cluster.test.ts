@@ -33,7 +33,7 @@ const LOOKUPS = {
     OBJECTS.filter((each) => each.kind === kind && ["", each.metadata.name].includes(name)),
 };
 
-function printing(expression: string, folder = "app"): Files {
+function chartPrinting(expression: string, folder = "app"): Files {
   return {
     [`${folder}/templates/map.yaml`]: configMap("{{ .Chart.Name }}", `{{ ${expression} | quote }}`),
   };
@@ -48,7 +48,7 @@ function crd(group: string): string {
   });
 }
 
-function requiring(api: string): Files {
+function chartRequiring(api: string): Files {
   return {
     "app/templates/check.yaml": `{{ if not (.Capabilities.APIVersions.Has "${api}") }}{{ fail "no ${api}" }}{{ end }}`,
   };
@@ -68,8 +68,8 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     const expression = "cat .Release.Revision .Release.IsInstall .Release.IsUpgrade";
     const files = {
       ...chart("app/charts/db", "db"),
-      ...printing(expression),
-      ...printing(expression, "app/charts/db"),
+      ...chartPrinting(expression),
+      ...chartPrinting(expression, "app/charts/db"),
     };
     expect((await render(files, 7)).values).toEqual(["7 false true", "7 false true"]);
   });
@@ -82,7 +82,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
     ];
     const { values, files } = await render({
       "app/values.yaml": JSON.stringify({ text: lookups.map((each) => `{{ ${each} }}`).join(" ") }),
-      ...printing("tpl .Values.text ."),
+      ...chartPrinting("tpl .Values.text ."),
     });
     expect(values).toEqual(["s3cret-value 2 map[]"]);
     expect(files[0]?.secrets).toEqual(["s3cret-value"]);
@@ -91,17 +91,17 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   test("the capabilities are exactly those of the cluster", async () => {
     const expression =
       "cat .Capabilities.KubeVersion.Version (sortAlpha .Capabilities.APIVersions)";
-    expect((await render(printing(expression))).values).toEqual([
+    expect((await render(chartPrinting(expression))).values).toEqual([
       `v1.33.2 [${CLUSTER.apiVersions.toSorted().join(" ")}]`,
     ]);
   });
 
   test("an error is shown only if it does not depend on a looked-up Secret", async () => {
     const password = '(lookup "v1" "Secret" "store" "db").data.password';
-    expect((await render(printing(`fail (${password} | b64dec | trunc 6)`))).errors).toEqual([
+    expect((await render(chartPrinting(`fail (${password} | b64dec | trunc 6)`))).errors).toEqual([
       expect.stringMatching(/the message is hidden[^3]*$/),
     ]);
-    expect((await render(printing(`fail (and ${password} "set a host")`))).errors).toEqual([
+    expect((await render(chartPrinting(`fail (and ${password} "set a host")`))).errors).toEqual([
       expect.stringMatching(/set a host$/),
     ]);
   });
@@ -114,15 +114,16 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
       "app/values.yaml": "hasExtra: false",
       "app/crds/own.json": crd("own.test"),
       "app/charts/extra/crds/extra.yaml": crd("extra.test"),
-      ...requiring("own.test/v1/Widget"),
-      ...printing('.Capabilities.APIVersions.Has "extra.test/v1"'),
+      ...chartRequiring("own.test/v1/Widget"),
+      ...chartPrinting('.Capabilities.APIVersions.Has "extra.test/v1"'),
     });
     expect({ errors, values }).toEqual({ errors: [], values: ["false"] });
   });
 });
 
-// A change of this key would upgrade every installed release.
-test("the key of a chart is stable", async () => {
+// The key is a digest of the chart's inputs, and a new key starts a new Helm revision. Changing how it is
+// computed would upgrade every installed release.
+test("the digest that decides whether a chart needs a new revision is stable", async () => {
   const keys: string[] = [];
   await renderOnce(chart("app", "words"), {
     release: async (key) => ({ revision: keys.push(key) }),
@@ -131,7 +132,10 @@ test("the key of a chart is stable", async () => {
 });
 
 test("validate suggests --api-versions, and passes them to the chart", async () => {
-  const folder = await folderWith({ ...chart("app", "words"), ...requiring("monitoring.test/v1") });
+  const folder = await folderWith({
+    ...chart("app", "words"),
+    ...chartRequiring("monitoring.test/v1"),
+  });
   const options = { folder, env: { PATH: pathWith("helm") } };
   const results = await Promise.all([
     lockstep(["validate", "app"], options),

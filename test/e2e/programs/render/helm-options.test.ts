@@ -10,12 +10,12 @@ import {
 } from "../../../support/stack/render-stack.ts";
 
 /** A chart whose only object holds the result of a template expression. */
-function printing(folder: string, expression: string): Files {
+function chartPrinting(folder: string, expression: string): Files {
   const template = configMap("printed", `{{ ${expression} | quote }}`);
   return { ...chart(folder, "words"), [`${folder}/templates/map.yaml`]: template };
 }
 
-function printed(value: unknown): readonly object[] {
+function objectsPrinting(value: unknown): readonly object[] {
   return [{ data: { value: JSON.stringify(value) } }];
 }
 
@@ -39,7 +39,11 @@ const CHART: Files = {
 };
 
 test("parameters override the values, and missing values files may be ignored", async () => {
-  const files = { ...printing("app", "toJson .Values"), "app/a.yaml": "a: 1", "run.sh": "x,y" };
+  const files = {
+    ...chartPrinting("app", "toJson .Values"),
+    "app/a.yaml": "a: 1",
+    "run.sh": "x,y",
+  };
   const helm = {
     valuesFiles: ["missing.yaml", "a.yaml"],
     values: { b: 1 },
@@ -51,7 +55,7 @@ test("parameters override the values, and missing values files may be ignored", 
   };
   const ignoring = { helm: { ...helm, ignoreMissingValuesFiles: true } };
   expect((await renderOnce(files, { config: ignoring })).objects).toMatchObject(
-    printed({ a: 1, b: 2, c: ["3"], d: "x,y", greeting: "hello" }),
+    objectsPrinting({ a: 1, b: 2, c: ["3"], d: "x,y", greeting: "hello" }),
   );
   expect((await renderOnce(files, { config: { helm } })).errors).toEqual([
     'helm.valuesFiles[0]: "missing.yaml" does not exist',
@@ -66,7 +70,7 @@ test("a file parameter's name cannot name another file", async () => {
 test("values files inside a published chart add to its defaults, or replace them", async () => {
   const repository = await startChartRepository();
   await repository.publish(
-    { ...printing("chart", "toJson .Values"), "chart/ci/prod.yaml": "a: { b: 1, c: yes }" },
+    { ...chartPrinting("chart", "toJson .Values"), "chart/ci/prod.yaml": "a: { b: 1, c: yes }" },
     "1.0.0",
   );
   async function renderWith(settings: object) {
@@ -75,13 +79,13 @@ test("values files inside a published chart add to its defaults, or replace them
     return renderOnce({ "app/README.md": "" }, { config: { helm } });
   }
   expect((await renderWith({})).objects).toMatchObject(
-    printed({ a: { b: 1, c: true }, greeting: "hello" }),
+    objectsPrinting({ a: { b: 1, c: true }, greeting: "hello" }),
   );
   const valuesFiles = ["chart:missing.yaml", "chart:ci/prod.yaml"];
   const replacing = { valuesFiles, replacesDefaultValues: true, values: { a: { b: null } } };
   expect(
     (await renderWith({ ...replacing, ignoreMissingValuesFiles: true })).objects,
-  ).toMatchObject(printed({ a: { c: true } }));
+  ).toMatchObject(objectsPrinting({ a: { c: true } }));
   expect((await renderWith(replacing)).errors).toEqual([
     'helm.valuesFiles[0]: the chart has no file "missing.yaml"',
   ]);
@@ -95,7 +99,7 @@ const POST_RENDERERS = [
   { images: [{ name: "mirror", newTag: "2" }] },
 ];
 
-test("post-renderers run in order, and leave crds/, templates' names and generated values intact", async () => {
+test("post-renderers run in order, skip crds/, and keep each object's template path and the detection of generated values", async () => {
   const { errors, files } = await renderOnce(CHART, {
     config: { helm: { postRenderers: POST_RENDERERS } },
   });
@@ -144,7 +148,7 @@ test.each([
   [1, ["create"]],
   [2, []],
 ])(
-  "revision %i follows its own CRD policy, and hooks may be skipped",
+  "revision %i uses the install or upgrade CRD policy, and skipHooks drops the hooks",
   async (revision, policies) => {
     const helm = { crds: { install: "create", upgrade: "skip" }, skipHooks: true };
     const options = { config: { helm }, release: async () => ({ revision }) };
@@ -167,12 +171,12 @@ test("templateOnly renders an install, with the configured capabilities", async 
   };
   const { objects } = await renderOnce(
     {
-      ...printing("app", `list ${facts} | toJson`),
+      ...chartPrinting("app", `list ${facts} | toJson`),
       "app/values.schema.json": '{"required":["x"]}',
     },
     { config: { helm }, release: async () => ({ revision: 4 }) },
   );
-  expect(objects).toMatchObject(printed([1, false, "v1.29.3", true]));
+  expect(objects).toMatchObject(objectsPrinting([1, false, "v1.29.3", true]));
 });
 
 test("a path that names Chart.yaml renders the chart beside a kustomization, with Flux's values files", async () => {
@@ -202,6 +206,9 @@ test.each([
 ])("a chart's error %s a secret in the settings: %s", async (_, expression, message) => {
   const secrets = ['first"secret', "second-secret"];
   const helm = { values: { a: secrets[0] }, parameters: [{ name: "b", value: secrets[1] }] };
-  const { errors } = await renderOnce(printing("app", expression), { config: { helm }, secrets });
+  const { errors } = await renderOnce(chartPrinting("app", expression), {
+    config: { helm },
+    secrets,
+  });
   expect(errors).toEqual([expect.stringContaining(message)]);
 });

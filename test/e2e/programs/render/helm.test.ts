@@ -82,7 +82,7 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   test.each([
     ['fail "set a host"', ""],
     [".Values.no.such", 'files that "helm template" accepts'],
-  ])("the error of %s expects %j", async (expression, expected) => {
+  ])("the error for %s has %j as its `expected` advice", async (expression, expected) => {
     const { problems } = await renderOnce(chartPrinting(expression), { variables });
     expect(problems).toMatchObject([{ expected }]);
   });

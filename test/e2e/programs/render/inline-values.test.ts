@@ -29,7 +29,7 @@ function parse(text: string) {
 }
 
 test.each(["helm", "helm3"] as const)(
-  "helm.values gives what %s reads from the same text, also in the installed configuration",
+  "helm.values is parsed as %s parses the same YAML, also after install rewrites the configuration",
   async (helm) => {
     const text = [
       "cluster: { name: test, connect: kubeconfig }",

@@ -147,7 +147,7 @@ test("no field reaches a file outside the commit", async () => {
   }
 });
 
-test("nor does a path that looks like something else", async () => {
+test("a path hidden in YAML comments, line breaks or a binary key does not reach a file outside the commit", async () => {
   const outside = await folderWith({
     "kustomization.yaml": "resources: [plugin.yaml]",
     "plugin.yaml": builtin("ConfigMapGenerator", { literals: ["value=private"] }),

@@ -12,7 +12,7 @@ function named(...names: readonly string[]): readonly object[] {
   return names.map((name) => ({ metadata: { name, namespace: "prod" } }));
 }
 
-test("the settings go into the folder's kustomization, as Flux's do", async () => {
+test("the stack's settings are merged into the folder's kustomization, as in Flux", async () => {
   const kustomize = {
     namespace: "prod",
     components: ["extra"],
@@ -117,7 +117,7 @@ commonAnnotations: { owner: old, kept: annotation }`,
   expect(objects[0]).not.toHaveProperty("spec.template.metadata.labels.team");
 });
 
-test("with Argo CD's conventions, an image replaces the entry of its name", async () => {
+test("with Argo CD's conventions, an image setting replaces the kustomization's whole entry for that image", async () => {
   const { objects } = await renderOnce(
     {
       "app/web.yaml": WEB,

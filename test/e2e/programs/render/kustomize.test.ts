@@ -89,16 +89,19 @@ test.each([
   ["resource: [a.yaml]", /kustomize failed: .*unknown field/],
   ["generators: [exec.yaml]", /external plugins disabled/],
   ["helmCharts: [{ name: words }]", /map.yaml:1\): function "nosuch" not defined$/],
-])("reports the program's error for %s, the same each time", async (kustomization, error) => {
-  const files = {
-    ...chart("app/charts/words", "words"),
-    "app/charts/words/templates/map.yaml": "{{ nosuch }}",
-    "app/kustomization.yaml": kustomization,
-    "app/exec.yaml": configMap(
-      'x\n  annotations: { config.kubernetes.io/function: "exec: { path: ./generate }" }',
-    ),
-  };
-  const { errors } = await renderOnce(files);
-  expect(errors).toEqual([expect.stringMatching(error)]);
-  expect((await renderOnce(files)).errors).toEqual(errors);
-});
+])(
+  "reports kustomize's error for %s, with the same text on each render",
+  async (kustomization, error) => {
+    const files = {
+      ...chart("app/charts/words", "words"),
+      "app/charts/words/templates/map.yaml": "{{ nosuch }}",
+      "app/kustomization.yaml": kustomization,
+      "app/exec.yaml": configMap(
+        'x\n  annotations: { config.kubernetes.io/function: "exec: { path: ./generate }" }',
+      ),
+    };
+    const { errors } = await renderOnce(files);
+    expect(errors).toEqual([expect.stringMatching(error)]);
+    expect((await renderOnce(files)).errors).toEqual(errors);
+  },
+);

@@ -49,7 +49,7 @@ describe.each(HELMS)("with %s", (helm) => {
       },
     ],
     [
-      "a negated rule keeps only what it matches",
+      "a negated .helmignore rule keeps only the files that it matches",
       { ...app(DB), ...chart("db", "db"), ...listedFiles("db"), "db/.helmignore": "!*[ls]\n" },
     ],
     [
@@ -62,7 +62,7 @@ describe.each(HELMS)("with %s", (helm) => {
       },
     ],
     [
-      "two versions of one chart stay apart",
+      "two versions of one chart are rendered separately",
       {
         ...app(
           { ...DB, alias: "a" },
@@ -104,8 +104,11 @@ describe.each(HELMS)("with %s", (helm) => {
       ([range, version]) => `"${version} in ${range}": {{ semverCompare "${range}" "${version}" }}`,
     );
     const folder = await folderWith({ ...app(), "app/templates/map.yaml": lines.join("\n") });
-    const ours = pairs.map(([range, each]) => [`${each} in ${range}`, isInRange(each, range)]);
-    expect([Object.fromEntries(ours)]).toEqual(
+    const lockstepResults = pairs.map(([range, each]) => [
+      `${each} in ${range}`,
+      isInRange(each, range),
+    ]);
+    expect([Object.fromEntries(lockstepResults)]).toEqual(
       objectsOf(await runTool(helm, "template app", folder)),
     );
   });
@@ -158,7 +161,7 @@ test.each<[string, Files]>([
   expect((await renderOnce(files)).errors).toEqual([error]);
 });
 
-test("accepts a loose version without an alias, where Helm renders the chart all the same", async () => {
+test("accepts a missing or mismatched dependency version if there is no alias, because Helm then renders the chart anyway", async () => {
   const { errors, objects } = await renderOnce({
     ...app(
       { ...DB, version: undefined },

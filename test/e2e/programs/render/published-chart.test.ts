@@ -43,7 +43,7 @@ test("renders the chart with its dependencies, its values files and the manifest
   expect(files.map(({ path }) => path)).toContain("helm.chart/templates/map.yaml");
 });
 
-test("a version that is not published is an error, and Git may not use the chart's host", async () => {
+test("an unpublished version is an error, and files in Git may not download from the configured chart's host", async () => {
   const { render, repository } = await openPublished(chart("chart", "words"), "2.x");
   const helmCharts = [{ name: "words", repo: repository.url, version: "1.0.0" }];
   const { errors } = await render({

@@ -47,7 +47,7 @@ function overlay(entry: string): Files {
 }
 
 test.each(["v1", "refs/tags/v1", "commit"])(
-  "builds a base at %s, and needs no server after a restart",
+  "builds a base at %s, and after a restart uses the cache without contacting the server",
   async (pin) => {
     const files = overlay(`${server.url}/bases.git//web?ref=${pin === "commit" ? commit : pin}`);
     expect(await renderOnce(files, options)).toMatchObject(EXPECTED_BUILD);

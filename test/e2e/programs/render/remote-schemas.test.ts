@@ -53,7 +53,7 @@ test.each(["helm", "helm3"] as const)(
   },
 );
 
-test("names the host of a schema that is not allowed", async () => {
+test("a schema on a host that is not allowed is an error that names the host", async () => {
   const { host, schema } = await serveSchemas();
   const { errors } = await renderOnce({ ...chart("app", "app"), "app/values.schema.json": schema });
   expect(errors).toEqual([expect.stringContaining(`downloads from ${host} are not allowed`)]);

@@ -163,7 +163,8 @@ test.each([
   ["app/map.yaml", {}],
   ["app/templates/map.yaml", chart("app", "words")],
 ])("never adopts drift into the encrypted %s", async (path, otherFiles) => {
-  // The value equals the name, so no search for secret values would find it.
+  // The encrypted value `a` equals the ConfigMap's name, so the drift cannot be recognized by searching for
+  // secret values.
   const { files } = await renderOnce(
     { ...otherFiles, [path]: await encrypt("a.yaml", configMap("a", "a"), "^data$") },
     { config },
@@ -212,7 +213,7 @@ test("decrypts the values of a published chart, and a manifest beside them", asy
   expect(files.flatMap(({ secrets }) => secrets)).toContain(PASSWORD);
 });
 
-test("decrypts with the age keys of a Secret, once it has one", async () => {
+test("decrypts with the age keys in a Secret, once the Secret exists and has an age key", async () => {
   const secrets: Secrets = {};
   const { render } = await openRenderStack({
     config: { decryption: { secretRef: SECRET_REF } },
@@ -240,7 +241,7 @@ test("without the Secret, uses the configured key, or placeholders if there is n
   expect(JSON.stringify(offline.objects)).not.toContain(PASSWORD);
 });
 
-test("a child that brings the only key cannot use the agent's own keys", async () => {
+test("a child that must use its own Secret's key cannot decrypt with the agent's keys", async () => {
   const readSecret = secretReaderOf({
     login: { "a.agekey": await readFile((await makeKey()).file, "utf8") },
   });

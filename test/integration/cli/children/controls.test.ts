@@ -3,7 +3,7 @@ import { openFamilyWorkspace, settings } from "../../../support/cli/children-wor
 import { startLockstep } from "../../../support/cli/run-lockstep.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 
-test("a parent's suspension holds a child that is synced alone, and its release covers the children", async () => {
+test("a parent's suspension also applies to a child that is synced alone, and releasing the parent releases its children", async () => {
   const { commit, configure, run, runJson } = await openFamilyWorkspace();
   expect(await run("sync --one-pass")).toMatchObject({ stdout: expect.stringContaining("web: ") });
   expect(await run("suspend prod --reason freeze")).toMatchObject({ code: 0 });
@@ -28,7 +28,7 @@ test("a parent's suspension holds a child that is synced alone, and its release 
   expect(await runJson("status")).toMatchObject({ names: ["prod"] });
 }, 60_000);
 
-test("a freeze of all stacks ends neither a rollback nor a child's own suspension", async () => {
+test("suspend --all followed by resume --all ends neither a rollback nor a child's own suspension", async () => {
   const { commit, run } = await openFamilyWorkspace();
   await run("sync");
   await commit({ "apps/shop/settings.yaml": settings("2") });
@@ -65,7 +65,7 @@ test("plan shows a removed child, and sync removes it once the prune is confirme
   expect(await runJson("status")).toMatchObject({ code: 0, names: ["db", "prod", "team", "web"] });
 }, 60_000);
 
-test("check fails for a child with the name of an earlier stack, until that is allowed", async () => {
+test("check fails for a child that has the name of an earlier stack, until children.allow.stacks lists that name", async () => {
   const { configure, run } = await openFamilyWorkspace({
     name: "web",
     source: { url: "./repository.git", path: "apps/web" },
@@ -84,7 +84,7 @@ test("check fails for a child with the name of an earlier stack, until that is a
   expect(await run("check web")).toMatchObject({ code: 0 });
 }, 60_000);
 
-test("consumers does not say that nothing uses what a child uses", async () => {
+test("consumers finds a workload of a child stack, and reports no use only if no stack has one", async () => {
   const { commit, run } = await openFamilyWorkspace();
   const containers = [
     { name: "web", image: "web:1", envFrom: [{ configMapRef: { name: "settings" } }] },
@@ -111,7 +111,9 @@ test("only sync --stack applies a manual stack and its children, with or without
     "values/db/settings.yaml": settings("2"),
   });
   const agent = startLockstep(["run"], { folder });
-  await eventually("the hint", async () => agent.output().includes("lockstep sync --stack web"));
+  await eventually("the agent logs the sync command to run", async () =>
+    agent.output().includes("lockstep sync --stack web"),
+  );
   expect(await run("sync --stack web")).toMatchObject({ code: 0 });
   expect(await runJson("status")).toMatchObject({
     code: 1,

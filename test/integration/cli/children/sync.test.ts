@@ -27,7 +27,7 @@ test("sync applies children and grandchildren, or one child, and status finds th
   expect(await runJson("status team")).toMatchObject({ code: 0, names: ["db", "team"] });
 }, 60_000);
 
-test("plan --ref plans the children of that ref, and a broken one hides no other", async () => {
+test("plan --ref plans the children declared at that ref, even if one of them is invalid", async () => {
   const { firstCommit, repository, runJson } = await openFamilyWorkspace();
   const topic = await commitFiles(repository, {
     branch: "topic",
@@ -49,10 +49,10 @@ test("plan --ref plans the children of that ref, and a broken one hides no other
   expect(await runJson("plan new --ref topic")).toMatchObject({ code: 1, names: ["new"] });
 }, 60_000);
 
-test("sync and wait follow a running agent, also for a child that the commit does not touch", async () => {
+test("sync and wait get their result from a running agent, also for a child that the commit does not change", async () => {
   const { commit, folder, run, runJson } = await openFamilyWorkspace();
   const agent = startLockstep(["run"], { folder });
-  await eventually("in sync", async () => agent.output().includes("prod: in sync"));
+  await eventually("the parent is in sync", async () => agent.output().includes("prod: in sync"));
   const tip = await commit({ "apps/shop/settings.yaml": settings("2") });
   const [all, child, waited] = await Promise.all([
     runJson("sync --timeout 20s"),
@@ -66,7 +66,7 @@ test("sync and wait follow a running agent, also for a child that the commit doe
 
   const broken = await commit({ "apps/web/settings.yaml": "kind: [" });
   expect(await run(`wait web --commit ${broken} --timeout 2s`)).toMatchObject({ code: 1 });
-  await eventually("stored", async () => {
+  await eventually("the stored status has the broken commit and its error", async () => {
     const { stacks } = await runJson("status");
     return stacks["web"]?.problems.length === 1 && stacks["prod"]?.revision === broken;
   });

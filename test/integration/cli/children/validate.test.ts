@@ -31,7 +31,7 @@ test.for([
   expect(await run(commandLine)).toMatchObject({ code: 0, stdout: `${counts}, no errors\n` });
 });
 
-test("each broken declaration is reported with its place, and hides no other child", async () => {
+test("each invalid declaration is reported with its location, and the other children are still validated", async () => {
   const run = await openCheckout({
     "clusters/prod/key.yaml": stackDocument("key", { verify: {} }),
     "clusters/prod/lost.yaml": stackDocument("lost", { source: { path: "nowhere" } }),
@@ -73,7 +73,7 @@ test("children and grandchildren stay at their parent's commit while the branch 
   expect(stacks.map(({ revision }) => revision)).toEqual(Array(5).fill(firstCommit));
 });
 
-test("an unknown name suggests a child", async () => {
+test("the error for an unknown stack name suggests the name of a child", async () => {
   const run = await openCheckout();
   const { code, stderr } = await run("validate checkout --stack shpo");
   expect(code).toBe(2);
