@@ -223,6 +223,8 @@ export class StatusTracker {
   /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#parts;
+    // A new leader plans the recorded revision before its first fetch, and a window may hold a newer commit.
+    if (source.tip === "" && source.pins.areWindowsClosed) return false;
     return (
       !source.pins.isBehind &&
       !source.chart.isProvisional &&

@@ -124,6 +124,18 @@ test("a rollout that finishes while a newer commit is held is announced at once"
   expect(prod.take().filter(({ event }) => event === "rolled-out")).toEqual([]);
 });
 
+test("a new leader is not in sync in a closed window until it has fetched", async () => {
+  const prod = await runProd(
+    { windows: [FREEZE], children: undefined },
+    { "clusters/prod/a.yaml": configMapText("a", "1") },
+  );
+  await prod.close();
+  await prod.push({ "clusters/prod/a.yaml": configMapText("a", "2") });
+  prod.repository("prod").findTip = async () => new Promise(() => undefined);
+  prod.stack().source.reset();
+  expect((await prod.stack().pass()).status).toMatchObject({ tip: "", inSync: false });
+});
+
 test.each([
   ["web", true, "stack prod holds the commit for all its children; name prod instead"],
   ["prod", false, "a window that holds the commit lacks allowOverride"],
