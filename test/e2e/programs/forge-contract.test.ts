@@ -39,7 +39,7 @@ describe.each([
   });
 
   async function setUp(): Promise<{
-    readonly host: ForgeFixture;
+    readonly forgeFixture: ForgeFixture;
     readonly repository: string;
     readonly forge: ReturnType<ForgeFixture["open"]>;
     readonly commit: string;
@@ -47,11 +47,11 @@ describe.each([
     if (fixture === undefined) throw new Error("the forge did not start");
     const repository = await fixture.makeRepository();
     const commit = await fixture.push(repository, HEAD);
-    return { host: fixture, repository, forge: fixture.open(repository), commit };
+    return { forgeFixture: fixture, repository, forge: fixture.open(repository), commit };
   }
 
   test("is found once it is opened, with its head commit and URL", async () => {
-    const { host: forgeFixture, repository, forge, commit } = await setUp();
+    const { forgeFixture, repository, forge, commit } = await setUp();
     expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
     const created = await forge.createPullRequest(newPullRequest());
     expect(summarize(created)).toBe("1 open Adopt 2 changes: as *found*");
@@ -68,7 +68,7 @@ describe.each([
   });
 
   test("is still found after its base is changed, and by its number after it is closed", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     const { number } = await forge.createPullRequest(newPullRequest());
     await forgeFixture.push(repository, "release");
     await forgeFixture.retarget(repository, number, "release");
@@ -92,7 +92,7 @@ describe.each([
   });
 
   test("is returned unchanged if another client opened it first", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     const first = await forgeFixture
       .open(repository)
       .createPullRequest({ ...newPullRequest(), title: "By hand" });
@@ -101,7 +101,7 @@ describe.each([
   });
 
   test("gets existing and new labels, and keeps those it has", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forge.addLabels(1, ["drift", "kind: report"]);
     expect(await forgeFixture.labelsOf(repository, 1)).toEqual(["drift", "kind: report"]);
@@ -110,7 +110,7 @@ describe.each([
   });
 
   test("can be updated and commented on", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forge.updatePullRequest(1, { title: "Adopt 3 changes", body: "ünï <!-- x -->" });
     expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
@@ -144,7 +144,7 @@ describe.each([
   });
 
   test("is reported as merged after a merge, and closing it then changes nothing", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     await forge.createPullRequest(newPullRequest());
     await forgeFixture.merge(repository, 1);
     expect(summarize(await forge.findPullRequest(newPullRequest()))).toBe(
@@ -155,7 +155,7 @@ describe.each([
   });
 
   test("from a fork is ignored, even if its branch has the same name", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     await forgeFixture.openFromFork(repository, HEAD);
     expect(await forge.findPullRequest(newPullRequest())).toBeUndefined();
     const created = await forge.createPullRequest(newPullRequest());
@@ -188,7 +188,7 @@ describe.each([
   });
 
   test("the newest commit status of a context wins, and repeating a status is not an error", async () => {
-    const { host: forgeFixture, repository, forge, commit } = await setUp();
+    const { forgeFixture, repository, forge, commit } = await setUp();
     const context = "lockstep/demo/shop";
     const pending = { context, state: "pending", description: "holds tier 2" } as const;
     await forge.setCommitStatus(commit, pending);
@@ -203,7 +203,7 @@ describe.each([
   });
 
   test("texts up to the limits are accepted, and longer ones are not sent", async () => {
-    const { host: forgeFixture, repository, forge, commit } = await setUp();
+    const { forgeFixture, repository, forge, commit } = await setUp();
     const { title, body, description } = forge.limits;
     const longestTexts = {
       title: "t".repeat(title),
@@ -234,7 +234,7 @@ describe.each([
   });
 
   test("API errors have codes", async () => {
-    const { host: forgeFixture, repository, forge } = await setUp();
+    const { forgeFixture, repository, forge } = await setUp();
     const missingRepository = forgeFixture.open(`${repository}-lost`);
     const wrongTokenClient = forgeFixture.open(repository, {
       connection: { token: "0123456789abcdef" },

@@ -24,18 +24,18 @@ import { untilSeen } from "../../../support/stack/until-seen.ts";
 const SHARED = configMapManifest("shared", { from: "one", only: "one" });
 const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
 
-/** `second` returns the options that open the second stack, given the first. */
+/** `secondStackOptions` returns the options that open the second stack, given the first. */
 const PAIRS: readonly {
   readonly who: string;
-  readonly second: (first: TestStack) => TestStackOptions;
+  readonly secondStackOptions: (first: TestStack) => TestStackOptions;
 }[] = [
   {
     who: "two stacks of one agent",
-    second: ({ agentNamespace, namespace }) => ({ agentNamespace, namespace }),
+    secondStackOptions: ({ agentNamespace, namespace }) => ({ agentNamespace, namespace }),
   },
   {
     who: "two agents with a stack of the same name",
-    second: ({ namespace, name }) => ({ namespace, name }),
+    secondStackOptions: ({ namespace, name }) => ({ namespace, name }),
   },
 ];
 
@@ -62,7 +62,7 @@ function blockersOfShared(stack: TestStack): readonly string[] {
 describeReal("An object has only one owning stack", () => {
   test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two agents")))(
     "$who declare the same object: the second is held for that object only, and ownership does not flip",
-    async ({ second: secondStackOptions }) => {
+    async ({ secondStackOptions }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
@@ -90,7 +90,7 @@ describeReal("An object has only one owning stack", () => {
 
   test.each(sampleRows(PAIRS, ({ who }) => who.startsWith("two stacks")))(
     "$who: a take-over in Git moves the object once, with all its fields",
-    async ({ second: secondStackOptions }) => {
+    async ({ secondStackOptions }) => {
       const first = await openTestStack();
       const target = targetIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
