@@ -28,7 +28,14 @@ export const CREDENTIALS_FOLDER = "/var/run/secrets/lockstep";
 export const POD_PORTS = { page: 8080, probes: 8081, hooks: 8082 } as const;
 
 /** Sections with user-defined keys, where a key ending in `File` or `Env` is not a credential. */
-const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set(["values", "vars"]);
+const FREE_FORM_SECTIONS: ReadonlySet<string> = new Set([
+  "annotations",
+  "commonAnnotations",
+  "labels",
+  "spec",
+  "values",
+  "vars",
+]);
 
 /** Rewrites the text of a valid configuration for the pod: its connection, addresses and paths. */
 export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodConfig {
@@ -38,9 +45,15 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
     moveCredentials(parsed.ok ? parsed.value.json : {}, credentials),
   );
   const hooks = objectAt(rewrittenConfig, "agent", "hooks");
+  const { labels, annotations } = cluster;
   const config = {
     ...rewrittenConfig,
-    cluster: { name: cluster.name, connect: "in-cluster" },
+    cluster: {
+      name: cluster.name,
+      connect: "in-cluster",
+      ...(labels && { labels }),
+      ...(annotations && { annotations }),
+    },
     agent: {
       ...objectAt(rewrittenConfig, "agent"),
       namespace: agent.namespace,

@@ -1,3 +1,4 @@
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { findPodProblems, podConfigOf } from "../../../../../src/core/config/install/pod-config.ts";
 import { parseConfig } from "../../../../../src/core/config/parsing/parser.ts";
@@ -31,6 +32,33 @@ test("each credential file and variable gets its own Secret key, and chart value
   expect(parseConfig(JSON.stringify(config), "pod").value.config.cluster.connect).toBe(
     "in-cluster",
   );
+});
+
+test("the cluster's labels and annotations reach the pod, but its kubeconfig does not", () => {
+  const metadata = { labels: { env: "prod" }, annotations: { region: "eu" } };
+  const cluster = { name: "prod", connect: "kubeconfig", context: "laptop", ...metadata };
+  const text = JSON.stringify({ cluster, stacks: [{ name: "a", source: { url } }] });
+  const { config } = podConfigOf(text, parseConfig(text, "config").value.config);
+  expect(config.cluster).toEqual({ name: "prod", connect: "in-cluster", ...metadata });
+});
+
+/** A sample of each section of a JSON Schema whose keys are user-defined, nested as in the file. */
+function freeFormSamples(schema) {
+  if (schema.additionalProperties) return [{ logFile: "a.log", nodeEnv: "production" }];
+  if (schema.items) return freeFormSamples(schema.items).map((each) => [each]);
+  return Object.entries(schema.properties ?? {}).flatMap(([key, child]) =>
+    freeFormSamples(child).map((each) => ({ [key]: each })),
+  );
+}
+
+test("no user-defined key that ends in File or Env is taken for a credential", () => {
+  const schema = JSON.parse(readFileSync("docs/reference/configuration.schema.json", "utf8"));
+  const samples = freeFormSamples(schema);
+  const [, valid] = textAndConfigOf([{ name: "a", source: { url } }]);
+  expect(samples.length).toBeGreaterThan(10);
+  expect(
+    samples.filter((each) => podConfigOf(JSON.stringify(each), valid).credentials.length > 0),
+  ).toEqual([]);
 });
 
 test.each([
