@@ -105,7 +105,7 @@ function handleObjectSubresource(call: ObjectCall, context: ClusterContext): Cal
 function readLog(call: ObjectCall, context: ClusterContext): CallResult {
   requireLive(call, context);
   const text =
-    "This cluster is embedded in Lockstep: its pods are played, not run, so they log nothing.\n";
+    "This cluster is embedded in Lockstep: its pods are simulated, so they log nothing.\n";
   return { code: 200, body: {}, text, warnings: [] };
 }
 

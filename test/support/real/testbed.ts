@@ -37,7 +37,7 @@ await controlPlane.stop();
 
 function welcome({ kubeconfig, auditLog, folder }: ClusterAddress): string {
   return `
-A real Kubernetes 1.34 control plane runs; pods are played by kwok. Ctrl-C stops it.
+A real Kubernetes 1.34 control plane runs; pods are simulated by kwok. Ctrl-C stops it.
 
   export KUBECONFIG=${kubeconfig}
   audit log: ${auditLog}    (the programs' own logs are beside it: ${folder}/*.log)

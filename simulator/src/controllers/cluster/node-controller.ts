@@ -98,7 +98,7 @@ function nodeStatus(name: string, time: string): JsonObject {
         type: "Ready",
         status: "True",
         reason: "KubeletReady",
-        message: "the pods of this node are only played",
+        message: "the pods of this node are simulated",
         ...times,
       },
     ],

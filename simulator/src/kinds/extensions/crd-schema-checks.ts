@@ -31,8 +31,6 @@ const UNSUPPORTED_KEYWORDS = [
   "dependencies",
   "patternProperties",
   "additionalItems",
-  "externalDocs",
-  "example",
 ];
 
 /**

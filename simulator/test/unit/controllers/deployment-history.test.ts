@@ -149,7 +149,7 @@ test("keeps as many old ReplicaSets as revisionHistoryLimit allows", () => {
   const revisions = cluster
     .list(REPLICA_SETS)
     .map((each) => annotationOf(each, "deployment.kubernetes.io/revision"));
-  expect(revisions).toEqual(expect.arrayContaining(["3", "4"]));
+  expect(new Set(revisions)).toEqual(new Set(["3", "4"]));
 });
 
 test("a rollback reuses the old ReplicaSet with a new revision", () => {

@@ -59,3 +59,16 @@ describe("update errors match the real server's", () => {
     expect(actual).toEqual(expected);
   });
 });
+
+test("a CRD's schema may have an example and a link to documentation", () => {
+  const spec = { type: "string", example: "a", externalDocs: { url: "https://docs.example" } };
+  const schema = { openAPIV3Schema: { type: "object", properties: { spec } } };
+  const definition = {
+    group: "docs.test",
+    names: { kind: "Foo", plural: "foos" },
+    scope: "Namespaced",
+    versions: [{ name: "v1", served: true, storage: true, schema }],
+  };
+  const kind = "apiextensions.k8s.io/v1 CustomResourceDefinition";
+  expect(validationErrorsOf(buildObject(kind, { spec: definition }, "foos.docs.test"))).toEqual([]);
+});
