@@ -47,7 +47,7 @@ export function openRenderers(
   variables: Variables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
-  const { workDir, configFolder, httpsProxy, noProxy } = options;
+  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
   const host: Host = {
     variables,
     timeoutMs,
@@ -81,7 +81,7 @@ export function openRenderers(
     );
     const fileCache = new DownloadCache(downloadFolderOf(stack, workDir, chart));
     access.onDenied = options.onDeniedHost;
-    const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs });
+    const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs });
     const puller = new ChartPuller(HELM, host, access, http);
     return { access, downloads: new Downloads(access, http, fileCache, puller) };
   }

@@ -47,6 +47,7 @@ interface Options {
   readonly network?: {
     readonly httpsProxy?: string;
     readonly noProxy?: string;
+    readonly extraCaFile?: string;
     readonly resolveHost?: HostResolver;
     readonly readSecret?: SecretReader;
   };

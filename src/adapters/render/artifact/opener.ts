@@ -18,11 +18,11 @@ export function openArtifactOrRepository(
 ): Repository {
   const { artifact, path } = config;
   if (artifact === undefined) return openSource(config, options);
-  const { workDir, configFolder, httpsProxy, noProxy } = options;
+  const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
   const { remotes = { allowHosts: [], credentials: [] } } = options;
   const server = describeServer(WHERE, artifact.url, artifact, options);
   const access = new RemoteAccess({ ...remotes, server }, configFolder, variables);
-  const http = new Downloader(access, { httpsProxy, noProxy, timeoutMs: TIMEOUT_MS });
+  const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs: TIMEOUT_MS });
   const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));
   function openRegistry(): Registry {
     access.check(url, WHERE);

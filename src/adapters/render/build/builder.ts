@@ -110,7 +110,8 @@ export class Builder {
     const { timeoutMs } = this.#host;
     const args = ["version", "--short"];
     const result = await runProgram({ path, args, cwd: "/", env: {}, timeoutMs, where });
-    const version = result.ok ? String(result.output).trim() : "";
+    if (!result.ok) return "";
+    const version = String(result.output).trim();
     this.#versionByProgram.set(path, version);
     return version;
   }

@@ -2,6 +2,7 @@ import { readFile } from "node:fs/promises";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { startGitServer } from "../../../support/git/git-server.ts";
+import { makeCertificate } from "../../../support/network/make-certificate.ts";
 import { pathWith } from "../../../support/real/programs.ts";
 import { chart, folderWith, renderOnce, runTool } from "../../../support/stack/render-stack.ts";
 
@@ -26,7 +27,7 @@ async function serveSchemas() {
   const { host } = new URL(server.url);
   const schema = JSON.stringify({ $schema: DRAFT_7, $ref: `${server.url}/v1/values.json` });
   const source = { allowHosts: [host], credentials: [{ host, caFile: server.caFile }] };
-  return { host, schema, source };
+  return { host, schema, source, caFile: server.caFile };
 }
 
 test.each(["helm", "helm3"] as const)(
@@ -52,6 +53,15 @@ test.each(["helm", "helm3"] as const)(
     expect((await renderWith(1)).errors).toEqual([expect.stringContaining("want string")]);
   },
 );
+
+test("a host with its own caFile is also trusted through NODE_EXTRA_CA_CERTS", async () => {
+  const { host, schema, caFile: extraCaFile } = await serveSchemas();
+  const { caFile } = await makeCertificate(await folderWith({}));
+  const source = { allowHosts: [host], credentials: [{ host, caFile }] };
+  const files = { ...chart("app", "app"), "app/values.schema.json": schema };
+  await expect(renderOnce(files, { source })).rejects.toThrow("SELF_SIGNED");
+  expect((await renderOnce(files, { source, network: { extraCaFile } })).errors).toEqual([]);
+});
 
 test("a schema on a host that is not allowed is an error that names the host", async () => {
   const { host, schema } = await serveSchemas();
