@@ -4,6 +4,7 @@ import type { ClusterPort } from "./cluster-port.ts";
 
 /** The cluster that a connection points to. */
 interface ClusterTarget {
+  /** The URL for display, with any credentials masked. */
   readonly server: string;
   /** The kubeconfig context and its default namespace. */
   readonly context?: string | undefined;

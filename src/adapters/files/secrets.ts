@@ -29,8 +29,9 @@ export class TokenFile {
     try {
       const { mtimeMs, size, ino } = await stat(this.#path);
       const fingerprint = `${mtimeMs} ${size} ${ino}`;
-      if (fingerprint !== this.#cached.fingerprint && size <= TOKEN_BYTES_MAX) {
-        this.#cached = { fingerprint, token: decodeText(await readFile(this.#path)).text.trim() };
+      if (fingerprint !== this.#cached.fingerprint) {
+        const text = size > TOKEN_BYTES_MAX ? "" : decodeText(await readFile(this.#path)).text;
+        this.#cached = { fingerprint, token: text.trim() };
       }
     } catch (error) {
       throw new SourceError("unauthorized", `${this.#label} ${this.#path} cannot be read`, error);

@@ -1,3 +1,4 @@
+import { maskCredentials } from "../../core/model/base/masking.ts";
 import { valueAt } from "../../core/model/object/json.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
@@ -78,7 +79,11 @@ export function connectKubernetes(options: ConnectOptions): {
         : cluster.impersonating(`system:serviceaccount:${account.namespace}:${account.name}`),
     async findTarget() {
       const target = await credentials.get();
-      return { server: target.server, context: target.context, namespace: target.namespace };
+      return {
+        server: maskCredentials(target.server),
+        context: target.context,
+        namespace: target.namespace,
+      };
     },
   };
   return {

@@ -1,5 +1,4 @@
 import type { AgentConfig } from "../../core/config/agent-config.ts";
-import { maskCredentials } from "../../core/model/base/masking.ts";
 import { paintLines } from "../terminal/line.ts";
 import type { CommandContext } from "./command-context.ts";
 
@@ -11,7 +10,7 @@ export async function printContext(
   if (config.cluster.connect !== "kubeconfig") return;
   const { server, context = "" } = await (await inspect(config)).findTarget();
   const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
-  const text = `using context ${context} (${maskCredentials(server)})${agent}`;
+  const text = `using context ${context} (${server})${agent}`;
   if (stderr.log === undefined) stderr.write(paintLines([[text]], stderr.palette));
   else stderr.log.info(text);
 }
