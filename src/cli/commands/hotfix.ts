@@ -123,9 +123,10 @@ async function findOwner(
       apiVersion,
     })),
   );
+  const isAnyReadable = [...observations.values()].some((each) => each.kind !== "unreadable");
   const matches = [...observations].flatMap(([id, observation]) => {
     // The user may have access to only some of the namespaces.
-    if (isNamespaceOmitted && observation.kind !== "present") return [];
+    if (isAnyReadable && observation.kind === "unreadable") return [];
     const live = liveOrThrow(observation, `${id}: `);
     const stack = live && stacks.find(({ name }) => name === labelOf(live, CONTROL_KEYS.stack));
     return live === undefined ? [] : [{ id, stack }];

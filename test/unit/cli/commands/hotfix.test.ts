@@ -49,3 +49,10 @@ test.each([
   const parsed = parseArguments(`hotfix deploy/web ${options}`.split(" "), "0.0.0");
   expect(parsed).toMatchObject({ ok: false, problems: [{ where }] });
 });
+
+test("an object that the user may not read in any namespace is forbidden, not missing", async () => {
+  const fake = await openSyncedStack(FILES);
+  const denied = { kind: "unreadable", reason: "cannot get configmaps" };
+  fake.cluster.readMany = async () => new Map([["ConfigMap/shop/a", denied]]);
+  await expect(runFakeCommand(fake, "hotfix cm/a")).rejects.toMatchObject({ code: "forbidden" });
+});
