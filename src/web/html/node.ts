@@ -1,4 +1,4 @@
-import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
+import { cutAt, escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 
 /**
  * A virtual DOM element. The server renders it as HTML, and the browser patches its DOM to match.
@@ -79,5 +79,5 @@ function isNode(content: PageNode | readonly Content[]): content is PageNode {
 
 function boundedText(text: string, lengthMax: number): string {
   if (text.length <= lengthMax) return escapeInvisibleCharacters(text);
-  return `${escapeInvisibleCharacters(text.slice(0, lengthMax))}… (${text.length} characters)`;
+  return `${escapeInvisibleCharacters(cutAt(text, lengthMax))} (${text.length} characters)`;
 }

@@ -1,4 +1,5 @@
 import { ClusterError, type ClusterErrorCode } from "../../../core/model/base/errors.ts";
+import { cutAt } from "../../../core/model/base/text.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import type { ApiResponse } from "./client.ts";
 
@@ -237,7 +238,7 @@ function joinStrictErrors(message: string): string {
 /** One line of bounded length: some validations append a whole diff. */
 function truncateLine(text: string): string {
   const line = STRICT_ERRORS.test(text) ? joinStrictErrors(text) : firstLine(text);
-  return line.length > MESSAGE_LENGTH_MAX ? `${line.slice(0, MESSAGE_LENGTH_MAX)}…` : line;
+  return line.length > MESSAGE_LENGTH_MAX ? cutAt(line, MESSAGE_LENGTH_MAX) : line;
 }
 
 function firstLine(text: string): string {

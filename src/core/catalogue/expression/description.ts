@@ -1,3 +1,4 @@
+import { cutAt } from "../../model/base/text.ts";
 import { isJsonList, type Json, listAt, textAt } from "../../model/object/json.ts";
 import { evaluateExpression } from "./evaluation.ts";
 import { type Expression, type ExpressionPath, fieldAt, type Operand } from "./expression.ts";
@@ -152,5 +153,5 @@ function describeValue(value: Json | undefined, isStatusField: boolean): string 
 }
 
 function shorten(text: string, lengthMax: number): string {
-  return text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text;
+  return text.length > lengthMax ? cutAt(text, lengthMax) : text;
 }

@@ -1,6 +1,7 @@
 import type { z } from "zod";
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
+import { cutAt } from "../../model/base/text.ts";
 import { isJsonObject, type Step, textAt } from "../../model/object/json.ts";
 import { decodeIssueData } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
@@ -156,5 +157,5 @@ function pathText(path: readonly Step[], stackPrefix?: string): string {
 
 /** Quotes and truncates a key, which is untrusted text. */
 function quoteKey(key: string): string {
-  return JSON.stringify(key.length > 60 ? `${key.slice(0, 60)}…` : key);
+  return JSON.stringify(key.length > 60 ? cutAt(key, 60) : key);
 }

@@ -90,6 +90,6 @@ export function truncate(text: string, lengthMax: number): string {
 }
 
 /** Replaces the text from `index` on with an ellipsis. A surrogate pair that this would split is dropped. */
-function cutAt(text: string, index: number): string {
+export function cutAt(text: string, index: number): string {
   return `${text.slice(0, index).replace(/[\uD800-\uDBFF]$/u, "")}…`;
 }

@@ -1,6 +1,6 @@
 import { structuredPatch } from "diff";
 import { stringify } from "yaml";
-import { countText, escapeInvisibleCharacters } from "../../model/base/text.ts";
+import { countText, cutAt, escapeInvisibleCharacters } from "../../model/base/text.ts";
 import { type Json } from "../../model/object/json.ts";
 import { readablePath } from "../../model/object/pointer.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
@@ -23,7 +23,7 @@ export function diffLines(fields: readonly FieldDiff[], linesMax: number): reado
     .slice(0, linesMax)
     .map((line) =>
       escapeInvisibleCharacters(
-        line.length > LINE_LENGTH_MAX ? `${line.slice(0, LINE_LENGTH_MAX)}… (cut)` : line,
+        line.length > LINE_LENGTH_MAX ? `${cutAt(line, LINE_LENGTH_MAX)} (cut)` : line,
       ),
     );
   const omittedCount = lines.length - visibleLines.length;
