@@ -148,7 +148,9 @@ function explainOutcome({ name, outcome, rollback, stacks }: RollbackDocument): 
   const subject = `the rollback to ${shortCommit(rollback.to)}`;
   switch (outcome) {
     case "rolled-back":
-      return `${subject} is complete; now fix or revert ${shortCommit(rollback.from)} in Git`;
+      return stacks[0]?.window === undefined
+        ? `${subject} is complete; now fix or revert ${shortCommit(rollback.from)} in Git`
+        : `${subject} is complete, and ends when the window opens; if the held change is not a fix, push one before then`;
     case "failed":
       return `${subject} makes no progress; it continues once the cause above is fixed, or "lockstep resume ${name}" ends it`;
     case "ended":

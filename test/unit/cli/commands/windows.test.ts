@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
 import { parseArguments } from "../../../../src/cli/arguments/parser.ts";
+import { renderOutcome } from "../../../../src/cli/commands/rollback/output.ts";
+import { parseConfigFile } from "../../../../src/cli/context/config.ts";
+import { ConfigWatcher } from "../../../../src/cli/context/config-watcher.ts";
 import { renderClusterStatus } from "../../../../src/cli/status/overview.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { parseWindowSchedule } from "../../../../src/core/config/values/schedule.ts";
@@ -54,6 +57,34 @@ test("the overview of many stacks names a closed window and a rejected configura
   expect(text).toContain(`prod: ${CLOSED}`);
   expect(text).toContain("the previous one stays active");
   expect(await render(false)).not.toContain("the previous one stays active");
+});
+
+test("a rollback with a held change says that the window ends it", () => {
+  const stacks = [stackStatus({ window: { ...closedWindow, mayOverride: false } })];
+  const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
+  const document = { name: "shop", outcome: "rolled-back", rollback, stacks };
+  expect(renderOutcome(document, { nowMs: 0, palette: PLAIN })).toContain(
+    "ends when the window opens",
+  );
+});
+
+test("the configuration watcher reports a rejection and its end", async () => {
+  const valid = `cluster: { name: demo, connect: kubeconfig }
+stacks: [{ name: shop, source: { url: "https://git.example/team/shop" } }]`;
+  const log = { debug() {}, info() {}, warn() {}, error() {} };
+  const [options, file] = [{ config: "lockstep.yaml" }, { ok: true, value: valid }];
+  const initial = parseConfigFile(file, options, { log }).value;
+  const watcher = new ConfigWatcher(options, initial, {
+    log,
+    readConfig: async () => ({ ...file }),
+  });
+  const rejections: boolean[] = [];
+  watcher.onChange = () => void rejections.push(watcher.isRejected);
+  for (const text of [valid, "stacks: 1", valid]) {
+    file.value = text;
+    await watcher.reload();
+  }
+  expect(rejections).toEqual([true, false]);
 });
 
 test.each(["0d", "1w"])("suspend --until %s is refused, with days as an example", (until) => {
