@@ -11,9 +11,9 @@ import { digests, sha256Base64Url } from "./adapters/digest/digests.ts";
 import { createExternalClient } from "./adapters/external/client.ts";
 import { createConfigFile, readConfigFile, watchConfigFile } from "./adapters/files/config-file.ts";
 import {
-  FolderReads,
   openFolder,
   openFolderRevision,
+  WorkingTreeCache,
   withoutLostCommitWarnings,
 } from "./adapters/files/folder-source.ts";
 import { displayPath } from "./adapters/files/paths.ts";
@@ -324,7 +324,7 @@ function homeFolder(): string {
   }
 }
 
-const workingTreeCache = new FolderReads();
+const workingTreeCache = new WorkingTreeCache();
 
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;

@@ -190,7 +190,10 @@ export interface ClusterPort {
    */
   create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
   /** A dry-run create by POST, which shows what a newly created object would hold. */
-  probeCreate(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
+  dryRunCreate(request: {
+    readonly ref: ObjectRef;
+    readonly body: JsonObject;
+  }): Promise<JsonObject>;
   /** Sends a JSON patch (`application/json-patch+json`) as our field manager. */
   patchMetadata(request: {
     readonly ref: ObjectRef;

@@ -19,7 +19,7 @@ export interface ForgePort {
   /**
    * A file's web URL, escaped for a Markdown link, or `undefined` if the forge reports no web URL.
    */
-  findFilePage(file: BranchFile): Promise<string | undefined>;
+  findFileUrl(file: BranchFile): Promise<string | undefined>;
   setCommitStatus(commit: string, status: CommitStatus): Promise<void>;
   /** The newest status with this context, in one GitLab pipeline if `pipelineId` is given. */
   findCommitStatus(

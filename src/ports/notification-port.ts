@@ -11,7 +11,7 @@ export interface NotificationPort {
    */
   send(notification: Notification, isObsolete?: () => boolean): Promise<boolean>;
   /** Sends the current batch now, in a port that batches notifications. */
-  hurry?(): void;
+  flushBatch?(): void;
   /** Waits briefly for the queue to empty, then drops the rest. */
   close(): Promise<void>;
 }

@@ -40,9 +40,9 @@ export interface ProposalChange {
 }
 
 /**
- * `same`: the branch is already up to date. `empty`: the base already has these files. `lost`: the
+ * `same`: the branch is already up to date. `empty`: the base already has these files. `lost-race`: the
  * push lost a race, because one of the two branches has moved. The caller must retry.
  */
 export type RebuildResult =
   | { readonly kind: "pushed" | "same"; readonly commit: string }
-  | { readonly kind: "empty" | "lost" };
+  | { readonly kind: "empty" | "lost-race" };

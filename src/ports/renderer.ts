@@ -75,7 +75,7 @@ export interface RenderJob {
   /** Identifies all inputs. A job whose key is cached does not run. */
   readonly key: string;
   /** The paths that the job reads. A chart among them is part of this job and is not rendered on its own. */
-  readonly reads?: ReadonlySet<string>;
+  readonly includedPaths?: ReadonlySet<string>;
   /** The files and folders of the commit that the job depends on, including missing ones. */
   readonly accessedPaths?: ReadonlySet<string>;
   /** Set for a chart. It identifies the chart and its values, but nothing from the cluster. */

@@ -78,7 +78,7 @@ test("adopting writes exactly the live value, and changes no other line", () => 
       const drift = driftOf(edit, values, manifest.id);
       const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts: [drift] });
       const after = plan.files.get(FILE);
-      const outcome = plan.refused[0]?.reason ?? "edited";
+      const outcome = plan.unadopted[0]?.reason ?? "edited";
       outcomeCounts.set(outcome, (outcomeCounts.get(outcome) ?? 0) + 1);
       if (after === undefined) {
         if (!isSkipJustified(outcome, drift, text)) {
@@ -125,7 +125,7 @@ test("with several edits of one file, exactly those reported as edited are appli
         );
       const expected = appliedEdits.reduce((all, edit) => applyEdit(all, edit), values);
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
-      expect(plan.edited.length + plan.refused.length).toBe(drifts.length);
+      expect(plan.edited.length + plan.unadopted.length).toBe(drifts.length);
     }),
     { ...runs(150, { sample: 30 }), endOnFailure: true },
   );

@@ -1,4 +1,4 @@
-import type { Catalogue, Resource } from "../kinds/model/resource.ts";
+import type { Resource, ServedResources } from "../kinds/model/resource.ts";
 import type { DiscoveryDocument, ObjectsTarget, RequestTarget } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
@@ -19,7 +19,7 @@ interface GroupVersionPath {
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
  */
-export function parsePath(path: string, catalogue: Catalogue): RequestTarget {
+export function parsePath(path: string, catalogue: ServedResources): RequestTarget {
   const parts = path.replace(/^\//, "").replace(/\/$/, "").split("/");
   const [first = "", ...segments] = parts;
   if (path === "/") return { kind: "server-info", document: { kind: "paths" } };
@@ -47,7 +47,10 @@ function parseOpenApi([version, ...segments]: readonly string[]): RequestTarget 
   return { kind: "openapi", document: { kind: "group", path: segments.join("/") } };
 }
 
-function parseCore([version, ...segments]: readonly string[], catalogue: Catalogue): RequestTarget {
+function parseCore(
+  [version, ...segments]: readonly string[],
+  catalogue: ServedResources,
+): RequestTarget {
   if (version === undefined) return discoveryTarget({ kind: "core-versions" });
   if (version !== "v1") return NOT_FOUND_STATUS;
   return parseGroupVersion({ group: "", version, segments }, catalogue);
@@ -55,7 +58,7 @@ function parseCore([version, ...segments]: readonly string[], catalogue: Catalog
 
 function parseGroup(
   [group, version, ...segments]: readonly string[],
-  catalogue: Catalogue,
+  catalogue: ServedResources,
 ): RequestTarget {
   if (group === undefined) return discoveryTarget({ kind: "groups" });
   const groupResources = catalogue.resources().filter((each) => each.group === group);
@@ -69,7 +72,7 @@ function parseGroup(
 
 function parseGroupVersion(
   { group, version, segments }: GroupVersionPath,
-  catalogue: Catalogue,
+  catalogue: ServedResources,
 ): RequestTarget {
   const groupResources = catalogue
     .resources()

@@ -7,7 +7,7 @@ import { readApiResources } from "./api-resources.ts";
 import { builtInStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
-import type { ApiResource, Catalogue, Resource, ScalePaths } from "./model/resource.ts";
+import type { ApiResource, Resource, ScalePaths, ServedResources } from "./model/resource.ts";
 import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
 
@@ -16,7 +16,7 @@ import { compareVersions } from "./version-order.ts";
  * CRDs in the store. It watches the store, so it follows changes to CRDs.
  * @throws {Error} if a data file cannot be read.
  */
-export function openCatalogue(store: ObjectStore): Catalogue {
+export function openCatalogue(store: ObjectStore): ServedResources {
   const builtIn = builtInResources();
   const resourcesByCrd = new Map<string, readonly Resource[]>();
   let servedResources = builtIn;

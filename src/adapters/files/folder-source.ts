@@ -25,7 +25,7 @@ type IgnoreFiles = ReadonlyMap<string, string>;
  * The cached listings and file ids of working trees. The stacks of one command share the cache, so
  * that each file is hashed once.
  */
-export class FolderReads {
+export class WorkingTreeCache {
   readonly listings = new Map<string, Promise<readonly TreeEntry[]>>();
   /** The location on disk of each file that was listed, by blob id. */
   readonly files = new Map<string, { readonly file: string; readonly isSymlink: boolean }>();
@@ -39,10 +39,10 @@ export class FolderReads {
 export class FolderSource implements SourcePort {
   readonly #root: string;
   readonly #stackPath: string;
-  readonly #reads: FolderReads;
+  readonly #reads: WorkingTreeCache;
 
   /** `root` is the repository's root folder, and `stackPath` is the stack's path relative to it. */
-  constructor(root: string, stackPath = ".", reads = new FolderReads()) {
+  constructor(root: string, stackPath = ".", reads = new WorkingTreeCache()) {
     this.#reads = reads;
     this.#root = root;
     this.#stackPath = normalizeFolder(stackPath);
@@ -214,7 +214,7 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const folder = isFile ? dirname(resolved) : resolved;
   const root = findWorkTree(folder) ?? folder;
   const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
-  const reads = new FolderReads();
+  const reads = new WorkingTreeCache();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
     // The argument is either the stack's own folder or file, or the repository root that contains
     // the configured `stackPath`.
@@ -280,7 +280,11 @@ const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/
  * objects record that id, so a later edit of a file is rolled out as a new revision instead of
  * being treated as drift.
  */
-export function openFolderRevision(root: string, path: string, reads?: FolderReads): SourcePort {
+export function openFolderRevision(
+  root: string,
+  path: string,
+  reads?: WorkingTreeCache,
+): SourcePort {
   const folder = new FolderSource(root, path, reads);
   let tip: Promise<string> | undefined;
   async function findTip(): Promise<string> {

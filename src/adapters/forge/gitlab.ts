@@ -92,7 +92,7 @@ export function createGitLabForge(
       });
     },
     closePullRequest: async (number) => await closePullRequest(project, number),
-    findFilePage: createFileUrlFinder({
+    findFileUrl: createFileUrlFinder({
       http,
       root,
       webUrlField: "web_url",

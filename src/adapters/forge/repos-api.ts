@@ -80,7 +80,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
       });
     },
     closePullRequest: async (number) => await closePullRequest(dialect, number),
-    findFilePage: createFileUrlFinder({ ...dialect, webUrlField: "html_url" }),
+    findFileUrl: createFileUrlFinder({ ...dialect, webUrlField: "html_url" }),
     async setCommitStatus(commit, { context, state, description, url }) {
       checkTextLimits({ description }, limits, api);
       await http.request({

@@ -28,29 +28,30 @@ export class ServerSecrets {
    * The Secret with the credentials (`secretRef`). If it is set, credentials from other settings
    * must not be sent to the server.
    */
-  readonly login: SecretUse | undefined;
+  readonly credentialsSecret: SecretUse | undefined;
   readonly #secretUses: readonly SecretUse[];
   readonly #options: SecretOptions;
 
   /** @param section The configuration key that holds `refs`. */
   constructor(section: string, url: string, refs: SecretRefs, options: SecretOptions) {
     this.#secretUses = usesOf(section, url, refs);
-    this.login = this.#secretUses.find(({ ref }) => ref === refs.secretRef);
+    this.credentialsSecret = this.#secretUses.find(({ ref }) => ref === refs.secretRef);
     this.#options = options;
   }
 
   /** The value of the `Authorization` header. */
   async readAuthorization(): Promise<string | undefined> {
-    const { login } = this;
-    const data = login && (await this.#options.readSecret?.(login));
-    if (login === undefined || data === undefined) return undefined;
+    const { credentialsSecret } = this;
+    const data = credentialsSecret && (await this.#options.readSecret?.(credentialsSecret));
+    if (credentialsSecret === undefined || data === undefined) return undefined;
     const token = data.get("bearerToken")?.trim();
     if (token !== undefined) {
-      if (!/^[!-~]+$/.test(token)) throw invalidError(login, "has an invalid bearerToken");
+      if (!/^[!-~]+$/.test(token))
+        throw invalidError(credentialsSecret, "has an invalid bearerToken");
       this.#options.maskSecrets?.([token]);
       return `Bearer ${token}`;
     }
-    const pair = findUserAndPassword(login, data);
+    const pair = findUserAndPassword(credentialsSecret, data);
     if (pair === undefined) return undefined;
     const encoded = Buffer.from(pair).toString("base64");
     this.#options.maskSecrets?.([pair.slice(pair.indexOf(":") + 1), encoded]);
@@ -59,12 +60,15 @@ export class ServerSecrets {
 
   /** The private key and the known hosts from `secretRef`, as the contents of ssh's files. */
   async readSshFiles(): Promise<{ identity: string; known_hosts: string } | undefined> {
-    const { login } = this;
-    const data = login && (await this.#options.readSecret?.(login));
-    if (login === undefined || data === undefined) return undefined;
+    const { credentialsSecret } = this;
+    const data = credentialsSecret && (await this.#options.readSecret?.(credentialsSecret));
+    if (credentialsSecret === undefined || data === undefined) return undefined;
     const [identity, knownHosts] = [data.get("identity"), data.get("known_hosts")];
     if (identity === undefined || knownHosts === undefined) {
-      throw invalidError(login, "needs the keys identity and known_hosts for an SSH URL");
+      throw invalidError(
+        credentialsSecret,
+        "needs the keys identity and known_hosts for an SSH URL",
+      );
     }
     this.#options.maskSecrets?.([identity]);
     // ssh rejects a key without a final line break.
@@ -80,7 +84,7 @@ export class ServerSecrets {
     const cert = data.get("tls.crt") ?? data.get("certFile");
     const key = data.get("tls.key") ?? data.get("keyFile");
     if ((ca ?? cert) === undefined) {
-      if (use === this.login) return undefined;
+      if (use === this.credentialsSecret) return undefined;
       throw invalidError(use, "has neither ca.crt nor tls.crt");
     }
     this.#options.maskSecrets?.(key === undefined ? [] : [key]);

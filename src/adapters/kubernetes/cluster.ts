@@ -217,7 +217,7 @@ export class KubernetesCluster implements ClusterPort {
     return this.#create(ref, body, "");
   }
 
-  async probeCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
+  async dryRunCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
     return this.#create(ref, body, DRY_RUN);
   }
 

@@ -77,7 +77,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
 ): Promise<RenderedAdoption<D>> {
   const { setup, source, revision, drifts } = request;
   if (drifts.length === 0) {
-    return { files: new Map(), edited: [], refused: [], hadTransientError: false };
+    return { files: new Map(), edited: [], unadopted: [], hadTransientError: false };
   }
   const options = {
     ...buildCheckOutOptions(setup, { ...setup.ports, source, cache: openSourceCache() }),
@@ -104,10 +104,10 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
     );
   }
   const edited: AdoptedDrift<D>[] = [];
-  const refused: UnadoptedDrift<D>[] = [];
+  const unadopted: UnadoptedDrift<D>[] = [];
   for (const { drift, file } of drifts) {
     const outcome = search.outcomes.get(drift) ?? "render-failed";
-    if (typeof outcome === "string") refused.push({ drift, ...locate(outcome, file, setup) });
+    if (typeof outcome === "string") unadopted.push({ drift, ...locate(outcome, file, setup) });
     else {
       edited.push({
         drift,
@@ -116,7 +116,12 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
       });
     }
   }
-  return { files: draft.editedFiles, edited, refused, hadTransientError: draft.hadTransientError };
+  return {
+    files: draft.editedFiles,
+    edited,
+    unadopted,
+    hadTransientError: draft.hadTransientError,
+  };
 }
 
 /** `stack-setting`: the stack's own `kustomize` settings set the field. */

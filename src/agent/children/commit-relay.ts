@@ -132,7 +132,7 @@ export class CommitRelay {
     this.#declare(isNewest ? active.declarations : this.#declarations, hasFailed(parent));
     if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isValid);
     if (this.isAtTip) this.#requeueHeld();
-    this.#forwardPin(parent.source.pins.passed, isValid);
+    this.#forwardPin(parent.source.pins.pinForChildren, isValid);
   }
 
   /**

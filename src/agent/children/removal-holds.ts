@@ -111,8 +111,8 @@ export function predatesRollback(child: StackConfig, lookup: StackLookup): boole
   return ancestorsOf(child, lookup.tree()).some(({ name }) => {
     const ancestor = lookup.running(name);
     if (ancestor === undefined) return false;
-    const { commit: target, passed } = ancestor.source.pins;
-    const sinceMs = Date.parse(passed.rolledBackAt ?? "");
+    const { commit: target, pinForChildren } = ancestor.source.pins;
+    const sinceMs = Date.parse(pinForChildren.rolledBackAt ?? "");
     const records = ancestor.rollouts.records.filter(({ start }) => Date.parse(start) < sinceMs);
     const targetIndex = records.findIndex((each) => each.commit === target);
     const undone = records.slice(0, Math.max(0, targetIndex));

@@ -8,7 +8,7 @@ import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { OF_OTHER_TOOL } from "../../core/plan/policy/keep.ts";
+import { OWNED_BY_FLUX_OR_ARGO_CD_REASON } from "../../core/plan/policy/keep.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -43,7 +43,7 @@ export async function continueRemoval(
   }
   // A stack that is temporarily in observe mode keeps its orphans, but will prune them later. Do not
   // release them.
-  if (snapshot.rules.observesBecause !== undefined && plan.orphans.length > 0) return;
+  if (snapshot.rules.observeOnlyReason !== undefined && plan.orphans.length > 0) return;
   await releaseToolObjects(setup, { plan, snapshot, mayWrite });
   if (!(await recordKeptSecrets({ plan, snapshot, mayWrite }, stack))) return;
   if (!mayRemove(snapshot)) return;
@@ -81,7 +81,7 @@ async function releaseToolObjects(
 ): Promise<void> {
   if (["observe", "off"].includes(snapshot.rules.mode)) return;
   for (const { ref, reason } of plan.orphans) {
-    if (reason === OF_OTHER_TOOL && mayWrite()) await release(ref, setup);
+    if (reason === OWNED_BY_FLUX_OR_ARGO_CD_REASON && mayWrite()) await release(ref, setup);
   }
 }
 

@@ -156,7 +156,7 @@ export class HotfixPullRequests {
     const { atTip, pins } = this.#parts.source;
     if (pins.isPinned && atTip !== undefined) {
       const adoption = await planOwnEdits(this.#parts, atTip.desired, drifts);
-      const hasConflict = adoption.refused.some(({ reason }) => reason === "git-moved");
+      const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
       if (!hasConflict) return { adoption, base: atTip.desired.revision };
     }
     return { adoption: await planOwnEdits(this.#parts, active, drifts), base: active.revision };

@@ -1,5 +1,5 @@
 import { leaseNameOf, recordedLeaseNameOf } from "../../core/config/children/lease-name.ts";
-import { assessWatch } from "../../core/plan/inventory/agent-liveness.ts";
+import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
 import { leaseRef } from "../../core/plan/inventory/state-config-map.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import { warnOnApiError } from "../runtime/errors.ts";
@@ -60,6 +60,6 @@ async function isHeldByOther(
   const name = recordedLeaseNameOf(config.name, content.child?.root);
   if (live === undefined || name === leaseNameOf(config) || leases.holds(name)) return false;
   const lease = await ports.agentCluster.read(leaseRef({ ...stateId, name }));
-  const inputs = { lease, parent: live, manager: rules.manager, nowMs: ports.clock.now() };
-  return assessWatch(inputs).state === "watched";
+  const inputs = { lease, stateConfigMap: live, manager: rules.manager, nowMs: ports.clock.now() };
+  return assessAgentLiveness(inputs).state === "watched";
 }

@@ -49,7 +49,7 @@ export interface RollbackProgress {
   readonly outcome: RollbackOutcome;
   readonly status: StackStatus;
   /** After a failure, the statuses of the first descendants that have not finished. They show the cause. */
-  readonly below: readonly StackStatus[];
+  readonly descendantStatuses: readonly StackStatus[];
 }
 
 interface FollowOptions {
@@ -82,19 +82,20 @@ export async function followRollback(
         return await withUnfinishedDescendants(stack, { outcome, status });
       }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
-      if (!isWatched && !hasSeenAgent) return { outcome: "no-agent", status, below: [] };
+      if (!isWatched && !hasSeenAgent)
+        return { outcome: "no-agent", status, descendantStatuses: [] };
       hasSeenAgent = true;
     } catch (error) {
       if (!(error instanceof AgentError) || error.retry !== "after-wait") throw error;
     }
     await pause(ports.clock, POLL_MS, signal);
   }
-  return { outcome: "in-progress", status, below: [] };
+  return { outcome: "in-progress", status, descendantStatuses: [] };
 }
 
 async function withUnfinishedDescendants(
   { setup }: Reconciler,
-  { outcome, status }: Omit<RollbackProgress, "below">,
+  { outcome, status }: Omit<RollbackProgress, "descendantStatuses">,
 ): Promise<RollbackProgress> {
   const { notInSync = [] } = outcome === "failed" ? (status.children ?? {}) : {};
   const names = notInSync.flatMap(({ name, below = [] }) => [name, ...below]);
@@ -108,7 +109,7 @@ async function withUnfinishedDescendants(
       (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
     )
     .filter((each) => rolloutOf(each) !== "complete");
-  return { outcome, status, below: unfinished.slice(0, DESCENDANTS_MAX) };
+  return { outcome, status, descendantStatuses: unfinished.slice(0, DESCENDANTS_MAX) };
 }
 
 type Identity = Pick<StoredRollback, "to" | "since">;

@@ -2,7 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
-import { assessWatch } from "../../core/plan/inventory/agent-liveness.ts";
+import { assessAgentLiveness } from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
   leaseRef,
@@ -26,7 +26,7 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const lease = await ports.agentCluster.read(leaseRef({ ...stateId, name: leaseNameOf(config) }));
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
-  const watch = assessWatch({ lease, parent: stateConfigMap, manager, nowMs: ports.clock.now() });
+  const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
   return { ...withSuspension(status, stack.state.suspension), watch };
 }
 
@@ -67,7 +67,12 @@ export async function readChildStatuses(
     const inheritedSuspension = inherited.get(parent);
     inherited.set(name, inheritedSuspension ?? (suspension && inheritSuspension(suspension, name)));
     const status = readStatus(content.status) ?? { ...emptyStatus(name), parent };
-    const watch = assessWatch({ lease, parent: live, manager: rules.manager, nowMs });
+    const watch = assessAgentLiveness({
+      lease,
+      stateConfigMap: live,
+      manager: rules.manager,
+      nowMs,
+    });
     statuses.push({ ...withSuspension(status, suspension ?? inheritedSuspension), watch });
   }
   return statuses;

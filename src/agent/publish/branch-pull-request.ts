@@ -188,7 +188,8 @@ export class BranchPullRequest {
     this.#assertLeader();
     const { kind } = await branch.rebuild({ ...change, expected: tip?.commit });
     if (kind === "empty") return;
-    if (kind === "lost") throw new SourceError("lost-race", "its branch changed during the update");
+    if (kind === "lost-race")
+      throw new SourceError("lost-race", "its branch changed during the update");
     // The title leaves room for a user's draft prefix.
     const content = {
       title: truncate(title, forge.limits.title - 10),

@@ -57,7 +57,7 @@ export class Outbox {
     const { clock, receivers = [] } = this.#parts.setup.ports;
     if (this.#parts.elector.isLeader) this.#sendDue(0);
     if (this.#deliveries.size === 0) return;
-    for (const each of receivers) each.hurry?.();
+    for (const each of receivers) each.flushBatch?.();
     const abortController = new AbortController();
     const deliveries = Promise.all(this.#deliveries.values());
     await Promise.race([deliveries, pause(clock, SETTLE_MS, abortController.signal)]);

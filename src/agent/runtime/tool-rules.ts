@@ -40,7 +40,7 @@ export function compileToolRules(
     pruneBan: explainPruneBan(stack),
     tools: {
       names: tools.map(({ name }) => name),
-      marks: tools.flatMap(({ name }) => AGENTS[name].marks),
+      toolTrackingPaths: tools.flatMap(({ name }) => AGENTS[name].marks),
       ...(isHelmRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),

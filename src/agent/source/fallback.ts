@@ -1,5 +1,8 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { describeTarget, hasPlaceholderSettings } from "../../core/config/children/record.ts";
+import {
+  describeAppliedSettings,
+  hasPlaceholderSettings,
+} from "../../core/config/children/record.ts";
 import { hasVersionRange } from "../../core/manifests/render/published-chart.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
@@ -16,8 +19,9 @@ export async function findFallbackInputs(
   { inputs, tip }: { readonly inputs: StackInputs; readonly tip: string },
 ): Promise<InputOptions | undefined> {
   const { invalid } = config.parent ?? {};
-  const hasSameTarget = target === undefined || ["", target].includes(describeTarget(config));
-  if (revision === "" || hasPlaceholderSettings(config) || !hasSameTarget) return undefined;
+  const hasSameSettings =
+    target === undefined || ["", target].includes(describeAppliedSettings(config));
+  if (revision === "" || hasPlaceholderSettings(config) || !hasSameSettings) return undefined;
   const lastGood = await inputs.readLastGood();
   if (hasVersionRange(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;

@@ -151,7 +151,7 @@ export class Pins {
     return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
   }
 
-  get passed(): PassedPin {
+  get pinForChildren(): PassedPin {
     return this.#passedPin;
   }
 

@@ -2,7 +2,7 @@ import type { StackConfig } from "../../core/config/agent-config.ts";
 import { type Declaration, declaredPathOf } from "../../core/config/children/declarations.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { isJsonList, isJsonObject, type Json } from "../../core/model/object/json.ts";
-import type { SearchInput } from "./reach-reader.ts";
+import type { SearchInput } from "./possible-scope-reader.ts";
 import type { SourceView, StackReader } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";

@@ -61,7 +61,8 @@ export class OtherAgent {
       this.#rules = status === undefined ? rules : observingRules(rules, status);
     }
     const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
-    const { pruneBan, suspension } = leftOut.find(({ own }) => own)?.own ?? {};
+    const { pruneBan, suspension } =
+      leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
     return this.#limitRules(this.#rules, suspension, pruneBan);
   }
 

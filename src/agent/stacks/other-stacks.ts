@@ -4,7 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { once } from "../../core/model/base/memoize.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import { keysOf, type OtherStack, type OtherStackLists } from "../../core/plan/model/snapshot.ts";
-import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/reach.ts";
+import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/possible-scope.ts";
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -21,9 +21,13 @@ import { StackReader } from "./stack-reader.ts";
 const NO_MANIFESTS: OtherStack["manifests"] = [];
 const EMPTY_MAP: ReadonlyMap<ObjectKey, never> = new Map<ObjectKey, never>();
 
-type LiveState = Pick<OtherStack, "rollouts" | "referring" | "waiting">;
+type LiveState = Pick<OtherStack, "rollouts" | "referring" | "pruneBlockersByOrphan">;
 
-const NOT_OBSERVED: LiveState = { rollouts: EMPTY_MAP, referring: undefined, waiting: EMPTY_MAP };
+const NOT_OBSERVED: LiveState = {
+  rollouts: EMPTY_MAP,
+  referring: undefined,
+  pruneBlockersByOrphan: EMPTY_MAP,
+};
 
 /** How long another stack's tip is reused while neither stack moves to another commit. */
 const TIP_TTL_MS = 60_000;
@@ -80,7 +84,7 @@ export class OtherStacks {
     await this.#reader.refresh();
     const { config } = this.#setup;
     const stacks = [...this.#reader.list(), ...(declaresChildren(config) ? [config] : [])];
-    await Promise.all(stacks.map(async (each) => this.#readReach(each)));
+    await Promise.all(stacks.map(async (each) => this.#readPossibleScope(each)));
   }
 
   /** The names of the Namespaces that this stack's ancestors have in Git. */
@@ -215,14 +219,17 @@ export class OtherStacks {
     const failure = findLoadFailure(stack, this.#reader);
     if (failure === undefined) return undefined;
     const { reason, search } = failure;
-    return { reason, reach: search && this.#registry.reaches.get(stack, search.input) };
+    return {
+      reason,
+      possibleScope: search && this.#registry.possibleScopes.get(stack, search.input),
+    };
   }
 
-  async #readReach(stack: StackConfig): Promise<void> {
+  async #readPossibleScope(stack: StackConfig): Promise<void> {
     const search = findLoadFailure(stack, this.#reader)?.search;
     if (search === undefined) return;
     const { input, origin } = search;
-    await this.#registry.reaches.read(stack, input, () =>
+    await this.#registry.possibleScopes.read(stack, input, () =>
       origin === this.#setup.config ? this.#setup.ports.source : this.#reader.sourceOf(origin),
     );
   }
@@ -236,7 +243,7 @@ export class OtherStacks {
     // For a stack that this one may not see, use only the object keys, so that an object which
     // moves there is not pruned.
     const isVisible = mayReadStack(this.#setup.config, stack);
-    const { rollouts, referring, waiting } =
+    const { rollouts, referring, pruneBlockersByOrphan } =
       localStack === undefined || !isVisible ? NOT_OBSERVED : this.#describeLive(name, localStack);
     return {
       name,
@@ -250,7 +257,7 @@ export class OtherStacks {
       loadProblem: this.#findLoadProblem(stack),
       rollouts,
       referring,
-      waiting,
+      pruneBlockersByOrphan,
     };
   }
 
@@ -261,7 +268,7 @@ export class OtherStacks {
       referring: cache.referringKeys,
       // What blocks each of its orphans. A suspended stack prunes nothing. Otherwise the local plan
       // matches its leader's, even if that is another process.
-      waiting: state.allowsWrites
+      pruneBlockersByOrphan: state.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,
     };

@@ -16,7 +16,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { AgentActivity } from "./agent-activity.ts";
-import { ReachReader } from "./reach-reader.ts";
+import { PossibleScopeReader } from "./possible-scope-reader.ts";
 import { SecretCollector } from "./secrets.ts";
 
 /** What the stacks of one process see of each other. */
@@ -64,7 +64,7 @@ export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"
 export interface StackWaits {
   readonly stacks: ReadonlySet<string>;
   /** For each orphan, the objects that were the only blockers of its deletion. */
-  readonly orphans: OtherStack["waiting"];
+  readonly orphans: OtherStack["pruneBlockersByOrphan"];
 }
 
 /** How long to wait for another stack to start, and then for its first observation. */
@@ -80,7 +80,7 @@ export class StackRegistry {
   readonly calendar = new WindowCalendar();
   /** Whether the configuration file is invalid, so that the stacks run with an earlier version of it. */
   isConfigRejected = false;
-  readonly reaches = new ReachReader();
+  readonly possibleScopes = new PossibleScopeReader();
   readonly agentActivities = new Map<ToolName, AgentActivity>();
   readonly children = new ChildStacks(
     (name) => this.get(name),

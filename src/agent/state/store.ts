@@ -1,4 +1,4 @@
-import { chooseRecord, describeTarget } from "../../core/config/children/record.ts";
+import { chooseRecord, describeAppliedSettings } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../core/model/object/live-object.ts";
@@ -127,7 +127,7 @@ export class StateStore {
       const target =
         changes.revision === undefined
           ? current.content.target
-          : describeTarget(this.#setup.config) || undefined;
+          : describeAppliedSettings(this.#setup.config) || undefined;
       const content = { ...current.content, ...changes, child, target };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.

@@ -1,5 +1,8 @@
 import { leaseNameOf } from "../../core/config/children/lease-name.ts";
-import { assessWatch, isStatusInherited } from "../../core/plan/inventory/agent-liveness.ts";
+import {
+  assessAgentLiveness,
+  isStatusInherited,
+} from "../../core/plan/inventory/agent-liveness.ts";
 import {
   activeSuspension,
   leaseRef,
@@ -30,7 +33,7 @@ export async function readStoredStatus(
   const content = stateConfigMap && readStoredState(stateConfigMap);
   const liveness = {
     lease,
-    parent: stateConfigMap,
+    stateConfigMap,
     manager: rules.manager,
     nowMs: ports.clock.now(),
   };
@@ -45,7 +48,7 @@ export async function readStoredStatus(
     content?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
   return {
     // `watch` is whether a running agent holds the stack's Lease.
-    status: { ...checkedStatus, watch: assessWatch(liveness) },
+    status: { ...checkedStatus, watch: assessAgentLiveness(liveness) },
     isInherited: isStatusInherited(liveness),
   };
 }

@@ -91,7 +91,7 @@ async function adopt(
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
   const privateValues = stack.source.privateValues;
   // Drift in plain YAML files, drift in Helm or kustomize output, and drift that is not adoptable.
-  const { plain, built, refused } = classifyDrifts(selectedDrifts, manifests, {
+  const { plain, built, unadopted } = classifyDrifts(selectedDrifts, manifests, {
     includesRights,
     findPrivateReason: (drift) => privateValues.find(drift),
   });
@@ -106,7 +106,7 @@ async function adopt(
     drifts: plain.map(({ drift }) => drift),
     includesRights,
   });
-  const adoption = joinAdoptions([plainAdoption, renderedAdoption, { refused }], selectedDrifts);
+  const adoption = joinAdoptions([plainAdoption, renderedAdoption, { unadopted }], selectedDrifts);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
     await tree.write(path, text);
   }
@@ -133,7 +133,7 @@ async function adoptInRenderedObjects(
     });
   } catch (error) {
     if (!(error instanceof SourceError) || error.code !== "not-found") throw error;
-    return { refused: drifts.map((each) => ({ ...each, reason: "no-file" })) };
+    return { unadopted: drifts.map((each) => ({ ...each, reason: "no-file" })) };
   }
 }
 

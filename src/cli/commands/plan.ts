@@ -44,7 +44,7 @@ export async function showPlan(
   showDocument(command, { stacks }, context, (document, view) => {
     const hasTool = command.from !== undefined;
     const shown = {
-      stacks: document.stacks.map((each) => withoutConfigTerms(each, preview, hasTool)),
+      stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasTool)),
     };
     return command.isMarkdown === true
       ? renderMarkdown(shown, ref)
@@ -60,7 +60,7 @@ export async function showPlan(
  * @param hasTool Whether `--from` was given. A host is then denied only if it would be sent a Secret,
  * so the error suggests `--allow-host`.
  */
-export function withoutConfigTerms(
+export function rewordAdHocPlan(
   plan: StackStatus,
   preview: PreviewSource,
   hasTool: boolean,

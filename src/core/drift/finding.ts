@@ -16,11 +16,11 @@ export interface DriftFinding {
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];
   /**
-   * The caller must do a dry-run create (the "probe") and call again with `dryRunCreated`, to learn
+   * The caller must do a dry-run create and call again with `dryRunCreated`, to learn
    * which differences are only server defaults. Additions must not be transferred to Lockstep before
    * that.
    */
-  readonly needsProbe: boolean;
+  readonly needsDryRunCreate: boolean;
 }
 
 /**
@@ -45,6 +45,7 @@ export function findDrift(input: DriftInput): DriftFinding {
     ),
     allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
     ignored: findIgnoredDrift(analysis).toSorted((a, b) => compareDrifts(a, b, input.live)),
-    needsProbe: input.dryRunCreated === undefined && input.desired !== "unknown" && mayBeDefaults,
+    needsDryRunCreate:
+      input.dryRunCreated === undefined && input.desired !== "unknown" && mayBeDefaults,
   };
 }

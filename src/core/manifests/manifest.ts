@@ -79,7 +79,7 @@ export interface SecretField {
 interface DecryptedValues {
   readonly secrets: readonly string[];
   /** The `secrets` that also occur unencrypted in the files. */
-  readonly openSecrets: readonly string[];
+  readonly unencryptedSecrets: readonly string[];
 }
 
 /** One desired object and where it came from. */

@@ -167,13 +167,13 @@ describe.each([
     const { repository, forge } = await setUp();
     const fileRoute = { Gitea: "src/branch", GitHub: "blob", GitLab: "-/blob" }[name];
     const path = "drift reports/(x)/#1?.md";
-    const fileUrl = await forge.findFilePage({ branch: HEAD, path });
+    const fileUrl = await forge.findFileUrl({ branch: HEAD, path });
     const { origin, pathname, search, hash } = new URL(fileUrl ?? "");
     expect(origin).toMatch(/^https?:\/\/(?:git(?:hub|lab)\.example|127\.0\.0\.1:\d+)$/);
     expect(`${pathname}${search}${hash}`).toBe(
       `/${repository}/${fileRoute}/${HEAD}/drift%20reports/%28x%29/%231%3F.md`,
     );
-    expect(await forge.findFilePage({ branch: HEAD, path })).toBe(fileUrl);
+    expect(await forge.findFileUrl({ branch: HEAD, path })).toBe(fileUrl);
   });
 
   test("the newest commit status of a context is read back in every state", async () => {

@@ -49,8 +49,10 @@ describe("The branch of a pull request", () => {
     const moreFiles = new Map([...EDIT, ["shop/db.yaml", "size: 2\n"]]);
     const second = await rebuild(branch, { base, files: moreFiles, expected: first });
     const newBase = await commitFiles(folder, { files: { README: "hello again\n" } });
-    // `lost`: this branch or its base has moved, so the caller must retry.
-    expect(await branch.rebuild({ ...sameRequest, expected: second })).toEqual({ kind: "lost" });
+    // `lost-race`: this branch or its base has moved, so the caller must retry.
+    expect(await branch.rebuild({ ...sameRequest, expected: second })).toEqual({
+      kind: "lost-race",
+    });
     await rebuild(branch, { base: newBase, files: moreFiles, expected: second });
     expect(await logOf(folder)).toEqual([`${newBase} Adopt`]);
     expect(await git(folder, ["show", `${BRANCH}:README`])).toBe("hello again\n");
@@ -99,7 +101,7 @@ describe("The branch of a pull request", () => {
       message: "x",
       expected: agentCommit,
     };
-    expect(await branch.rebuild(staleRequest)).toEqual({ kind: "lost" });
+    expect(await branch.rebuild(staleRequest)).toEqual({ kind: "lost-race" });
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${userCommit}\n`);
   });
 
@@ -116,7 +118,7 @@ describe("The branch of a pull request", () => {
     const files = new Map([["README", "ours\n"]]);
     const rebuilt = await branch.rebuild({ base, files, message: "x", expected: agentCommit });
     fixture.server.intercept = () => false;
-    expect(rebuilt).toEqual({ kind: "lost" });
+    expect(rebuilt).toEqual({ kind: "lost-race" });
     expect(await git(folder, ["rev-parse", BRANCH])).toBe(`${userCommit}\n`);
   });
 

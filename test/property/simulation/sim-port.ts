@@ -44,7 +44,7 @@ export interface PortHooks {
 }
 
 export interface SimRequest {
-  readonly verb: "read" | "list" | "dry-run" | "apply" | "patch" | "delete" | "probe";
+  readonly verb: "read" | "list" | "dry-run" | "apply" | "patch" | "delete" | "dry-run-create";
   readonly key: string;
   /** Executes the request on the server, for cases in which the agent gets no response. */
   readonly send: () => void;
@@ -126,8 +126,8 @@ export class SimPort implements ClusterPort {
     return Promise.resolve(body);
   }
 
-  async probeCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    await this.#request("probe", objectKey(ref.id));
+  async dryRunCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
+    await this.#request("dry-run-create", objectKey(ref.id));
     return body;
   }
 

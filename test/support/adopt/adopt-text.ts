@@ -42,7 +42,7 @@ export function adopt(body: string, ...changes: readonly Change[]): string {
     files: new Map([[FILE, text]]),
     drifts,
   });
-  if (plan.refused.length > 0) return plan.refused.map(({ reason }) => reason).join(", ");
+  if (plan.unadopted.length > 0) return plan.unadopted.map(({ reason }) => reason).join(", ");
   const [after = text] = plan.files.values();
   return after.startsWith(head) ? after.slice(head.length) : after;
 }

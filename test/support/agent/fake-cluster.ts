@@ -171,7 +171,7 @@ export class FakeCluster implements ClusterPort {
     return object;
   }
 
-  async probeCreate(request: {
+  async dryRunCreate(request: {
     readonly ref: ObjectRef;
     readonly body: JsonObject;
   }): Promise<JsonObject> {

@@ -70,7 +70,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     this.labels.push(...labels);
   }
 
-  async findFilePage({ branch, path }: BranchFile): Promise<string | undefined> {
+  async findFileUrl({ branch, path }: BranchFile): Promise<string | undefined> {
     await this.#recordRequest("page");
     return `https://forge.example/team/stack/src/branch/${branch}/${path}`;
   }
@@ -114,8 +114,8 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     const { branchTip } = this;
     const { tip = change.base } = this.#source ?? {};
     const hasMoved = change.base !== tip || change.expected !== branchTip?.commit;
-    // `lost` means that a concurrent push won the race.
-    if (hasMoved) return { kind: "lost" };
+    // `lost-race` means that a concurrent push won the race.
+    if (hasMoved) return { kind: "lost-race" };
     const isSame =
       branchTip?.base === change.base &&
       serializeFiles(branchTip.files) === serializeFiles(change.files);

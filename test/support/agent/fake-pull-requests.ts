@@ -30,7 +30,7 @@ export class FakePullRequests implements PullRequestPorts {
     addLabels: async (number, labels) => this.#forgeOfPull(number).addLabels(1, labels),
     comment: async (number) => this.#forgeOfPull(number).comment(1),
     closePullRequest: async (number) => this.#forgeOfPull(number).closePullRequest(1),
-    findFilePage: async () => undefined,
+    findFileUrl: async () => undefined,
     setCommitStatus: async () => undefined,
     findCommitStatus: async () => undefined,
     close: async () => undefined,

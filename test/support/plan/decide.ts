@@ -6,10 +6,10 @@ import type { Observation } from "../../../src/core/model/object/observation.ts"
 import { PlanState } from "../../../src/core/plan/incremental/state.ts";
 import type { Plan, Query } from "../../../src/core/plan/model/plan.ts";
 import type {
+  DryRunCreateResult,
   DryRunResult,
   FoundDependents,
   ListedPods,
-  ProbeResult,
   Snapshot,
 } from "../../../src/core/plan/model/snapshot.ts";
 import { Planner } from "../../../src/core/plan/planner.ts";
@@ -33,7 +33,7 @@ export interface QueryResults {
    */
   readonly rejections?: Readonly<Record<string, string>>;
   /** The result of a dry-run create of the desired object. */
-  readonly probe?: ProbeResult;
+  readonly dryRunCreate?: DryRunCreateResult;
   readonly pods?: ListedPods;
   /** The object at another API version. */
   readonly atVersion?: Observation;
@@ -103,25 +103,25 @@ function resolveQuery(snapshot: Snapshot, query: Query, queryResults: QueryResul
 
 function resolveKeyedQuery(
   snapshot: Snapshot,
-  query: Extract<Query, { readonly type: "dry-run" | "probe" | "at-version" | "pods" }>,
+  query: Extract<Query, { readonly type: "dry-run" | "dry-run-create" | "at-version" | "pods" }>,
   queryResults: QueryResults,
 ): Snapshot {
   if (query.type === "pods") {
     return { ...snapshot, pods: new Map(snapshot.pods).set(query.key, queryResults.pods ?? []) };
   }
   if (query.type === "at-version") return resolveVersion(snapshot, query.key, queryResults);
-  if (query.type === "probe") return resolveProbe(snapshot, query, queryResults);
+  if (query.type === "dry-run-create") return resolveDryRunCreate(snapshot, query, queryResults);
   const result = dryRun(snapshot, query, queryResults);
   return { ...snapshot, dryRuns: new Map([...snapshot.dryRuns, [query.key, result]]) };
 }
 
-function resolveProbe(
+function resolveDryRunCreate(
   snapshot: Snapshot,
-  { key, body }: Extract<Query, { readonly type: "probe" }>,
-  { probe }: QueryResults,
+  { key, body }: Extract<Query, { readonly type: "dry-run-create" }>,
+  { dryRunCreate }: QueryResults,
 ): Snapshot {
-  const result = probe ?? { kind: "created", object: body };
-  return { ...snapshot, probes: new Map([...snapshot.probes, [key, result]]) };
+  const result = dryRunCreate ?? { kind: "created", object: body };
+  return { ...snapshot, dryRunCreates: new Map([...snapshot.dryRunCreates, [key, result]]) };
 }
 
 function resolveSource(snapshot: Snapshot, query: Query, queryResults: QueryResults): Snapshot {

@@ -71,7 +71,7 @@ export function formatEdge(edge: Edge): string {
   const flags = [
     formatGate(edge.gate),
     ...(edge.informational ? ["informational"] : []),
-    ...(edge.external !== "" ? ["external"] : []),
+    ...(edge.externalKind !== "" ? ["external"] : []),
     ...(edge.compare === "full" ? [] : [edge.compare]),
     ...(edge.unknownVersion === "hold" ? [] : [edge.unknownVersion]),
     ...(edge.trust === "status" ? [] : [edge.trust]),

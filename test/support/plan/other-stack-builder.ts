@@ -12,7 +12,7 @@ export function billingStack(overrides: Partial<OtherStack> = {}): OtherStack {
     manifests: [],
     associations: [],
     rollouts: new Map(),
-    waiting: new Map(),
+    pruneBlockersByOrphan: new Map(),
     ...overrides,
   };
 }

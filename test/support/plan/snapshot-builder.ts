@@ -150,7 +150,7 @@ export function snapshotOf(options: SnapshotOptions): Snapshot {
     freshlyRead: new Set([...absent, ...fresh]),
     earlierManifests: earlierManifestsOf(options),
     dryRuns: new Map(),
-    probes: new Map(),
+    dryRunCreates: new Map(),
     versions: new Map(),
     history: options.history ?? new Map<ObjectKey, ObjectHistory>(),
   };

@@ -28,7 +28,7 @@ function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[]
     stackChecks,
     dependents,
   } = snapshot;
-  const { history, dryRuns, probes, versions, earlierManifests, sources } = snapshot;
+  const { history, dryRuns, dryRunCreates, versions, earlierManifests, sources } = snapshot;
   const observedParts = [
     observations,
     rollouts,
@@ -43,7 +43,7 @@ function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[]
     stackChecks,
     dependents,
     dryRuns,
-    probes,
+    dryRunCreates,
     versions,
     earlierManifests,
     sources?.read,

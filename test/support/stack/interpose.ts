@@ -6,7 +6,7 @@ export interface RequestHooks {
   readonly beforeRead?: (ref: ObjectRef) => Promise<void>;
   readonly beforeCreate?: (ref: ObjectRef) => Promise<void>;
   readonly beforeDryRun?: () => Promise<void>;
-  readonly beforeProbe?: () => Promise<void>;
+  readonly beforeDryRunCreate?: () => Promise<void>;
   readonly afterApply?: (request: ApplyRequest) => Promise<void>;
   readonly beforePatch?: () => Promise<void>;
   readonly afterPatch?: () => Promise<void>;
@@ -41,9 +41,9 @@ export function interpose(cluster: ClusterPort, hooks: RequestHooks): ClusterPor
       await hooks.beforeCreate?.(request.ref);
       return cluster.create(request);
     },
-    async probeCreate(request) {
-      await hooks.beforeProbe?.();
-      return cluster.probeCreate(request);
+    async dryRunCreate(request) {
+      await hooks.beforeDryRunCreate?.();
+      return cluster.dryRunCreate(request);
     },
     async patchMetadata(request) {
       await hooks.beforePatch?.();

@@ -65,7 +65,7 @@ function wrapRequests(cluster: ClusterPort, intercept: SendRequest): ClusterPort
       intercept(async () => cluster.findKindsOf(labelSelector, group)),
     apply: async (request) => intercept(async () => cluster.apply(request)),
     create: async (request) => intercept(async () => cluster.create(request)),
-    probeCreate: async (request) => intercept(async () => cluster.probeCreate(request)),
+    dryRunCreate: async (request) => intercept(async () => cluster.dryRunCreate(request)),
     patchMetadata: async (request) => intercept(async () => cluster.patchMetadata(request)),
     delete: async (request) => intercept(async () => cluster.delete(request)),
     watch: (selection, onChange) => cluster.watch(selection, onChange),

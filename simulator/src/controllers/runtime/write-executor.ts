@@ -3,9 +3,9 @@ import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { groupOf } from "../../../../src/core/model/object/object-id.ts";
 import { noSuchResource } from "../../base/status-error.ts";
 import {
-  type Catalogue,
   type ClusterContext,
   type Resource,
+  type ServedResources,
   typeMetaOf,
 } from "../../kinds/model/resource.ts";
 import type { CallResult, ObjectCall } from "../../requests/call/object-call.ts";
@@ -118,7 +118,7 @@ function bindingOf(pod: JsonObject, node: string): JsonObject {
  * served version is used, because an object may be stored in a version that its CRD no longer serves.
  */
 export function resourceOf(
-  catalogue: Catalogue,
+  catalogue: ServedResources,
   { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
 ): Resource | undefined {
   const group = groupOf(apiVersion);

@@ -7,7 +7,7 @@ import type { Column } from "../../tables/cells/column.ts";
 /** The cluster state, clock and randomness that request handlers use. */
 export interface ClusterContext {
   readonly store: ObjectStore;
-  readonly catalogue: Catalogue;
+  readonly catalogue: ServedResources;
   /** Epoch milliseconds. */
   readonly now: () => number;
   /** Returns random lower-case letters and digits, as in generated names. */
@@ -126,7 +126,7 @@ export interface Resource extends ApiResource {
  * The API resources that the cluster currently serves: built-in ones, and those of established CRDs.
  * This is unrelated to Lockstep's catalogue of rules for operators.
  */
-export interface Catalogue {
+export interface ServedResources {
   /** In the order of discovery: groups by priority, versions newest first. */
   resources(): readonly Resource[];
   find(groupVersionResource: {

@@ -7,7 +7,7 @@ import {
 import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { invalid, invalidObject } from "../../base/field-error.ts";
 import type { StatusError } from "../../base/status-error.ts";
-import { type Catalogue, typeMetaOf } from "../../kinds/model/resource.ts";
+import { type ServedResources, typeMetaOf } from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { BodyType } from "./body-type.ts";
 import { scanJson } from "./json-scan.ts";
@@ -45,7 +45,7 @@ export function typeMetaError(reason: string): string {
 /** The error if an object declares another type than the expected built-in one, or `undefined`. */
 export function typeMismatchError(
   sentValue: JsonObject,
-  { type, catalogue }: { type: BodyType; catalogue: Catalogue },
+  { type, catalogue }: { type: BodyType; catalogue: ServedResources },
 ): string | undefined {
   const { kind, apiVersion } = typeMetaOf(sentValue);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
@@ -65,7 +65,7 @@ export function typeMismatchError(
 /** Whether the kind is `List`, or the list kind of a built-in kind, such as `PodList`. */
 function isListKind(
   { group, version, kind }: { group: string; version: string; kind: string },
-  catalogue: Catalogue,
+  catalogue: ServedResources,
 ): boolean {
   if (kind === "List" && group === "" && version === "v1") return true;
   return catalogue

@@ -8,7 +8,11 @@ import {
 } from "../../../../src/core/model/object/json.ts";
 import { apiVersionOf } from "../../../../src/core/model/object/object-id.ts";
 import { badRequest, type StatusError, unsupportedMediaType } from "../../base/status-error.ts";
-import { type Catalogue, type ClusterContext, typeMetaOf } from "../../kinds/model/resource.ts";
+import {
+  type ClusterContext,
+  type ServedResources,
+  typeMetaOf,
+} from "../../kinds/model/resource.ts";
 import { decodeObject } from "../../schema/decoding/object-decoder.ts";
 import type { Schema } from "../../schema/schema.ts";
 import type { ObjectCall } from "../call/object-call.ts";
@@ -33,7 +37,7 @@ import {
 interface DecodeOptions {
   readonly type: BodyType;
   readonly validation: WriteOptions["fieldValidation"];
-  readonly catalogue: Catalogue;
+  readonly catalogue: ServedResources;
 }
 
 /** A decoded object, with apiVersion and kind, and without unknown fields. */

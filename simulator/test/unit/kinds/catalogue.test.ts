@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { openCatalogue } from "../../../src/kinds/catalogue.ts";
-import type { Catalogue, Resource } from "../../../src/kinds/model/resource.ts";
+import type { Resource, ServedResources } from "../../../src/kinds/model/resource.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const CRDS = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions", namespace: "" };
@@ -49,7 +49,7 @@ function briefResource({ kind, shortNames, isNamespaced, subresources }: Resourc
   return `${kind} [${shortNames.join()}] ${scope}: ${names.join(" ")}`;
 }
 
-function servedCustomResources(catalogue: Catalogue): string[] {
+function servedCustomResources(catalogue: ServedResources): string[] {
   return catalogue
     .resources()
     .filter((each) => each.isCustom)

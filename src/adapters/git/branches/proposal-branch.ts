@@ -107,14 +107,14 @@ class RemoteProposalBranch implements ProposalBranchPort {
   }
 
   /**
-   * Rewrites the branch as one commit on `base`, if its tip is still `expected`. Returns `lost` if
+   * Rewrites the branch as one commit on `base`, if its tip is still `expected`. Returns `lost-race` if
    * this branch or the source branch has moved, `empty` if `base` already has the files, and `same`
    * if this branch already has them.
    */
   async rebuild(change: ProposalChange): Promise<RebuildResult> {
     const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
     const { base, files, expected } = change;
-    if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost" };
+    if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost-race" };
     const copySourceCommits = [...files.values()].flatMap((each) =>
       typeof each === "string" ? [] : (each?.from ?? []),
     );
@@ -136,7 +136,7 @@ class RemoteProposalBranch implements ProposalBranchPort {
     };
     const commit = await clone.withRepair(async () => await commitTree(request, staged));
     const outcome = await clone.push({ commit, expected, branch });
-    return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost" };
+    return outcome === "pushed" ? { kind: "pushed", commit: commit.commit } : { kind: "lost-race" };
   }
 
   async close(): Promise<void> {

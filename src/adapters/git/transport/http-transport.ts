@@ -149,7 +149,7 @@ export class HttpTransport implements Transport {
 
   async #authorization(): Promise<Record<string, string>> {
     const { secrets } = this.#access;
-    if (secrets?.login !== undefined) {
+    if (secrets?.credentialsSecret !== undefined) {
       const authorization = await secrets.readAuthorization();
       if (authorization === undefined) return {};
       const [, value = ""] = authorization.split(" ");
@@ -204,13 +204,13 @@ export class HttpTransport implements Transport {
 }
 
 function isAnonymous({ readToken, secrets }: HttpAccess): boolean {
-  return (readToken ?? secrets?.login) === undefined;
+  return (readToken ?? secrets?.credentialsSecret) === undefined;
 }
 
 function loginAdvice({ secrets }: HttpAccess): string {
-  return secrets?.login === undefined
+  return secrets?.credentialsSecret === undefined
     ? "check the token and source.username (Bitbucket access tokens need x-token-auth)"
-    : `check ${describeUse(secrets.login)}`;
+    : `check ${describeUse(secrets.credentialsSecret)}`;
 }
 
 function statusError(status: number, serverText: string, access: HttpAccess): SourceError {

@@ -2,7 +2,7 @@ import { mkdir, writeFile } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import pLimit from "p-limit";
-import { findOpenSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
+import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { Slots } from "../../../core/model/base/slots.ts";
@@ -253,16 +253,19 @@ export class Builder {
 
 /**
  * Describes the secret values that went into a build, or returns `undefined` if there are none.
- * `openSecrets` are those that also occur unencrypted in the files. `areSecretsGenerated` means
+ * `unencryptedSecrets` are those that also occur unencrypted in the files. `areSecretsGenerated` means
  * that all come from the release's own Secrets.
  */
 function describeSecrets(
   loaded: { readonly files: Files; readonly decrypted: Files; readonly secrets: readonly string[] },
   connection: Connection | undefined,
-): Pick<RenderedFile, "secrets" | "openSecrets" | "areSecretsGenerated"> | undefined {
+): Pick<RenderedFile, "secrets" | "unencryptedSecrets" | "areSecretsGenerated"> | undefined {
   const secrets = [...loaded.secrets, ...(connection?.secrets ?? [])];
   if (loaded.decrypted.size > 0 || connection?.hasForeignSecrets === true) {
-    return { secrets, openSecrets: findOpenSecrets(loaded.secrets, [...loaded.files.values()]) };
+    return {
+      secrets,
+      unencryptedSecrets: findUnencryptedSecrets(loaded.secrets, [...loaded.files.values()]),
+    };
   }
   return secrets.length === 0 ? undefined : { secrets, areSecretsGenerated: true };
 }

@@ -120,9 +120,9 @@ async function prepare(
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
-    // A chart in `reads` is not rendered on its own. Omit Chart.yaml, because two Helm releases may
+    // A chart in `includedPaths` is not rendered on its own. Omit Chart.yaml, because two Helm releases may
     // share it through a symlink, and both must be rendered.
-    reads: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
+    includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
   };

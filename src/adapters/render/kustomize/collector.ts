@@ -65,7 +65,7 @@ interface Collected {
    * The repository's files that the build uses in place. Files that are copied in from outside a
    * kustomization's folder are left out.
    */
-  readonly reads: ReadonlySet<string>;
+  readonly includedPaths: ReadonlySet<string>;
 }
 
 /**
@@ -111,10 +111,14 @@ export class Collector {
     }
     // Add the rewritten files last, so that their unchecked originals cannot overwrite them.
     for (const [path, rewritten] of this.#rewrittenTexts) this.#inputs.addText(path, rewritten);
-    const reads = [...this.#inputs.repositoryPaths()].filter(
+    const includedPaths = [...this.#inputs.repositoryPaths()].filter(
       (path) => !this.#copiedPaths.has(path),
     );
-    return { hasCharts: this.#hasCharts, hasRemotes: this.#hasRemotes, reads: new Set(reads) };
+    return {
+      hasCharts: this.#hasCharts,
+      hasRemotes: this.#hasRemotes,
+      includedPaths: new Set(includedPaths),
+    };
   }
 
   /**

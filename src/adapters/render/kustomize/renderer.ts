@@ -30,7 +30,7 @@ async function prepare(
   const tree = new Tree(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
-  const { hasCharts, hasRemotes, reads } = await new Collector(inputs, tools).collect(
+  const { hasCharts, hasRemotes, includedPaths } = await new Collector(inputs, tools).collect(
     root,
     where,
     overlay,
@@ -43,7 +43,7 @@ async function prepare(
   ];
   return {
     key: inputs.digest([...options, String(hasExternalInputs)]),
-    reads,
+    includedPaths,
     accessedPaths: tree.accessedPaths,
     async run() {
       const program = await builder.find(KUSTOMIZE, where);

@@ -1,6 +1,6 @@
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
-import { findOpenSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
+import { findUnencryptedSecrets } from "../../../core/manifests/inputs/secret-fields.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { RenderedFile } from "../../../core/manifests/render/rendered-file.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
@@ -23,7 +23,7 @@ export function plainRenderer({ sops }: { readonly sops: Pick<Sops, "decrypt"> }
       isEncrypted: true,
       hasExternalInputs: true,
       secrets,
-      openSecrets: findOpenSecrets(secrets, [text]),
+      unencryptedSecrets: findUnencryptedSecrets(secrets, [text]),
     };
   }
   return {

@@ -96,7 +96,7 @@ export class Downloader {
     const { url, where, tokenRequestedBy = url } = download;
     const secrets = this.#access.secretsFor(tokenRequestedBy);
     const authorization =
-      secrets?.login === undefined
+      secrets?.credentialsSecret === undefined
         ? await this.#configuredAuthorization(url)
         : await withSecretErrors(where, secrets.readAuthorization());
     if (authorization !== undefined && url.protocol !== "https:" && !isLoopback(url.hostname)) {
@@ -138,7 +138,7 @@ export class Downloader {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
       const { status, headers: received } = response;
-      const login = secrets?.login && describeUse(secrets.login);
+      const login = secrets?.credentialsSecret && describeUse(secrets.credentialsSecret);
       return { url, via, status, headers: received, body, login };
     } catch (error) {
       throw translateError(error, { url, where }, caFile, timeout);

@@ -48,7 +48,7 @@ export class OutputPool {
         isChild
           ? notifications.send(notification, isObsolete)
           : sendToAll(shared.receivers, notification),
-      hurry: () => notifications.flush(),
+      flushBatch: () => notifications.flush(),
       close: async () => undefined,
     };
     const outputs: Outputs = {

@@ -117,12 +117,15 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
     children,
     activeProposals,
   );
-  const resolved = adoption.refused.filter(({ reason }) => RESOLVED_REASONS.has(reason));
+  const resolved = adoption.unadopted.filter(({ reason }) => RESOLVED_REASONS.has(reason));
   const resolvedIds = new Set(resolved.map(({ drift }) => driftIdentity(drift)));
   pullRequestState.proposals = dropProposals(pullRequestState.proposals, resolvedIds);
   return {
     revision: desired.revision,
-    adoption: { ...adoption, refused: adoption.refused.filter((each) => !resolved.includes(each)) },
+    adoption: {
+      ...adoption,
+      unadopted: adoption.unadopted.filter((each) => !resolved.includes(each)),
+    },
     deferredCount,
     publishedInputs: {
       proposalsKey: proposalsKey(activeProposals, resolvedIds),
@@ -164,7 +167,7 @@ async function planStacks(
     // Two stacks' edits of the same file were not verified together, so defer those of the second stack.
     const isOverlapping = [...adoption.files.keys()].some((path) => editedFiles.has(path));
     deferredCount += count + (isOverlapping ? adoption.edited.length : 0);
-    parts.push(isOverlapping ? { refused: adoption.refused } : adoption);
+    parts.push(isOverlapping ? { unadopted: adoption.unadopted } : adoption);
     if (isOverlapping) continue;
     for (const path of adoption.files.keys()) editedFiles.add(path);
     capacity = spendProposalBudget(
@@ -198,12 +201,12 @@ async function planFiles(
   const manifestsByFile = groupBy(driftedManifests, ({ location }) => location.file);
   const includesRights = setup.rules.proposesPermissions;
   // `plain` drifts are in YAML files, and `built` ones in the output of a chart or kustomization.
-  const { plain, built, refused } = classifyDrifts(drifts, driftedManifests, {
+  const { plain, built, unadopted } = classifyDrifts(drifts, driftedManifests, {
     includesRights,
     findPrivateReason: (drift) => drift.withheld ?? findWithholdReason(context, drift),
   });
   const driftsByFile = groupBy(plain.toReversed(), ({ file }) => file);
-  const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ refused }];
+  const partialAdoptions: Partial<Adoption<ProposedDrift>>[] = [{ unadopted }];
   let capacity = initialCapacity;
   let deferredCount = 0;
   for (const [file, fileDrifts] of driftsByFile) {
@@ -271,14 +274,14 @@ async function planRenderedEdits(
     const currentDrifts = new Map(
       cache.drifts.map(({ drift }, index) => [drift, drifts[index]?.drift]),
     );
-    const { files, edited, refused } = cache.adoption;
+    const { files, edited, unadopted } = cache.adoption;
     return {
       files,
       edited: edited.map((each) => ({
         ...each,
         drift: currentDrifts.get(each.drift) ?? each.drift,
       })),
-      refused: refused.map((each) => ({
+      unadopted: unadopted.map((each) => ({
         ...each,
         drift: currentDrifts.get(each.drift) ?? each.drift,
       })),

@@ -1,6 +1,9 @@
 import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { declaresChildren, rootNameOf } from "../../../core/config/children/tree.ts";
-import { applyOutcomes, copyChildProposals } from "../../../core/drift/proposals/children.ts";
+import {
+  applyPullRequestOutcomes,
+  copyChildProposals,
+} from "../../../core/drift/proposals/children.ts";
 import type { ProposalList } from "../../../core/drift/proposals/proposal.ts";
 import { parseProposals } from "../../../core/drift/proposals/storage.ts";
 import { invariant } from "../../../core/model/base/invariant.ts";
@@ -67,7 +70,7 @@ export class ProposalExchange {
     const text = this.#storedTextOf(rootNameOf(config)) ?? "";
     const copies = this.#parse(text).filter(({ stack }) => stack === config.name);
     this.#proposalsByText = new Map([[text, copies]]);
-    return applyOutcomes(proposals, copies);
+    return applyPullRequestOutcomes(proposals, copies);
   }
 
   /** Requeues the stacks that read this one's proposals, if any replica has changed the stored ones. */

@@ -149,7 +149,7 @@ async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promi
  */
 function findUneditedDrifts({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
-    adoption.refused
+    adoption.unadopted
       .filter(({ reason }) => reason !== "not-in-file")
       .map(({ drift }) => driftIdentity(drift)),
   );
@@ -214,7 +214,7 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
     files,
     message: content.message,
   });
-  if (pushResult === "lost") return "lost-race";
+  if (pushResult === "lost-race") return pushResult;
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
   const proposed = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
   if (latest?.state !== "open") {
@@ -289,11 +289,11 @@ async function createOrUpdate(
 /** Passes replace the proposals while edits are rendered, so they are matched by id. */
 function matchProposals(
   { proposals }: PullRequestState,
-  { edited, refused }: PlannedEdits["adoption"],
+  { edited, unadopted }: PlannedEdits["adoption"],
 ): ReadonlyMap<ProposedDrift, ProposedChange> {
   const byIdentity = new Map(proposals.map((each) => [driftIdentity(each.drift), each]));
   return new Map(
-    [...edited, ...refused].flatMap(({ drift }) => {
+    [...edited, ...unadopted].flatMap(({ drift }) => {
       const change = byIdentity.get(driftIdentity(drift));
       return change === undefined ? [] : [[drift, change] as const];
     }),
@@ -315,7 +315,7 @@ async function renderContent(
     otherStacks.length === 0
       ? reportPaths({ path, cluster, stack }).markdown
       : `${path}/${cluster}`;
-  const url = await forge.findFilePage({ branch, path: reportPath });
+  const url = await forge.findFileUrl({ branch, path: reportPath });
   return renderPullRequest({
     stack: config.name,
     cluster,

@@ -8,11 +8,11 @@ import {
 import type { Observation } from "../../../core/model/object/observation.ts";
 import type { Query } from "../../../core/plan/model/plan.ts";
 import type {
+  DryRunCreateResult,
   DryRunResult,
   EarlierManifest,
   FoundDependents,
   ListedPods,
-  ProbeResult,
 } from "../../../core/plan/model/snapshot.ts";
 import type { VersionPaths } from "../../../core/rollout/graph/declared-version.ts";
 import { quoteLastWarning } from "../../../core/rollout/owned/warning-event.ts";
@@ -35,7 +35,7 @@ import { listPodsAndControllers } from "./pod-users.ts";
 /**
  * The result of a `Query` about the object with the key `object`. `source`: a Secret or ConfigMap
  * that a workload uses. `at-version`: a read at another API version. `manifest-at`: the manifest at
- * an earlier commit. `probe`: a dry-run create.
+ * an earlier commit.
  */
 export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "object"; readonly value: Observation; readonly rollout?: RolloutStatus }
@@ -46,7 +46,7 @@ export type QueryResult = { readonly object: ObjectKey } & (
   | { readonly type: "warning"; readonly key: string; readonly value: string }
   | { readonly type: "at-version"; readonly key: string; readonly value: Observation }
   | { readonly type: "dry-run"; readonly key: string; readonly value: DryRunResult }
-  | { readonly type: "probe"; readonly key: string; readonly value: ProbeResult }
+  | { readonly type: "dry-run-create"; readonly key: string; readonly value: DryRunCreateResult }
   | { readonly type: "manifest-at"; readonly key: string; readonly value: EarlierManifest }
 );
 
@@ -61,7 +61,7 @@ export type ClusterQuery = QueryOf<
   | "pods"
   | "warning"
   | "dry-run"
-  | "probe"
+  | "dry-run-create"
 >;
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
@@ -112,8 +112,8 @@ export async function queryCluster(
       return { type, object, key: query.key, value: await readWarning(query, cluster, scope) };
     case "dry-run":
       return { type, object, key: query.key, value: await dryRun(query, cluster) };
-    case "probe":
-      return { type, object, key: query.key, value: await probe(query, cluster) };
+    case "dry-run-create":
+      return { type, object, key: query.key, value: await dryRunCreate(query, cluster) };
   }
 }
 
@@ -231,9 +231,12 @@ export async function dryRun(
 }
 
 /** Dry-runs a create under a generated name. */
-async function probe({ ref, body }: QueryOf<"probe">, cluster: ClusterPort): Promise<ProbeResult> {
+async function dryRunCreate(
+  { ref, body }: QueryOf<"dry-run-create">,
+  cluster: ClusterPort,
+): Promise<DryRunCreateResult> {
   try {
-    return { kind: "created", object: await cluster.probeCreate({ ref, body }) };
+    return { kind: "created", object: await cluster.dryRunCreate({ ref, body }) };
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
     return { kind: "rejected", retry: error.retry, message: error.message };

@@ -14,7 +14,7 @@ import type { WriterOf } from "../../../core/manifests/inputs/kept/copies.ts";
 import {
   findFixedTexts,
   type RenderedObject,
-} from "../../../core/manifests/inputs/kept/kept-text.ts";
+} from "../../../core/manifests/inputs/kept/generated-text.ts";
 import {
   type KeptObject,
   keepValues,

@@ -7,7 +7,7 @@ import { memoizeScan } from "../../../core/model/base/memoize.ts";
 import { annotationOf, labelOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, type ObjectRef, objectKey } from "../../../core/model/object/object-id.ts";
 import { isNamespaceMissing } from "../../../core/plan/apply/preflight.ts";
-import { withKeptLookups } from "../../../core/plan/desired/live-release.ts";
+import { withLookupValues } from "../../../core/plan/desired/live-release.ts";
 import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
@@ -181,8 +181,8 @@ export class PlannerState {
         }
         const isPreview = options.isSinglePass && !options.mayWrite;
         if (isPreview && [...snapshot.dryRuns.values()].some(isNamespaceMissing)) {
-          const { namespacesAbove = await otherStacks.readAncestorNamespaces() } = snapshot;
-          snapshot = { ...snapshot, namespacesAbove };
+          const { ancestorNamespaces = await otherStacks.readAncestorNamespaces() } = snapshot;
+          snapshot = { ...snapshot, ancestorNamespaces };
         }
         if (external.size > 0) {
           snapshot = { ...snapshot, external: new Map([...snapshot.external, ...external]) };
@@ -350,7 +350,7 @@ export class PlannerState {
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
     const changed = this.#builder.takeChangedKeys();
-    const input = withKeptLookups(
+    const input = withLookupValues(
       await this.#generatedValues.withLiveValues(snapshot, changed),
       this.#parts.source.inputs.release?.lookups?.responses ?? [],
     );

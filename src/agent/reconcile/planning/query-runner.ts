@@ -71,7 +71,16 @@ export class QueryRunner {
     const singleQueries = [
       ...(isBatch ? [] : reads),
       ...ofType(queries, "listed-object"),
-      ...ofType(queries, "at-version", "source", "rollout", "pods", "warning", "dry-run", "probe"),
+      ...ofType(
+        queries,
+        "at-version",
+        "source",
+        "rollout",
+        "pods",
+        "warning",
+        "dry-run",
+        "dry-run-create",
+      ),
     ];
     const slowKeys: ObjectKey[] = [];
     const heldKeys = new Set(this.#parts.requests.heldKeys);

@@ -2,13 +2,13 @@ import { setOrDelete } from "../../../core/model/base/collections.ts";
 import type { ObjectKey } from "../../../core/model/object/object-id.ts";
 import type { Observation } from "../../../core/model/object/observation.ts";
 import {
+  type DryRunCreateResult,
   type DryRunResult,
   type EarlierManifest,
   type FoundDependents,
   isPreflightKey,
   type ListedPods,
-  type ProbeResult,
-  RECREATE_PROBE_PREFIX,
+  RECREATE_KEY_PREFIX,
   type Snapshot,
   type StackCheck,
 } from "../../../core/plan/model/snapshot.ts";
@@ -39,7 +39,7 @@ type KeyedParts = Pick<
   | "dependents"
   | "earlierManifests"
   | "dryRuns"
-  | "probes"
+  | "dryRunCreates"
   | "versions"
   | "pods"
   | "warnings"
@@ -58,13 +58,13 @@ export class SnapshotBuilder {
   readonly history = new HistoryStore(this.#markChanged);
   readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
-  readonly #probes = new QueryResults<ProbeResult>(this.#markChanged);
+  readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);
   readonly #versions = new QueryResults<Observation>(this.#markChanged);
   readonly #warnings = new QueryResults<string>(this.#markChanged);
   readonly #allResults = [
     this.#earlierManifests,
     this.#dryRuns,
-    this.#probes,
+    this.#dryRunCreates,
     this.#versions,
     this.#warnings,
   ];
@@ -88,7 +88,7 @@ export class SnapshotBuilder {
       dependents: this.#dependents,
       earlierManifests: this.#earlierManifests.values,
       dryRuns: this.#dryRuns.values,
-      probes: this.#probes.values,
+      dryRunCreates: this.#dryRunCreates.values,
       versions: this.#versions.values,
       pods: this.#pods,
       warnings: this.#warnings.values,
@@ -168,8 +168,8 @@ export class SnapshotBuilder {
           result,
           isCacheableRejection(result) ? nowMs + REJECTION_TTL_MS : 0,
         );
-      case "probe":
-        return this.#probes.set(result, isCacheableProbe(result) ? Infinity : 0);
+      case "dry-run-create":
+        return this.#dryRunCreates.set(result, isCacheableDryRunCreate(result) ? Infinity : 0);
       case "manifest-at":
         return this.#earlierManifests.set(
           result,
@@ -216,11 +216,11 @@ function isCacheableRejection({ key, value }: KeyedResult<DryRunResult>): boolea
   return value.kind === "refused" && value.error.retry !== "after-wait" && !isPreflightKey(key);
 }
 
-/** Whether to cache a probe (a dry-run create). One that leads to a delete must be fresh. */
-function isCacheableProbe({ key, value }: KeyedResult<ProbeResult>): boolean {
+/** Whether to cache a dry-run create. One that leads to a delete must be fresh. */
+function isCacheableDryRunCreate({ key, value }: KeyedResult<DryRunCreateResult>): boolean {
   return (
     (value.kind === "created" || value.retry !== "after-wait") &&
-    !key.startsWith(RECREATE_PROBE_PREFIX)
+    !key.startsWith(RECREATE_KEY_PREFIX)
   );
 }
 

@@ -217,8 +217,8 @@ export class ScopedCluster implements ClusterPort {
 
   apply = this.#guard(async (request: RequestOf<"apply">) => this.#cluster.apply(request));
   create = this.#guard(async (request: RequestOf<"create">) => this.#cluster.create(request));
-  probeCreate = this.#guard(async (request: RequestOf<"probeCreate">) =>
-    this.#cluster.probeCreate(request),
+  dryRunCreate = this.#guard(async (request: RequestOf<"dryRunCreate">) =>
+    this.#cluster.dryRunCreate(request),
   );
   patchMetadata = this.#guard(async (request: RequestOf<"patchMetadata">) =>
     this.#cluster.patchMetadata(request),

@@ -131,10 +131,12 @@ function rendererOf(path: string, renderers: readonly Renderer[]): Renderer {
 /** Drops builds that are part of another one, such as a chart that is a `file://` dependency. */
 function withoutNestedBuilds(preparedJobs: readonly PreparedJob[]): readonly PreparedJob[] {
   const builds = preparedJobs.flatMap(({ path, job }) =>
-    "reads" in job ? [{ path, reads: job.reads }] : [],
+    "includedPaths" in job ? [{ path, includedPaths: job.includedPaths }] : [],
   );
   const nestedBuilds = builds.filter((nested) =>
-    builds.some((parent) => parent.reads.has(nested.path) && !nested.reads.has(parent.path)),
+    builds.some(
+      (parent) => parent.includedPaths.has(nested.path) && !nested.includedPaths.has(parent.path),
+    ),
   );
   const nestedPaths = new Set(nestedBuilds.map(({ path }) => path));
   return preparedJobs.filter(({ path }) => !nestedPaths.has(path));

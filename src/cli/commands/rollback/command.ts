@@ -102,11 +102,12 @@ async function rollBack(
   if (command.isDryRun) return EXIT_CODES.success;
   if (context.signal.aborted) return EXIT_CODES.notInSync;
   if (choice.kind === "chosen") await requestRollback(stack, request, rollback);
-  const {
-    outcome,
-    status,
-    below: descendantStatuses,
-  } = await waitForRollback(stack, rollback, command, context);
+  const { outcome, status, descendantStatuses } = await waitForRollback(
+    stack,
+    rollback,
+    command,
+    context,
+  );
   const result = { ...planned, outcome, stacks: [status, ...descendantStatuses] };
   const activeHooks = await rereadActiveHooks(result, readChildren);
   showDocument(command, { ...result, ...activeHooks }, context, renderOutcome);
@@ -191,6 +192,8 @@ async function waitForRollback(
   // A request that hangs must not outlast the timeout.
   return Promise.race([
     followRollback(stack, rollback, { signal, onStatus }),
-    once(signal, "abort").then(() => ({ outcome: "in-progress", status, below: [] }) as const),
+    once(signal, "abort").then(
+      () => ({ outcome: "in-progress", status, descendantStatuses: [] }) as const,
+    ),
   ]).finally(() => progress.end());
 }

@@ -50,8 +50,8 @@ export interface AssociationEntry {
   readonly informational?: boolean;
   /** Applies only to targets in the same stack, and is dropped if it forms a cycle. */
   readonly optional?: boolean;
-  /** The format of the value in `field`. See `SELECTORS`. */
-  readonly selector?: (typeof SELECTORS)[number];
+  /** The format of the value in `field`. See `REFERENCE_FORMATS`. */
+  readonly selector?: (typeof REFERENCE_FORMATS)[number];
 }
 
 /**
@@ -59,7 +59,7 @@ export interface AssociationEntry {
  * `labelsInAllNamespaces` are label selectors. The others are named after API types of ECK and Argo
  * Rollouts.
  */
-export const SELECTORS = [
+export const REFERENCE_FORMATS = [
   "any",
   "labels",
   "labelsInAllNamespaces",

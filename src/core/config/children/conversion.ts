@@ -11,13 +11,13 @@ import { sourceKeysOf } from "../tools/repositories.ts";
 import { describeToolObject, type Mapping, type ToolObject } from "../tools/tool.ts";
 import { type Declaration, type Declarations } from "./declarations.ts";
 import { rootNameOf } from "./names.ts";
+import type { ToolObjects } from "./references.ts";
 import {
   declaresConfiguredStack,
-  type OwnDeclaration,
-  readOwnDeclaration,
-  withOwnLimits,
-} from "./own-declaration.ts";
-import type { ToolObjects } from "./references.ts";
+  readSelfDeclaration,
+  type SelfDeclaration,
+  withSelfDeclarationLimits,
+} from "./self-declaration.ts";
 import { TOOLS } from "./tools.ts";
 
 /** A Flux or Argo CD object that is not converted to a child stack. */
@@ -27,11 +27,11 @@ interface LeftOutObject {
   /** Continues the sentence "it is left out, because". */
   readonly reason: string;
   /** Set if the object declares a stack that is already running. No warning is shown for it. */
-  readonly isOwn?: true;
+  readonly declaresRunningStack?: true;
   /** Set if the object declares the top-level stack itself: the stack keys that the object converts to. */
-  readonly ownSpec?: JsonObject;
+  readonly selfSpec?: JsonObject;
   /** Set if, in addition, the object is among the top-level stack's own manifests. */
-  readonly own?: OwnDeclaration;
+  readonly selfDeclaration?: SelfDeclaration;
 }
 
 /** A parent's declarations, after Flux and Argo CD objects have been converted to stack keys. */
@@ -52,8 +52,10 @@ export function listConversionWarnings({
   warnings = [],
 }: Pick<ConvertedDeclarations, "leftOut" | "warnings">): readonly Warning[] {
   return [
-    ...leftOut.flatMap(({ id, where, reason, isOwn }) =>
-      isOwn ? [] : { where, what: `${describeToolObject(id)} is left out, because ${reason}` },
+    ...leftOut.flatMap(({ id, where, reason, declaresRunningStack }) =>
+      declaresRunningStack
+        ? []
+        : { where, what: `${describeToolObject(id)} is left out, because ${reason}` },
     ),
     ...mergeRepeatedWarnings(warnings),
   ];
@@ -84,12 +86,16 @@ export function convertDeclarations(
     if (!dequal(cache.last, result)) cache.last = result;
     return cache.last;
   });
-  const own = results.find(({ leftOut }) => leftOut?.own !== undefined)?.leftOut?.own;
+  const selfDeclaration = results.find(({ leftOut }) => leftOut?.selfDeclaration !== undefined)
+    ?.leftOut?.selfDeclaration;
   const children = results.flatMap(({ declaration }) => declaration ?? []);
   return {
     ...declarations,
-    children: own === undefined ? children : children.map((each) => withOwnLimits(each, own)),
-    problems: [...(declarations.problems ?? []), ...(own?.problems ?? [])],
+    children:
+      selfDeclaration === undefined
+        ? children
+        : children.map((each) => withSelfDeclarationLimits(each, selfDeclaration)),
+    problems: [...(declarations.problems ?? []), ...(selfDeclaration?.problems ?? [])],
     leftOut: results.flatMap(({ leftOut }) => leftOut ?? []),
     warnings: results.flatMap(({ warnings }) => warnings),
   };
@@ -111,7 +117,12 @@ function convert(
   const { parent, objects } = context;
   if (dequal(id, parent.parent?.tool?.id)) {
     return {
-      leftOut: { id, where, reason: `it is stack ${parent.name} itself`, isOwn: true },
+      leftOut: {
+        id,
+        where,
+        reason: `it is stack ${parent.name} itself`,
+        declaresRunningStack: true,
+      },
       warnings: [],
     };
   }
@@ -122,14 +133,19 @@ function convert(
   }
   if (mapping.type === "stack" && declaresConfiguredStack(mapping.spec, parent)) {
     const reason = `it is stack ${rootNameOf(parent)} itself`;
-    // `lockstep init` copies `ownSpec` into a file, so it stays empty if the object contains secrets.
-    const ownSpec = object.secrets === undefined ? mapping.spec : {};
-    const leftOut = { id, where, reason, isOwn: true, ownSpec } as const;
+    // `lockstep init` copies `selfSpec` into a file, so it stays empty if the object contains secrets.
+    const selfSpec = object.secrets === undefined ? mapping.spec : {};
+    const leftOut = { id, where, reason, declaresRunningStack: true, selfSpec } as const;
     if (parent.parent !== undefined) return { leftOut, warnings: [] };
     return {
       leftOut: {
         ...leftOut,
-        own: readOwnDeclaration(object, mapping.spec, parent, originOf(object, mapping)),
+        selfDeclaration: readSelfDeclaration(
+          object,
+          mapping.spec,
+          parent,
+          originOf(object, mapping),
+        ),
       },
       warnings: [],
     };

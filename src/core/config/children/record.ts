@@ -107,7 +107,7 @@ export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
  * they change, the recorded revision would produce objects or writes that no commit has asked for.
  * Empty for a top-level stack or a removed child.
  */
-export function describeTarget({ parent, source, namespace, mode }: StackConfig): string {
+export function describeAppliedSettings({ parent, source, namespace, mode }: StackConfig): string {
   return parent === undefined || parent.isRemoved ? "" : `${namespace} ${mode} ${source.path}`;
 }
 

@@ -12,7 +12,7 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 import type { Declaration } from "../children/declarations.ts";
-import { OWN_KEYS } from "../children/own-declaration.ts";
+import { OWN_KEYS } from "../children/self-declaration.ts";
 import type { StackTree } from "../children/tree.ts";
 import { isRemoteUrl } from "../git/address.ts";
 import { repositoryKey } from "../values/git.ts";
@@ -69,18 +69,18 @@ export function findNeeds(
       isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
   );
   // Search all parents, because an ApplicationSet or an app of apps may declare the stack's own folder.
-  const ownSpec =
-    parents.flatMap(({ leftOut = [] }) => leftOut).find((each) => each.ownSpec !== undefined)
-      ?.ownSpec ?? {};
-  const isApplication = textAt(ownSpec, "source", "conventions") === "argocd";
+  const selfSpec =
+    parents.flatMap(({ leftOut = [] }) => leftOut).find((each) => each.selfSpec !== undefined)
+      ?.selfSpec ?? {};
+  const isApplication = textAt(selfSpec, "source", "conventions") === "argocd";
   return {
     hosts: sorted([...deniedHosts, ...chartHosts].filter(isAllowed)),
     repositories: sorted(repositories.map(({ url }) => url)),
     serviceAccounts: sorted(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
     own: withoutUnset({
-      ...Object.fromEntries(OWN_KEYS.map((key) => [key, ownSpec[key]])),
-      namespace: isApplication ? ownSpec["namespace"] : undefined,
-      source: withoutUnset({ directory: valueAt(ownSpec, "source", "directory") }),
+      ...Object.fromEntries(OWN_KEYS.map((key) => [key, selfSpec[key]])),
+      namespace: isApplication ? selfSpec["namespace"] : undefined,
+      source: withoutUnset({ directory: valueAt(selfSpec, "source", "directory") }),
     }),
   };
 }

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { SELECTORS } from "../../catalogue/schema/integration.ts";
+import { REFERENCE_FORMATS } from "../../catalogue/schema/integration.ts";
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { MODES } from "../../model/base/mode.ts";
 import { type Checked, invalid } from "../values/checked.ts";
@@ -182,7 +182,7 @@ const association = section({
   /** Shows the dependency without waiting for it. */
   informational: z.boolean().default(false),
   optional: z.boolean().optional(),
-  selector: z.enum(SELECTORS).optional(),
+  selector: z.enum(REFERENCE_FORMATS).optional(),
   unknownVersion,
   /** Where the target's running version is read: from its status, or from its pods. */
   trust: z.enum(["status", "pods"]).default("status"),

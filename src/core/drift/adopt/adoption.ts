@@ -115,14 +115,14 @@ export interface UnadoptedDrift<D extends AdoptableDrift = AdoptableDrift> {
 }
 
 /**
- * The file edits that make Git match the live values. Each drift is in either `edited` or `refused`, in
+ * The file edits that make Git match the live values. Each drift is in either `edited` or `unadopted`, in
  * request order.
  */
 export interface Adoption<D extends AdoptableDrift = AdoptableDrift> {
   /** The new text of each changed file, by path. */
   readonly files: ReadonlyMap<string, string>;
   readonly edited: readonly AdoptedDrift<D>[];
-  readonly refused: readonly UnadoptedDrift<D>[];
+  readonly unadopted: readonly UnadoptedDrift<D>[];
 }
 
 /** Why a drift cannot be adopted, and where its manifest is. */

@@ -84,7 +84,7 @@ interface ClassifiedDrifts<D extends AdoptableDrift> {
   /** Drifts in objects that kustomize or Helm renders. Their edits need a trial render. */
   readonly built: LocatedDrift<D>[];
   /** Drifts that cannot be adopted. */
-  readonly refused: UnadoptedDrift<D>[];
+  readonly unadopted: UnadoptedDrift<D>[];
 }
 
 /**
@@ -103,11 +103,11 @@ export function classifyDrifts<D extends AdoptableDrift>(
   },
 ): ClassifiedDrifts<D> {
   const byKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
-  const classified: ClassifiedDrifts<D> = { plain: [], built: [], refused: [] };
+  const classified: ClassifiedDrifts<D> = { plain: [], built: [], unadopted: [] };
   for (const drift of drifts) {
     const manifest = byKey.get(objectKey(drift.id));
     if (manifest === undefined) {
-      classified.refused.push({ drift, reason: "no-manifest" });
+      classified.unadopted.push({ drift, reason: "no-manifest" });
       continue;
     }
     const { file, line } = manifest.location;
@@ -115,7 +115,8 @@ export function classifyDrifts<D extends AdoptableDrift>(
       findUnadoptableReason(drift, { manifest, includesRights }) ?? findPrivateReason(drift);
     if (reason === undefined) {
       classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
-    } else classified.refused.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+    } else
+      classified.unadopted.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
   }
   return classified;
 }

@@ -30,25 +30,25 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   const byFile = groupBy(driftEdits, ({ manifest }) => manifest.location.file);
   const files = new Map<string, string>();
   const edited = new Map<D, AdoptedDrift<D>>();
-  const refused = new Map<D, UnadoptedDrift<D>>();
+  const unadopted = new Map<D, UnadoptedDrift<D>>();
   for (const [file, fileEdits] of byFile) {
     const original = parseOriginalFile(file, request.files.get(file));
     if (typeof original === "string") {
-      for (const each of fileEdits) refused.set(each.drift, refuse(each, original));
+      for (const each of fileEdits) unadopted.set(each.drift, refuse(each, original));
       continue;
     }
     const editedFile = editDriftsInFile(file, original, fileEdits, request.budget);
     if (editedFile.text !== original.text) files.set(file, editedFile.text);
     for (const result of editedFile.results) {
-      if ("reason" in result) refused.set(result.drift, result);
+      if ("reason" in result) unadopted.set(result.drift, result);
       else edited.set(result.drift, result);
     }
   }
-  for (const each of editsOrUnadopted) if ("reason" in each) refused.set(each.drift, each);
+  for (const each of editsOrUnadopted) if ("reason" in each) unadopted.set(each.drift, each);
   return {
     files,
     edited: request.drifts.flatMap((drift) => edited.get(drift) ?? []),
-    refused: request.drifts.flatMap((drift) => refused.get(drift) ?? []),
+    unadopted: request.drifts.flatMap((drift) => unadopted.get(drift) ?? []),
   };
 }
 
@@ -66,7 +66,7 @@ export function joinAdoptions<D extends AdoptableDrift>(
   return {
     files: new Map(parts.flatMap(({ files }) => [...(files ?? [])])),
     edited: inOrder(parts.flatMap(({ edited }) => edited ?? [])),
-    refused: inOrder(parts.flatMap(({ refused }) => refused ?? [])),
+    unadopted: inOrder(parts.flatMap(({ unadopted }) => unadopted ?? [])),
   };
 }
 

@@ -35,7 +35,7 @@ export interface CoOwners {
    * removed from Lockstep's `managedFields` entry before the apply. Otherwise, for a kind without a
    * schema, the server would delete them with all their contents.
    */
-  readonly disownedContainers: FieldSet;
+  readonly collectionsToStopOwning: FieldSet;
 }
 
 /** An apply that removes paths from an object, with the entries that may co-own them. */
@@ -43,8 +43,8 @@ interface Removal {
   readonly id: ObjectId;
   readonly entries: readonly ManagerEntry[];
   readonly removed: FieldSet;
-  /** The maps and lists that the apply would leave empty, from `findEmptiedContainers`. */
-  readonly emptyContainers: FieldSet;
+  /** The maps and lists that the apply would leave empty, from `findEmptiedCollections`. */
+  readonly emptiedCollections: FieldSet;
   readonly rules: OwnershipRules;
   readonly object?: ManagedObject;
 }
@@ -53,13 +53,13 @@ interface Removal {
  * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
  * below those paths.
  *
- * Maps and lists that would become empty (`findEmptiedContainers`) are transferred even from an allowed
+ * Maps and lists that would become empty (`findEmptiedCollections`) are transferred even from an allowed
  * manager, if it owns nothing inside them. A list item is removed with all its fields unless an allowed
  * manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
-  const { removed, emptyContainers, rules } = input;
-  if (isEmptySet(removed) && isEmptySet(emptyContainers)) return NO_CO_OWNERS;
+  const { removed, emptiedCollections, rules } = input;
+  if (isEmptySet(removed) && isEmptySet(emptiedCollections)) return NO_CO_OWNERS;
   const allowedPaths = unionAll(
     input.entries
       .filter((entry) => managerRoleOf(entry, rules) === "other")
@@ -74,11 +74,13 @@ export function findCoOwners(input: Removal): CoOwners {
     entry,
     paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAny }, path)),
   }));
-  const disownedContainers = filterSet(removed, (path) => holdsAllowedFields(allowedPaths, path));
+  const collectionsToStopOwning = filterSet(removed, (path) =>
+    holdsAllowedFields(allowedPaths, path),
+  );
   return {
     moves: moves.filter(hasPaths),
     retainedPaths: retainedPaths.filter(hasPaths),
-    disownedContainers,
+    collectionsToStopOwning,
   };
 }
 
@@ -88,16 +90,17 @@ function splitAffectedPaths(
   allowedPaths: FieldSet,
   input: Removal,
 ): { readonly movedPaths: FieldSet; readonly keptPaths: FieldSet } {
-  const { removed, emptyContainers } = input;
+  const { removed, emptiedCollections } = input;
   const affectedPaths = filterSet(
     entry.fields,
-    (path) => isWithin(removed, path) || hasPath(emptyContainers, path),
+    (path) => isWithin(removed, path) || hasPath(emptiedCollections, path),
   );
   const movedPaths = filterSet(
     affectedPaths,
     (path) =>
       !holdsAllowedFields(allowedPaths, path) &&
-      (ownsOnlyEmptiedCollection(entry, emptyContainers, path) || !mayKeepPath(entry, path, input)),
+      (ownsOnlyEmptiedCollection(entry, emptiedCollections, path) ||
+        !mayKeepPath(entry, path, input)),
   );
   const keptPaths = filterSet(differenceSets(affectedPaths, movedPaths), (path) =>
     isWithin(removed, path),
@@ -105,7 +108,7 @@ function splitAffectedPaths(
   return { movedPaths, keptPaths };
 }
 
-const NO_CO_OWNERS: CoOwners = { moves: [], retainedPaths: [], disownedContainers: EMPTY_SET };
+const NO_CO_OWNERS: CoOwners = { moves: [], retainedPaths: [], collectionsToStopOwning: EMPTY_SET };
 
 function hasPaths(move: Move): boolean {
   return !isEmptySet(move.paths);
@@ -140,11 +143,11 @@ function holdsAllowedFields(allowedPaths: FieldSet, path: FieldPath): boolean {
 /** Whether the entry owns a map or list that becomes empty, but nothing inside it. */
 function ownsOnlyEmptiedCollection(
   entry: ManagerEntry,
-  emptyContainers: FieldSet,
+  emptiedCollections: FieldSet,
   path: FieldPath,
 ): boolean {
   const node = nodeAt(entry.fields, path);
-  return node !== undefined && isLeaf(node) && hasPath(emptyContainers, path);
+  return node !== undefined && isLeaf(node) && hasPath(emptiedCollections, path);
 }
 
 /** Whether the set has the path or one of its ancestors. */

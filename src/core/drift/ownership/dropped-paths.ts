@@ -23,7 +23,7 @@ export function findRemovedPaths(owned: FieldSet, desired: JsonObject): FieldSet
  * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
  * co-owner of such a map would keep it as an empty map, or as a null that a CRD schema rejects.
  */
-export function findEmptiedContainers(owned: FieldSet, desired: JsonObject): FieldSet {
+export function findEmptiedCollections(owned: FieldSet, desired: JsonObject): FieldSet {
   return fieldSetOf(collectionPathsOf(owned, []).filter((path) => !setsPath(desired, path)));
 }
 

@@ -40,7 +40,10 @@ function copyOf(proposal: ProposedChange, earlier: ProposedChange | undefined): 
  * Updates a child's proposals from the top-level stack's `copies`: their pull request, and whether they
  * were declined. Proposals that a commit has resolved are dropped.
  */
-export function applyOutcomes(proposals: ProposalList, copies: ProposalList): ProposalList {
+export function applyPullRequestOutcomes(
+  proposals: ProposalList,
+  copies: ProposalList,
+): ProposalList {
   const outcomes = byIdentity(copies);
   const next = proposals.flatMap((proposal) => {
     const copy = outcomes.get(driftIdentity(proposal.drift)) ?? proposal;

@@ -48,7 +48,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
       codeOrUnknown(drift.manager),
     ]),
   );
-  const refused = adoption.refused.map((each) =>
+  const unadopted = adoption.unadopted.map((each) =>
     markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),
   );
   const body = [
@@ -59,10 +59,10 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], edited)),
     ...markdownSection(
       "Not included: commit these yourself, or they are reverted",
-      tableOf(["Field", "Why"], refused),
+      tableOf(["Field", "Why"], unadopted),
     ),
     ...markdownSection("What to do", [
-      refused.length === 0
+      unadopted.length === 0
         ? "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods."
         : "- **Merge** to keep the changes above, and commit those that are not included.",
       "- **Close** to revert it now.",
@@ -102,12 +102,12 @@ function tableOf(columns: readonly string[], rows: readonly string[]): readonly 
  * are.
  */
 export function explainUnproposed(
-  { edited, refused }: Adoption<ProposedDrift>,
+  { edited, unadopted }: Adoption<ProposedDrift>,
   editCount: number,
 ): string | undefined {
   const missingCount = editCount - edited.length;
   if (missingCount === 0) return undefined;
-  const why = explainUnadopted(refused[0]?.reason ?? "masked");
+  const why = explainUnadopted(unadopted[0]?.reason ?? "masked");
   return edited.length === 0
     ? `no pull request: ${why}`
     : `the pull request leaves out ${countText(missingCount, "edit")}: ${why}`;

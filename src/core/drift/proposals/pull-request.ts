@@ -54,13 +54,13 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
   const count = adoption.edited.length;
   const title =
     count === 0
-      ? `Report ${countText(adoption.refused.length, "change")} made in ${cluster} to stack ${stack}`
+      ? `Report ${countText(adoption.unadopted.length, "change")} made in ${cluster} to stack ${stack}`
       : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
   const bodies = ROW_LIMITS.map((rowLimit) =>
     (count === 0 ? renderReportBody : renderBody)(content, rowLimit),
   );
   const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
-  const lines = (count === 0 ? adoption.refused.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
+  const lines = (count === 0 ? adoption.unadopted.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
     ({ drift }) => `- ${commitText(objectKey(drift.id))} ${commitText(readablePath(drift.path))}`,
   );
   // This commit trailer marks the commit as Lockstep's proposal ("offer") for the stack.
@@ -71,7 +71,7 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
 /** The body of a pull request with edits: the changes first, then how to respond to them. */
 function renderBody(content: PullRequestContent, rowLimit: number): string {
   const { adoption, report } = content;
-  const refusedCount = adoption.refused.length;
+  const unadoptedCount = adoption.unadopted.length;
   return `${[
     renderIntro(content),
     ...markdownSection("Changes", renderTable(editedTable(content), rowLimit)),
@@ -79,7 +79,7 @@ function renderBody(content: PullRequestContent, rowLimit: number): string {
     ...markdownSection("What to do", [renderChoices(content)]),
     `These values come from the cluster, so review them like an untrusted contribution: never merge automatically, and let CI treat the branch as untrusted. The full drift report is ${linkTo(report)} on branch ${markdownCode(report.branch)}.`,
     ...markdownSection(
-      `Not included: ${countText(refusedCount, "more difference")}`,
+      `Not included: ${countText(unadoptedCount, "more difference")}`,
       renderTable(unadoptedTable(content), rowLimit),
     ),
   ].join("\n\n")}\n`;
@@ -183,19 +183,21 @@ export function renderChildChanges({
   adoption,
   proposals,
 }: Pick<PullRequestContent, "adoption" | "proposals">): string | undefined {
-  const refused = adoption.refused.filter(({ drift }) => proposals.get(drift)?.stack !== undefined);
-  if (refused.length === 0) return undefined;
-  const table = unadoptedTable({ adoption: { ...adoption, refused }, proposals });
-  return `${["# Changes to child stacks that were not adopted", "", ...renderTable(table, refused.length)].join("\n")}\n`;
+  const unadopted = adoption.unadopted.filter(
+    ({ drift }) => proposals.get(drift)?.stack !== undefined,
+  );
+  if (unadopted.length === 0) return undefined;
+  const table = unadoptedTable({ adoption: { ...adoption, unadopted }, proposals });
+  return `${["# Changes to child stacks that were not adopted", "", ...renderTable(table, unadopted.length)].join("\n")}\n`;
 }
 
 function unadoptedTable({
-  adoption: { refused },
+  adoption: { unadopted },
   proposals,
 }: Pick<PullRequestContent, "adoption" | "proposals">): MarkdownTable {
   return {
     columns: ["Difference", "Reason"],
-    rows: refused.map((each) =>
+    rows: unadopted.map((each) =>
       markdownRow([
         formatField(each.drift) + childStackSuffix(proposals.get(each.drift)),
         renderUnadoptedReason(each),
@@ -245,7 +247,7 @@ export function planNewest(
   const drifts = request.drifts.filter((drift) => chosen.has(drift));
   const adoption = planAdoption({ ...request, drifts });
   return {
-    adoption: { ...adoption, refused: [...fullAdoption.refused, ...adoption.refused] },
+    adoption: { ...adoption, unadopted: [...fullAdoption.unadopted, ...adoption.unadopted] },
     deferredCount,
   };
 }

@@ -24,7 +24,7 @@ export function withRenderingInfo(
   first: ParsedFile,
   second: ParsedFile,
 ): ParsedFile {
-  const { hasExternalInputs = false, secrets, openSecrets = [], secondText } = file;
+  const { hasExternalInputs = false, secrets, unencryptedSecrets = [], secondText } = file;
   if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined)) {
     return first;
   }
@@ -54,7 +54,7 @@ export function withRenderingInfo(
         ...manifest.rendering,
         generated,
         isSensitive,
-        ...(holdsSecret && { decrypted: { secrets, openSecrets } }),
+        ...(holdsSecret && { decrypted: { secrets, unencryptedSecrets } }),
         isBuilt: file.isBuilt === true,
         ...(file.isInRelease === true && { isInRelease: true }),
         ...(file.isChartCrd === true && { isChartCrd: true }),

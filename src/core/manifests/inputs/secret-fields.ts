@@ -12,8 +12,8 @@ const SUBSTRING_LENGTH_MIN = 4;
  */
 export function findSecretFields({ body, rendering }: ParsedManifest): readonly SecretField[] {
   if (rendering?.isSensitive !== true) return [];
-  const { secrets = [], openSecrets = [] } = rendering.decrypted ?? {};
-  const hidden = secrets.filter((each) => !openSecrets.includes(each));
+  const { secrets = [], unencryptedSecrets = [] } = rendering.decrypted ?? {};
+  const hidden = secrets.filter((each) => !unencryptedSecrets.includes(each));
   function visit(value: Json, path: readonly Step[]): readonly SecretField[] {
     if (value === null || typeof value === "boolean") return [];
     if (typeof value === "object") {
@@ -24,7 +24,9 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
     const text = String(value);
     const found = hidden.filter((each) => holdsSecret(text, each));
     if (found.length > 0) return [{ path, secrets: found }];
-    return openSecrets.includes(text) ? [{ path, secrets: [text], mayBeCoincidence: true }] : [];
+    return unencryptedSecrets.includes(text)
+      ? [{ path, secrets: [text], mayBeCoincidence: true }]
+      : [];
   }
   return [...(rendering.secretFields ?? []), ...visit(body, [])];
 }
@@ -43,7 +45,7 @@ export function holdsSecret(text: string, secret: string): boolean {
 }
 
 /** The secrets that also appear unencrypted in one of the files in Git. */
-export function findOpenSecrets(
+export function findUnencryptedSecrets(
   secrets: readonly string[],
   files: readonly { includes(text: string): boolean }[],
 ): readonly string[] {

@@ -25,7 +25,7 @@ export interface RenderedFile extends SourceFile {
   /** The decrypted and looked-up secret values that went into the render, if there are any. */
   readonly secrets?: readonly string[];
   /** Those of `secrets` that also occur unencrypted in the files. */
-  readonly openSecrets?: readonly string[];
+  readonly unencryptedSecrets?: readonly string[];
   /** Whether the chart generated all of `secrets` itself, so that a checksum reveals nothing. */
   readonly areSecretsGenerated?: boolean;
 }

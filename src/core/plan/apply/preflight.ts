@@ -99,7 +99,7 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
   }
   const isNamespaceComing =
     isNamespaceMissing(result) &&
-    context.snapshot.namespacesAbove?.has(item.ref.id.namespace) === true;
+    context.snapshot.ancestorNamespaces?.has(item.ref.id.namespace) === true;
   if (isNamespaceComing) return WITHOUT_DRY_RUN.passed;
   const outcome = outcomeOf(result, () => hasTransfer(input, context));
   const nextHistory = { desiredHash: write.desired.hash, outcome };

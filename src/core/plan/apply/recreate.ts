@@ -4,10 +4,10 @@ import { annotationOf } from "../../model/object/live-object.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { CandidateWrite, DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
-import { probeBody, withoutAllocatedAddresses } from "../desired/request-body.ts";
+import { dryRunCreateBody, withoutAllocatedAddresses } from "../desired/request-body.ts";
 import {
-  type ProbeResult,
-  RECREATE_PROBE_PREFIX,
+  type DryRunCreateResult,
+  RECREATE_KEY_PREFIX,
   type StackRules,
   type WriteError,
 } from "../model/snapshot.ts";
@@ -54,19 +54,21 @@ function findProtection(
  * Looks up the dry-run create of the replacement under a generated name. A delete relies on the
  * result, so it must be from this pass.
  */
-export function probeRecreation(
+export function dryRunRecreation(
   { key, ref, live }: ObjectState,
   { created, hash }: DesiredObject,
   context: PlanContext,
-): Queried<ProbeResult | undefined> {
-  const probeKey = [RECREATE_PROBE_PREFIX, key, hash].join("\n");
-  const value = context.snapshot.probes.get(probeKey);
+): Queried<DryRunCreateResult | undefined> {
+  const queryKey = [RECREATE_KEY_PREFIX, key, hash].join("\n");
+  const value = context.snapshot.dryRunCreates.get(queryKey);
   if (value !== undefined) return { value, queries: [] };
   const bodyWithoutAddresses =
     live === undefined ? created : withoutAllocatedAddresses(created, live);
   return {
     value,
-    queries: [{ type: "probe", ref, key: probeKey, body: probeBody(bodyWithoutAddresses) }],
+    queries: [
+      { type: "dry-run-create", ref, key: queryKey, body: dryRunCreateBody(bodyWithoutAddresses) },
+    ],
   };
 }
 

@@ -1,6 +1,6 @@
 import { findCoOwners } from "../../drift/ownership/co-owners.ts";
 import {
-  findEmptiedContainers,
+  findEmptiedCollections,
   findPathsOwnedByOthers,
   findRemovedPaths,
   isInDroppedSection,
@@ -125,14 +125,14 @@ function planOwnershipMoves(
   const owned = unionAll([...ownPathSets, foreignOwned]);
   const dropped = findRemovedPaths(owned, desired.body);
   const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
-  const emptyContainers = findEmptiedContainers(owned, desired.body);
+  const emptiedCollections = findEmptiedCollections(owned, desired.body);
   const { id } = item.manifest;
   const object = { live, git: desired.created };
   const coOwners = findCoOwners({
     id,
     entries,
     removed,
-    emptyContainers,
+    emptiedCollections,
     rules: snapshot.rules,
     object,
   });
@@ -165,7 +165,7 @@ function planOwnershipMoves(
   ]);
   const { apiVersion } = item.ref;
   const { byVersion } = drift;
-  const releases = unionSets(coOwners.disownedContainers, unmanaged);
+  const releases = unionSets(coOwners.collectionsToStopOwning, unmanaged);
   return {
     transfer: planTransfer({
       live,

@@ -75,7 +75,7 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
  * Copies into the last applied manifests the values that the chart preserves with Helm's `lookup`. Otherwise a
  * rotated password would be reverted as drift while its Secret's change is held.
  */
-export function withKeptLookups(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
+export function withLookupValues(snapshot: Snapshot, lookups: readonly Lookup[]): Snapshot {
   const lookedUp = new Map(
     lookups
       .filter((each) => each.name !== "" && lookupId(each).group === "")

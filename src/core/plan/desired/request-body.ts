@@ -52,7 +52,7 @@ export function withAbsencePrecondition(desired: JsonObject): JsonObject {
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#generated-values
  */
-export function probeBody(desired: JsonObject): JsonObject {
+export function dryRunCreateBody(desired: JsonObject): JsonObject {
   const { name: _, ...metadata } = objectAt(desired, "metadata") ?? {};
   return { ...desired, metadata: { ...metadata, generateName: "lockstep-probe-" } };
 }

@@ -29,7 +29,7 @@ import type { DesiredObject } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import {
   dryRunBody,
-  probeBody,
+  dryRunCreateBody,
   withoutAllocatedAddresses,
   withPreconditions,
 } from "../desired/request-body.ts";
@@ -37,9 +37,9 @@ import { ownEntryOf } from "../inventory/membership.ts";
 import type { Verification } from "../inventory/receipts.ts";
 import type { Query } from "../model/plan.ts";
 import type {
+  DryRunCreateResult,
   DryRunResult,
   ObjectHistory,
-  ProbeResult,
   Snapshot,
   WriteError,
 } from "../model/snapshot.ts";
@@ -319,30 +319,35 @@ function findConfirmedDrift(
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ location: path }) => path);
   const byVersion = readVersions(subject, initialResult.found);
-  const probe = initialResult.needsProbe ? findProbe(subject) : undefined;
-  if (isPendingQueries(byVersion) || isPendingQueries(probe)) {
+  const dryRunCreate = initialResult.needsDryRunCreate ? findDryRunCreate(subject) : undefined;
+  if (isPendingQueries(byVersion) || isPendingQueries(dryRunCreate)) {
     return {
-      queries: [byVersion, probe].filter(isPendingQueries).flatMap(({ queries }) => queries),
+      queries: [byVersion, dryRunCreate].filter(isPendingQueries).flatMap(({ queries }) => queries),
     };
   }
-  const dryRunCreated = probe?.kind === "created" ? probe.object : undefined;
+  const dryRunCreated = dryRunCreate?.kind === "created" ? dryRunCreate.object : undefined;
   const isFirstResultFinal = byVersion.size === 0 && dryRunCreated === undefined;
   const { found } = isFirstResultFinal
     ? initialResult
     : findDrift({ ...input, dryRunCreated, byVersion });
-  if (probe?.kind !== "rejected") return { found, ignored, allowedPaths, byVersion };
+  if (dryRunCreate?.kind !== "rejected") return { found, ignored, allowedPaths, byVersion };
   const certainDrift = found.filter(
     (each) => each.drift.class !== "added" || isCertainlyAdded(each, live),
   );
   return { found: certainDrift, ignored, allowedPaths, byVersion };
 }
 
-function findProbe({ item, base, live, context }: DriftSubject): ProbeResult | PendingQueries {
+function findDryRunCreate({
+  item,
+  base,
+  live,
+  context,
+}: DriftSubject): DryRunCreateResult | PendingQueries {
   const key = `${item.key}\n${base.hash}`;
-  const probe = context.snapshot.probes.get(key);
-  if (probe !== undefined) return probe;
-  const body = probeBody(withoutAllocatedAddresses(base.created, live));
-  return { queries: [{ type: "probe", ref: item.ref, key, body }] };
+  const dryRunCreate = context.snapshot.dryRunCreates.get(key);
+  if (dryRunCreate !== undefined) return dryRunCreate;
+  const body = dryRunCreateBody(withoutAllocatedAddresses(base.created, live));
+  return { queries: [{ type: "dry-run-create", ref: item.ref, key, body }] };
 }
 
 /**

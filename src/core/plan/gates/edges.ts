@@ -69,7 +69,7 @@ export function evaluateEdges(
     edges.map((edge) => resolveEdge(context, edge, edge.target)),
     [],
   );
-  if (edges.every(({ external }) => external === "")) return withoutExternalResults;
+  if (edges.every(({ externalKind }) => externalKind === "")) return withoutExternalResults;
   // Query an external target only if its gate holds the write so far, and its Secret is not about to change.
   const blockers = [...withoutExternalResults.gates, withoutExternalResults.skew].flatMap(
     (each) => each.blockers,

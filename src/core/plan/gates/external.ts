@@ -55,10 +55,10 @@ export function findFreshExternalQueries(
     .map((target) => ({ type: "external", ...target }));
 }
 
-/** An edge's `external` is the kind of a target outside the cluster, or empty. */
-function targetOf({ target, external }: Edge): ExternalTarget | undefined {
-  if (external === "") return undefined;
-  return { ref: { id: target, apiVersion: "v1" }, kind: external };
+/** An edge's `externalKind` is the kind of a target outside the cluster, or empty. */
+function targetOf({ target, externalKind }: Edge): ExternalTarget | undefined {
+  if (externalKind === "") return undefined;
+  return { ref: { id: target, apiVersion: "v1" }, kind: externalKind };
 }
 
 function isOutdated(status: ExternalStatus, secret: Observation): boolean {

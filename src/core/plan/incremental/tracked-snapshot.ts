@@ -81,7 +81,7 @@ export class TrackedSnapshot {
       stackChecks: this.#trackedMap((snapshot) => snapshot.stackChecks),
       dependents: this.#trackedMap((snapshot) => snapshot.dependents),
       dryRuns: this.#trackedMap((snapshot) => snapshot.dryRuns),
-      probes: this.#trackedMap((snapshot) => snapshot.probes),
+      dryRunCreates: this.#trackedMap((snapshot) => snapshot.dryRunCreates),
       versions: this.#trackedMap((snapshot) => snapshot.versions),
       history: this.#trackedMap((snapshot) => snapshot.history),
       members: this.#trackedSet((snapshot) => snapshot.members),
@@ -166,15 +166,15 @@ export class TrackedSnapshot {
 
   readonly #otherStacks = memoize((otherStacks: readonly OtherStack[]): readonly OtherStack[] => {
     const log = this.#log;
-    return otherStacks.map(({ rollouts, waiting, ...otherFields }) => ({
+    return otherStacks.map(({ rollouts, pruneBlockersByOrphan, ...otherFields }) => ({
       ...otherFields,
       get rollouts(): OtherStack["rollouts"] {
         log.recordRead(UNTRACKED);
         return rollouts;
       },
-      get waiting(): OtherStack["waiting"] {
+      get pruneBlockersByOrphan(): OtherStack["pruneBlockersByOrphan"] {
         log.recordRead(UNTRACKED);
-        return waiting;
+        return pruneBlockersByOrphan;
       },
     }));
   });
@@ -218,7 +218,7 @@ function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
 
 function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
   // `referring` needs no tracking of its own, because it is only read together with `rollouts`.
-  const untracked = { rollouts: undefined, referring: undefined, waiting: undefined };
+  const untracked = { rollouts: undefined, referring: undefined, pruneBlockersByOrphan: undefined };
   return otherStacks.map((each) => ({ ...each, ...untracked }));
 }
 

@@ -10,7 +10,7 @@ export interface LivenessInputs {
   /** The stack's Lease (coordination.k8s.io/v1). */
   readonly lease: Observation;
   /** The stack's state ConfigMap (its ApplySet parent), which holds the status. */
-  readonly parent: JsonObject | undefined;
+  readonly stateConfigMap: JsonObject | undefined;
   /** Lockstep's field manager. */
   readonly manager: string;
   readonly nowMs: number;
@@ -23,9 +23,9 @@ const SLACK_MS = 30_000;
  * Whether an agent is watching a stack, and as of when. An idle agent does not write the state
  * ConfigMap, so only its Lease renewals show that it is alive.
  */
-export function assessWatch({
+export function assessAgentLiveness({
   lease,
-  parent: stateConfigMap,
+  stateConfigMap,
   manager,
   nowMs,
 }: LivenessInputs): WatchStatus {
@@ -55,7 +55,7 @@ const FIRST_PASS_MS = 120_000;
  */
 export function isStatusInherited({
   lease,
-  parent: stateConfigMap,
+  stateConfigMap,
   manager,
   nowMs,
 }: LivenessInputs): boolean {

@@ -62,7 +62,7 @@ export interface StoredState {
   readonly receipts: string;
   /** Set for a child stack. */
   readonly child?: ChildRecord | undefined;
-  /** For a child stack, the namespace, mode and path that `revision` was applied with (`describeTarget`). */
+  /** For a child stack, the namespace, mode and path that `revision` was applied with (`describeAppliedSettings`). */
   readonly target?: string | undefined;
   /**
    * The keys of the Secrets that are not pruned, because they may hold the passwords of data that a child has

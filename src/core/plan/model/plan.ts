@@ -53,7 +53,7 @@ export type Query =
     }
   /** A dry-run create under a generated name. */
   | {
-      readonly type: "probe";
+      readonly type: "dry-run-create";
       readonly ref: ObjectRef;
       readonly key: string;
       readonly body: JsonObject;

@@ -74,7 +74,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   /** Set for a stack with `flux` or `argocd` in `children.from`, and for all its descendants. */
   readonly tools?: ToolRules;
   /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
-  readonly observesBecause?: string;
+  readonly observeOnlyReason?: string;
   /** Names the setting of a Flux or Argo CD object that suspends the stack. */
   readonly suspendedInGit?: string | undefined;
   /** Names the setting of a Flux or Argo CD object that turns pruning off. */
@@ -130,7 +130,7 @@ export interface OtherStack {
   /**
    * For each orphan, the objects that blocked its deletion in the last pass. Empty while suspended.
    */
-  readonly waiting: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
+  readonly pruneBlockersByOrphan: ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 }
 
 /**
@@ -227,7 +227,7 @@ export interface Snapshot {
    * The Namespaces that the stack's ancestors would create. Set only in a preview in which a dry run failed on
    * a missing Namespace.
    */
-  readonly namespacesAbove?: ReadonlySet<string>;
+  readonly ancestorNamespaces?: ReadonlySet<string>;
   /** The other stacks of the config. */
   readonly otherStacks: OtherStackLists;
   /**
@@ -259,8 +259,8 @@ export interface Snapshot {
   readonly earlierManifests: Pick<ReadonlyMap<string, EarlierManifest>, "get" | "keys">;
   /** Results of `dry-run` queries, by key. */
   readonly dryRuns: ReadonlyMap<string, DryRunResult>;
-  /** Results of `probe` queries, by key: what a newly created object would hold. */
-  readonly probes: ReadonlyMap<string, ProbeResult>;
+  /** Results of `dry-run-create` queries, by key: what a newly created object would hold. */
+  readonly dryRunCreates: ReadonlyMap<string, DryRunCreateResult>;
   /** Results of `at-version` queries, by key. */
   readonly versions: ReadonlyMap<string, Observation>;
   readonly history: ReadonlyMap<ObjectKey, ObjectHistory>;
@@ -282,8 +282,8 @@ export type DryRunResult =
   | { readonly kind: "accepted"; readonly object: JsonObject }
   | { readonly kind: "refused"; readonly error: WriteError };
 
-/** The result of a probe: a dry-run create under a generated name. */
-export type ProbeResult =
+/** The result of a dry-run create under a generated name. */
+export type DryRunCreateResult =
   | { readonly kind: "created"; readonly object: JsonObject }
   | {
       readonly kind: "rejected";
@@ -304,10 +304,10 @@ export function isPreflightKey(key: string): boolean {
 }
 
 /**
- * The key prefix of the probes (dry-run creates) that precede the delete of a recreate. They are valid for one
+ * The key prefix of the dry-run creates that precede the delete of a recreate. They are valid for one
  * pass.
  */
-export const RECREATE_PROBE_PREFIX = "recreation";
+export const RECREATE_KEY_PREFIX = "recreation";
 
 /** An API error as a value. The adapter has redacted `message`. */
 export interface WriteError {

@@ -5,7 +5,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 export interface ToolRules {
   readonly names: readonly Conventions[];
   /** Path patterns of the labels and annotations that Flux or Argo CD sets. */
-  readonly marks: readonly string[];
+  readonly toolTrackingPaths: readonly string[];
   /** Set for a HelmRelease. */
   readonly helmRelease?: { readonly name: string; readonly namespace: string };
   /** Whether a live object is one of the tools' own, such as an Application or a controller. */

@@ -25,7 +25,8 @@ export function receiverOf({ reason }: { readonly reason: string }): string | un
 }
 
 /** The reason for keeping an object of Flux or Argo CD. Deleting it would uninstall an application. */
-export const OF_OTHER_TOOL = "it belongs to Flux or Argo CD, so it is released instead";
+export const OWNED_BY_FLUX_OR_ARGO_CD_REASON =
+  "it belongs to Flux or Argo CD, so it is released instead";
 
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
 export function findKeepReason(
@@ -38,7 +39,7 @@ export function findKeepReason(
   }
   const otherStack = otherStacks.all().find(({ keys }) => keys?.has(key) === true);
   if (otherStack !== undefined) return MOVING_REASON_PREFIX + otherStack.name;
-  if (rules.tools?.owns(object) === true) return OF_OTHER_TOOL;
+  if (rules.tools?.owns(object) === true) return OWNED_BY_FLUX_OR_ARGO_CD_REASON;
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   if (hotfixes?.objects.get(key) === "active") {

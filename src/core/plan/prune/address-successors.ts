@@ -1,7 +1,7 @@
 import { isJsonEqual } from "../../model/object/json.ts";
 import { idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import { probeRecreation } from "../apply/recreate.ts";
+import { dryRunRecreation } from "../apply/recreate.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { withoutAllocatedAddresses } from "../desired/request-body.ts";
 import type { ObjectPlan, Query } from "../model/plan.ts";
@@ -34,9 +34,13 @@ export function findAddressSuccessors(
     );
     // Delete the old Service only if the API server would accept the new one without those
     // addresses.
-    const probe = probeRecreation(item, { ...item.wanted, created: bodyWithoutAddresses }, context);
-    queries.push(...probe.queries);
-    if (probe.value?.kind !== "created") continue;
+    const dryRunCreate = dryRunRecreation(
+      item,
+      { ...item.wanted, created: bodyWithoutAddresses },
+      context,
+    );
+    queries.push(...dryRunCreate.queries);
+    if (dryRunCreate.value?.kind !== "created") continue;
     for (const { key } of holders) successors.set(key, item.key);
   }
   return { value: successors, queries };

@@ -69,15 +69,18 @@ export function findCycleBreakers(
   ownWaits: OrphanWaits,
   otherStacks: readonly OtherStack[],
 ): ReadonlySet<ObjectKey> {
-  const waiting = new Map([...otherStacks.flatMap(findOtherStackWaits), ...ownWaits]);
+  const pruneBlockersByOrphan = new Map([...otherStacks.flatMap(findOtherStackWaits), ...ownWaits]);
   const successors = new Map(
-    [...waiting].map(
-      ([key, awaitedKeys]) => [key, awaitedKeys.filter((each) => waiting.has(each))] as const,
+    [...pruneBlockersByOrphan].map(
+      ([key, awaitedKeys]) =>
+        [key, awaitedKeys.filter((each) => pruneBlockersByOrphan.has(each))] as const,
     ),
   );
   const cycles = findComponents(successors).filter((members) => {
     const memberKeys = new Set(members);
-    return members.every((key) => waiting.get(key)?.every((each) => memberKeys.has(each)) === true);
+    return members.every(
+      (key) => pruneBlockersByOrphan.get(key)?.every((each) => memberKeys.has(each)) === true,
+    );
   });
   const breakers = cycles.flatMap((members) => members.toSorted(compareText).slice(0, 1));
   return new Set(breakers.filter((key) => (ownWaits.get(key) ?? []).length > 0));
@@ -88,9 +91,11 @@ export function findCycleBreakers(
  */
 function findOtherStackWaits({
   keys,
-  waiting,
+  pruneBlockersByOrphan,
   rollouts,
 }: OtherStack): [ObjectKey, readonly ObjectKey[]][] {
   if (keys === undefined) return [];
-  return [...waiting].filter(([key]) => !keys.has(key) && rollouts?.has(key) === true);
+  return [...pruneBlockersByOrphan].filter(
+    ([key]) => !keys.has(key) && rollouts?.has(key) === true,
+  );
 }

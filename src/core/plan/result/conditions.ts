@@ -94,12 +94,12 @@ function skipConditions(item: ObjectState, rules: StackRules): readonly Conditio
  */
 function otherAgentConditions(
   item: ObjectState,
-  { memos, rules: { observesBecause, tools } }: Snapshot,
+  { memos, rules: { observeOnlyReason, tools } }: Snapshot,
 ): readonly Condition[] {
   const { live, manifest, mode, owner } = item;
   if (mode.mode === "off") return [];
-  if (observesBecause !== undefined && hasChange(item, memos)) {
-    return [{ type: "OtherAgent", message: observesBecause }];
+  if (observeOnlyReason !== undefined && hasChange(item, memos)) {
+    return [{ type: "OtherAgent", message: observeOnlyReason }];
   }
   const agent = live && findOtherAgent(live, manifest.body, tools?.names);
   if (agent === undefined) return [];

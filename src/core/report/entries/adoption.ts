@@ -27,7 +27,7 @@ export function describeAdoption(
       live: redactValue(drift, drift.live),
       where: whereOf(location),
     })),
-    refused: adoption.refused.map(({ drift, reason, ...location }) => ({
+    refused: adoption.unadopted.map(({ drift, reason, ...location }) => ({
       id: objectKey(drift.id),
       path: redactPath(drift.path),
       reason,

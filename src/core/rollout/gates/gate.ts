@@ -38,7 +38,7 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
   if (edge.informational || gate.kind === "lockstep") return OPEN;
   if (target.error !== undefined) return rejectedGate(edge, target, target.error);
   if (canSkipWaiting(resolvedEdge)) return OPEN;
-  if (edge.external !== "") return externalGate(resolvedEdge, gate);
+  if (edge.externalKind !== "") return externalGate(resolvedEdge, gate);
   switch (gate.kind) {
     case "exists":
       return gateOfVerdict(edge, target, assessExists(target), "exists");

@@ -58,7 +58,7 @@ export function checkTarget(
   if (error !== undefined) return rejectedGate(edge, endpoint, error);
   if (endpoint.isFinishedJob === true) return OPEN;
   if (direction !== "raises" && !isChange) return OPEN;
-  if (edge.external !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
+  if (edge.externalKind !== "") return checkExternalTarget(resolvedEdge, newVersion, direction);
   if (newVersion === undefined) return rolledOutGate(edge, endpoint, paths);
   const check = { write, resolvedEdge, paths, newVersion, direction };
   return isChange ? checkChange(check) : checkUpgrade(check);

@@ -24,8 +24,8 @@ export function findUnversioned(
 /**
  * Whether the gate needs the target's declared version. The Secret of an external target has none.
  */
-export function needsVersion({ gate, informational, external }: Edge): boolean {
-  return !informational && external === "" && gate.kind !== "exists" && gate.kind !== "ready";
+export function needsVersion({ gate, informational, externalKind }: Edge): boolean {
+  return !informational && externalKind === "" && gate.kind !== "exists" && gate.kind !== "ready";
 }
 
 /**

@@ -100,7 +100,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
 async function adopt(stack: TestStack, text: string): Promise<AdoptionResult> {
   const { drifts, manifests } = await findAdoptableDrifts(stack.stack);
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
-  expect(plan.refused.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
+  expect(plan.unadopted.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
   const edited = plan.files.get(FILE) ?? text;
   if (edited !== text) await stack.commit({ [FILE]: edited });
   return { text: edited, paths: plan.edited.map(({ drift }) => drift.path) };

@@ -47,7 +47,7 @@ describeReal("ClusterPort on a real API server", () => {
       const ref = configMapRef(namespace, "trial");
       const body = configMap(namespace, "trial");
       expect((await cluster.apply({ ref, body, isDryRun: true })).isCreated).toBe(true);
-      expect(uidOf(await cluster.probeCreate({ ref, body }))).not.toBe("");
+      expect(uidOf(await cluster.dryRunCreate({ ref, body }))).not.toBe("");
       expect(await cluster.read(ref)).toEqual({ kind: "absent" });
       expect(cluster.requestCounts()).toMatchObject({ writes: 0, watches: 0 });
     });

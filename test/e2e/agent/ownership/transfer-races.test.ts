@@ -24,8 +24,8 @@ async function applyAs(manager: string, { namespace = "", name }: Target, data: 
 describeReal("A second writer between two requests", () => {
   test.each(
     sampleRows(
-      // The probe is a dry-run create, which shows the server's defaults.
-      ["beforeDryRun", "beforeProbe", "beforePatch", "beforeApply", "afterApply"] as const,
+      // The dry-run create shows the server's defaults.
+      ["beforeDryRun", "beforeDryRunCreate", "beforePatch", "beforeApply", "afterApply"] as const,
       (point) => point === "beforePatch" || point === "beforeApply",
     ),
   )(

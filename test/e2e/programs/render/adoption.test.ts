@@ -102,7 +102,7 @@ async function adopt(
       ),
     ];
   });
-  const refused = adoption.refused.map((each) => `${each.reason} ${declaredIn ? each.file : ""}`);
+  const refused = adoption.unadopted.map((each) => `${each.reason} ${declaredIn ? each.file : ""}`);
   return [...refused, ...added].join(" ").replace(/\s+/g, " ").trim();
 }
 

@@ -33,12 +33,16 @@ test.each(["web", "prod"])(
     const stack = agent.stackOf(name) ?? assert.fail();
     const rollback = parseRollback(stateText(cluster, name, "rollback")) ?? assert.fail();
     const options = { signal: new AbortController().signal, onStatus: () => undefined };
-    const { status: last, below, ...result } = await followRollback(stack, rollback, options);
+    const {
+      status: last,
+      descendantStatuses,
+      ...result
+    } = await followRollback(stack, rollback, options);
     const choice = describeChoice(name, { kind: "unchanged", rollback });
     expect(result.outcome).toBe("failed");
     expect(
       renderOutcome(
-        { ...choice, ...result, stacks: [last, ...below] },
+        { ...choice, ...result, stacks: [last, ...descendantStatuses] },
         { nowMs: 0, palette: PLAIN },
       ),
     ).toContain("kubectl delete pod db-0 -n web");

@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
-import { withoutConfigTerms } from "../../../../src/cli/commands/plan.ts";
+import { rewordAdHocPlan } from "../../../../src/cli/commands/plan.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 
 test.each([
   ["working-tree", "working-tree"],
   ["committed", stackStatus().revision],
 ] as const)("the plan of a %s folder names the revision %s", (adHoc, revision) => {
-  expect(withoutConfigTerms(stackStatus(), { adHoc }, false).revision).toBe(revision);
+  expect(rewordAdHocPlan(stackStatus(), { adHoc }, false).revision).toBe(revision);
 });
 
 test.each([
@@ -14,6 +14,6 @@ test.each([
   ["its URL in children.allow.repositories, in the agent's configuration", "--allow-host"],
 ])("with --from, the advice %j names the flag", (expected, flag) => {
   const status = stackStatus({ problems: [{ where: "a.yaml", what: "not allowed", expected }] });
-  expect(withoutConfigTerms(status, {}, true).problems[0].expected).toContain(flag);
-  expect(withoutConfigTerms(status, {}, false)).toEqual(status);
+  expect(rewordAdHocPlan(status, {}, true).problems[0].expected).toContain(flag);
+  expect(rewordAdHocPlan(status, {}, false)).toEqual(status);
 });

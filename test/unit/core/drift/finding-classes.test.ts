@@ -207,14 +207,14 @@ describe("findDrift for each drift class", () => {
     expect(driftLines(input)).toEqual(expected);
   });
 
-  test("an addition needs a dry-run create (`needsProbe`) to rule out a default", () => {
+  test("an addition needs a dry-run create (`needsDryRunCreate`) to rule out a default", () => {
     const input = {
       live: live({ a: "1", b: "2" }, lockstepEntry, rawEntry("x", { "f:data": { "f:b": {} } })),
       desired,
     };
     expect([
-      findDriftWithDefaults(input).needsProbe,
-      findDriftWithDefaults({ ...input, dryRunCreated: desired }).needsProbe,
+      findDriftWithDefaults(input).needsDryRunCreate,
+      findDriftWithDefaults({ ...input, dryRunCreated: desired }).needsDryRunCreate,
     ]).toEqual([true, false]);
   });
 });

@@ -129,7 +129,7 @@ describe("findDrift for ownership drift", () => {
     };
     expect(findDriftWithDefaults(input)).toMatchObject({
       // A dry-run create is needed to rule out defaults.
-      needsProbe: true,
+      needsDryRunCreate: true,
       found: [{ drift: { class: "legacy" } }],
     });
     expect(driftLines({ ...input, dryRunCreated: labelled({ a: "1", d: "default" }) })).toEqual([

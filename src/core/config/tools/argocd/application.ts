@@ -10,12 +10,12 @@ import {
   type ToolObject,
 } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
+import { Diagnostics } from "./diagnostics.ts";
 import { mapIgnoreDifferences } from "./ignore-differences.ts";
 import { checkProject, projectId, projectNameOf } from "./project.ts";
-import { Remarks } from "./remarks.ts";
 import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
-import { partsOf } from "./sources.ts";
+import { splitIntoStacks } from "./sources.ts";
 import {
   findPauseCause,
   findRemovalBan,
@@ -41,22 +41,26 @@ export function mapApplication(
   if (cluster !== undefined) {
     return { type: "left-out", reason: `its destination is the cluster ${cluster}` };
   }
-  const remarks = new Remarks(where, describeToolObject(id), context.parent.children?.accept);
+  const diagnostics = new Diagnostics(
+    where,
+    describeToolObject(id),
+    context.parent.children?.accept,
+  );
   const [server, named, namespace] = ["server", "name", "namespace"].map((key) =>
     nonEmptyAt(body, "spec", "destination", key),
   );
   if ((server === undefined) === (named === undefined)) {
-    remarks.fail("has no valid destination", "either server or name in spec.destination");
+    diagnostics.fail("has no valid destination", "either server or name in spec.destination");
   }
-  const parts = partsOf(application);
+  const parts = splitIntoStacks(application);
   const part = parts.find((each) => each.name === name) ?? { name, source: {} };
-  const project = checkProject(application, context, remarks);
-  const { createNamespace, ...policy } = mapSyncPolicy(body, remarks);
+  const project = checkProject(application, context, diagnostics);
+  const { createNamespace, ...policy } = mapSyncPolicy(body, diagnostics);
   const metadata = namespaceMetadataOf(body);
   const namespaceMetadata =
     metadata && isNamespaceManagedBySibling(application, metadata, context) ? undefined : metadata;
   const spec: JsonObject = withoutUnset({
-    ...mapSources(part, { application, locate: context.locate, remarks }),
+    ...mapSources(part, { application, locate: context.locate, diagnostics }),
     ...policy,
     namespace,
     ...((namespaceMetadata !== undefined ||
@@ -69,14 +73,14 @@ export function mapApplication(
     windows: mapSyncWindows(
       application,
       context.find(projectId(projectNameOf(application))),
-      remarks,
+      diagnostics,
     ),
     dependsOn: findPreviousWave(application, context),
     ignore: listAt(body, "spec", "ignoreDifferences").flatMap((each) =>
-      mapIgnoreDifferences(each, respectsIgnoreDifferences(body), remarks),
+      mapIgnoreDifferences(each, respectsIgnoreDifferences(body), diagnostics),
     ),
   });
-  const { problems, warnings } = remarks;
+  const { problems, warnings } = diagnostics;
   if (problems.length > 0) return { type: "invalid", problems };
   return {
     type: "stack",

@@ -4,7 +4,7 @@ import { APPLICATION_SET_FIELDS } from "./application-set/fields.ts";
 import { mapApplicationSet, nameOfApplicationSet } from "./application-set/mapping.ts";
 import { APPLICATION_FIELDS, PROJECT_FIELDS } from "./fields.ts";
 import { isInstallation } from "./installation.ts";
-import { partsOf } from "./sources.ts";
+import { splitIntoStacks } from "./sources.ts";
 import { findPreviousWave } from "./waves.ts";
 
 export const ARGO_CD: Tool = {
@@ -18,7 +18,7 @@ export const ARGO_CD: Tool = {
   isInstallation,
   namesOf(object) {
     if (object.id.kind === "ApplicationSet") return [nameOfApplicationSet(object)];
-    return object.id.kind === "Application" ? partsOf(object).map(({ name }) => name) : [];
+    return object.id.kind === "Application" ? splitIntoStacks(object).map(({ name }) => name) : [];
   },
   map: (object, name, context) =>
     object.id.kind === "ApplicationSet"

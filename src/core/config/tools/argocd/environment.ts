@@ -1,4 +1,4 @@
-import type { Remarks } from "./remarks.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 
 /** Replaces the variables of Argo CD's build environment in a text. */
 export type Expand = (text: string) => string;
@@ -15,14 +15,17 @@ const VARIABLE =
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/
  */
-export function buildExpand(values: Readonly<Record<string, string>>, remarks: Remarks): Expand {
+export function buildExpand(
+  values: Readonly<Record<string, string>>,
+  diagnostics: Diagnostics,
+): Expand {
   return (text) =>
     text.replaceAll(REFERENCE, (_, braced?: string, special?: string, plain?: string) => {
       const name = braced ?? special ?? plain ?? "";
       if (!VARIABLE.test(name)) return name === "$" ? "$" : "";
       const value = values[name];
       if (value === undefined) {
-        remarks.fail(`uses $${name}, which is not supported`, "a fixed value");
+        diagnostics.fail(`uses $${name}, which is not supported`, "a fixed value");
       }
       return value ?? "";
     });

@@ -14,36 +14,37 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import type { Expand } from "./environment.ts";
-import type { Remarks } from "./remarks.ts";
 import { flagAt, nonEmptyAt } from "./values.ts";
 
 interface Context {
   readonly expand: Expand;
-  readonly remarks: Remarks;
+  readonly diagnostics: Diagnostics;
   /** Converts the path of a values file or file parameter, before its variables are replaced. */
   readonly locateFile: (path: string) => string;
 }
 
 /** Converts a source's `helm` to the keys of a stack's. */
 export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
-  const { expand, remarks } = context;
+  const { expand, diagnostics } = context;
   function fileOf(reference: string): string {
     const path = expand(context.locateFile(reference));
     if (/:\/\/|[*?[]/.test(path)) {
-      remarks.fail("reads Helm values from a URL or a glob", "the path of each file");
+      diagnostics.fail("reads Helm values from a URL or a glob", "the path of each file");
     }
     return path;
   }
   const parameters = listAt(helm, "parameters").map((each) => ({
     name: textAt(each, "name") ?? "",
-    value: escapeCommas(expand(parameterValueOf(each, remarks))),
+    value: escapeCommas(expand(parameterValueOf(each, diagnostics))),
     forceString: flagAt(each, "forceString") ?? false,
   }));
   return withoutUnset({
     releaseName: nonEmptyAt(helm, "releaseName"),
     valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(fileOf))],
-    values: objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", remarks),
+    values:
+      objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", diagnostics),
     // Of two parameters with one name, only the last is passed to Helm.
     parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
     fileParameters: listAt(helm, "fileParameters").map((each) => ({
@@ -58,10 +59,10 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   });
 }
 
-function parameterValueOf(parameter: Json, remarks: Remarks): string {
+function parameterValueOf(parameter: Json, diagnostics: Diagnostics): string {
   const value = valueAt(parameter, "value") ?? "";
   if (typeof value === "string") return value;
-  remarks.fail("has a Helm parameter whose value is not a string", "the value in quotes");
+  diagnostics.fail("has a Helm parameter whose value is not a string", "the value in quotes");
   return "";
 }
 
@@ -70,7 +71,7 @@ function escapeCommas(value: string): string {
   return /^\{.*\}$/s.test(value) ? value : value.replaceAll(/(?<!\\),/g, String.raw`\,`);
 }
 
-function parseValues(text: Json, remarks: Remarks): JsonObject | undefined {
+function parseValues(text: Json, diagnostics: Diagnostics): JsonObject | undefined {
   const documents = typeof text === "string" ? [...parseYaml(text)] : undefined;
   const [values = {}, ...others] = (documents ?? []).flatMap(({ value }) =>
     value === null ? [] : [value],
@@ -80,11 +81,11 @@ function parseValues(text: Json, remarks: Remarks): JsonObject | undefined {
     ?.flatMap(({ problems }) => problems)
     .find(({ isHarmless, repeatedKey }) => isHarmless !== true && repeatedKey === undefined);
   if (problem !== undefined) {
-    remarks.fail(
+    diagnostics.fail(
       `has an error in line ${problem.line} of helm.values: ${problem.what}`,
       problem.expected,
     );
   } else if (documents !== undefined && others.length === 0 && isJsonObject(values)) return values;
-  else remarks.fail("has invalid helm.values", "a text with one YAML mapping");
+  else diagnostics.fail("has invalid helm.values", "a text with one YAML mapping");
   return undefined;
 }

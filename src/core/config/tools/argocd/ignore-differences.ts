@@ -1,7 +1,7 @@
 import { type Json, type JsonObject, textAt, textsAt } from "../../../model/object/json.ts";
 import { kindKey } from "../../../model/object/object-id.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import type { Remarks } from "./remarks.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import { nonEmptyAt } from "./values.ts";
 
 /** One step of a jq path: a key, an index, all items, or the item with a name. */
@@ -23,12 +23,13 @@ const NEVER_APPLIED = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$
 export function mapIgnoreDifferences(
   entry: Json,
   isRespected: boolean,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): readonly JsonObject[] {
   if (NEVER_APPLIED.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
   const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
     const path = convertJqPath(expression.trim());
-    if (path === undefined) remarks.refuse("spec.ignoreDifferences.jqPathExpressions", expression);
+    if (path === undefined)
+      diagnostics.refuse("spec.ignoreDifferences.jqPathExpressions", expression);
     return path === undefined ? [] : [path];
   });
   const fields: readonly JsonObject[] = [

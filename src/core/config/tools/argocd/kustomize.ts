@@ -10,8 +10,8 @@ import {
   valueAt,
 } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import type { Expand } from "./environment.ts";
-import type { Remarks } from "./remarks.ts";
 import { flagAt, nonEmptyAt } from "./values.ts";
 
 /** An argument of `kustomize edit set image`: `[name=]image[:tag][@digest]`. */
@@ -21,7 +21,7 @@ const IMAGE = /^(?:([^=]+)=)?([^=@]+?)(?::([^:/@]+))?(?:@(.+))?$/;
 export function mapKustomize(
   kustomize: Json | undefined,
   expand: Expand,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): JsonObject {
   const pairs = expandValues(objectAt(kustomize, "commonLabels"), expand);
   const annotations = objectAt(kustomize, "commonAnnotations");
@@ -34,7 +34,7 @@ export function mapKustomize(
     namespace: nonEmptyAt(kustomize, "namespace"),
     namePrefix: nonEmptyAt(kustomize, "namePrefix"),
     nameSuffix: nonEmptyAt(kustomize, "nameSuffix"),
-    images: textsAt(kustomize, "images").map((each) => parseImage(expand(each), remarks)),
+    images: textsAt(kustomize, "images").map((each) => parseImage(expand(each), diagnostics)),
     replicas: listAt(kustomize, "replicas").map((each) => {
       const count = textAt(each, "count");
       return withoutUnset({
@@ -71,10 +71,10 @@ function expandValues(pairs: JsonObject | undefined, expand: Expand): JsonObject
   );
 }
 
-function parseImage(text: string, remarks: Remarks): JsonObject {
+function parseImage(text: string, diagnostics: Diagnostics): JsonObject {
   const [, name, image, newTag, digest] = IMAGE.exec(text) ?? [];
   if (image === undefined || [image, newTag, digest].includes("*")) {
-    remarks.fail(
+    diagnostics.fail(
       `has the unsupported image ${JSON.stringify(text)}`,
       "[name=]image[:tag][@digest]",
     );

@@ -20,11 +20,11 @@ import { kustomizeConfig } from "../../schema/kustomize.ts";
 import { helmRenderKeys } from "../../schema/render.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { checkFields } from "../fields.ts";
+import { Diagnostics } from "./diagnostics.ts";
 import { buildExpand } from "./environment.ts";
 import { APPLICATION_FIELDS } from "./fields.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
-import { Remarks } from "./remarks.ts";
 import { isZero } from "./values.ts";
 
 /** The settings of a stack that an override file can change. */
@@ -79,9 +79,9 @@ export function applyOverrideFile(
   file: { readonly path: string; readonly text: string },
   namespace: string,
 ): Parsed<Overridable> {
-  const remarks = new Remarks(file.path, "the override file");
-  const patch = readPatch(file.text, remarks);
-  const mapped = mapPatch(patch, settings, namespace, remarks);
+  const diagnostics = new Diagnostics(file.path, "the override file");
+  const patch = readPatch(file.text, diagnostics);
+  const mapped = mapPatch(patch, settings, namespace, diagnostics);
   const build = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
@@ -99,10 +99,13 @@ export function applyOverrideFile(
         : undefined,
   });
   for (const { path } of result.error?.issues ?? []) {
-    remarks.fail(`gives an invalid ${path.join(".")}`, "a value that an Application could have");
+    diagnostics.fail(
+      `gives an invalid ${path.join(".")}`,
+      "a value that an Application could have",
+    );
   }
-  if (!result.success || remarks.problems.length > 0) {
-    return { ok: false, problems: remarks.problems };
+  if (!result.success || diagnostics.problems.length > 0) {
+    return { ok: false, problems: diagnostics.problems };
   }
   const helm = { ...merge("helm", settings.helm), ...result.data.helm };
   return {
@@ -111,11 +114,14 @@ export function applyOverrideFile(
   };
 }
 
-function readPatch(text: string, remarks: Remarks): JsonObject {
+function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
   const [document] = parseYaml(text);
   const patch = document?.value ?? {};
   if (!isJsonObject(patch) || document?.problems.some((each) => each.isHarmless !== true)) {
-    remarks.fail("cannot be parsed", "a YAML mapping with the fields of an Application's source");
+    diagnostics.fail(
+      "cannot be parsed",
+      "a YAML mapping with the fields of an Application's source",
+    );
     return {};
   }
   return Object.fromEntries(
@@ -147,7 +153,7 @@ function mapPatch(
   patch: JsonObject,
   { directory, helm }: Overridable,
   namespace: string,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): JsonObject {
   const fields = Object.entries(patch).flatMap(([section, value]) =>
     isJsonObject(value) ? Object.keys(value).map((key) => `${section}.${key}`) : section,
@@ -164,20 +170,23 @@ function mapPatch(
     ...fields.filter((field) => field.startsWith("helm.") && helm.chart !== undefined),
   ];
   for (const field of new Set(refused)) {
-    remarks.fail(`sets ${field}, which is not supported there`, "the setting in the Application");
+    diagnostics.fail(
+      `sets ${field}, which is not supported there`,
+      "the setting in the Application",
+    );
   }
   const environment = {
     ARGOCD_APP_NAME: directory.application ?? "",
     ARGOCD_APP_NAMESPACE: namespace,
   };
-  const expand = buildExpand(environment, remarks);
+  const expand = buildExpand(environment, diagnostics);
   function locateFile(path: string): string {
-    if (path.startsWith("$")) remarks.fail(`reads ${path}`, "a path in the chart's repository");
+    if (path.startsWith("$")) diagnostics.fail(`reads ${path}`, "a path in the chart's repository");
     return path;
   }
   return {
     directory: withoutUnset(objectAt(patch, "directory") ?? {}),
-    helm: mapHelm(patch["helm"], { expand, remarks, locateFile }),
-    kustomize: mapKustomize(patch["kustomize"], expand, remarks),
+    helm: mapHelm(patch["helm"], { expand, diagnostics, locateFile }),
+    kustomize: mapKustomize(patch["kustomize"], expand, diagnostics),
   };
 }

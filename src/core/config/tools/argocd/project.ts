@@ -11,7 +11,7 @@ import {
 } from "../../values/project-limits.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { THIS_CLUSTER } from "./destination.ts";
-import type { Remarks } from "./remarks.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import { sourcesOf } from "./sources.ts";
 import { nonEmptyAt } from "./values.ts";
 
@@ -34,22 +34,25 @@ export function projectNameOf({ body }: ToolObject): string {
 export function checkProject(
   application: ToolObject,
   context: MappingContext,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): ProjectLimits | undefined {
   const { body } = application;
   const name = projectNameOf(application);
   const project = context.find(projectId(name));
-  const argoNamespace = checkNamespace(application, project, context, remarks);
+  const argoNamespace = checkNamespace(application, project, context, diagnostics);
   if (project === undefined) {
     if (name !== "default") {
-      remarks.fail(`is in project ${name}, which no stack declares`, "an AppProject of this name");
+      diagnostics.fail(
+        `is in project ${name}, which no stack declares`,
+        "an AppProject of this name",
+      );
     }
     return undefined;
   }
   const spec = project.body["spec"];
   for (const url of new Set(sourcesOf(body).map((each) => textAt(each, "repoURL") ?? ""))) {
     if (permitsSource(textsAt(spec, "sourceRepos"), url)) continue;
-    remarks.fail(`has a source that project ${name} does not permit`, "its URL in sourceRepos");
+    diagnostics.fail(`has a source that project ${name} does not permit`, "its URL in sourceRepos");
   }
   const destination = valueAt(body, "spec", "destination");
   const limits = {
@@ -65,7 +68,7 @@ export function checkProject(
     deniedClusterKinds: kindsAt(spec, "clusterResourceBlacklist"),
   };
   if (!permitsNamespace(limits, textAt(destination, "namespace") ?? "")) {
-    remarks.fail(
+    diagnostics.fail(
       `has a destination that project ${name} does not permit`,
       "one of its destinations",
     );
@@ -83,7 +86,7 @@ function checkNamespace(
   { id, body }: ToolObject,
   project: ToolObject | undefined,
   { parent }: MappingContext,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): string {
   // Without `metadata.namespace`, the namespace is unknown: it was chosen when someone applied the
   // object.
@@ -96,7 +99,7 @@ function checkNamespace(
     matchesGlob(each, id.namespace),
   );
   if (id.namespace !== argoNamespace && !isListed && (hasNamespace || inherited !== undefined)) {
-    remarks.fail(
+    diagnostics.fail(
       `is outside Argo CD's namespace ${argoNamespace}, and its project does not permit that`,
       `${id.namespace} in the project's sourceNamespaces`,
     );

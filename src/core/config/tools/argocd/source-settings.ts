@@ -4,47 +4,47 @@ import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import { buildExpand } from "./environment.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
-import type { Remarks } from "./remarks.ts";
 import {
   findReferenced,
   isOci,
   isPublishedChart,
-  type Part,
   referencesOf,
   repositoryOf,
+  type StackSources,
   sourcesOf,
 } from "./sources.ts";
 import { flagAt, isZero, nonEmptyAt } from "./values.ts";
 
 interface Context extends Pick<MappingContext, "locate"> {
   readonly application: ToolObject;
-  readonly remarks: Remarks;
+  readonly diagnostics: Diagnostics;
 }
 
 /** Converts the sources of one stack to its `source`, `helm` and `kustomize`. */
-export function mapSources(part: Part, context: Context): JsonObject {
-  const { application, remarks } = context;
+export function mapSources(part: StackSources, context: Context): JsonObject {
+  const { application, diagnostics } = context;
   const { source } = part;
   const sources = sourcesOf(application.body);
   const isInOtherRepository = hasValuesElsewhere(source, context);
   const isChart = isInOtherRepository || isPublishedChart(source);
   checkSource(source, context);
-  const expand = buildExpand(environmentOf(application, source), remarks);
+  const expand = buildExpand(environmentOf(application, source), diagnostics);
   function locateFile(path: string): string {
     if (findReferenced(path, sources) !== undefined) return path.slice(path.indexOf("/"));
     if (/^\$(?!\{?ARGOCD_)[^/]+\//.test(path)) {
-      remarks.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
+      diagnostics.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
     }
     // In a Git repository, an absolute path starts at its root.
     if (isInOtherRepository && path.startsWith("/")) {
-      remarks.fail(`reads ${path} from the repository of its chart`, "a path inside the chart");
+      diagnostics.fail(`reads ${path} from the repository of its chart`, "a path inside the chart");
     }
     return isChart ? `chart:${path.replace(/^\/+/, "")}` : path;
   }
-  const helm = mapHelm(source["helm"], { expand, remarks, locateFile });
+  const helm = mapHelm(source["helm"], { expand, diagnostics, locateFile });
   return withoutUnset({
     source: {
       ...locationOf(source, isChart ? part.folder : source, context),
@@ -56,19 +56,19 @@ export function mapSources(part: Part, context: Context): JsonObject {
       ...helm,
       ...(isChart && { chart: chartOf(source) }),
     },
-    kustomize: mapKustomize(source["kustomize"], expand, remarks),
+    kustomize: mapKustomize(source["kustomize"], expand, diagnostics),
   });
 }
 
-function checkSource(source: JsonObject, { application: { body }, remarks }: Context): void {
+function checkSource(source: JsonObject, { application: { body }, diagnostics }: Context): void {
   if (nonEmptyAt(source, "repoURL") === undefined) {
-    remarks.fail("has no source to render", "a repoURL, with a path or a chart");
+    diagnostics.fail("has no source to render", "a repoURL, with a path or a chart");
   }
   const types = ["helm", "kustomize", "directory"].filter((key) => !isZero(source[key]));
-  if (types.length > 1) remarks.fail(`has a source with ${types.join(" and ")}`, "one of them");
+  if (types.length > 1) diagnostics.fail(`has a source with ${types.join(" and ")}`, "one of them");
   const namespace = nonEmptyAt(source, "helm", "namespace");
   if (namespace !== undefined && namespace !== textAt(body, "spec", "destination", "namespace")) {
-    remarks.refuse("spec.source.helm.namespace", namespace);
+    diagnostics.refuse("spec.source.helm.namespace", namespace);
   }
 }
 
@@ -108,7 +108,7 @@ function locationOf(
   files: JsonObject | undefined,
   context: Context,
 ): JsonObject {
-  const { application, locate, remarks } = context;
+  const { application, locate, diagnostics } = context;
   const [repository = {}, ...others] = [
     files ?? [],
     referencesOf(source, sourcesOf(application.body)),
@@ -116,7 +116,7 @@ function locationOf(
     .flat()
     .map((each) => (isOci(each) ? artifactOf(each) : locate(repositoryOf(each))));
   if (others.some((each) => !dequal(each, repository))) {
-    remarks.fail(
+    diagnostics.fail(
       "has a chart whose values are in several Git repositories or revisions",
       "all its $values at one revision of one repository",
     );

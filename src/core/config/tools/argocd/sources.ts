@@ -13,7 +13,7 @@ import type { ToolObject } from "../tool.ts";
 import { isZero, nonEmptyAt } from "./values.ts";
 
 /** The sources of an Application that are converted to one stack. */
-export interface Part {
+export interface StackSources {
   readonly name: string;
   readonly source: JsonObject;
   /**
@@ -68,7 +68,10 @@ export function referencesOf(
  * Divides an Application into stacks, at least one. The first has the Application's name. The others
  * are named after their source, so that reordering them renames none.
  */
-export function partsOf({ id, body }: Pick<ToolObject, "id" | "body">): readonly Part[] {
+export function splitIntoStacks({
+  id,
+  body,
+}: Pick<ToolObject, "id" | "body">): readonly StackSources[] {
   const sources = sourcesOf(body);
   const rendered = sources.filter(
     (each) =>

@@ -3,7 +3,7 @@
 import { type JsonObject, objectAt, textAt, textsAt, valueAt } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { FieldRule } from "../fields.ts";
-import type { Remarks } from "./remarks.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 
 /** The options that Argo CD reads from an Application. */
 const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
@@ -65,9 +65,9 @@ export function respectsIgnoreDifferences(application: JsonObject): boolean {
 }
 
 /** The keys of a stack that say when and how it is applied. */
-export function mapSyncPolicy(application: JsonObject, remarks: Remarks): JsonObject {
+export function mapSyncPolicy(application: JsonObject, diagnostics: Diagnostics): JsonObject {
   const options = optionsOf(application);
-  for (const option of options) checkOption(option, remarks);
+  for (const option of options) checkOption(option, diagnostics);
   const policy = objectAt(application, "spec", "syncPolicy");
   const isAutomatic = isAutomated(application);
   const prunes =
@@ -98,15 +98,15 @@ export function namespaceMetadataOf(application: JsonObject): JsonObject | undef
   return createsNamespace(application) && Object.keys(metadata).length > 0 ? metadata : undefined;
 }
 
-function checkOption(option: string, remarks: Remarks): void {
+function checkOption(option: string, diagnostics: Diagnostics): void {
   const { honoured, unsupported, warns, "no-effect": harmless } = SYNC_OPTIONS;
   const topic = `Application.${OPTIONS_FIELD}`;
-  if (unsupported.includes(option)) remarks.refuse(OPTIONS_FIELD, option);
+  if (unsupported.includes(option)) diagnostics.refuse(OPTIONS_FIELD, option);
   else if (warns.includes(option)) {
-    remarks.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);
+    diagnostics.warn(`has ${option}, which is ignored: Lockstep always applies`, topic);
   } else if (![...honoured, ...harmless].includes(option) && !option.endsWith("=false")) {
     const quoted = JSON.stringify(option.slice(0, 100));
-    remarks.warn(`has the sync option ${quoted}, which Argo CD and Lockstep ignore`, topic);
+    diagnostics.warn(`has the sync option ${quoted}, which Argo CD and Lockstep ignore`, topic);
   }
 }
 

@@ -15,14 +15,14 @@ import { parseWindowSchedule } from "../../values/schedule.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { checkTimeZone } from "../../values/time-zone.ts";
 import { describeToolObject, type ToolObject } from "../tool.ts";
-import type { Remarks } from "./remarks.ts";
+import type { Diagnostics } from "./diagnostics.ts";
 import { nonEmptyAt } from "./values.ts";
 
 /** The project's sync windows that select the Application, as `windows`. `undefined` if there are none. */
 export function mapSyncWindows(
   application: ToolObject,
   project: ToolObject | undefined,
-  remarks: Remarks,
+  diagnostics: Diagnostics,
 ): readonly JsonObject[] | undefined {
   if (project === undefined) return undefined;
   const windows = listAt(project.body, "spec", "syncWindows").flatMap((window, index) => {
@@ -40,7 +40,7 @@ export function mapSyncWindows(
     for (const [key, checked] of Object.entries(checks)) {
       if (checked.ok) continue;
       const what = `spec.syncWindows[${index}].${key} of ${describeToolObject(project.id)} ${checked.what}`;
-      remarks.problems.push({ where: project.where, what, expected: checked.expected });
+      diagnostics.problems.push({ where: project.where, what, expected: checked.expected });
     }
     const allowOverride = valueAt(window, "manualSync") === true || undefined;
     return [withoutUnset({ kind, schedule, duration, timeZone, allowOverride })];

@@ -3,7 +3,7 @@ import type { StackConfig } from "../../agent-config.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
 import { isFolderOf } from "./own-application.ts";
-import { partsOf } from "./sources.ts";
+import { splitIntoStacks } from "./sources.ts";
 import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 
 /** The stacks of the nearest earlier sync wave among an Application's siblings. */
@@ -34,7 +34,7 @@ function wavesOf(
   );
   return Array.from(groupBy(applications, waveOf), ([wave, members]) => ({
     wave,
-    names: members.flatMap((each) => partsOf(each).map(({ name }) => name)).toSorted(),
+    names: members.flatMap((each) => splitIntoStacks(each).map(({ name }) => name)).toSorted(),
   })).toSorted((a, b) => a.wave - b.wave);
 }
 
@@ -44,7 +44,7 @@ function waveOf({ body }: ToolObject): number {
 }
 
 function declaresParent(application: ToolObject, parent: StackConfig): boolean {
-  return partsOf(application).some(
+  return splitIntoStacks(application).some(
     ({ name, source }) => name === parent.name || isFolderOf(parent, source),
   );
 }

@@ -2,7 +2,7 @@ import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import type { Parsed } from "../../../model/base/problem.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import type { Application } from "./application.ts";
+import type { FluxDeployable } from "./deployable.ts";
 import { ifAny, refuse } from "./keys.ts";
 import {
   findSource,
@@ -26,13 +26,13 @@ export function locateChart({
   object,
   spec,
   context,
-}: Application<HelmReleaseSpec>): Parsed<Chart> {
+}: FluxDeployable<HelmReleaseSpec>): Parsed<Chart> {
   const template = spec.chart?.spec;
   const reference = template?.sourceRef ?? spec.chartRef;
   if (reference === undefined || (template !== undefined && spec.chartRef !== undefined)) {
     return refuse(object, "does not name one chart", "either spec.chart or spec.chartRef");
   }
-  const request = { user: object, reference, context };
+  const request = { referrer: object, reference, context };
   if (template === undefined) {
     return reference.kind === "OCIRepository"
       ? locateArtifact(request)
@@ -80,7 +80,7 @@ function addressOf(source: Source, url: string): JsonObject {
 
 function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Chart> {
   if (template.chart.endsWith(".tgz")) {
-    return refuse(request.user, "names a packaged chart in Git", "the folder of a chart");
+    return refuse(request.referrer, "names a packaged chart in Git", "the folder of a chart");
   }
   // Check the path of `Chart.yaml`, because the folder alone could be read as manifests or a
   // kustomization.

@@ -3,17 +3,17 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { type Mapping, type MappingContext, removalOf, type ToolObject } from "../tool.ts";
+import { locateChart } from "./charts.ts";
 import {
-  type Application,
   commonKeysOf,
+  type FluxDeployable,
   findPauseCause,
   findRemovalBan,
   ignoreKeysOf,
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
-} from "./application.ts";
-import { locateChart } from "./charts.ts";
+} from "./deployable.ts";
 import { ifAny } from "./keys.ts";
 import { shortenReleaseName } from "./names.ts";
 import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
@@ -71,7 +71,7 @@ function rollsBack({ remediation, strategy, disableWait }: HelmReleaseSpec["upgr
   return remedy === "rollback" && (retries < 0 || remediateLastFailure);
 }
 
-function helmKeysOf({ object: { id }, spec }: Application<HelmReleaseSpec>): JsonObject {
+function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): JsonObject {
   const { install, upgrade } = spec;
   const defaultName = [spec.targetNamespace ?? [], id.name].flat().join("-");
   const { storageNamespace = id.namespace, targetNamespace = id.namespace } = spec;

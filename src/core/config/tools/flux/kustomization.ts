@@ -11,8 +11,8 @@ import {
   type ToolObject,
 } from "../tool.ts";
 import {
-  type Application,
   commonKeysOf,
+  type FluxDeployable,
   findPauseCause,
   findRemovalBan,
   findStack,
@@ -20,19 +20,19 @@ import {
   overlayKeysOf,
   secondsOf,
   toProgressDeadline,
-} from "./application.ts";
+} from "./deployable.ts";
 import { ifAny } from "./keys.ts";
 import { isFluxGroup } from "./names.ts";
 import { locateFolder } from "./sources.ts";
 import { KUSTOMIZATION_SPEC, type KustomizationSpec, readSpec } from "./specs.ts";
 
-type Kustomization = Application<KustomizationSpec>;
+type Kustomization = FluxDeployable<KustomizationSpec>;
 
 export function mapKustomization(object: ToolObject, context: MappingContext): Mapping {
   const read = readSpec(object, KUSTOMIZATION_SPEC);
   if (!read.ok) return { type: "invalid", problems: read.problems };
   const spec = read.value;
-  const folder = locateFolder({ user: object, reference: spec.sourceRef, context }, spec.path);
+  const folder = locateFolder({ referrer: object, reference: spec.sourceRef, context }, spec.path);
   if (!folder.ok) return { type: "invalid", problems: folder.problems };
   const kustomization = { object, spec, context };
   const keys = withoutUnset({

@@ -14,7 +14,7 @@ import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./s
 /** A reference from one object to its source. */
 export interface SourceRequest {
   /** The object that holds the reference. */
-  readonly user: ToolObject;
+  readonly referrer: ToolObject;
   readonly reference: TypedReference;
   readonly context: MappingContext;
 }
@@ -42,9 +42,12 @@ export function findSource(request: SourceRequest): Parsed<Source> {
   return spec.ok ? { ok: true, value: { object, spec: spec.value } } : spec;
 }
 
-export function refuseKind({ user, reference }: SourceRequest, expected: string): Parsed<never> {
+export function refuseKind(
+  { referrer, reference }: SourceRequest,
+  expected: string,
+): Parsed<never> {
   return refuse(
-    user,
+    referrer,
     `has a source of the kind ${reference.kind}, which is not supported`,
     expected,
   );
@@ -62,7 +65,7 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
   const origin = findOrigin(generator, request.reference.name, path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
-  return locateInGit({ user: generator, reference, context }, origin.value.path);
+  return locateInGit({ referrer: generator, reference, context }, origin.value.path);
 }
 
 function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
@@ -147,14 +150,14 @@ export function secretsOf({ object, spec }: Source): JsonObject {
   });
 }
 
-function idOfSource({ user, reference }: Omit<SourceRequest, "context">): ObjectId {
-  const { kind, name, namespace = user.id.namespace } = reference;
+function idOfSource({ referrer, reference }: Omit<SourceRequest, "context">): ObjectId {
+  const { kind, name, namespace = referrer.id.namespace } = reference;
   return { group: GROUPS.source, kind, namespace, name };
 }
 
 function missingSourceError(request: SourceRequest, wanted = "that object"): Parsed<never> {
   return refuse(
-    request.user,
+    request.referrer,
     `refers to ${describeToolObject(idOfSource(request))}, which no stack declares`,
     `${wanted} among the manifests of a stack`,
   );

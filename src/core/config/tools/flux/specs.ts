@@ -31,7 +31,7 @@ const overlay = z.object({
 
 const ignoreRules = list(z.object({ paths: z.array(z.string()), target: mapping.optional() }));
 
-const application = z.object({
+const deployable = z.object({
   commonMetadata: anyJson,
   dependsOn: list(reference),
   healthCheckExprs: list(
@@ -49,7 +49,7 @@ const application = z.object({
   timeout: duration,
 });
 
-export const KUSTOMIZATION_SPEC = application.extend({
+export const KUSTOMIZATION_SPEC = deployable.extend({
   ...overlay.shape,
   components: anyJson,
   decryption: z.object({ secretRef: localReference.optional() }).optional(),
@@ -88,7 +88,7 @@ const chartTemplate = z.object({
   version: z.string().default("*"),
 });
 
-export const HELM_RELEASE_SPEC = application.extend({
+export const HELM_RELEASE_SPEC = deployable.extend({
   chart: z.object({ spec: chartTemplate }).optional(),
   chartRef: typedReference.optional(),
   driftDetection: z
@@ -136,7 +136,7 @@ export const ARTIFACT_GENERATOR_SPEC = z.object({
   ),
 });
 
-export type ApplicationSpec = z.output<typeof application>;
+export type DeployableSpec = z.output<typeof deployable>;
 export type ChartTemplate = z.output<typeof chartTemplate>;
 export type HelmReleaseSpec = z.output<typeof HELM_RELEASE_SPEC>;
 export type IgnoreRules = z.output<typeof ignoreRules>;

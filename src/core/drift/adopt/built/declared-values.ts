@@ -1,4 +1,4 @@
-import { partsOf, sourcesOf } from "../../../config/tools/argocd/sources.ts";
+import { sourcesOf, splitIntoStacks } from "../../../config/tools/argocd/sources.ts";
 import { parseValues } from "../../../manifests/inputs/values/merge.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
 import {
@@ -51,7 +51,7 @@ export function findInlineValues(
 }
 
 function locateInApplication({ id, body }: ParsedManifest, stack: string): readonly Step[] {
-  const part = partsOf({ id, body }).find(({ name }) => name === stack);
+  const part = splitIntoStacks({ id, body }).find(({ name }) => name === stack);
   const index = sourcesOf(body).indexOf(part?.source ?? {});
   const hasSeveral = listAt(body, "spec", "sources").length > 0;
   const helm = ["spec", ...(hasSeveral ? ["sources", index] : ["source"]), "helm"];

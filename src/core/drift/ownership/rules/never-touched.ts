@@ -14,15 +14,19 @@ export interface NeverTouchedOptions {
    * Path patterns of the tracking labels and annotations of Flux or Argo CD. They are kept, so that the
    * tool can manage the object again.
    */
-  readonly marks?: readonly string[] | undefined;
+  readonly toolTrackingPaths?: readonly string[] | undefined;
 }
 
 export function neverTouchedOptionsOf(rules: {
   readonly revertPaths: readonly string[];
   readonly skipLabels: readonly string[];
-  readonly tools?: Pick<NeverTouchedOptions, "marks">;
+  readonly tools?: Pick<NeverTouchedOptions, "toolTrackingPaths">;
 }): NeverTouchedOptions {
-  return { revert: rules.revertPaths, labels: rules.skipLabels, marks: rules.tools?.marks };
+  return {
+    revert: rules.revertPaths,
+    labels: rules.skipLabels,
+    toolTrackingPaths: rules.tools?.toolTrackingPaths,
+  };
 }
 
 /**
@@ -34,7 +38,7 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
   const patterns = (PATTERNS_BY_KIND.get(kindKey(id)) ?? COMMON_PATTERNS).get(rootOf(path)) ?? [];
   return (
     patterns.some((pattern) => matchesPattern(pattern, path)) ||
-    options.marks?.some((pattern) => matchesPattern(pattern, path)) === true ||
+    options.toolTrackingPaths?.some((pattern) => matchesPattern(pattern, path)) === true ||
     options.labels.some((label) => path === `/metadata/labels/${escapePathComponent(label)}`)
   );
 }
@@ -80,7 +84,7 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their keys
  * and are not in their Git. So the first sync removes the keys, and the status names the other tool.
  * The exception is a stack that runs the tool's own repository: the tool would not delete its objects,
- * so the keys are preserved through `NeverTouchedOptions.marks`.
+ * so the keys are preserved through `NeverTouchedOptions.toolTrackingPaths`.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.

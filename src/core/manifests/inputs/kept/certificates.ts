@@ -1,6 +1,11 @@
 import type { Certificate, Cryptography } from "../../../model/base/cryptography.ts";
 import { fillPemBlocks, findPemBlocks, PEM } from "./embedded.ts";
-import { chooseFrame, type Doubt, type FixedTextsOf, type KeptText } from "./kept-text.ts";
+import {
+  chooseFrame,
+  type FixedTextsOf,
+  type GeneratedText,
+  type HoldReason,
+} from "./generated-text.ts";
 
 interface Context {
   readonly cryptography: Cryptography;
@@ -10,7 +15,7 @@ interface Context {
 
 /** A generated field that contains PEM blocks. */
 interface PemField {
-  readonly kept: KeptText;
+  readonly kept: GeneratedText;
   /** The blocks in the first render. `other` has those in the second. */
   readonly rendered: readonly string[];
   readonly other: readonly string[];
@@ -50,9 +55,9 @@ type Choices = readonly (readonly [GeneratedCertificate, KeyPair])[];
  * so a CA and its certificates converge even if only some were written.
  */
 export function keepCertificates(
-  texts: readonly KeptText[],
+  texts: readonly GeneratedText[],
   context: Context,
-): readonly KeptText[] {
+): readonly GeneratedText[] {
   const holders = texts.flatMap((kept) => toPemField(kept, context.cryptography));
   const all = findGenerated(holders, context);
   const roots = all.filter(({ issuer }) => !all.some(({ pem }) => pem === issuer));
@@ -63,18 +68,18 @@ export function keepCertificates(
   const results = new Map(holders.map((each) => [each.kept, fill(each, all, new Map(choices))]));
   for (const root of roots) {
     const chainFields = fieldsOfChain(root, all).flatMap(({ kept }) => results.get(kept) ?? []);
-    const doubt = findChainDoubt(chainFields);
-    if (doubt === undefined) continue;
+    const holdReason = findChainHoldReason(chainFields);
+    if (holdReason === undefined) continue;
     for (const { kept } of fieldsOfChain(root, all)) {
       const result = results.get(kept) ?? kept;
       const mayChange = ["writable", "install-only"].includes(kept.object.access);
-      if (mayChange && result.text !== kept.live) results.set(kept, { ...kept, doubt });
+      if (mayChange && result.text !== kept.live) results.set(kept, { ...kept, holdReason });
     }
   }
   return texts.map((kept) => results.get(kept) ?? kept);
 }
 
-function toPemField(kept: KeptText, cryptography: Cryptography): readonly PemField[] {
+function toPemField(kept: GeneratedText, cryptography: Cryptography): readonly PemField[] {
   const rendered = findPemBlocks(kept.rendered);
   if (rendered.length === 0) return [];
   const other = findPemBlocks(kept.other);
@@ -263,7 +268,7 @@ function fill(
   pemField: PemField,
   all: readonly GeneratedCertificate[],
   choices: ReadonlyMap<GeneratedCertificate, KeyPair>,
-): KeptText {
+): GeneratedText {
   const { kept, rendered, other, live } = pemField;
   if (!all.some(({ holders }) => holders.includes(pemField))) return kept;
   const blocks = rendered.map((block, index) => {
@@ -272,21 +277,26 @@ function fill(
     return choices.get(generated)?.[isKey(block) ? "key" : "pem"];
   });
   if (!blocks.every((block) => block !== undefined)) {
-    return { ...kept, doubt: "certificate-issuer" };
+    return { ...kept, holdReason: "certificate-issuer" };
   }
-  const { text, doubt } = chooseFrame(kept, PEM);
-  return { ...kept, text: doubt === undefined ? fillPemBlocks(text, blocks) : text, doubt };
+  const { text, holdReason } = chooseFrame(kept, PEM);
+  return {
+    ...kept,
+    text: holdReason === undefined ? fillPemBlocks(text, blocks) : text,
+    holdReason,
+  };
 }
 
 /**
  * Why none of the fields of a CA and the certificates that it signs may change; `undefined` if they
  * may. They work only together, so either all are updated or none is.
  */
-function findChainDoubt(chainFields: readonly KeptText[]): Doubt | undefined {
+function findChainHoldReason(chainFields: readonly GeneratedText[]): HoldReason | undefined {
   if (chainFields.some(({ object }) => object.access === "unknown")) return "unknown-source";
   const isStuck = chainFields.some(
-    ({ object: { access }, text, live, doubt }) =>
-      access !== "optional" && (doubt === "mixed-text" || (access !== "writable" && text !== live)),
+    ({ object: { access }, text, live, holdReason }) =>
+      access !== "optional" &&
+      (holdReason === "mixed-text" || (access !== "writable" && text !== live)),
   );
   return isStuck ? "certificate-holder" : undefined;
 }

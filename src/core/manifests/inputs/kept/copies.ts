@@ -3,12 +3,12 @@ import { base64Of } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { findLiveValues, generatedValues } from "../generated/generated-text.ts";
 import { isDerived } from "./embedded.ts";
-import type { KeptText, ObjectText } from "./kept-text.ts";
+import type { GeneratedText, ObjectText } from "./generated-text.ts";
 import { pairItems } from "./lists.ts";
 
 /** A generated value of the render, and the value that is applied in its place. */
 export interface KeptValue {
-  readonly source: KeptText;
+  readonly source: GeneratedText;
   readonly rendered: string;
   readonly value: string;
 }
@@ -22,7 +22,7 @@ export type WriterOf = (
  * Pairs each generated value in the fields with the value to apply. Values that are a whole field come
  * first.
  */
-export function listValues(texts: readonly KeptText[]): readonly KeptValue[] {
+export function listValues(texts: readonly GeneratedText[]): readonly KeptValue[] {
   const values = texts.flatMap((source) => {
     const { pattern = [] } = source.field;
     const [keptValues, otherValues] = [source.text, source.other].map(
@@ -60,7 +60,10 @@ const SHARED_LENGTH_MIN = 5;
  * Replaces a rendered random value with the kept live one wherever a new field or list item repeats it:
  * as plain text, in base64 or as a checksum.
  */
-export function shareValues(texts: readonly KeptText[], digest: Digest): readonly KeptText[] {
+export function shareValues(
+  texts: readonly GeneratedText[],
+  digest: Digest,
+): readonly GeneratedText[] {
   const sources = listValues(texts).filter(
     ({ source, rendered, value }) =>
       rendered.length >= SHARED_LENGTH_MIN &&
@@ -75,10 +78,10 @@ export function shareValues(texts: readonly KeptText[], digest: Digest): readonl
   );
   return texts.map((kept) => {
     if (kept.text === kept.live || kept.object.access === "unknown") return kept;
-    return replacements.reduce((result, { source, from, to }): KeptText => {
+    return replacements.reduce((result, { source, from, to }): GeneratedText => {
       if (!result.text.includes(from) || kept.live?.includes(from) === true) return result;
-      return source.object.access === "unknown" || source.doubt !== undefined
-        ? { ...result, doubt: "unknown-source" }
+      return source.object.access === "unknown" || source.holdReason !== undefined
+        ? { ...result, holdReason: "unknown-source" }
         : { ...result, text: result.text.replaceAll(from, () => to) };
     }, kept);
   });
@@ -93,18 +96,21 @@ const NEEDS_NO_ESCAPING = /^[\w.~-]+$/;
  * Copies a generated password that a user edited in a Secret to the URLs and files that embed it. If
  * the copies differ in any other way, their objects are held.
  */
-export function followEdits(texts: readonly KeptText[], writerOf: WriterOf): readonly KeptText[] {
+export function followEdits(
+  texts: readonly GeneratedText[],
+  writerOf: WriterOf,
+): readonly GeneratedText[] {
   const values = listValues(texts).filter(
-    ({ source: { object, path, live, doubt, rendered: text }, rendered, value }) =>
+    ({ source: { object, path, live, holdReason, rendered: text }, rendered, value }) =>
       object.manifest.id.kind === "Secret" &&
       object.access !== "unknown" &&
       path[0] === "data" &&
-      doubt === undefined &&
+      holdReason === undefined &&
       live?.includes(value) === true &&
       PASSWORD.test(rendered) &&
       !isDerived(text),
   );
-  const results = new Map<KeptText, KeptText>();
+  const results = new Map<GeneratedText, GeneratedText>();
   for (const copies of groupBy(values, ({ rendered }) => rendered).values()) {
     if (new Set(copies.map(({ value }) => value)).size === 1) continue;
     const byWriter = groupBy(copies, ({ source }) => writerOf(source));
@@ -123,7 +129,11 @@ export function followEdits(texts: readonly KeptText[], writerOf: WriterOf): rea
  * Puts the edited password into one copy, or marks the copy as `copies-differ`. A field that holds only
  * the password may be the original, so an edit elsewhere never replaces it.
  */
-function withEdit(kept: KeptText, copy: KeptValue, edit: KeptValue | undefined): KeptText {
+function withEdit(
+  kept: GeneratedText,
+  copy: KeptValue,
+  edit: KeptValue | undefined,
+): GeneratedText {
   const parts = kept.text.split(copy.value);
   const canFollow =
     edit !== undefined &&
@@ -133,5 +143,5 @@ function withEdit(kept: KeptText, copy: KeptValue, edit: KeptValue | undefined):
     parts.length === kept.rendered.split(copy.rendered).length;
   return canFollow
     ? { ...kept, text: parts.join(edit.value) }
-    : { ...kept, doubt: "copies-differ" };
+    : { ...kept, holdReason: "copies-differ" };
 }

@@ -6,11 +6,11 @@ import type { KeptValue } from "./copies.ts";
 import { type Embedded, fillEmbedded, findEmbedded, HASH } from "./embedded.ts";
 import {
   chooseFrame,
-  type Doubt,
   type FixedTextsOf,
-  type KeptText,
+  type GeneratedText,
+  type HoldReason,
   type RenderedObject,
-} from "./kept-text.ts";
+} from "./generated-text.ts";
 
 interface Context {
   readonly cryptography: Cryptography;
@@ -49,44 +49,48 @@ const PASSWORD_KEY = /pass|pwd|secret|token/i;
  * changed.
  */
 export async function keepHashes(
-  texts: readonly KeptText[],
+  texts: readonly GeneratedText[],
   values: readonly KeptValue[],
   context: Context,
 ): Promise<{
-  readonly texts: readonly KeptText[];
+  readonly texts: readonly GeneratedText[];
   readonly stamps: ReadonlyMap<RenderedObject, string>;
 }> {
   const search = new PasswordSearch(values, context);
   const stamps = new Map<RenderedObject, string>();
-  const results: KeptText[] = [];
+  const results: GeneratedText[] = [];
   for (const kept of texts) {
     const rendered = findEmbedded(kept.rendered, HASH);
     const hashes: string[] = [];
-    let doubt: Doubt | undefined;
+    let holdReason: HoldReason | undefined;
     for (const hash of rendered) {
       const subject = { kept, hash: hash.value, live: findLiveHash(kept, hash, rendered) };
       const choice = kept.other.includes(hash.value)
         ? { hash: hash.value }
         : await chooseHash(subject, search, context);
       hashes.push(choice.hash);
-      doubt ??= choice.doubt;
+      holdReason ??= choice.holdReason;
       if (choice.stamp !== undefined) stamps.set(kept.object, choice.stamp);
     }
-    results.push(hashes.length === 0 ? kept : withHashes(kept, hashes, doubt));
+    results.push(hashes.length === 0 ? kept : withHashes(kept, hashes, holdReason));
   }
   return { texts: results, stamps };
 }
 
-function withHashes(kept: KeptText, hashes: readonly string[], doubt: Doubt | undefined): KeptText {
+function withHashes(
+  kept: GeneratedText,
+  hashes: readonly string[],
+  holdReason: HoldReason | undefined,
+): GeneratedText {
   const frame = chooseFrame(kept, HASH);
-  return (doubt ?? frame.doubt) === undefined
-    ? { ...kept, text: fillEmbedded(frame.text, HASH, hashes), doubt }
-    : { ...kept, doubt: doubt ?? frame.doubt };
+  return (holdReason ?? frame.holdReason) === undefined
+    ? { ...kept, text: fillEmbedded(frame.text, HASH, hashes), holdReason }
+    : { ...kept, holdReason: holdReason ?? frame.holdReason };
 }
 
 /** The live hash with the same label, such as the user name in an htpasswd file. */
 function findLiveHash(
-  kept: KeptText,
+  kept: GeneratedText,
   hash: Embedded,
   rendered: readonly Embedded[],
 ): string | undefined {
@@ -97,14 +101,14 @@ function findLiveHash(
 }
 
 interface HashField {
-  readonly kept: KeptText;
+  readonly kept: GeneratedText;
   readonly hash: string;
   readonly live: string | undefined;
 }
 
 interface Choice {
   readonly hash: string;
-  readonly doubt?: Doubt;
+  readonly holdReason?: HoldReason;
   readonly stamp?: string;
 }
 
@@ -117,7 +121,7 @@ async function chooseHash(
   const { cryptography } = context;
   const password = await search.find(subject);
   if (password === undefined) return chooseByInputs(subject, search.hasKeptValues, context);
-  if (password.isUnknown === true) return { hash, doubt: "unknown-source" };
+  if (password.isUnknown === true) return { hash, holdReason: "unknown-source" };
   if (live !== undefined && (await cryptography.matchesHash(password.value, live))) {
     return { hash: live };
   }
@@ -142,7 +146,7 @@ async function chooseByInputs(
   const stamp =
     liveStamp === undefined || isStale ? await cryptography.hashLike(inputs, salt) : liveStamp;
   if (live !== undefined && !isStale) return { hash: live, stamp };
-  return hasKeptValues ? { hash, doubt: "hash-input" } : { hash, stamp };
+  return hasKeptValues ? { hash, holdReason: "hash-input" } : { hash, stamp };
 }
 
 /** Finds the passwords of the hashes of one render, in an order that is the same for each render. */
@@ -182,13 +186,13 @@ class PasswordSearch {
     return password;
   }
 
-  #listCandidates(kept: KeptText): readonly Candidate[] {
+  #listCandidates(kept: GeneratedText): readonly Candidate[] {
     const generated = this.#values.map(({ source, rendered, value }) => ({
       rendered,
       value: source.field.isBase64 === true ? decodeUtf8(value) : value,
       isLikely: true,
       object: source.object,
-      isUnknown: source.doubt !== undefined || source.object.access === "unknown",
+      isUnknown: source.holdReason !== undefined || source.object.access === "unknown",
     }));
     const inputs = (kept.field.hashInputs ?? []).map(([key, text]) => fixedCandidate(key, text));
     const outputs = this.#context.fixedTexts().flatMap(({ object, short }) =>

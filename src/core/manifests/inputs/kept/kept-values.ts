@@ -17,14 +17,14 @@ import {
 import { keepCertificates } from "./certificates.ts";
 import { followEdits, listValues, shareValues, type WriterOf } from "./copies.ts";
 import { isDerived } from "./embedded.ts";
-import { keepHashes } from "./hashes.ts";
 import {
-  type Doubt,
   decodeField,
   type FixedTextsOf,
-  type KeptText,
+  type GeneratedText,
+  type HoldReason,
   type RenderedObject,
-} from "./kept-text.ts";
+} from "./generated-text.ts";
+import { keepHashes } from "./hashes.ts";
 import { keepListItems } from "./lists.ts";
 
 interface Context {
@@ -72,7 +72,7 @@ export async function keepValues(
     const result = toKeptObject(body, textsByObject.get(object) ?? []);
     return [object, withHashInputs(object, result, stamps.get(object))] as const;
   });
-  const problems = groupBy(texts.flatMap(describeDoubt), ({ key }) => key);
+  const problems = groupBy(texts.flatMap(describeHoldReason), ({ key }) => key);
   return {
     objects: new Map(results),
     held: new Map([...problems].map(([key, each]) => [key, each.map(({ problem }) => problem)])),
@@ -86,7 +86,7 @@ export function toGenerated({ manifest, live }: Omit<RenderedObject, "access">):
 function toTexts(
   object: RenderedObject,
   { body, conflicts }: ReturnType<typeof keepLiveValues>,
-): readonly KeptText[] {
+): readonly GeneratedText[] {
   const generated = toGenerated(object);
   return generated.fields.flatMap((field) => {
     const { path, other } = field;
@@ -96,13 +96,13 @@ function toTexts(
       textAt(body, ...path),
       textAt(findLiveField(generated, field)),
     ].map((value) => (field.isBase64 === true ? value && decodeField(body, path, value) : value));
-    const doubt = conflicts.includes(field) ? "mixed-text" : undefined;
-    return { object, path, field, rendered, other, live, text, doubt };
+    const holdReason = conflicts.includes(field) ? "mixed-text" : undefined;
+    return { object, path, field, rendered, other, live, text, holdReason };
   });
 }
 
-function toKeptObject(withLiveValues: JsonObject, texts: readonly KeptText[]): KeptObject {
-  const settled = texts.filter(({ doubt }) => doubt === undefined);
+function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[]): KeptObject {
+  const settled = texts.filter(({ holdReason }) => holdReason === undefined);
   const body = settled.reduce(
     (result, kept) =>
       setField(
@@ -140,7 +140,7 @@ function withHashInputs(
   };
 }
 
-const DOUBTS: Readonly<Record<Doubt, readonly [what: string, expected: string]>> = {
+const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected: string]>> = {
   "mixed-text": [
     "mixes a generated value with text that changed, so its live value cannot be kept",
     "the value set explicitly in the chart's values, or the live field edited to the new form",
@@ -171,10 +171,10 @@ const DOUBTS: Readonly<Record<Doubt, readonly [what: string, expected: string]>>
   ],
 };
 
-function describeDoubt(kept: KeptText): readonly { key: ObjectKey; problem: Problem }[] {
-  if (kept.doubt === undefined || kept.object.access === "unknown") return [];
+function describeHoldReason(kept: GeneratedText): readonly { key: ObjectKey; problem: Problem }[] {
+  if (kept.holdReason === undefined || kept.object.access === "unknown") return [];
   const { id, location } = kept.object.manifest;
-  const [what, expected] = DOUBTS[kept.doubt];
+  const [what, expected] = HOLD_REASONS[kept.holdReason];
   const evidence = kept.evidence ?? [];
   const names = evidence.map(
     ({ object, path }) => `${objectKey(object.manifest.id)} ${pathText(path)}`,

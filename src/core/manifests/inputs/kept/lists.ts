@@ -1,6 +1,11 @@
 import { findLiveValue } from "../generated/generated-fields.ts";
 import { fillPattern, findLiveValues, generatedValues } from "../generated/generated-text.ts";
-import { decodeField, type FixedTextsOf, type KeptText, type ObjectText } from "./kept-text.ts";
+import {
+  decodeField,
+  type FixedTextsOf,
+  type GeneratedText,
+  type ObjectText,
+} from "./generated-text.ts";
 
 /** Matches a name or a generated item in a list. The `=` padding of base64 counts as a separator. */
 const WORD = /[\w+/.@-]{2,}|\w/g;
@@ -22,22 +27,22 @@ interface Versions {
  */
 type Match =
   | { readonly items: readonly (string | undefined)[] }
-  | Pick<KeptText, "doubt" | "evidence">;
+  | Pick<GeneratedText, "holdReason" | "evidence">;
 
 /**
  * Handles a list of generated values, such as one password per user, that has grown or shrunk in Git.
  * The result has the rendered length, and each name keeps its live item. The list may be the whole
  * field, or the value of one line.
  */
-export function keepListItems(kept: KeptText, fixedTexts: FixedTextsOf): KeptText {
+export function keepListItems(kept: GeneratedText, fixedTexts: FixedTextsOf): GeneratedText {
   const { live, field } = kept;
   if (live === undefined || field.pattern === undefined) return kept;
-  function resolve(versions: Versions): Partial<KeptText> | undefined {
+  function resolve(versions: Versions): Partial<GeneratedText> | undefined {
     const match = matchNamedItems(versions) ?? matchBareItems(versions, kept, fixedTexts);
     if (match === undefined || !("items" in match)) return match;
     const words = [...match.items];
     const text = versions.rendered.replace(WORD, (word) => words.shift() ?? word);
-    return { text, doubt: undefined };
+    return { text, holdReason: undefined };
   }
   const whole = resolve({ ...kept, live });
   if (whole !== undefined) return { ...kept, ...whole };
@@ -50,8 +55,8 @@ export function keepListItems(kept: KeptText, fixedTexts: FixedTextsOf): KeptTex
     const versions = { rendered, other: otherValues[index] ?? "", live: liveValue };
     return { text: liveValue, ...resolve(versions) };
   });
-  const doubtful = lines.find(({ doubt }) => doubt !== undefined);
-  if (doubtful !== undefined) return { ...kept, ...doubtful, text: kept.text };
+  const heldLine = lines.find(({ holdReason }) => holdReason !== undefined);
+  if (heldLine !== undefined) return { ...kept, ...heldLine, text: kept.text };
   const values = lines.map(({ text }) => text);
   return { ...kept, text: fillPattern(field.pattern, values) };
 }
@@ -119,7 +124,7 @@ function matchNamedItems(versions: Versions): Match | undefined {
   const isRenamed =
     names.some((name) => !liveNames.includes(name)) &&
     liveNames.some((name) => !names.includes(name));
-  if (isRenamed) return { doubt: "list-order" };
+  if (isRenamed) return { holdReason: "list-order" };
   return { items: names.flatMap((name) => [name, liveItems[liveNames.indexOf(name)]]) };
 }
 
@@ -134,7 +139,7 @@ function areRelated(names: readonly string[], liveNames: readonly string[]): boo
 /** Matches a list without names. Another field may hold the names, as `users` does for `passwords`. */
 function matchBareItems(
   versions: Versions,
-  kept: KeptText,
+  kept: GeneratedText,
   fixedTexts: FixedTextsOf,
 ): Match | undefined {
   const length = findItemLength(versions, 1);
@@ -151,17 +156,19 @@ function matchBareItems(
   const evidence = nameLists.filter(({ positions }) =>
     positions.some((position, index) => position >= 0 && position !== index),
   );
-  if (evidence.length > 0) return { doubt: "list-order", evidence };
+  if (evidence.length > 0) return { holdReason: "list-order", evidence };
   if (count === liveItems.length) return undefined;
   const isEndRemoved = nameLists.some(({ positions }) => !positions.includes(-1));
-  return count > liveItems.length || isEndRemoved ? { items: liveItems } : { doubt: "list-order" };
+  return count > liveItems.length || isEndRemoved
+    ? { items: liveItems }
+    : { holdReason: "list-order" };
 }
 
 /** Accepts a list with items that were set by hand only if it has as many separators as the render. */
 function matchEditedItems({ rendered, live }: Versions): Match | undefined {
   const [separator = ","] = /[,;|\n]/.exec(rendered) ?? /[ :]/.exec(rendered) ?? [];
   const [count, liveCount] = [rendered, live].map((text) => text.trim().split(separator).length);
-  return count === liveCount ? undefined : { doubt: "list-order" };
+  return count === liveCount ? undefined : { holdReason: "list-order" };
 }
 
 /**
@@ -175,7 +182,7 @@ function matchByNames(nameLists: readonly NameList[], liveItems: readonly string
     nameLists.every((each) => each.positions.join() === positions.join());
   return isClear
     ? { items: positions.map((position) => liveItems[position]) }
-    : { doubt: "list-order" };
+    : { holdReason: "list-order" };
 }
 
 interface NameList extends ObjectText {

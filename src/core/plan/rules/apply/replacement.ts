@@ -1,4 +1,4 @@
-import { probeRecreation } from "../../apply/recreate.ts";
+import { dryRunRecreation } from "../../apply/recreate.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, RecreateSubject } from "./subject.ts";
 
@@ -9,12 +9,12 @@ export function checkReplacement({
   updateError,
   context,
 }: RecreateSubject): ApplyCheck {
-  const { value: probe, queries } = probeRecreation(item, write.desired, context);
-  if (probe === undefined) return holdWith({}, "event", queries);
-  if (probe.kind === "created") return PASS;
-  const message = `${updateError.message}; it was not recreated, because the replacement would be rejected: ${probe.message}`;
+  const { value: dryRunCreate, queries } = dryRunRecreation(item, write.desired, context);
+  if (dryRunCreate === undefined) return holdWith({}, "event", queries);
+  if (dryRunCreate.kind === "created") return PASS;
+  const message = `${updateError.message}; it was not recreated, because the replacement would be rejected: ${dryRunCreate.message}`;
   return holdWith(
-    { error: { ...updateError, retry: probe.retry, message, isReplacementRejected: true } },
+    { error: { ...updateError, retry: dryRunCreate.retry, message, isReplacementRejected: true } },
     "backoff",
   );
 }

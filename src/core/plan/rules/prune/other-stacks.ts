@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../model/object/json.ts";
 import type { StackRules } from "../../model/snapshot.ts";
 import { holdsData } from "../../policy/data-loss.ts";
-import { isWithinReach, type StackWithLoadProblem } from "../../stacks/reach.ts";
+import { isInPossibleScope, type StackWithLoadProblem } from "../../stacks/possible-scope.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
 
@@ -38,13 +38,13 @@ function findHold(
   otherStacks: readonly StackWithLoadProblem[],
   rules: StackRules,
 ): PruneHold | undefined {
-  // `reach` only guesses which objects a broken stack may use. That is not safe enough for an object that
+  // `possibleScope` only guesses which objects a broken stack may use. That is not safe enough for an object that
   // holds data, so any broken stack holds its prune.
   const broken = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&
-      (loadProblem.reach === undefined ||
-        isWithinReach(object, loadProblem.reach) ||
+      (loadProblem.possibleScope === undefined ||
+        isInPossibleScope(object, loadProblem.possibleScope) ||
         holdsData(object, rules)),
   );
   const other =

@@ -40,7 +40,7 @@ export function findAssociationEdges(
     const result = readEntry({ object, entry, entries, set });
     if (entry.optional !== true) return result;
     const edges = result.edges.filter(
-      ({ target, external }) => external === "" && set.byKey.has(objectKey(target)),
+      ({ target, externalKind }) => externalKind === "" && set.byKey.has(objectKey(target)),
     );
     return { edges: edges.map((edge) => ({ ...edge, isOptional: true })), errors: [] };
   });
@@ -122,7 +122,7 @@ function edgesOf(field: Field, reference: Reference): readonly Edge[] {
   }
   if (reference.secretName === "") return [];
   const secret = secretOf(field, reference.secretName);
-  return [{ ...edgeTo(field, secret), external: field.entry.target }];
+  return [{ ...edgeTo(field, secret), externalKind: field.entry.target }];
 }
 
 /**

@@ -38,7 +38,7 @@ export interface Edge {
    * The kind of a target outside the cluster (`Kibana.kibana.k8s.elastic.co`), or empty. If set,
    * `target` is the Secret that describes it.
    */
-  readonly external: string;
+  readonly externalKind: string;
   /** The edge is dropped if it is part of a dependency cycle. */
   readonly isOptional?: boolean;
 }
@@ -93,7 +93,7 @@ export function makeEdge(
     compare: "full",
     unknownVersion: "hold",
     trust: "status",
-    external: "",
+    externalKind: "",
     ...options,
     ...required,
   };
@@ -166,7 +166,7 @@ function stricterOf(a: Edge, b: Edge): Edge {
     compare: a.compare === b.compare ? a.compare : "full",
     unknownVersion: a.unknownVersion === b.unknownVersion ? a.unknownVersion : "hold",
     trust: a.trust === b.trust ? a.trust : "status",
-    external: a.external === "" ? b.external : a.external,
+    externalKind: a.externalKind === "" ? b.externalKind : a.externalKind,
   };
 }
 

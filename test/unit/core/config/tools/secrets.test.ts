@@ -69,7 +69,7 @@ test.each([
       text,
       isBuilt: true,
       secrets: ["hunter2", "postgres"],
-      openSecrets: ["postgres"],
+      unencryptedSecrets: ["postgres"],
     };
     expect(await secretsAndRejectedFields(file)).toEqual({ secrets, fields });
   },

@@ -20,7 +20,7 @@ test("adopts a hundred values in one large file as a single batch", () => {
     live: "new",
   }));
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
-  expect(plan.refused).toEqual([]);
+  expect(plan.unadopted).toEqual([]);
   const textsBetweenEdits = (plan.files.get(FILE) ?? "").split('k7: "new"\n');
   expect(textsBetweenEdits).toHaveLength(101);
   expect(textsBetweenEdits.join('k7: "value 7"\n')).toBe(text);

@@ -122,5 +122,5 @@ test("charges every file to the shared parse budget", () => {
   expect(planAdoption({ ...request, budget }).edited).toHaveLength(1);
   expect(budget.remaining).toBeLessThan(10 * text.length);
   const planWithoutBudget = planAdoption({ ...request, budget: { remaining: 0 } });
-  expect(planWithoutBudget.refused.map(({ reason }) => reason)).toEqual(["too-large"]);
+  expect(planWithoutBudget.unadopted.map(({ reason }) => reason)).toEqual(["too-large"]);
 });

@@ -227,7 +227,7 @@ describe("drifts that cannot be adopted", () => {
       files: new Map([[FILE, text]]),
       drifts: [requestedDrift],
     });
-    expect(plan.refused.map((each) => each.reason)).toEqual([reason]);
+    expect(plan.unadopted.map((each) => each.reason)).toEqual([reason]);
     expect(plan.files.size).toBe(0);
   });
 });

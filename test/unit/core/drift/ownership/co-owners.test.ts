@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { findCoOwners } from "../../../../../src/core/drift/ownership/co-owners.ts";
 import {
-  findEmptiedContainers,
+  findEmptiedCollections,
   findRemovedPaths,
 } from "../../../../../src/core/drift/ownership/dropped-paths.ts";
 import { EMPTY_SET, isEmptySet } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
@@ -58,7 +58,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
       removed,
-      emptyContainers: EMPTY_SET,
+      emptiedCollections: EMPTY_SET,
       rules,
     });
     expect(formatMoves(found.moves)).toEqual([
@@ -82,7 +82,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
       removed: findRemovedPaths(entryOf(live, "lockstep/Apply").fields, desired),
-      emptyContainers: EMPTY_SET,
+      emptiedCollections: EMPTY_SET,
       rules,
     });
     expect([formatMoves(found.moves), formatMoves(found.retainedPaths)]).toEqual([
@@ -138,11 +138,11 @@ describe("findRemovedPaths and findCoOwners", () => {
       id: { group: "apps", kind: "Deployment", namespace: "shop", name: "web" },
       entries: readManagerEntries(live).entries,
       removed: findRemovedPaths(fields, {}),
-      emptyContainers: findEmptiedContainers(fields, {}),
+      emptiedCollections: findEmptiedCollections(fields, {}),
       rules,
     });
     expect(formatMoves(found.moves)).toEqual(moves);
-    expect(formatFieldSet(found.disownedContainers)).toEqual(disowned);
+    expect(formatFieldSet(found.collectionsToStopOwning)).toEqual(disowned);
   });
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {

@@ -174,7 +174,7 @@ function render({
   return renderPullRequest({
     stack: "shop",
     cluster: "demo",
-    adoption: { files: new Map(), edited: adopted, refused: unadopted },
+    adoption: { files: new Map(), edited: adopted, unadopted },
     deferredCount: 0,
     proposals: new Map(proposals),
     report: {

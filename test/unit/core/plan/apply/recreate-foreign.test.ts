@@ -14,7 +14,6 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 // `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
-// `probe` is the dry run of a create.
 
 const ID = "Service/shop/x";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
@@ -93,7 +92,7 @@ describe("an existing object that this stack never applied", () => {
     expect(object?.error?.message).toContain(
       "Lockstep will not recreate it: there is no record that this stack applied it",
     );
-    expect(queries).not.toContain(`ask probe ${ID}`);
+    expect(queries).not.toContain(`ask dry-run-create ${ID}`);
   });
 });
 

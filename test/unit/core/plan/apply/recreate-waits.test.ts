@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
 import type { ObjectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type {
+  DryRunCreateResult,
   ObjectHistory,
-  ProbeResult,
   Snapshot,
 } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
@@ -70,33 +70,33 @@ function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_M
 /** Plans a pass at the retry time in the history. */
 function planAtRetryTime(
   history?: ReadonlyMap<ObjectKey, ObjectHistory>,
-  probe?: ProbeResult,
+  dryRunCreate?: DryRunCreateResult,
 ): PlanningResult {
   const nowMs = history?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
   return decide(snapshot(history, nowMs), {
     rejections: IMMUTABLE_REJECTION,
-    ...(probe && { probe }),
+    ...(dryRunCreate && { dryRunCreate }),
   });
 }
 
 describe("an object that cannot be recreated yet", () => {
-  const REJECTED_PROBE = {
+  const REJECTED_CREATE = {
     kind: "rejected",
     retry: "after-change",
     message: "no, policy",
   } as const;
 
   test("sends no dry run before its retry time, and keeps its error", () => {
-    const first = planAtRetryTime(undefined, REJECTED_PROBE);
+    const first = planAtRetryTime(undefined, REJECTED_CREATE);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const second = decide(snapshot(history, NOW_MS + 1), { rejections: IMMUTABLE_REJECTION });
-    expect(second.queries.filter((line) => /preflight|probe/.test(line))).toEqual([]);
+    expect(second.queries.filter((line) => /preflight|dry-run-create/.test(line))).toEqual([]);
     expect(second.plan.objects[0]?.error).toEqual(first.plan.objects[0]?.error);
     expect(second.plan.objects[0]?.phase).toBe("Stalled");
   });
 
   test("is recreated at its retry time if the replacement is accepted", () => {
-    const first = planAtRetryTime(undefined, REJECTED_PROBE);
+    const first = planAtRetryTime(undefined, REJECTED_CREATE);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     expect(planAtRetryTime(history).plan.objects[0]?.step?.why).toBe("recreate");
   });

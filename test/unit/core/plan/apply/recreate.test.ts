@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/integration.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import type { ProbeResult } from "../../../../../src/core/plan/model/snapshot.ts";
+import type { DryRunCreateResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { decide, type PlanningResult } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
@@ -15,7 +15,6 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 // `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
-// `probe` is the dry run of a create.
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE = { "lockstep.dev/recreate": "allowed" };
@@ -24,7 +23,7 @@ const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
 /** Plans a change of the Job whose dry run fails on an immutable field. */
-function planImmutableChange(probe?: ProbeResult): PlanningResult {
+function planImmutableChange(dryRunCreate?: DryRunCreateResult): PlanningResult {
   const snapshot = snapshotOf({
     git: [after],
     before: [before],
@@ -32,13 +31,20 @@ function planImmutableChange(probe?: ProbeResult): PlanningResult {
     rules: { isPreflighted: true },
   });
   const queryResults = { rejections: { [PREFLIGHT]: "immutable" } };
-  return decide(snapshot, probe === undefined ? queryResults : { ...queryResults, probe });
+  return decide(
+    snapshot,
+    dryRunCreate === undefined ? queryResults : { ...queryResults, dryRunCreate },
+  );
 }
 
 describe("a Job that may be recreated", () => {
   test("is deleted once a dry run accepts its replacement", () => {
     const { queries, plan } = planImmutableChange();
-    expect(queries).toEqual([`ask dry-run ${ID}`, `ask preflight ${ID}`, `ask probe ${ID}`]);
+    expect(queries).toEqual([
+      `ask dry-run ${ID}`,
+      `ask dry-run-create ${ID}`,
+      `ask preflight ${ID}`,
+    ]);
     expect(plan.objects[0]?.step?.why).toBe("recreate");
   });
 
@@ -55,16 +61,16 @@ describe("a Job that may be recreated", () => {
     );
   });
 
-  test("is not deleted on the result of a drift probe", () => {
+  test("is not deleted on the result of a dry-run create for drift detection", () => {
     const { snapshot } = planImmutableChange();
-    const [key = ""] = snapshot.probes.keys();
+    const [key = ""] = snapshot.dryRunCreates.keys();
     expect(key).toMatch(/^recreation\n/);
     const plan = planPass({
       ...snapshot,
-      probes: new Map([[key.replace("recreation\n", ""), { kind: "created", object: {} }]]),
+      dryRunCreates: new Map([[key.replace("recreation\n", ""), { kind: "created", object: {} }]]),
     });
     expect([plan.queries.map(({ type }) => type), plan.objects[0]?.step]).toEqual([
-      ["probe"],
+      ["dry-run-create"],
       undefined,
     ]);
   });
@@ -86,7 +92,7 @@ describe("a Job that may be recreated", () => {
       "revert",
       undefined,
     ]);
-    expect(queries).not.toContain(`ask probe ${ID}`);
+    expect(queries).not.toContain(`ask dry-run-create ${ID}`);
   });
 });
 

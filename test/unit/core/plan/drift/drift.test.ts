@@ -19,7 +19,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 // `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
-// `probe` is the dry run of a create. In plan lines, a blocker is
+// In plan lines, a blocker is
 // `<target> <reason> actual<required`. Drift is shown with its outcome, as in
 // `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
 // first. `unsettled` means that the drift is unknown. `refused <code>` is a rejected write or dry
@@ -43,7 +43,7 @@ interface Row {
 }
 
 const dryRun = ["ask dry-run ConfigMap/shop/a"];
-const dryRunAndProbe = [...dryRun, "ask probe ConfigMap/shop/a"];
+const dryRunAndCreate = [...dryRun, "ask dry-run-create ConfigMap/shop/a"];
 
 describe("drift of one object", () => {
   test.each<Row>([
@@ -62,7 +62,7 @@ describe("drift of one object", () => {
     {
       title: "an added value is transferred first",
       snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
-      queries: dryRunAndProbe,
+      queries: dryRunAndCreate,
       lines: [
         "revert ConfigMap/shop/a with transfer: added /data/y by kubectl-edit reverted [Ready]",
       ],
@@ -70,14 +70,14 @@ describe("drift of one object", () => {
     {
       title: "an added value that a new object also has is a default",
       snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
-      queryResults: { probe: { kind: "created", object: yaml("data: {x: '1', y: '2'}") } },
-      queries: dryRunAndProbe,
+      queryResults: { dryRunCreate: { kind: "created", object: yaml("data: {x: '1', y: '2'}") } },
+      queries: dryRunAndCreate,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a removed value is restored, without attribution",
       snapshot: { git: [a], live: [editWithKubectl(live, "{data: {x: null, y: '2'}}")] },
-      queries: dryRunAndProbe,
+      queries: dryRunAndCreate,
       lines: [
         "revert ConfigMap/shop/a with transfer: removed /data/x reverted + added /data/y by kubectl-edit reverted [Ready]",
       ],
@@ -117,7 +117,7 @@ describe("drift of one object", () => {
         before: [a],
         live: [editWithKubectl(liveAtOldCommit, "data: {x: '9', y: '2'}")],
       },
-      queries: dryRunAndProbe,
+      queries: dryRunAndCreate,
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-edit reverted + added /data/y by kubectl-edit reverted [ApplyingChanges]",
       ],
@@ -166,7 +166,7 @@ describe("drift of one object", () => {
     {
       title: "an addition that cannot be transferred is reported, and no write is planned",
       snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
-      queries: dryRunAndProbe,
+      queries: dryRunAndCreate,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],
     },
     {

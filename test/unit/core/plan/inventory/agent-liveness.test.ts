@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { Observation } from "../../../../../src/core/model/object/observation.ts";
-import { assessWatch } from "../../../../../src/core/plan/inventory/agent-liveness.ts";
+import { assessAgentLiveness } from "../../../../../src/core/plan/inventory/agent-liveness.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const NOW = "2026-01-01T12:00:00Z";
@@ -62,16 +62,16 @@ test.each<readonly [string, Observation, string]>([
 ])("%s", (_, observation, expected) => {
   const inputs = {
     lease: observation,
-    parent: stateConfigMap,
+    stateConfigMap,
     manager: "lockstep",
     nowMs: Date.parse(NOW),
   };
-  const { state, holder, asOf } = assessWatch(inputs);
+  const { state, holder, asOf } = assessAgentLiveness(inputs);
   expect(`${state} by ${holder} as of ${asOf}`).toBe(expected);
 });
 
 test("the time is unknown if the state ConfigMap is missing or has no entry of Lockstep's", () => {
   const inputs = { lease: { kind: "absent" }, manager: "lockstep", nowMs: 0 } as const;
-  expect(assessWatch({ ...inputs, parent: {} }).asOf).toBe("");
-  expect(assessWatch({ ...inputs, parent: undefined }).asOf).toBe("");
+  expect(assessAgentLiveness({ ...inputs, stateConfigMap: {} }).asOf).toBe("");
+  expect(assessAgentLiveness({ ...inputs, stateConfigMap: undefined }).asOf).toBe("");
 });

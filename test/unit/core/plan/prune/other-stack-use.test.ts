@@ -152,14 +152,14 @@ describe("orphans of two stacks that depend on each other", () => {
       title: "the one with the lowest key is deleted first",
       orphan: a,
       billingOrphans: [b],
-      billingState: { waiting: new Map([[B, [A]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[B, [A]]]) },
       line: /^delete orphan ConfigMap\/shop\/a: removed from Git; it is pruned before ConfigMap\/shop\/b, which wait/,
     },
     {
       title: "the one with the higher key waits",
       orphan: b,
       billingOrphans: [a],
-      billingState: { waiting: new Map([[A, [B]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[A, [B]]]) },
       line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
     },
     {
@@ -173,7 +173,7 @@ describe("orphans of two stacks that depend on each other", () => {
       title: "neither is deleted while the other also waits for a third object",
       orphan: a,
       billingOrphans: [b, c],
-      billingState: { waiting: new Map([[B, [A, C]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[B, [A, C]]]) },
       line: /^hold orphan/,
     },
     {
@@ -181,7 +181,7 @@ describe("orphans of two stacks that depend on each other", () => {
       orphan: a,
       billingOrphans: [b, c],
       billingState: {
-        waiting: new Map([
+        pruneBlockersByOrphan: new Map([
           [B, [A, C]],
           [C, []],
         ]),
@@ -192,14 +192,18 @@ describe("orphans of two stacks that depend on each other", () => {
       title: "neither is deleted if Git has the other one again",
       orphan: a,
       billingOrphans: [b],
-      billingState: { waiting: new Map([[B, [A]]]), keys: new Set([B]), manifests: [b] },
+      billingState: {
+        pruneBlockersByOrphan: new Map([[B, [A]]]),
+        keys: new Set([B]),
+        manifests: [b],
+      },
       line: /^hold orphan/,
     },
     {
       title: "neither is deleted while the other stack's manifests are not loaded",
       orphan: a,
       billingOrphans: [b],
-      billingState: { waiting: new Map([[B, [A]]]), keys: undefined },
+      billingState: { pruneBlockersByOrphan: new Map([[B, [A]]]), keys: undefined },
       line: /^hold orphan/,
     },
   ])("$title", ({ orphan, billingOrphans, billingState, line }) => {

@@ -276,7 +276,7 @@ describe("a target outside the cluster", () => {
     ],
   ])("%s (gate %s)", (_name, ...[gate, target, external, expected]) => {
     const options = {
-      edgeOverrides: { external: "Elasticsearch.elasticsearch.k8s.elastic.co" },
+      edgeOverrides: { externalKind: "Elasticsearch.elasticsearch.k8s.elastic.co" },
       ...(external === undefined ? {} : { external }),
     };
     expect(formatGateResult(gate, target, options)).toBe(expected);

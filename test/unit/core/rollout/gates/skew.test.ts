@@ -64,7 +64,7 @@ describe("checkSkew checks every edge", () => {
   }
   const serverless: ResolvedEdge = {
     ...edgeTo(endpointOf(rolloutStatusOf(liveObject("Secret/n/s"))), {
-      external: "Elasticsearch.elasticsearch.k8s.elastic.co",
+      externalKind: "Elasticsearch.elasticsearch.k8s.elastic.co",
     }),
     external: { kind: "version", version: "serverless" },
   };

@@ -39,7 +39,7 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
  * The effect of a Flux or Argo CD object that declares the top-level stack itself. Flux or Argo CD
  * would apply the folder's other declarations through that object, so its limits apply to them too.
  */
-export interface OwnDeclaration {
+export interface SelfDeclaration {
   readonly problems: readonly Problem[];
   /** Set if the object is suspended: a sentence that names the setting. */
   readonly suspension: string | undefined;
@@ -47,12 +47,12 @@ export interface OwnDeclaration {
   readonly pruneBan: string | undefined;
 }
 
-export function readOwnDeclaration(
+export function readSelfDeclaration(
   object: ToolObject,
   spec: JsonObject,
   stack: StackConfig,
   { suspension }: ToolOrigin,
-): OwnDeclaration {
+): SelfDeclaration {
   const prunes = valueAt(spec, "prune", "enabled") !== false;
   return {
     problems: findOwnDifferences(object, spec, stack),
@@ -61,10 +61,10 @@ export function readOwnDeclaration(
   };
 }
 
-/** Passes the errors, suspension and prune setting of an `OwnDeclaration` on to a child's declaration. */
-export function withOwnLimits(
+/** Passes the errors, suspension and prune setting of a `SelfDeclaration` on to a child's declaration. */
+export function withSelfDeclarationLimits(
   declaration: Declaration,
-  { problems, pruneBan, suspension }: OwnDeclaration,
+  { problems, pruneBan, suspension }: SelfDeclaration,
 ): Declaration {
   const { spec, tool } = declaration;
   const [isSuspended, prunes] = [suspension !== undefined, pruneBan === undefined];

@@ -11,33 +11,30 @@ import { findLeftOutReason } from "./left-out.ts";
 import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
 import { locateFolder } from "./sources.ts";
 import {
-  type ApplicationSpec,
+  type DeployableSpec,
   type IgnoreRules,
   KUSTOMIZATION_SPEC,
   type Overlay,
   readSpec,
 } from "./specs.ts";
 
-/**
- * A Flux Kustomization or HelmRelease, with its parsed `spec`. It is unrelated to Argo CD's
- * Application.
- */
-export interface Application<Spec extends ApplicationSpec = ApplicationSpec> {
+/** A Flux Kustomization or HelmRelease, with its parsed `spec`. */
+export interface FluxDeployable<Spec extends DeployableSpec = DeployableSpec> {
   readonly object: ToolObject;
   readonly spec: Spec;
   readonly context: MappingContext;
 }
 
-export function commonKeysOf(application: Application, isSourceSuspended: boolean): JsonObject {
-  const { object, spec, context } = application;
+export function commonKeysOf(deployable: FluxDeployable, isSourceSuspended: boolean): JsonObject {
+  const { object, spec, context } = deployable;
   const { id } = object;
-  const isPaused = findPauseCause(application, isSourceSuspended) !== undefined;
+  const isPaused = findPauseCause(deployable, isSourceSuspended) !== undefined;
   const dependencies = spec.dependsOn.flatMap(
     ({ name, namespace = id.namespace }) => findStack({ ...id, namespace, name }, context) ?? [],
   );
   return withoutUnset({
     commonMetadata: spec.commonMetadata,
-    serviceAccount: accountOf(application),
+    serviceAccount: accountOf(deployable),
     mode: isPaused ? "observe" : undefined,
     dependsOn: [...new Set(dependencies)],
     health: spec.healthCheckExprs.map(({ apiVersion, kind = "*", ...cel }) => ({
@@ -48,7 +45,7 @@ export function commonKeysOf(application: Application, isSourceSuspended: boolea
 }
 
 export function findPauseCause(
-  { object, spec }: Application,
+  { object, spec }: FluxDeployable,
   isSourceSuspended: boolean,
 ): string | undefined {
   if (spec.suspend === true) return "spec.suspend";
@@ -61,7 +58,7 @@ export function findPauseCause(
  * Flux's installation and only mean "with all of Flux's rights". The stack then keeps its parent's
  * identity, so that it can still declare tenants.
  */
-function accountOf({ object, spec: { serviceAccountName } }: Application): string | undefined {
+function accountOf({ object, spec: { serviceAccountName } }: FluxDeployable): string | undefined {
   if (serviceAccountName === undefined) return undefined;
   const account = `${object.id.namespace}/${serviceAccountName}`;
   return /^flux-system\/(?:kustomize|helm)-controller$/.test(account) ? undefined : account;
@@ -79,17 +76,17 @@ export function findStack(id: ObjectId, context: MappingContext): string | undef
 
 function isConfiguredStack(
   { kind, namespace, name }: ObjectId,
-  user: ToolObject | undefined,
+  referrer: ToolObject | undefined,
   context: MappingContext,
 ): boolean {
   if (kind !== "Kustomization") return false;
-  if (user === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
+  if (referrer === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
   const { url, path } = defaultsOf(context.parent).source;
-  const spec = readSpec(user, KUSTOMIZATION_SPEC);
+  const spec = readSpec(referrer, KUSTOMIZATION_SPEC);
   if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
   const reference = spec.value.sourceRef;
   const folder = locateFolder(
-    { user, reference, context: { ...context, find: context.peek } },
+    { referrer, reference, context: { ...context, find: context.peek } },
     path,
   );
   return (
@@ -100,7 +97,7 @@ function isConfiguredStack(
 }
 
 /** Why Flux would not act on the removal of the object from Git; `undefined` if it would. */
-export function findRemovalBan({ object, spec }: Application): string | undefined {
+export function findRemovalBan({ object, spec }: FluxDeployable): string | undefined {
   if (spec.suspend === true) return "has spec.suspend";
   if (hasMark(object, "prune", "disabled")) return `has ${GROUPS.kustomize}/prune: disabled`;
   const policy = textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy");

@@ -2,7 +2,7 @@ import type { Warning } from "../../../manifests/manifest.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 
 /** Collects the errors and warnings about the values of one Application or override file. */
-export class Remarks {
+export class Diagnostics {
   readonly problems: Problem[] = [];
   readonly warnings: Warning[] = [];
   readonly #where: string;

@@ -28,10 +28,10 @@ export interface RenderedObject {
 }
 
 /**
- * Why the correct value of a generated field cannot be determined. The object is then held. `DOUBTS` in
+ * Why the correct value of a generated field cannot be determined. The object is then held. `HOLD_REASONS` in
  * `kept-values.ts` explains each reason.
  */
-export type Doubt =
+export type HoldReason =
   | "mixed-text"
   | "list-order"
   | "copies-differ"
@@ -51,15 +51,15 @@ export interface ObjectText {
  * A string field that a chart generates differently in each render. `text` is the value to apply, usually the
  * live one.
  */
-export interface KeptText extends ObjectText {
+export interface GeneratedText extends ObjectText {
   readonly field: GeneratedField;
   /** The value in the second render. */
   readonly other: string;
   readonly live: string | undefined;
   readonly text: string;
-  readonly doubt?: Doubt | undefined;
+  readonly holdReason?: HoldReason | undefined;
   /**
-   * Fields of other objects that revealed the doubt. Those objects are held too, because applying them
+   * Fields of other objects that revealed the reason to hold. Those objects are held too, because applying them
    * would hide it from the next pass.
    */
   readonly evidence?: readonly ObjectText[];
@@ -106,7 +106,10 @@ export function decodeField(body: JsonObject, path: readonly Step[], value: stri
  * nothing else in the field is generated, that is the rendered text, so that their number and the text
  * around them follow Git.
  */
-export function chooseFrame(kept: KeptText, pattern: RegExp): Pick<KeptText, "text" | "doubt"> {
+export function chooseFrame(
+  kept: GeneratedText,
+  pattern: RegExp,
+): Pick<GeneratedText, "text" | "holdReason"> {
   const { length } = findEmbedded(kept.rendered, pattern);
   const [frame, otherFrame] = [kept.rendered, kept.other].map((text) =>
     fillEmbedded(
@@ -117,7 +120,7 @@ export function chooseFrame(kept: KeptText, pattern: RegExp): Pick<KeptText, "te
   );
   const hasSameCount = findEmbedded(kept.text, pattern).length === length;
   // Prefer the live text for certificates, so that a difference in white space causes no write.
-  const isKeptUsable = hasSameCount && kept.doubt === undefined && pattern === PEM;
-  if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, doubt: undefined };
-  return { text: kept.text, doubt: hasSameCount ? kept.doubt : "mixed-text" };
+  const isKeptUsable = hasSameCount && kept.holdReason === undefined && pattern === PEM;
+  if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, holdReason: undefined };
+  return { text: kept.text, holdReason: hasSameCount ? kept.holdReason : "mixed-text" };
 }

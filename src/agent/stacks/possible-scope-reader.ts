@@ -8,7 +8,11 @@ import {
   type TreeEntry,
 } from "../../core/manifests/files/source-tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
-import { namespacesIn, type Reach, wordsOf } from "../../core/plan/stacks/reach.ts";
+import {
+  namespacesIn,
+  type PossibleScope,
+  wordsOf,
+} from "../../core/plan/stacks/possible-scope.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 
 /** The limits of one search. A stack with more files or bytes is assumed to refer to every object. */
@@ -18,7 +22,7 @@ const BYTES_MAX = 16 * 1024 * 1024;
 /** Files whose words may be paths of further files. */
 const BUILD_FILE = /(?:^|\/)(?:kustomization(?:\.ya?ml)?|Chart\.yaml)$/i;
 
-/** Where to search for the namespaces and names that a broken stack mentions (its `Reach`). */
+/** Where to search for the namespaces and names that a broken stack mentions (its `PossibleScope`). */
 export interface SearchInput {
   readonly commit: string;
   /** Files and folders, from the repository's root. */
@@ -32,30 +36,30 @@ export interface SearchInput {
 
 interface Search {
   readonly input: SearchInput;
-  readonly found: Promise<Reach | undefined>;
-  reach?: Reach | undefined;
+  readonly found: Promise<PossibleScope | undefined>;
+  possibleScope?: PossibleScope | undefined;
 }
 
 /**
- * Finds the namespaces and names that broken stacks mention (`Reach`), once for all stacks of the
+ * Finds the namespaces and names that broken stacks mention (`PossibleScope`), once for all stacks of the
  * process.
  */
-export class ReachReader {
+export class PossibleScopeReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 
   /** `undefined` unless `read` has found it for the same search input. */
-  get(stack: StackConfig, input: SearchInput): Reach | undefined {
-    return this.#searchOf(stack, input)?.reach;
+  get(stack: StackConfig, input: SearchInput): PossibleScope | undefined {
+    return this.#searchOf(stack, input)?.possibleScope;
   }
 
   async read(stack: StackConfig, input: SearchInput, openSource: () => SourcePort): Promise<void> {
     const search: Search = this.#searchOf(stack, input) ?? {
       input,
-      found: findReach(input, openSource),
+      found: findPossibleScope(input, openSource),
     };
     this.#searches.set(stack, search);
     try {
-      search.reach = await search.found;
+      search.possibleScope = await search.found;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (this.#searches.get(stack) === search) this.#searches.delete(stack);
@@ -69,10 +73,10 @@ export class ReachReader {
 }
 
 /** @throws {SourceError} */
-async function findReach(
+async function findPossibleScope(
   input: SearchInput,
   openSource: () => SourcePort,
-): Promise<Reach | undefined> {
+): Promise<PossibleScope | undefined> {
   const words = new Set(input.declarations.flatMap(({ text }) => wordsOf(text)));
   const namespaces = new Set([...input.namespaces, ...words]);
   const texts = await readTexts(input, openSource).catch((error: unknown) => {

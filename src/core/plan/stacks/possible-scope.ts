@@ -6,7 +6,7 @@ import type { OtherStack } from "../model/snapshot.ts";
  * The namespaces and words in the settings and files of a stack that cannot be rendered. They show
  * which objects it may take over or use.
  */
-export interface Reach {
+export interface PossibleScope {
   readonly namespaces: ReadonlySet<string>;
   readonly words: ReadonlySet<string>;
 }
@@ -16,7 +16,7 @@ export interface LoadProblem {
   /** A clause that follows "stack db, " in a message. */
   readonly reason: string;
   /** Which objects the stack may take over or use. `undefined` if that may be any object. */
-  readonly reach?: Reach | undefined;
+  readonly possibleScope?: PossibleScope | undefined;
 }
 
 export interface StackWithLoadProblem extends OtherStack {
@@ -36,10 +36,13 @@ export function namespacesIn(text: string): readonly string[] {
 }
 
 /**
- * Whether a stack with this reach may take over or use the object. A template may compute any name, so a
+ * Whether a stack with this possible scope may take over or use the object. A template may compute any name, so a
  * cluster-scoped object always matches.
  */
-export function isWithinReach(object: JsonObject, { namespaces, words }: Reach): boolean {
+export function isInPossibleScope(
+  object: JsonObject,
+  { namespaces, words }: PossibleScope,
+): boolean {
   const id = idOf(object);
   return (
     id.namespace === "" ||
