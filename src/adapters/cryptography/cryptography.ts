@@ -21,14 +21,14 @@ const BCRYPT_COST_MAX = 12;
 export function createCryptography(): Cryptography {
   const verify = cached(isIssuedBy);
   const matches = cached(matchesHash);
-  const hash = cached(hashLike);
+  const hash = cached(hashWithSaltOf);
   return {
     readCertificate: cached(readCertificate),
     publicKeyOf: cached(publicKeyOf),
     isIssuedBy: (certificate, issuer) => verify(certificate, issuer) === true,
     issue: cached(issue),
     matchesHash: async (password, other) => (await matches(password, other)) === true,
-    hashLike: async (password, other) => (await hash(password, other)) ?? other,
+    hashWithSaltOf: async (password, other) => (await hash(password, other)) ?? other,
   };
 }
 
@@ -40,7 +40,7 @@ async function matchesHash(password: string, hash: string): Promise<boolean> {
  * Hashes a password with the salt and cost of `hash`. Returns `hash` itself if that is not
  * possible.
  */
-async function hashLike(password: string, hash: string): Promise<string> {
+async function hashWithSaltOf(password: string, hash: string): Promise<string> {
   return getRounds(hash) > BCRYPT_COST_MAX
     ? hash
     : hashWithSalt(password, getSalt(hash)).catch(() => hash);

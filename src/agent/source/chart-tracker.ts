@@ -1,8 +1,8 @@
 import semver from "semver";
 import { RenderError } from "../../core/manifests/render/error.ts";
 import {
+  findVersionToKeep,
   hasVersionRange,
-  keptVersion,
   PUBLISHED_CHART_FOLDER,
 } from "../../core/manifests/render/published-chart.ts";
 import type { HelmSettings, PublishedChart } from "../../core/manifests/render/settings.ts";
@@ -106,7 +106,7 @@ export class ChartTracker {
     const chart = this.#rangedChart;
     if (chart === undefined) return helm;
     await this.#checkIfDue();
-    const floor = keptVersion(chart, await readApplied());
+    const floor = findVersionToKeep(chart, await readApplied());
     const newest = this.#newestMatch;
     const isBelowFloor =
       newest !== undefined && floor !== undefined && isLowerVersion(newest, floor);

@@ -1,6 +1,6 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { withPlaceholders } from "../../core/manifests/inputs/placeholders.ts";
-import { hasVersionRange, keptVersion } from "../../core/manifests/render/published-chart.ts";
+import { findVersionToKeep, hasVersionRange } from "../../core/manifests/render/published-chart.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { Problem } from "../../core/model/base/problem.ts";
 import { countText, shortCommit } from "../../core/model/base/text.ts";
@@ -141,7 +141,7 @@ export class StackCheckout {
     const { chart } = configured.helm;
     const version =
       chart && hasVersionRange(chart)
-        ? keptVersion(chart, await this.#inputs.readAppliedChart())
+        ? findVersionToKeep(chart, await this.#inputs.readAppliedChart())
         : undefined;
     const options =
       chart && version

@@ -47,6 +47,7 @@ export type CrdPolicy = "create" | "replace" | "skip";
 
 /** Extra facts about a manifest that depends on a chart, variables or a decryption key. */
 interface Rendering {
+  /** The fields that a chart generates differently in each render, such as random passwords. */
   readonly generated: readonly GeneratedField[];
   /** Whether it holds decrypted values or variables from Secrets. */
   readonly isSensitive: boolean;
@@ -95,7 +96,10 @@ export interface Manifest {
   /** Set for the Namespace of `createNamespace`. It is only ever created, and belongs to no stack. */
   readonly isImplicit?: true;
   readonly hook?: Hook;
-  /** Set if hooks in Git have the same id as this object: the hooks that were merged into it. */
+  /**
+   * The hooks in Git that have the same id as this object, and were merged into it. Set whenever such
+   * hooks exist, and empty if they were all renamed instead.
+   */
   readonly twins?: readonly Hook[];
   /** Absent when the commit alone determines the manifest. */
   readonly rendering?: Rendering;
@@ -105,8 +109,8 @@ export interface Manifest {
    */
   readonly digest?: string;
   /**
-   * The manifest as it was last applied. Set if a generated value has to change, because `digest`
-   * leaves out generated values and so cannot show that the change is pending.
+   * The manifest as it was last applied. Set only if a generated value has to change. `digest` leaves out
+   * generated values, so it cannot show that such a change is pending.
    */
   readonly asApplied?: Manifest;
 }

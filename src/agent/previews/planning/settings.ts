@@ -2,7 +2,10 @@ import type { StackConfig } from "../../../core/config/agent-config.ts";
 import { inputSourcesOf } from "../../../core/config/input-sources.ts";
 import type { Variables } from "../../../core/manifests/inputs/variables/substitution.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
-import { hasVersionRange, keptVersion } from "../../../core/manifests/render/published-chart.ts";
+import {
+  findVersionToKeep,
+  hasVersionRange,
+} from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import type { StackSetup } from "../../runtime/setup.ts";
@@ -54,7 +57,8 @@ async function pinChart(
   const { chart } = helm;
   if (chart === undefined || !hasVersionRange(chart)) return helm;
   const renderer = renderers.find((each) => each.resolveVersion !== undefined);
-  const version = keptVersion(chart, trusted.chart) ?? (await renderer?.resolveVersion?.(chart));
+  const version =
+    findVersionToKeep(chart, trusted.chart) ?? (await renderer?.resolveVersion?.(chart));
   return version === undefined ? helm : { ...helm, chart: { ...chart, version } };
 }
 

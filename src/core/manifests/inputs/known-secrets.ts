@@ -33,24 +33,27 @@ const DELIMITERS = /[\s"'=:@,;&<>]+/;
  */
 export class KnownSecrets {
   /** The stacks that each value or encoding belongs to, oldest entry first. */
-  readonly #owners = new Map<string, readonly string[]>();
+  readonly #stacksByValue = new Map<string, readonly string[]>();
   /** For each prefix, the lengths of the values that start with it. */
-  readonly #lengths = new Map<string, Set<number>>();
-  readonly #addedByStack = new Map<string, WeakSet<object>>();
+  readonly #lengthsByPrefix = new Map<string, Set<number>>();
+  readonly #addedSourcesByStack = new Map<string, WeakSet<object>>();
   #totalLength = 0;
 
   get isEmpty(): boolean {
-    return this.#owners.size === 0;
+    return this.#stacksByValue.size === 0;
   }
 
   /** Adds a Secret from Git or the cluster. Adding the same object again costs one lookup. */
   addSecret(stack: string, secret: JsonObject): void {
-    if (!this.#isNew(stack, secret)) return;
+    if (!this.#markAsAdded(stack, secret)) return;
     // The controller adds the namespace and the cluster's CA, which are public.
     const isToken = textAt(secret, "type") === "kubernetes.io/service-account-token";
     for (const [key, value] of Object.entries(objectAt(secret, "data") ?? {})) {
       if (typeof value !== "string" || (isToken && key !== "token")) continue;
-      this.#addValue(stack, decodeText(value.replaceAll(/\s/g, "").slice(0, VALUE_LENGTH_MAX)));
+      this.#addValue(
+        stack,
+        decodeSecretValue(value.replaceAll(/\s/g, "").slice(0, VALUE_LENGTH_MAX)),
+      );
     }
     for (const value of Object.values(objectAt(secret, "stringData") ?? {})) {
       if (typeof value === "string") this.#addValue(stack, value);
@@ -59,7 +62,7 @@ export class KnownSecrets {
 
   /** Adds decrypted values and variables from Secrets. */
   addValues(stack: string, values: ReadonlySet<string>): void {
-    if (!this.#isNew(stack, values)) return;
+    if (!this.#markAsAdded(stack, values)) return;
     for (const value of values) this.#addValue(stack, value);
   }
 
@@ -67,11 +70,12 @@ export class KnownSecrets {
   findIn(text: string, stack: string): readonly string[] {
     const matches: string[] = [];
     for (let start = 0; start + OWN_LENGTH_MIN <= text.length; start += 1) {
-      for (const length of this.#lengths.get(text.slice(start, start + OWN_LENGTH_MIN)) ?? []) {
+      for (const length of this.#lengthsByPrefix.get(text.slice(start, start + OWN_LENGTH_MIN)) ??
+        []) {
         if (start + length > text.length) continue;
         const value = text.slice(start, start + length);
-        const owners = this.#owners.get(value);
-        if (owners && (length >= SHARED_LENGTH_MIN || owners.includes(stack))) matches.push(value);
+        const stacks = this.#stacksByValue.get(value);
+        if (stacks && (length >= SHARED_LENGTH_MIN || stacks.includes(stack))) matches.push(value);
       }
     }
     return matches;
@@ -91,10 +95,11 @@ export class KnownSecrets {
       );
   }
 
-  #isNew(stack: string, container: object): boolean {
-    const added = this.#addedByStack.get(stack) ?? new WeakSet();
-    if (added.has(container)) return false;
-    this.#addedByStack.set(stack, added.add(container));
+  /** Records that a Secret or set of values was added for the stack. False if it already was. */
+  #markAsAdded(stack: string, source: object): boolean {
+    const added = this.#addedSourcesByStack.get(stack) ?? new WeakSet();
+    if (added.has(source)) return false;
+    this.#addedSourcesByStack.set(stack, added.add(source));
     return true;
   }
 
@@ -103,29 +108,32 @@ export class KnownSecrets {
     if (value.length < OWN_LENGTH_MIN || /^(?:true|false|null)$/.test(value)) return;
     const encoded = value.length < SHARED_LENGTH_MIN ? [] : encodingsOf(value);
     for (const variant of new Set([value, ...encoded, ...credentialsIn(value)])) {
-      this.#add(stack, variant);
+      this.#addVariant(stack, variant);
     }
   }
 
-  #add(stack: string, variant: string): void {
-    const owners = this.#owners.get(variant) ?? [];
-    if (!this.#owners.delete(variant)) this.#totalLength += variant.length;
-    this.#owners.set(variant, owners.includes(stack) ? owners : [...owners, stack]);
+  #addVariant(stack: string, variant: string): void {
+    const stacks = this.#stacksByValue.get(variant) ?? [];
+    if (!this.#stacksByValue.delete(variant)) this.#totalLength += variant.length;
+    this.#stacksByValue.set(variant, stacks.includes(stack) ? stacks : [...stacks, stack]);
     this.#index(variant);
     if (this.#totalLength > TOTAL_LENGTH_MAX) this.#evictOldest();
   }
 
   #index(variant: string): void {
-    const start = variant.slice(0, OWN_LENGTH_MIN);
-    this.#lengths.set(start, (this.#lengths.get(start) ?? new Set<number>()).add(variant.length));
+    const prefix = variant.slice(0, OWN_LENGTH_MIN);
+    this.#lengthsByPrefix.set(
+      prefix,
+      (this.#lengthsByPrefix.get(prefix) ?? new Set<number>()).add(variant.length),
+    );
   }
 
   #evictOldest(): void {
-    this.#lengths.clear();
-    for (const variant of this.#owners.keys()) {
+    this.#lengthsByPrefix.clear();
+    for (const variant of this.#stacksByValue.keys()) {
       if (this.#totalLength <= TOTAL_LENGTH_MAX * 0.75) this.#index(variant);
       else {
-        this.#owners.delete(variant);
+        this.#stacksByValue.delete(variant);
         this.#totalLength -= variant.length;
       }
     }
@@ -135,7 +143,7 @@ export class KnownSecrets {
 /**
  * Decodes a Secret's base64 value. Binary data stays in base64, which is how a user would paste it.
  */
-function decodeText(encoded: string): string {
+function decodeSecretValue(encoded: string): string {
   const bytes = decodeBytes(encoded);
   if (bytes === undefined) return encoded;
   const escaped = bytes.replaceAll(

@@ -53,7 +53,7 @@ export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data 
     if (typeof value === "number") {
       return secrets.includes(String(value)) ? hideValue(value) : value;
     }
-    if (typeof value === "string") return longestFirst.reduce(hideIn, value);
+    if (typeof value === "string") return longestFirst.reduce(hideInText, value);
     if (isJsonList(value)) return value.map(visit);
     if (!isJsonObject(value)) return value;
     return Object.fromEntries(
@@ -65,13 +65,13 @@ export function hideSecrets<Data>(data: Data, secrets: readonly string[]): Data 
    * `password`.
    */
   function hideKey(key: string): string {
-    return longestFirst.filter((each) => !/^[A-Za-z]*$/.test(each)).reduce(hideIn, key);
+    return longestFirst.filter((each) => !/^[A-Za-z]*$/.test(each)).reduce(hideInText, key);
   }
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- strings and numbers keep their types
   return secrets.length === 0 ? data : (visit(data) as Data);
 }
 
-function hideIn(text: string, secret: string): string {
+function hideInText(text: string, secret: string): string {
   return holdsSecret(text, secret) ? text.replaceAll(secret, String(hideValue(secret))) : text;
 }
 

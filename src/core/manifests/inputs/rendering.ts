@@ -21,35 +21,39 @@ import { SecretValues } from "./secret-values.ts";
  */
 export function withRenderingInfo(
   file: RenderedFile,
-  first: ParsedFile,
-  second: ParsedFile,
+  firstRender: ParsedFile,
+  secondRender: ParsedFile,
 ): ParsedFile {
   const { hasExternalInputs = false, secrets, unencryptedSecrets = [], secondText } = file;
-  if (!first.ok || (!hasExternalInputs && secrets === undefined && secondText === undefined)) {
-    return first;
+  if (
+    !firstRender.ok ||
+    (!hasExternalInputs && secrets === undefined && secondText === undefined)
+  ) {
+    return firstRender;
   }
-  if (!second.ok) return second;
-  const { manifests } = first.value;
-  const counterparts = matchRenders(manifests, second.value.manifests);
+  if (!secondRender.ok) return secondRender;
+  const { manifests } = firstRender.value;
+  const counterparts = matchRenders(manifests, secondRender.value.manifests);
   if (counterparts === undefined) {
     return { ok: false, problems: [unstableNamesError(file.path)], readableManifests: manifests };
   }
-  const values = new SecretValues(withoutKindsAndNames(secrets ?? [], manifests));
+  const secretValues = new SecretValues(withoutKindsAndNames(secrets ?? [], manifests));
   const markedManifests = manifests.map((manifest, index) => {
-    const other = counterparts[index] ?? manifest;
-    const stable = withStableName(manifest, other);
-    const generated = findGeneratedFields(stable.body, withStableName(other, manifest).body).map(
-      (field) => ({ ...field, hashInputs: file.hashInputs }),
-    );
+    const counterpart = counterparts[index] ?? manifest;
+    const stableManifest = withStableName(manifest, counterpart);
+    const generated = findGeneratedFields(
+      stableManifest.body,
+      withStableName(counterpart, manifest).body,
+    ).map((field) => ({ ...field, hashInputs: file.hashInputs }));
     const holdsSecret =
       secrets !== undefined &&
       (file.isEncrypted === true ||
         kindKey(manifest.id) === "Secret" ||
-        values.occursIn(manifest.body, file.areSecretsGenerated !== true));
+        secretValues.occursIn(manifest.body, file.areSecretsGenerated !== true));
     const isSensitive = holdsSecret || manifest.rendering?.isSensitive === true;
     return {
-      ...stable,
-      body: withRestarts(stable.body, generated),
+      ...stableManifest,
+      body: withRestarts(stableManifest.body, generated),
       rendering: {
         ...manifest.rendering,
         generated,
@@ -62,7 +66,7 @@ export function withRenderingInfo(
       },
     };
   });
-  return { ok: true, value: { ...first.value, manifests: markedManifests } };
+  return { ok: true, value: { ...firstRender.value, manifests: markedManifests } };
 }
 
 /**
@@ -92,7 +96,7 @@ function matchRenders(
   second: readonly ParsedManifest[],
 ): readonly ParsedManifest[] | undefined {
   const byKey = new Map(second.map((each) => [objectKey(each.id), each]));
-  const pairs = first.map(({ id }, index) => {
+  const counterparts = first.map(({ id }, index) => {
     const samePosition = second[index];
     if (samePosition === undefined || objectKey(samePosition.id) === objectKey(id)) {
       return samePosition;
@@ -102,8 +106,8 @@ function matchRenders(
       (TASK_KINDS.has(kindKey(id)) && samePosition.id.kind === id.kind ? samePosition : undefined)
     );
   });
-  return first.length === second.length && pairs.every((each) => each !== undefined)
-    ? pairs
+  return first.length === second.length && counterparts.every((each) => each !== undefined)
+    ? counterparts
     : undefined;
 }
 
@@ -123,13 +127,13 @@ function withStableName(manifest: ParsedManifest, other: ParsedManifest): Parsed
   if (manifest.id.name === other.id.name) return manifest;
   const parts = manifest.id.name.split("-");
   const otherParts = other.id.name.split("-");
-  const stem = parts
+  const commonPrefix = parts
     .slice(
       0,
       parts.findIndex((part, index) => part !== otherParts[index]),
     )
     .join("-");
-  const name = stem.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();
+  const name = commonPrefix.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();
   const body = withDefaultAnnotation(
     setField(manifest.body, ["metadata", "name"], name),
     CONTROL_KEYS.recreate,

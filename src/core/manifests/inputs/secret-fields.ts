@@ -13,7 +13,7 @@ const SUBSTRING_LENGTH_MIN = 4;
 export function findSecretFields({ body, rendering }: ParsedManifest): readonly SecretField[] {
   if (rendering?.isSensitive !== true) return [];
   const { secrets = [], unencryptedSecrets = [] } = rendering.decrypted ?? {};
-  const hidden = secrets.filter((each) => !unencryptedSecrets.includes(each));
+  const encryptedOnlySecrets = secrets.filter((each) => !unencryptedSecrets.includes(each));
   function visit(value: Json, path: readonly Step[]): readonly SecretField[] {
     if (value === null || typeof value === "boolean") return [];
     if (typeof value === "object") {
@@ -22,8 +22,8 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
         : value.flatMap((item, index) => visit(item, [...path, index]));
     }
     const text = String(value);
-    const found = hidden.filter((each) => holdsSecret(text, each));
-    if (found.length > 0) return [{ path, secrets: found }];
+    const secretsInField = encryptedOnlySecrets.filter((each) => holdsSecret(text, each));
+    if (secretsInField.length > 0) return [{ path, secrets: secretsInField }];
     return unencryptedSecrets.includes(text)
       ? [{ path, secrets: [text], mayBeCoincidence: true }]
       : [];

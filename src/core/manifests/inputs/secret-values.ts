@@ -45,17 +45,17 @@ export interface StackSecrets {
 /** Recognizes decrypted values, and variables from Secrets, in objects and messages. */
 export class SecretValues {
   readonly #fragments = new Set<string>();
-  readonly #lengths = new Set<number>();
+  readonly #fragmentLengths = new Set<number>();
   readonly #shortSecrets = new Set<string>();
-  readonly #shared: StackSecrets | undefined;
+  readonly #processSecrets: StackSecrets | undefined;
 
-  /** @param shared The secrets of all stacks. They are masked only in live values and messages. */
-  constructor(secrets: Iterable<string>, shared?: StackSecrets) {
-    this.#shared = shared;
+  /** @param processSecrets The secrets of all stacks. They are masked only in live values and messages. */
+  constructor(secrets: Iterable<string>, processSecrets?: StackSecrets) {
+    this.#processSecrets = processSecrets;
     for (const secret of new Set(secrets)) {
       const trimmed = secret.trim();
       if (trimmed.length >= SUBSTRING_LENGTH_MIN) {
-        for (const encoding of encodingsOf(trimmed)) this.#add(encoding);
+        for (const encoding of encodingsOf(trimmed)) this.#addFragments(encoding);
       } else if (trimmed !== "") this.#shortSecrets.add(trimmed);
     }
   }
@@ -82,7 +82,9 @@ export class SecretValues {
       (text) =>
         !inGit.includes(text) &&
         (this.mask(text) !== text ||
-          this.#findShared(text).some((secret) => !inGit.some((each) => each.includes(secret)))),
+          this.#findProcessSecrets(text).some(
+            (secret) => !inGit.some((each) => each.includes(secret)),
+          )),
     );
   }
 
@@ -91,7 +93,10 @@ export class SecretValues {
     return this.isPasted(live, desired) ? WITHHELD : live;
   }
 
-  /** Removes a secret from a path that includes it as the item of a set-type list. */
+  /**
+   * Removes a secret from a path. The path to an item of a set-type list includes the item's value:
+   * `[=value]`.
+   */
   maskPath(pointer: string): string {
     const item = pointerSegments(pointer).find((segment) => segment.startsWith("[="));
     return this.isPasted(item, undefined) ? withoutSetItem(pointer) : pointer;
@@ -108,14 +113,14 @@ export class SecretValues {
 
   /** Masks the secrets of all stacks in a live text. */
   maskValue(text: string): string {
-    const secrets = this.#findShared(text).toSorted((a, b) => b.length - a.length);
+    const secrets = this.#findProcessSecrets(text).toSorted((a, b) => b.length - a.length);
     return this.mask(
       secrets.reduce((partlyMasked, secret) => partlyMasked.replaceAll(secret, WITHHELD), text),
     );
   }
 
-  #findShared(text: string): readonly string[] {
-    return this.#shared?.known.findIn(text, this.#shared.stack) ?? [];
+  #findProcessSecrets(text: string): readonly string[] {
+    return this.#processSecrets?.known.findIn(text, this.#processSecrets.stack) ?? [];
   }
 
   mask(text: string): string {
@@ -123,7 +128,7 @@ export class SecretValues {
     let masked = "";
     let hiddenUntil = 0;
     for (let index = 0; index < text.length; index += 1) {
-      const length = this.#matchAt(text, index);
+      const length = this.#matchLengthAt(text, index);
       if (index >= hiddenUntil) masked += length > 0 ? WITHHELD : text.charAt(index);
       hiddenUntil = Math.max(hiddenUntil, index + length);
     }
@@ -132,7 +137,7 @@ export class SecretValues {
 
   /** A copy of plain data with its message fields masked. Ids and codes are unchanged. */
   maskMessages<Data extends object>(data: Data): Data {
-    if (this.#fragments.size === 0 && this.#shared?.known.isEmpty !== false) return data;
+    if (this.#fragments.size === 0 && this.#processSecrets?.known.isEmpty !== false) return data;
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- only strings are replaced, by strings
     return this.#maskField(data, "") as Data;
   }
@@ -155,7 +160,7 @@ export class SecretValues {
   #maskField(value: unknown, field: string): unknown {
     if (typeof value === "string") {
       if (!MESSAGE_FIELDS.has(field)) return value;
-      return this.mask(this.#shared?.known.maskMessage(value) ?? value);
+      return this.mask(this.#processSecrets?.known.maskMessage(value) ?? value);
     }
     if (isJsonList(value)) return value.map((item) => this.#maskField(item, field));
     if (!isJsonObject(value)) return value;
@@ -166,7 +171,7 @@ export class SecretValues {
 
   #containsSecret(text: string): boolean {
     for (let index = 0; index < text.length; index += 1) {
-      if (this.#matchAt(text, index) > 0) return true;
+      if (this.#matchLengthAt(text, index) > 0) return true;
     }
     return (
       this.#shortSecrets.size > 0 &&
@@ -174,17 +179,17 @@ export class SecretValues {
     );
   }
 
-  #add(encoding: string): void {
+  #addFragments(encoding: string): void {
     const length = Math.min(encoding.length, FRAGMENT_LENGTH);
-    this.#lengths.add(length);
+    this.#fragmentLengths.add(length);
     for (let start = 0; start + length <= encoding.length; start += 1) {
       this.#fragments.add(encoding.slice(start, start + length).toLowerCase());
     }
   }
 
-  #matchAt(text: string, index: number): number {
+  #matchLengthAt(text: string, index: number): number {
     let longest = 0;
-    for (const length of this.#lengths) {
+    for (const length of this.#fragmentLengths) {
       if (
         length > longest &&
         this.#fragments.has(text.slice(index, index + length).toLowerCase())

@@ -82,11 +82,11 @@ export function assembleManifests(
   const namespaceResults = parsed
     .toSorted((a, b) => compareLocations(a.location, b.location))
     .map((manifest) => withNamespace(manifest, scopeOf, options.defaultNamespace));
-  const { manifests, skipped, ...hooks } = expandHooks(
+  const { manifests, skipped, ...hookIssues } = expandHooks(
     withoutCrdCopies(namespaceResults.map(({ manifest }) => manifest)),
   );
   const problems = [
-    ...hooks.problems,
+    ...hookIssues.problems,
     ...findDuplicates(manifests),
     ...manifests.flatMap((manifest) => validateManifest(manifest, options.ownObjects)),
   ];
@@ -99,7 +99,7 @@ export function assembleManifests(
       manifests: sortedByKey(manifests),
       skipped,
       definedScopes,
-      warnings: [...namespaceResults, hooks].flatMap(({ warnings }) => warnings),
+      warnings: [...namespaceResults, hookIssues].flatMap(({ warnings }) => warnings),
     },
   };
 }
@@ -220,8 +220,8 @@ export function tooManyObjects(where: string): Problem {
 }
 
 function uniqueByKey(manifests: readonly Manifest[]): readonly Manifest[] {
-  const latestFirst = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
-  return sortedByKey([...new Map(latestFirst).values()]);
+  const reversedEntries = manifests.toReversed().map((each) => [objectKey(each.id), each] as const);
+  return sortedByKey([...new Map(reversedEntries).values()]);
 }
 
 /** Sorts by object key in UTF-16 order, which unlike a locale is the same on every machine. */
@@ -242,13 +242,13 @@ interface KeyedList {
   readonly keys: readonly string[];
 }
 
-const CONTAINERS: readonly KeyedList[] = [
+const LISTS_OF_CONTAINERS: readonly KeyedList[] = [
   { path: ["containers"], keys: ["name"] },
   { path: ["initContainers"], keys: ["name"] },
   { path: ["ephemeralContainers"], keys: ["name"] },
 ];
-const POD_LISTS: readonly KeyedList[] = [
-  ...CONTAINERS,
+const LISTS_IN_POD_SPEC: readonly KeyedList[] = [
+  ...LISTS_OF_CONTAINERS,
   { path: ["volumes"], keys: ["name"] },
   { path: ["imagePullSecrets"], keys: ["name"] },
   { path: ["hostAliases"], keys: ["ip"] },
@@ -256,22 +256,22 @@ const POD_LISTS: readonly KeyedList[] = [
   { path: ["schedulingGates"], keys: ["name"] },
   { path: ["topologySpreadConstraints"], keys: ["topologyKey", "whenUnsatisfiable"] },
 ];
-const CONTAINER_LISTS: readonly KeyedList[] = [
+const LISTS_IN_CONTAINER: readonly KeyedList[] = [
   { path: ["env"], keys: ["name"] },
   { path: ["ports"], keys: ["containerPort", "protocol"] },
   { path: ["volumeMounts"], keys: ["mountPath"] },
   { path: ["volumeDevices"], keys: ["devicePath"] },
   { path: ["resources", "claims"], keys: ["name"] },
 ];
-const SERVICE_LISTS: readonly KeyedList[] = [
+const LISTS_IN_SERVICE: readonly KeyedList[] = [
   { path: ["spec", "ports"], keys: ["port", "protocol"] },
 ];
 
 /** The defaults of list keys that an item may omit. */
-const DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
+const KEY_DEFAULTS: ReadonlyMap<string, Json> = new Map([["protocol", "TCP"]]);
 
 /** The path of the pod spec, by `group/Kind`. The core group is empty. */
-const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
+const POD_SPEC_PATHS: ReadonlyMap<string, readonly string[]> = new Map([
   ["/Pod", ["spec"]],
   ["/PodTemplate", ["template", "spec"]],
   ["/ReplicationController", ["spec", "template", "spec"]],
@@ -292,19 +292,21 @@ const POD_SPECS: ReadonlyMap<string, readonly string[]> = new Map([
  * map)
  */
 function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
-  const location = `${id.group}/${id.kind}`;
-  if (location === "/Service") return duplicatesIn(body, [], SERVICE_LISTS);
-  const podSpec = POD_SPECS.get(location);
-  if (podSpec === undefined) return [];
+  const groupAndKind = `${id.group}/${id.kind}`;
+  if (groupAndKind === "/Service") return duplicatesIn(body, [], LISTS_IN_SERVICE);
+  const podSpecPath = POD_SPEC_PATHS.get(groupAndKind);
+  if (podSpecPath === undefined) return [];
   return [
-    ...duplicatesIn(body, podSpec, POD_LISTS),
-    ...CONTAINERS.flatMap(({ path }) => containerDuplicates(body, [...podSpec, ...path])),
+    ...duplicatesIn(body, podSpecPath, LISTS_IN_POD_SPEC),
+    ...LISTS_OF_CONTAINERS.flatMap(({ path }) =>
+      containerDuplicates(body, [...podSpecPath, ...path]),
+    ),
   ];
 }
 
 function containerDuplicates(body: JsonObject, path: readonly Step[]): readonly string[] {
   const containers = listAt(body, ...path);
-  return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], CONTAINER_LISTS));
+  return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], LISTS_IN_CONTAINER));
 }
 
 function duplicatesIn(
@@ -328,7 +330,7 @@ function duplicatesIn(
  */
 function describeItemKeys(item: Json, keys: readonly string[]): readonly string[] {
   if (!isJsonObject(item)) return [];
-  const values = keys.map((key) => valueAt(item, key) ?? DEFAULTS.get(key));
+  const values = keys.map((key) => valueAt(item, key) ?? KEY_DEFAULTS.get(key));
   if (!values.every(isScalar)) return [];
   const parts = values.map(formatValue);
   if (keys.length === 1 && keys[0] === "name") return [`named ${parts.join("")}`];

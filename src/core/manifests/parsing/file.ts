@@ -40,37 +40,37 @@ export function* parseFileInSteps(
   const lfsError = findLfsPointer(file.path, file.text);
   if (lfsError !== undefined) return { ok: false, problems: [lfsError], readableManifests: [] };
   const { path, text } = file;
-  const hasObjectKeys = containsObjectKey(text);
+  const looksLikeManifest = containsManifestKey(text);
   const controlCharacterError = findControlCharacter(text);
   if (controlCharacterError !== undefined) {
-    return rejectOrSkip(controlCharacterError, file, hasObjectKeys);
+    return rejectOrSkip(controlCharacterError, file, looksLikeManifest);
   }
-  const shouldParse = hasObjectKeys || text.length <= NON_MANIFEST_LENGTH_MAX;
+  const shouldParse = looksLikeManifest || text.length <= NON_MANIFEST_LENGTH_MAX;
   if (!shouldParse) return skipFile({ where: path, fault: explainUnreadDocument(text) ?? null });
-  return yield* readDocuments(file, hasObjectKeys, variables);
+  return yield* readDocuments(file, looksLikeManifest, variables);
 }
 
 /**
  * Reads the documents of a file. Stops at the limit on errors or objects, or at the first syntax
- * error in a file without object keys.
+ * error in a file that does not look like a manifest.
  */
 function* readDocuments(
   file: SourceFile,
-  hasObjectKeys: boolean,
+  looksLikeManifest: boolean,
   variables: Variables | undefined,
 ): Generator<void, ParsedFile> {
   const results: DocumentResult[] = [];
   let errorCount = 0;
   let objectCount = 0;
   for (const document of parseManifestYaml(file.text)) {
-    const result = readDocument(document, file, hasObjectKeys, variables);
+    const result = readDocument(document, file, looksLikeManifest, variables);
     results.push(result);
     errorCount += result.problems.length;
     objectCount += result.manifests.length;
     if (objectCount > OBJECTS_MAX) {
       return { ok: false, problems: [tooManyObjects(file.path)], readableManifests: [] };
     }
-    if (errorCount > PROBLEMS_MAX || (document.isBroken && !hasObjectKeys)) break;
+    if (errorCount > PROBLEMS_MAX || (document.isBroken && !looksLikeManifest)) break;
     yield;
   }
   return mergeResults(results, file.path);
@@ -94,17 +94,21 @@ function mergeResults(results: readonly DocumentResult[], path: string): ParsedF
   };
 }
 
-function skipFile(file: SkippedInput): ParsedFile {
-  return { ok: true, value: { manifests: [], warnings: [], skippedInputs: [file] } };
+function skipFile(input: SkippedInput): ParsedFile {
+  return { ok: true, value: { manifests: [], warnings: [], skippedInputs: [input] } };
 }
 
 /**
- * Handles a file that cannot be parsed. It is an error if the file has object keys. Otherwise the
+ * Handles a file that cannot be parsed. It is an error if the file looks like a manifest. Otherwise the
  * file is skipped and blocks pruning.
  */
-function rejectOrSkip(fault: YamlProblem, file: SourceFile, hasObjectKeys: boolean): ParsedFile {
+function rejectOrSkip(
+  fault: YamlProblem,
+  file: SourceFile,
+  looksLikeManifest: boolean,
+): ParsedFile {
   const problem = problemOf(fault, file, null);
-  if (!hasObjectKeys) return skipFile({ where: problem.where, fault: problem.what });
+  if (!looksLikeManifest) return skipFile({ where: problem.where, fault: problem.what });
   return { ok: false, problems: [problem], readableManifests: [] };
 }
 
@@ -131,13 +135,13 @@ function findControlCharacter(text: string): YamlProblem | undefined {
 function readDocument(
   document: YamlDocument,
   file: SourceFile,
-  hasObjectKeys: boolean,
+  looksLikeManifest: boolean,
   variables: Variables | undefined,
 ): DocumentResult {
   const problems = documentProblems(document, file);
   if (document.isBroken) {
     const [first] = problems;
-    if (hasObjectKeys || first === undefined) return { ...NON_OBJECT, problems };
+    if (looksLikeManifest || first === undefined) return { ...NON_OBJECT, problems };
     return { ...NON_OBJECT, unreadInput: { where: first.where, fault: first.what } };
   }
   const { value } = document;
@@ -209,7 +213,7 @@ function readNonObject({ value, positionOf }: YamlDocument, file: SourceFile): D
  * Whether the text has `apiVersion`, `kind` or `metadata` as a key, in any case. If not, it is not
  * meant as a manifest.
  */
-function containsObjectKey(text: string): boolean {
+function containsManifestKey(text: string): boolean {
   return /(?<![\w-])(?:api[_-]?version|kind|metadata)["']?\s*:/i.test(text);
 }
 
@@ -219,8 +223,8 @@ function positionAt(text: string, offset: number): TextPosition {
 }
 
 /**
- * Formats the location of a YAML error. It names no field, so for renderer output it gives the
- * rendered line.
+ * Formats the location of a YAML error. A syntax error names no field, so for renderer output the location
+ * includes the line in the rendered text.
  */
 function whereOf(
   { path, isBuilt }: SourceFile,

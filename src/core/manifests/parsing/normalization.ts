@@ -93,11 +93,11 @@ const STRIPPED_PREFIXES: readonly {
  * later removed from it. Messages never quote a value.
  */
 export function stripManifest(body: JsonObject): StrippedManifest {
-  const fields = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
+  const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
   const strippedKeys = findStrippedKeys(body);
-  const stripped = withoutKeys(fields.reduce(withoutPath, body), strippedKeys);
+  const stripped = withoutKeys(serverPaths.reduce(withoutPath, body), strippedKeys);
   const warnings = [
-    ...fields
+    ...serverPaths
       .filter((path) => !isZeroValue(valueAt(body, ...path) ?? null))
       .map((path) => ({ path, what: `${pathText(path)} is set by the server and is ignored` })),
     ...strippedKeys.map(({ field, key, why }) => ({
@@ -151,20 +151,20 @@ function findTemplateAnnotationPaths(
 ): readonly (readonly string[])[] {
   return Object.entries(value).flatMap(([name, member]) => {
     if (!isJsonObject(member)) return [];
-    const location = [...path, name];
+    const memberPath = [...path, name];
     const isMetadataAnnotations = name === "annotations" && path.at(-1) === "metadata";
-    if (!isMetadataAnnotations) return findTemplateAnnotationPaths(member, location);
-    return path.length > 1 ? [location] : [];
+    if (!isMetadataAnnotations) return findTemplateAnnotationPaths(member, memberPath);
+    return path.length > 1 ? [memberPath] : [];
   });
 }
 
 function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
-  const inTemplates = findTemplateAnnotationPaths(body, []).map((field) => ({
+  const templatePrefixes = findTemplateAnnotationPaths(body, []).map((field) => ({
     field,
     prefix: CONTROL_PREFIXES.content,
     why: "is reserved for Lockstep",
   }));
-  const byPrefix = [...STRIPPED_PREFIXES, ...inTemplates].flatMap(({ field, prefix, why }) =>
+  const byPrefix = [...STRIPPED_PREFIXES, ...templatePrefixes].flatMap(({ field, prefix, why }) =>
     Object.keys(objectAt(body, ...field) ?? {})
       .filter((key) => key.startsWith(prefix))
       .map((key): StrippedKey => ({ field, key, why })),
@@ -187,10 +187,13 @@ function findStrippedKeys(body: JsonObject): readonly StrippedKey[] {
  */
 function withoutKeys(body: JsonObject, strippedKeys: readonly StrippedKey[]): JsonObject {
   const stripped = strippedKeys.reduce(
-    (remainder, { field, key }) => withoutPath(remainder, [...field, key]),
+    (partlyStripped, { field, key }) => withoutPath(partlyStripped, [...field, key]),
     body,
   );
-  return strippedKeys.reduce((remainder, { field }) => withoutEmpty(remainder, field), stripped);
+  return strippedKeys.reduce(
+    (partlyStripped, { field }) => withoutEmpty(partlyStripped, field),
+    stripped,
+  );
 }
 
 function withoutEmpty(body: JsonObject, path: readonly string[]): JsonObject {
@@ -291,13 +294,13 @@ const RESERVED_KEYS: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revis
  * effect.
  */
 export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
-  const family = workloadFamilyOf(body);
+  const workloadFamily = workloadFamilyOf(body);
   // A Pod is its own template, so its keys are not checked. In other non-workload kinds,
   // `spec.template` may not be a pod.
-  if (family === "Pod") return [];
-  const locations = family === undefined ? OBJECT_LOCATIONS : LOCATIONS;
+  if (workloadFamily === "Pod") return [];
+  const locations = workloadFamily === undefined ? OBJECT_LOCATIONS : LOCATIONS;
   /** kustomize copies common labels and annotations to the pod template, which does no harm. */
-  function isCopy(key: string, { field }: KeyLocation): boolean {
+  function isCopyOfValidKey(key: string, { field }: KeyLocation): boolean {
     const value = valueAt(body, ...field, key);
     return locations.some(
       (each) => each.keys.includes(key) && valueAt(body, ...each.field, key) === value,
@@ -306,7 +309,7 @@ export function findIneffectiveKeys(body: JsonObject): readonly PathWarning[] {
   return locations.flatMap((location) =>
     Object.keys(objectAt(body, ...location.field) ?? {})
       .filter((key) => key.startsWith(PREFIX) && !location.keys.includes(key))
-      .filter((key) => !RESERVED_KEYS.includes(key) && !isCopy(key, location))
+      .filter((key) => !RESERVED_KEYS.includes(key) && !isCopyOfValidKey(key, location))
       .map((key) => ({
         path: [...location.field, key],
         what: `${location.name} ${quoted(key)} has no effect here${adviceFor(key, location)}`,

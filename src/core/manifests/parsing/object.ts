@@ -65,11 +65,14 @@ function hasIdentityKeys(value: JsonObject): boolean {
 }
 
 /** Parses one object, or the items of a `List`. Invalid ones are left out of `manifests`. */
-export function parseObject(written: JsonObject, parent: ParseContext): ParsedObjects {
+export function parseObject(written: JsonObject, outerContext: ParseContext): ParsedObjects {
   const { value, typos } = correctKeys(written);
-  const context = parent.isBuilt === true ? { ...parent, object: describeObject(value) } : parent;
-  if (typos.size === 0) return parseCorrected(value, context);
-  const parsed = parseCorrected(value, {
+  const context =
+    outerContext.isBuilt === true
+      ? { ...outerContext, object: describeObject(value) }
+      : outerContext;
+  if (typos.size === 0) return parseObjectOrList(value, context);
+  const parsed = parseObjectOrList(value, {
     ...context,
     positionOf: (steps) => context.positionOf(toMisspeltPath(steps, typos)),
   });
@@ -104,9 +107,9 @@ function toMisspeltPath(
   return first === undefined ? steps : [typos.get(String(first)) ?? first, ...remainingSteps];
 }
 
-function parseCorrected(value: JsonObject, context: ParseContext): ParsedObjects {
+function parseObjectOrList(value: JsonObject, context: ParseContext): ParsedObjects {
   const items = itemsOf(value);
-  if (items === undefined) return parseSubstituted(value, context);
+  if (items === undefined) return substituteAndParse(value, context);
   if (!isJsonList(items)) return listError(context, ["items"], "items is not a list");
   const parsed = items.map((item, index) => parseItem(item, value, itemContext(context, index)));
   return {
@@ -141,11 +144,11 @@ function itemContext(context: ParseContext, index: number): ParseContext {
   return { ...context, positionOf: (steps) => context.positionOf(["items", index, ...steps]) };
 }
 
-function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObjects {
+function substituteAndParse(written: JsonObject, context: ParseContext): ParsedObjects {
   if (context.variables === undefined || explainExcludedHook(written) !== undefined) {
-    return parseSingle(written, context);
+    return toManifest(written, context);
   }
-  const { value, errors, warnings, isChanged, usesSecret, ...fields } = substitute(
+  const { value, errors, warnings, isChanged, usesSecret, ...affectedFields } = substitute(
     written,
     context.variables,
   );
@@ -154,13 +157,13 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
     ...error,
   }));
   if (problems.length > 0) return { ...NO_OBJECTS, problems };
-  const parsed = parseSingle(value, context);
+  const parsed = toManifest(value, context);
   if (!isChanged) return parsed;
   const rendering = {
     generated: [],
     isSensitive: usesSecret,
     substituted: findSubstituted(written, value),
-    ...fields,
+    ...affectedFields,
   };
   const locatedWarnings = warnings.map(({ path, what }) => ({
     where: whereOf(context, path),
@@ -173,7 +176,7 @@ function parseSubstituted(written: JsonObject, context: ParseContext): ParsedObj
   };
 }
 
-function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
+function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   const exclusion = explainExcludedHook(value);
   if (exclusion !== undefined) {
     // A test Pod's random name would change the stored status on every render.
@@ -214,8 +217,8 @@ function parseSingle(value: JsonObject, context: ParseContext): ParsedObjects {
  * https://github.com/kubernetes-sigs/kustomize/blob/master/cmd/config/docs/api-conventions/functions-spec.md
  */
 function isLocalConfig(value: JsonObject): boolean {
-  const mark = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
-  return mark === "true";
+  const annotation = valueAt(value, "metadata", "annotations", "config.kubernetes.io/local-config");
+  return annotation === "true";
 }
 
 function listError(context: ParseContext, path: readonly Step[], what: string): ParsedObjects {
@@ -252,10 +255,10 @@ interface CorrectedObject {
  * still be validated.
  */
 function correctKeys(value: JsonObject): CorrectedObject {
-  const written = Object.keys(value);
+  const writtenKeys = Object.keys(value);
   const typos = new Map(
     IDENTITY_KEYS.filter((correct) => !Object.hasOwn(value, correct)).flatMap((correct) => {
-      const typo = written.find((key) => isTypoOf(key, correct));
+      const typo = writtenKeys.find((key) => isTypoOf(key, correct));
       return typo === undefined ? [] : [[correct, typo] as const];
     }),
   );
@@ -334,8 +337,8 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
     return [{ path: ["metadata"], what: "metadata is not a map", expected: "a map with a name" }];
   }
   const hasGenerateName = (metadata["generateName"] ?? "") !== "";
-  const fields = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
-  if (!hasGenerateName) return fields;
+  const problems = IDENTITY_FIELDS.flatMap((field) => fieldProblems(field, body));
+  if (!hasGenerateName) return problems;
   if (hookEventsOf(body).length > 0) {
     const name = metadata["name"] ?? metadata["generateName"] ?? null;
     return IDENTITY_FIELDS.flatMap((field) =>
@@ -349,7 +352,7 @@ function findIdentityProblems(body: JsonObject): readonly PathProblem[] {
       expected: "metadata.name",
     },
     // The error above already explains the missing name.
-    ...fields.filter(({ path }) => path[1] !== "name" || metadata["name"] !== undefined),
+    ...problems.filter(({ path }) => path[1] !== "name" || metadata["name"] !== undefined),
   ];
 }
 

@@ -47,8 +47,9 @@ export function reassemble(
 }
 
 /**
- * Assembles manifests in isolation, or returns `undefined` if that is unsafe: a CRD sets the scope
- * of other objects and may have copies, and a hook's generated name depends on all other names.
+ * Assembles the manifests of some files without the other files, or returns `undefined` if that is unsafe:
+ * a CRD sets the scope of other objects and may have copies, and a hook's generated name depends on all
+ * other names.
  */
 function assembleInIsolation(
   parsedManifests: readonly ParsedManifest[],
@@ -62,6 +63,7 @@ function assembleInIsolation(
     : undefined;
 }
 
+/** Everything in an assembly except the objects' content and locations, as a string to compare. */
 function structureKeyOf({ manifests, warnings, skipped }: AssembledManifests): string {
   return JSON.stringify([manifests.map(({ id, hook }) => [id, hook]), warnings, [...skipped]]);
 }

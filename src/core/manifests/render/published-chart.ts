@@ -16,7 +16,7 @@ export const PUBLISHED_CHART_FOLDER = "helm.chart";
 export const OCI_TAG = /^\w[\w.-]{0,127}$/;
 export const DIGEST = /^sha256:[0-9a-f]{64}$/;
 
-/** Splits a version of the form `tag@digest`. The digest then decides, and the tag may be empty. */
+/** Splits a version of the form `tag@digest`. The digest identifies the chart, so the tag may be empty. */
 export function splitDigest(version: string): { readonly tag: string; readonly digest?: string } {
   const [, tag = "", digest = ""] = /^([^@]*)@(.*)$/.exec(version) ?? [];
   return DIGEST.test(digest) ? { tag, digest } : { tag: version };
@@ -59,7 +59,7 @@ export function parseVersionRange(range: string): string | undefined {
  * The applied version, if the configured range still includes it, or if it is a digest of the
  * configured tag. As in Helm, pre-releases count only if the range names one.
  */
-export function keptVersion(
+export function findVersionToKeep(
   { name, version: range }: PublishedChart,
   applied: PublishedChart | undefined,
 ): string | undefined {
@@ -89,6 +89,6 @@ export function holdsValues(text: string): boolean {
   if (documents.length !== 1 || document?.isBroken !== false) return false;
   const { value } = document;
   if (!isJsonObject(value) || "apiVersion" in value || "metadata" in value) return false;
-  const isOpaque = "sops" in value && typeof value["data"] === "string";
-  return !isOpaque && !["Kustomization", "List"].some((kind) => value["kind"] === kind);
+  const isSopsBinary = "sops" in value && typeof value["data"] === "string";
+  return !isSopsBinary && !["Kustomization", "List"].some((kind) => value["kind"] === kind);
 }

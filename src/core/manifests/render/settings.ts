@@ -68,8 +68,8 @@ export interface ValuesReference {
 export interface DecryptionSettings {
   readonly ageKeyFile?: string | undefined;
   /**
-   * Set for a child that inherits no `decryption`. It may use only `secretRef`, and not the agent's own
-   * keys.
+   * Set for a child that inherits no `decryption`. It may use only the keys in the Secret `secretRef`, and
+   * not the agent's own keys.
    */
   readonly hasOnlySecret?: true;
   readonly secretRef?: SecretRef | undefined;

@@ -53,18 +53,18 @@ function readDocument(
   if (text.length > DOCUMENT_LENGTH_MAX || UNSUPPORTED_TEXT.test(text)) return undefined;
   const lines = text.split("\n");
   const lineCount = lines.length;
-  const first = lines.findIndex((line) => indentOf(line) >= 0);
-  if (first < 0) return { lineCount };
+  const firstContentLine = lines.findIndex((line) => indentOf(line) >= 0);
+  if (firstContentLine < 0) return { lineCount };
   let value: Json;
   try {
     // JSON.parse builds compact objects, whose strings do not keep the file's text in memory.
     // oxlint-disable-next-line typescript/no-unsafe-assignment -- parsed JSON is Json
-    value = JSON.parse(new BlockReader(lines).map(0, 0));
+    value = JSON.parse(new BlockReader(lines).readMap(0, 0));
   } catch (error) {
     if (error === UNSUPPORTED) return undefined;
     throw error;
   }
-  const start = { line: first + 1, column: 1 };
+  const start = { line: firstContentLine + 1, column: 1 };
   let fullyParsed: YamlDocument | undefined;
   function positionOf(steps: readonly Step[]): TextPosition {
     if (steps.length > 0 && fullyParsed === undefined) [fullyParsed] = parseYaml(text);
@@ -77,82 +77,82 @@ function readDocument(
 /** Translates indented maps and lists to JSON text. */
 class BlockReader {
   readonly #lines: string[];
-  #index = 0;
+  #lineIndex = 0;
 
   constructor(lines: string[]) {
     this.#lines = lines;
   }
 
-  map(indent: number, depth: number): string {
-    const members = new Members();
-    while (this.#nextIndent() >= indent) {
+  readMap(indent: number, depth: number): string {
+    const members = new MapMembers();
+    while (this.#skipToNextIndent() >= indent) {
       const rest = members.readKey(this.#line.slice(indent));
-      this.#index += 1;
+      this.#lineIndex += 1;
       members.addValue(
         rest === "" || rest.startsWith("#")
-          ? this.#nested(indent, depth + 1)
-          : this.#inline(rest, indent),
+          ? this.#readNested(indent, depth + 1)
+          : this.#readInline(rest, indent),
       );
     }
     return members.json;
   }
 
   get #line(): string {
-    return this.#lines[this.#index] ?? "";
+    return this.#lines[this.#lineIndex] ?? "";
   }
 
   /** Skips empty lines and comments, and returns the next line's indentation, or -1 at the end. */
-  #nextIndent(): number {
-    for (; this.#index < this.#lines.length; this.#index += 1) {
+  #skipToNextIndent(): number {
+    for (; this.#lineIndex < this.#lines.length; this.#lineIndex += 1) {
       const indent = indentOf(this.#line);
       if (indent >= 0) return indent;
     }
     return -1;
   }
 
-  #nested(parentIndent: number, depth: number): string {
+  #readNested(parentIndent: number, depth: number): string {
     if (depth > DEPTH_MAX) throw UNSUPPORTED;
-    const indent = this.#nextIndent();
+    const indent = this.#skipToNextIndent();
     if (indent >= parentIndent && DASH.test(this.#line.slice(indent))) {
-      return this.#list(indent, depth);
+      return this.#readList(indent, depth);
     }
-    return indent > parentIndent ? this.map(indent, depth) : "null";
+    return indent > parentIndent ? this.readMap(indent, depth) : "null";
   }
 
-  #list(indent: number, depth: number): string {
+  #readList(indent: number, depth: number): string {
     const items: string[] = [];
-    while (this.#nextIndent() === indent) {
+    while (this.#skipToNextIndent() === indent) {
       const dash = DASH.exec(this.#line.slice(indent))?.[0];
       if (dash === undefined) break;
       const column = indent + dash.length;
       const rest = this.#line.slice(column);
       if (KEY.test(rest)) {
-        this.#lines[this.#index] = " ".repeat(column) + rest;
-        items.push(this.map(column, depth + 1));
+        this.#lines[this.#lineIndex] = " ".repeat(column) + rest;
+        items.push(this.readMap(column, depth + 1));
       } else {
-        this.#index += 1;
-        items.push(this.#inline(rest, indent));
+        this.#lineIndex += 1;
+        items.push(this.#readInline(rest, indent));
       }
     }
     return `[${items.join(",")}]`;
   }
 
   /** A value that starts on the line of its key or dash. */
-  #inline(text: string, parentIndent: number): string {
+  #readInline(text: string, parentIndent: number): string {
     if (text === "|" || text === "|-") {
-      return JSON.stringify(this.#literal(parentIndent) + (text === "|" ? "\n" : ""));
+      return JSON.stringify(this.#readLiteralBlock(parentIndent) + (text === "|" ? "\n" : ""));
     }
-    if (PLAIN_START.test(text)) return this.#plain(text, parentIndent);
+    if (PLAIN_START.test(text)) return this.#readPlainScalar(text, parentIndent);
     const [json, rest] = readFlow(text, 0);
     if (!LINE_END.test(rest)) throw UNSUPPORTED;
     return json;
   }
 
-  #plain(text: string, parentIndent: number): string {
-    const comment = text.indexOf(" #");
-    let plain = (comment < 0 ? text : text.slice(0, comment)).trimEnd();
-    for (; indentOf(this.#line) > parentIndent; this.#index += 1) {
-      if (comment >= 0) throw UNSUPPORTED;
+  #readPlainScalar(text: string, parentIndent: number): string {
+    const commentStart = text.indexOf(" #");
+    let plain = (commentStart < 0 ? text : text.slice(0, commentStart)).trimEnd();
+    for (; indentOf(this.#line) > parentIndent; this.#lineIndex += 1) {
+      if (commentStart >= 0) throw UNSUPPORTED;
       plain += ` ${this.#line.trim()}`;
     }
     if (/: |:$| #/.test(plain)) throw UNSUPPORTED;
@@ -160,11 +160,11 @@ class BlockReader {
   }
 
   /** The text of a `|` block, without the line feeds at its end. */
-  #literal(parentIndent: number): string {
+  #readLiteralBlock(parentIndent: number): string {
     const indent = this.#line.search(/[^ ]/);
     if (indent <= parentIndent) throw UNSUPPORTED;
     const lines: string[] = [];
-    for (; this.#index < this.#lines.length; this.#index += 1) {
+    for (; this.#lineIndex < this.#lines.length; this.#lineIndex += 1) {
       const line = this.#line;
       const lineIndent = line.search(/[^ ]/);
       if (lineIndent >= 0 && lineIndent < indent) break;
@@ -177,7 +177,7 @@ class BlockReader {
 }
 
 /** The members of one map, as JSON text. */
-class Members {
+class MapMembers {
   readonly #keys = new Set<string>();
   #json = "";
 
@@ -215,7 +215,7 @@ function readFlow(text: string, depth: number): [json: string, rest: string] {
 
 function readBrackets(text: string, depth: number): [json: string, rest: string] {
   if (depth > DEPTH_MAX) throw UNSUPPORTED;
-  const members = text.startsWith("{") ? new Members() : undefined;
+  const members = text.startsWith("{") ? new MapMembers() : undefined;
   const close = members === undefined ? "]" : "}";
   const items: string[] = [];
   let rest = text.slice(1).trimStart();

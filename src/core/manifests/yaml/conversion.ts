@@ -55,7 +55,7 @@ interface Path {
 interface AnchorEntry {
   readonly value: Json | undefined;
   /** The number of values in it, including nested ones. */
-  readonly size: number;
+  readonly valueCount: number;
   /** The total length of its strings and keys. */
   readonly length: number;
 }
@@ -105,14 +105,14 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
   const { valueCount, length } = walk;
   if (node.anchor !== undefined) {
-    walk.anchors.set(node.anchor, { value: undefined, size: 0, length: 0 });
+    walk.anchors.set(node.anchor, { value: undefined, valueCount: 0, length: 0 });
   }
   const value = convertNode(node, path, walk);
   if (typeof value === "string") walk.length += value.length;
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, {
       value,
-      size: walk.valueCount - valueCount + 1,
+      valueCount: walk.valueCount - valueCount + 1,
       length: walk.length - length,
     });
   }
@@ -135,10 +135,10 @@ function convertNode(
 
 function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json {
   walk.aliasCount += 1;
-  const anchored = walk.anchors.get(alias.source);
-  const { size, length } = anchored ?? { size: 0, length: 0 };
-  walk.valueCount += size;
-  walk.aliasedValueCount += size;
+  const anchor = walk.anchors.get(alias.source);
+  const { valueCount, length } = anchor ?? { valueCount: 0, length: 0 };
+  walk.valueCount += valueCount;
+  walk.aliasedValueCount += valueCount;
   walk.length += length;
   walk.remainingAliasedLength -= length;
   if (
@@ -149,10 +149,10 @@ function aliasValue(alias: Alias, path: Path | undefined, walk: WalkState): Json
     reportTooManyAliases(alias, walk);
     return null;
   }
-  if (anchored?.value !== undefined) return anchored.value;
-  // The alias name is not quoted: a password that begins with `*` is read as an alias.
+  if (anchor?.value !== undefined) return anchor.value;
+  // The message omits the alias name, because a password that begins with `*` is read as an alias.
   report(walk, alias, {
-    what: `${pathPrefix(path)}an alias ${anchored === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
+    what: `${pathPrefix(path)}an alias ${anchor === undefined ? "has no anchor before it" : "refers to its own anchor"}`,
     expected: "an anchor that ends before the alias, or quotes around a value that begins with `*`",
   });
   return null;
@@ -172,9 +172,9 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
   for (const { key, value } of map.items) {
     if (isMergeKey(key)) {
       const nodeContext = { node: key, path, walk };
-      const candidates = readMergedMaps(value, nodeContext);
+      const mergedMaps = readMergedMaps(value, nodeContext);
       if (
-        candidates.some((candidate) => Object.keys(candidate).some((name) => mergedKeys.has(name)))
+        mergedMaps.some((mergedMap) => Object.keys(mergedMap).some((name) => mergedKeys.has(name)))
       ) {
         const what = "two merge keys set the same key";
         report(
@@ -183,8 +183,8 @@ function mapValue(map: YAMLMap, path: Path | undefined, walk: WalkState): JsonOb
           withPathPrefix(path, { what, expected: "one merge key, as in `<<: [*one, *two]`" }),
         );
       }
-      for (const candidate of candidates) {
-        addMerged(candidate, { members, merged: mergedKeys }, nodeContext);
+      for (const mergedMap of mergedMaps) {
+        addMerged(mergedMap, { members, mergedKeys }, nodeContext);
       }
       continue;
     }
@@ -217,9 +217,9 @@ function isMergeKey(key: unknown): key is Scalar {
 
 /** The maps that a merge key names, highest precedence first. */
 function readMergedMaps(value: unknown, nodeContext: NodeContext): readonly JsonObject[] {
-  const step = { parent: nodeContext.path, step: "<<" };
+  const mergePath = { parent: nodeContext.path, step: "<<" };
   const errorCountBefore = nodeContext.walk.problems.length;
-  const mergeValue = valueOf(value, step, nodeContext.walk);
+  const mergeValue = valueOf(value, mergePath, nodeContext.walk);
   const candidates = isJsonList(mergeValue) && !isAlias(value) ? mergeValue : [mergeValue];
   const maps = candidates.filter((map) => isJsonObject(map));
   if (maps.length < candidates.length && nodeContext.walk.problems.length === errorCountBefore) {
@@ -233,11 +233,11 @@ function readMergedMaps(value: unknown, nodeContext: NodeContext): readonly Json
 
 function addMerged(
   map: JsonObject,
-  target: { readonly members: Map<string, Json>; readonly merged: Set<string> },
+  target: { readonly members: Map<string, Json>; readonly mergedKeys: Set<string> },
   nodeContext: NodeContext,
 ): void {
   for (const [key, value] of Object.entries(map)) {
-    if (target.merged.has(key)) continue;
+    if (target.mergedKeys.has(key)) continue;
     if (target.members.has(key)) {
       report(nodeContext.walk, nodeContext.node, {
         what: `${pathPrefix(nodeContext.path)}the merge key comes after ${describeKey(key, nodeContext.path)}, so kubectl would overwrite it`,
@@ -246,7 +246,7 @@ function addMerged(
       continue;
     }
     target.members.set(key, value);
-    target.merged.add(key);
+    target.mergedKeys.add(key);
   }
 }
 
@@ -258,7 +258,7 @@ function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | 
     const length = text?.length ?? 0;
     walk.length += length;
     if (key.anchor !== undefined) {
-      walk.anchors.set(key.anchor, { value: anchoredKey(scalar), size: 1, length });
+      walk.anchors.set(key.anchor, { value: anchorValueOfKey(scalar), valueCount: 1, length });
     }
     if (text === undefined) report(walk, key, unusableKeyError(scalar, path));
     return text;
@@ -272,7 +272,7 @@ function keyOf(key: unknown, path: Path | undefined, walk: WalkState): string | 
   return undefined;
 }
 
-function anchoredKey(scalar: PlainScalar): Json {
+function anchorValueOfKey(scalar: PlainScalar): Json {
   return "value" in scalar ? scalar.value : null;
 }
 

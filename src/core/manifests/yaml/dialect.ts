@@ -48,14 +48,14 @@ function createLexer(): Lexer {
   const internals = lexer as unknown as LexerInternals;
   for (const name of ["parseQuotedScalar", "parseFlowCollection"] as const) {
     const original = internals[name].bind(lexer);
-    internals[name] = () => withoutIndent(internals, original());
+    internals[name] = () => parseIgnoringIndent(internals, original());
   }
   const pushIndicators = internals.pushIndicators.bind(lexer);
   internals.pushIndicators = () => skipLoneDash(internals, pushIndicators());
   return lexer;
 }
 
-function* withoutIndent(
+function* parseIgnoringIndent(
   lexer: LexerInternals,
   parse: Generator<string, string>,
 ): Generator<string, string> {
@@ -77,8 +77,9 @@ function* skipLoneDash(
 function* unescapeApostrophes(lexemes: Iterable<string>): Generator<string, void> {
   let previous = "";
   for (const lexeme of lexemes) {
-    const isEscaped = previous !== CST.SCALAR && lexeme.startsWith('"') && lexeme.includes("\\'");
-    const unescaped = isEscaped
+    const hasEscapedApostrophe =
+      previous !== CST.SCALAR && lexeme.startsWith('"') && lexeme.includes("\\'");
+    const unescaped = hasEscapedApostrophe
       ? lexeme.replaceAll(/\\./g, (pair) => (pair === "\\'" ? "'" : pair))
       : lexeme;
     yield unescaped;

@@ -36,7 +36,7 @@ export interface YamlDocument {
   /** Whether the text has a syntax error. Otherwise `problems` are about its content. */
   readonly isBroken: boolean;
   readonly problems: readonly YamlProblem[];
-  /** The position of the key or item at `steps`, or of its nearest written parent. */
+  /** The position of the key or item at `steps`, or of its nearest parent in the text. */
   readonly positionOf: (steps: readonly Step[]) => TextPosition;
 }
 
@@ -50,7 +50,7 @@ export function locateNode(root: unknown, steps: readonly Step[]): number {
   for (const step of steps) {
     const next = childOf(current, step);
     if (next === undefined) return offset;
-    offset = offsetOf(next.written) ?? offset;
+    offset = offsetOf(next.locationNode) ?? offset;
     current = next.value;
   }
   return offset;
@@ -59,14 +59,14 @@ export function locateNode(root: unknown, steps: readonly Step[]): number {
 function childOf(
   node: unknown,
   step: Step,
-): { readonly written: unknown; readonly value: unknown } | undefined {
+): { readonly locationNode: unknown; readonly value: unknown } | undefined {
   if (isSeq(node) && typeof step === "number") {
     const item = node.items[step];
-    return item === undefined ? undefined : { written: item, value: item };
+    return item === undefined ? undefined : { locationNode: item, value: item };
   }
   if (!isMap(node)) return undefined;
   const pair = node.items.find(({ key }) => isScalar(key) && key.value === step);
-  return pair === undefined ? undefined : { written: pair.key, value: pair.value };
+  return pair === undefined ? undefined : { locationNode: pair.key, value: pair.value };
 }
 
 export function offsetOf(node: unknown): number | undefined {

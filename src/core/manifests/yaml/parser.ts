@@ -54,7 +54,7 @@ export function* parseYaml(
   });
   const context = { text, lines, aliasedLengthMax };
   const isJson = isJsonStream(text);
-  let count = 0;
+  let documentCount = 0;
   for (const token of tokensOf(text, { lines, lexemesMax })) {
     if ("what" in token) {
       yield brokenDocument(token);
@@ -65,17 +65,17 @@ export function* parseYaml(
       return;
     }
     for (const document of composer.next(token)) {
-      yield readDocument(document, { ...context, needsStartMarker: count > 0 && !isJson });
-      count += 1;
+      yield readDocument(document, { ...context, needsStartMarker: documentCount > 0 && !isJson });
+      documentCount += 1;
     }
     if (isUnsupportedDirective(token)) yield brokenDocument(unsupportedDirective(token, lines));
   }
   for (const document of composer.end()) {
-    yield readDocument(document, { ...context, needsStartMarker: count > 0 && !isJson });
-    count += 1;
+    yield readDocument(document, { ...context, needsStartMarker: documentCount > 0 && !isJson });
+    documentCount += 1;
   }
   const { errors } = composer.streamInfo();
-  if (count === 0 && errors.length > 0) {
+  if (documentCount === 0 && errors.length > 0) {
     yield brokenDocument(...syntaxProblems(errors, lines));
   }
 }
@@ -90,7 +90,7 @@ function* tokensOf(
 ): Generator<CST.Token | YamlProblem, void> {
   const parser = new Parser(lines.addNewLine);
   lines.addNewLine(0);
-  let size = { start: 0, lexemes: 0, bytes: 0 };
+  let documentSize = { start: 0, lexemes: 0, bytes: 0 };
   let totalLexemes = 0;
   for (const lexeme of lexAsKubectl(text)) {
     if (lexeme === NEXT_JSON_OBJECT) {
@@ -99,11 +99,11 @@ function* tokensOf(
       continue;
     }
     const start = parser.stack[0]?.offset ?? 0;
-    if (start !== size.start) size = { start, lexemes: 0, bytes: 0 };
+    if (start !== documentSize.start) documentSize = { start, lexemes: 0, bytes: 0 };
     totalLexemes += 1;
-    size.lexemes += 1;
-    if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) size.bytes += utf8Size(lexeme);
-    if (size.bytes > DOCUMENT_BYTES_MAX) {
+    documentSize.lexemes += 1;
+    if (lexeme !== CST.SCALAR && lexeme !== CST.DOCUMENT) documentSize.bytes += utf8Size(lexeme);
+    if (documentSize.bytes > DOCUMENT_BYTES_MAX) {
       yield tooLarge(positionAt(lines, start));
       return;
     }
@@ -111,8 +111,8 @@ function* tokensOf(
       yield tooDeep(positionAt(lines, start));
       return;
     }
-    if (size.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
-      yield tooLong(positionAt(lines, start), Math.min(LEXEMES_MAX, lexemesMax));
+    if (documentSize.lexemes > LEXEMES_MAX || totalLexemes > lexemesMax) {
+      yield tooManyTokens(positionAt(lines, start), Math.min(LEXEMES_MAX, lexemesMax));
       return;
     }
     yield* parser.next(lexeme);
@@ -139,9 +139,9 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
       const pasteError = explainPastedLine(context.text.slice(offset, lines.lineStarts[line]));
       if (pasteError !== undefined) return brokenDocument({ line, column: 1, ...pasteError });
     }
-    const opening = findOpeningDelimiter(document, errors[0]?.pos[0] ?? 0);
-    if (opening === undefined) return brokenDocument(first, ...otherErrors);
-    const { line } = positionAt(lines, opening);
+    const openingOffset = findOpeningDelimiter(document, errors[0]?.pos[0] ?? 0);
+    if (openingOffset === undefined) return brokenDocument(first, ...otherErrors);
+    const { line } = positionAt(lines, openingOffset);
     const expected = `valid YAML or JSON up to the end of the quote or bracket that opens on line ${line}`;
     return brokenDocument({ ...first, expected });
   }
@@ -164,16 +164,16 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
  * unclosed one only at a later position.
  */
 function findOpeningDelimiter(document: Document.Parsed, offset: number): number | undefined {
-  let opening: number | undefined;
+  let openingOffset: number | undefined;
   visit(document, {
     Node(_, node) {
       const isQuoted = isScalar(node) && node.type?.startsWith("QUOTE") === true;
       if (!isQuoted && !(isCollection(node) && node.flow === true)) return;
       const [start = offset, end = offset] = node.range ?? [];
-      if (start < offset && offset <= end) opening = start;
+      if (start < offset && offset <= end) openingOffset = start;
     },
   });
-  return opening;
+  return openingOffset;
 }
 
 function brokenDocument(...problems: readonly YamlProblem[]): YamlDocument {
@@ -221,7 +221,7 @@ function tooLarge(start: TextPosition): YamlProblem {
   };
 }
 
-function tooLong(start: TextPosition, lexemesMax: number): YamlProblem {
+function tooManyTokens(start: TextPosition, lexemesMax: number): YamlProblem {
   return {
     ...start,
     what: "the document is too long",

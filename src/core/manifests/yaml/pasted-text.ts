@@ -13,7 +13,7 @@ const STRUCTURAL_UNUSUAL_SPACE = new RegExp(
   "u",
 );
 
-const LINES_MAX = 20;
+const ISSUES_MAX = 20;
 
 const MISTAKE_PATTERNS: readonly (readonly [RegExp, YamlIssue])[] = [
   [/^\s*```/, { what: "a Markdown code fence", expected: "the text between the fences only" }],
@@ -39,9 +39,9 @@ function findMistake(line: string): YamlIssue | undefined {
 }
 
 /**
- * Finds lines with pasting mistakes, which may parse as part of a key or value, or cause errors on
- * other lines. Quoted and block scalars are skipped, because any character is valid there. So are
- * tabs, which have their own error.
+ * Finds lines with pasting mistakes, which may parse as part of a key or value, or cause errors on other
+ * lines. Quoted and block scalars are skipped, because any character is valid there. Lines indented with
+ * tabs are skipped too, because the parser reports them.
  */
 export function findPastedLines(text: string, document: Document): ReturnType<typeof findMistakes> {
   return findMistakes(text, document, [0, text.length]).map(asSyntaxError);
@@ -65,7 +65,7 @@ function findMistakes(
     while ((verbatimRanges[rangeIndex]?.[1] ?? Infinity) <= offset) rangeIndex += 1;
     if ((verbatimRanges[rangeIndex]?.[0] ?? Infinity) < offset) continue;
     const issue = findMistake(line.replace(/^\uFEFF/, ""));
-    if (issue !== undefined && issues.push({ offset, ...issue }) === LINES_MAX) break;
+    if (issue !== undefined && issues.push({ offset, ...issue }) === ISSUES_MAX) break;
   }
   return issues;
 }

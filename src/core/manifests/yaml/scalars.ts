@@ -65,13 +65,13 @@ function numberOrText(text: string): PlainScalar {
   // digits.
   return /^[-+]?[0-9]+$/.test(withoutUnderscores)
     ? exactInteger(BigInt(withoutUnderscores.replace("+", "")))
-    : numberOf(float);
+    : floatScalar(float);
 }
 
 function integerOf(withoutUnderscores: string): PlainScalar | undefined {
-  const [, sign, prefixed, oldOctal, decimal] = INTEGER.exec(withoutUnderscores) ?? [];
+  const [, sign, prefixed, leadingZeroOctal, decimal] = INTEGER.exec(withoutUnderscores) ?? [];
   if (sign === undefined) return undefined;
-  const digits = prefixed ?? decimal ?? `0o${oldOctal ?? "0"}`;
+  const digits = prefixed ?? decimal ?? `0o${leadingZeroOctal ?? "0"}`;
   const magnitude = BigInt(digits.toLowerCase());
   if (prefixed !== undefined && magnitude >= UINT64_LIMIT) return undefined;
   return exactInteger(sign === "-" ? -magnitude : magnitude);
@@ -89,7 +89,7 @@ function exactInteger(value: bigint): PlainScalar {
   };
 }
 
-function numberOf(float: number): PlainScalar {
+function floatScalar(float: number): PlainScalar {
   // Adding zero turns -0 into 0, which is what reaches the server.
   return { kind: "float", value: float + 0 };
 }

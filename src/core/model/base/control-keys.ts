@@ -26,7 +26,10 @@ export const CONTROL_KEYS = {
    * hash of the chart's inputs.
    */
   hashInputs: "lockstep.dev/hash-inputs",
-  /** Annotation on a Secret or ConfigMap: a JSON list of the field managers that filled it before Git gave it data. */
+  /**
+   * Annotation on a Secret or ConfigMap: a JSON list of the field managers that wrote its data while its
+   * manifest in Git had none.
+   */
   filledBy: "lockstep.dev/filled-by",
   /**
    * Annotation on a chart's CRD that someone else installed. Lockstep never prunes such a CRD, or removes or

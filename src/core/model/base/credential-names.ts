@@ -18,7 +18,7 @@ const QUALIFIED_KEY =
   /\b(?:api|access|secret|private|license|master|auth|app|ssh|signing|encryption) ?keys?\b/;
 
 /** Suffixes that only describe a value's encoding. */
-const ENCODING = /(?: (?:\d+|data|value|base|b|hex|pem|json|txt))+$/;
+const ENCODING_SUFFIX = /(?: (?:\d+|data|value|base|b|hex|pem|json|txt))+$/;
 
 /** A name that ends in one of these holds a reference or a setting, such as `secretName` or `TOKEN_TTL`. */
 const SETTING_WORDS: ReadonlySet<string> = new Set(
@@ -30,7 +30,7 @@ const SETTING_WORDS: ReadonlySet<string> = new Set(
 );
 
 /** Names that contain a credential word and hold something else. */
-const OTHER_MEANING =
+const NON_CREDENTIAL_NAME =
   /^(?:max|min|num) |\b(?:(?:topology|label|selector|taint|toleration|partition|sort|cache|public|foreign|password|username|user) keys?|(?:existing|pull|tls|ssl|ca|cert|certificate|credentials|from) secrets?|(?:proxy|fastcgi|uwsgi|grpc) pass)$/;
 
 /** Lockstep's own annotations, and those of ingress controllers that name a Secret. */
@@ -48,7 +48,7 @@ export const CREDENTIAL_HINT = /pass|pw|secret|token|cred|key|dsn|auth|cookie|co
 function wordsOf(name: string): string {
   const unprefixedName = name.slice(name.lastIndexOf("/") + 1).slice(-NAME_LENGTH_MAX);
   const words = unprefixedName.match(/[A-Z]{2,}s(?![a-z])|[A-Z]+(?![a-z])|[A-Z]?[a-z]+|\d+/g) ?? [];
-  return words.join(" ").toLowerCase().replace(ENCODING, "");
+  return words.join(" ").toLowerCase().replace(ENCODING_SUFFIX, "");
 }
 
 /** Whether a name indicates a reference or a setting rather than a credential. */
@@ -56,7 +56,7 @@ export function isSettingName(name: string): boolean {
   const words = wordsOf(name);
   return (
     SETTING_WORDS.has(words.slice(words.lastIndexOf(" ") + 1)) ||
-    OTHER_MEANING.test(words) ||
+    NON_CREDENTIAL_NAME.test(words) ||
     REFERENCE_ANNOTATION.test(name)
   );
 }
@@ -65,26 +65,26 @@ export function isSettingName(name: string): boolean {
 export function isCredentialName(name: string): boolean {
   if (!CREDENTIAL_HINT.test(name)) return false;
   const words = wordsOf(name);
-  const hasWord = [CREDENTIAL_WORD, CREDENTIAL_LAST_WORD, QUALIFIED_KEY].some((each) =>
+  const hasCredentialWord = [CREDENTIAL_WORD, CREDENTIAL_LAST_WORD, QUALIFIED_KEY].some((each) =>
     each.test(words),
   );
-  return hasWord && !isSettingName(name);
+  return hasCredentialWord && !isSettingName(name);
 }
 
 /** Matches values that reveal no credential: an empty value, a boolean, a variable reference or a mask. */
-const HARMLESS =
+const HARMLESS_VALUE =
   /^(?:|true|false|yes|no|on|off|null|none|\$\([A-Z_][A-Z\d_]*\)|\$\{[A-Z_][A-Z\d_]*\}|\$[A-Z_]+|\((?:secret|credentials|hidden)\))$/;
 
 /** Whether a value may be shown even under the name of a credential. */
 export function isHarmless(value: string): boolean {
-  return HARMLESS.test(value.trim().replace(/^(["'])(.*)\1[,;]?$/, "$2"));
+  return HARMLESS_VALUE.test(value.trim().replace(/^(["'])(.*)\1[,;]?$/, "$2"));
 }
 
 /**
  * Matches text that needs no masking: an existing mask, or the start of a map, whose members are
  * checked by their own names.
  */
-const NO_VALUE = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
+const MASK_OR_MAP_START = /^(?:\((?:secret|credentials)\)|\{(?:["\s]|$))/;
 
 /** A value in quotes, or up to the next space. */
 const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
@@ -95,7 +95,7 @@ const VALUE = /\\"(?:(?!\\").)*(?:\\")?|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?|\S+/y;
  *
  * @param prefixPattern Must have the `g` flag.
  */
-export function maskAfter(text: string, prefixPattern: RegExp): string {
+export function maskNamedValues(text: string, prefixPattern: RegExp): string {
   if (!CREDENTIAL_HINT.test(text)) return text;
   let masked = "";
   let end = 0;
@@ -103,7 +103,7 @@ export function maskAfter(text: string, prefixPattern: RegExp): string {
     const name = match.slice(1).find((group) => group !== undefined) ?? "";
     if (match.index < end || !isCredentialName(name)) continue;
     const start = match.index + match[0].length;
-    if (NO_VALUE.test(text.slice(start, start + 16))) continue;
+    if (MASK_OR_MAP_START.test(text.slice(start, start + 16))) continue;
     VALUE.lastIndex = start;
     const value = VALUE.exec(text)?.[0] ?? "";
     if (isHarmless(value)) continue;

@@ -26,12 +26,12 @@ export interface CertificateRequest extends Pick<Certificate, "notBeforeMs" | "n
  */
 export interface Cryptography {
   readCertificate(pem: string): Certificate | undefined;
-  /** The public key of a private one, in the form of `Certificate.publicKey`. */
+  /** The public key that belongs to a private key, in the form of `Certificate.publicKey`. */
   publicKeyOf(privateKey: string): string | undefined;
   isIssuedBy(certificate: string, issuer: string): boolean;
   /** Returns `undefined` if the issuer's key cannot sign. */
   issue(request: CertificateRequest): string | undefined;
   matchesHash(password: string, hash: string): Promise<boolean>;
   /** Hashes a password with the cost and salt of another bcrypt hash. */
-  hashLike(password: string, hash: string): Promise<string>;
+  hashWithSaltOf(password: string, hash: string): Promise<string>;
 }

@@ -33,9 +33,9 @@ export function isDenial(failure: {
 
 /** The RBAC denial that a message quotes, if any. */
 export function parseDenial(message: string): Denial | undefined {
-  const [, roles, writer] = ESCALATION.exec(message) ?? [];
+  const [, rbacResource, writer] = ESCALATION.exec(message) ?? [];
   if (writer !== undefined) {
-    return { user: writer, action: `write ${roles} that grant more than it has` };
+    return { user: writer, action: `write ${rbacResource} that grant more than it has` };
   }
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
   const user = /User "([^"]+)" cannot /.exec(message)?.[1];
@@ -55,7 +55,7 @@ export function withMissingRule(message: string): string {
 
 /**
  * The rule that allows a denied request, and the role to add it to.
- * @param verbSets The rule grants the whole set that has the denied verb.
+ * @param verbSets If one of these sets has the denied verb, the rule grants all verbs of that set.
  */
 export function findMissingRule(message: string, verbSets = VERB_SETS): string | undefined {
   const [, verb, resource, group, namespace] = RBAC_DENIAL.exec(message) ?? [];
@@ -64,10 +64,11 @@ export function findMissingRule(message: string, verbSets = VERB_SETS): string |
   const name = /"([^"]+)" is forbidden/.exec(message)?.[1];
   // Restrict the rule for a state ConfigMap to its name. Otherwise the rule would also allow changing the
   // agent's configuration.
-  const isState =
+  const isStateConfigMap =
     verb === "patch" && resource === "configmaps" && name?.startsWith(stackObjectName(""));
-  const isNamed = name !== undefined && (verb === "impersonate" || isState === true);
-  const names = isNamed ? `, resourceNames: [${name}]` : "";
+  const isLimitedToName =
+    name !== undefined && (verb === "impersonate" || isStateConfigMap === true);
+  const names = isLimitedToName ? `, resourceNames: [${name}]` : "";
   const role = namespace === undefined ? "a ClusterRole" : `a Role in namespace ${namespace}`;
   return `{apiGroups: ["${group}"], resources: [${resource}]${names}, verbs: [${verbs.join(", ")}]} to ${role}`;
 }

@@ -12,25 +12,25 @@ type Positions = ReadonlySet<number>;
  * @see https://github.com/gobwas/glob
  */
 export function matchesGlob(pattern: string, text: string, separator?: string): boolean {
-  const groups: { readonly starts: Positions; readonly ends: number[] }[] = [];
+  const openBraces: { readonly starts: Positions; readonly ends: number[] }[] = [];
   let positions: Positions = new Set([0]);
   for (const token of pattern.match(TOKEN) ?? []) {
-    const group = groups.at(-1);
-    if (token === "{") groups.push({ starts: positions, ends: [] });
-    else if (group !== undefined && (token === "," || token === "}")) {
-      group.ends.push(...positions);
-      positions = token === "," ? group.starts : new Set(groups.pop()?.ends);
+    const brace = openBraces.at(-1);
+    if (token === "{") openBraces.push({ starts: positions, ends: [] });
+    else if (brace !== undefined && (token === "," || token === "}")) {
+      brace.ends.push(...positions);
+      positions = token === "," ? brace.starts : new Set(openBraces.pop()?.ends);
     } else positions = advance(token, positions, text, separator);
   }
-  return groups.length === 0 && positions.has(text.length);
+  return openBraces.length === 0 && positions.has(text.length);
 }
 
 function advance(token: string, from: Positions, text: string, separator?: string): Positions {
-  const repeats = token.startsWith("*");
-  const next = new Set(repeats ? from : []);
+  const isStar = token.startsWith("*");
+  const next = new Set(isStar ? from : []);
   // For a star, the loop iterates over the set that it adds to, so that the star can match any number of
   // characters.
-  for (const position of repeats ? next : from) {
+  for (const position of isStar ? next : from) {
     const character = text[position];
     if (character !== undefined && accepts(token, character, separator)) next.add(position + 1);
   }

@@ -1,4 +1,4 @@
-import { maskAfter } from "./credential-names.ts";
+import { maskNamedValues } from "./credential-names.ts";
 import { truncate } from "./text.ts";
 
 const MASK = "(credentials)";
@@ -46,7 +46,7 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
 const ASSIGNMENT = /(?<![\w./-])(?!key\b)([\w./-]{1,320})(?:=|\\?": ?(?=\\?"))/g;
 
 /** A pair such as an `env` entry, as a server quotes it in JSON or Go syntax. */
-const PAIR =
+const NAME_VALUE_PAIR =
   /\bname[\\"]{0,2}[:=] ?[\\"]{0,2}([\w.-]{1,320})[\\"]{0,2},? ?[\\"]{0,2}value[\\"]{0,2}[:=] ?/gi;
 
 /**
@@ -65,7 +65,7 @@ export function maskCredentials(text: string): string {
     (partlyMasked, { pattern, replacement }) => partlyMasked.replaceAll(pattern, replacement),
     text,
   );
-  return maskAfter(maskAfter(masked, ASSIGNMENT), PAIR);
+  return maskNamedValues(maskNamedValues(masked, ASSIGNMENT), NAME_VALUE_PAIR);
 }
 
 const EXCERPT_LENGTH_MAX = 40;

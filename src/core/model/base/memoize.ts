@@ -1,6 +1,7 @@
 /**
- * Remembers the last result of a pure function for each first argument, for as long as that argument is alive. The other
- * arguments are compared by identity, so the memo cannot change a result. Arguments must be immutable.
+ * Caches the last result of a pure function for each first argument, until that argument is garbage
+ * collected. The result is reused only if the other arguments are also identical. Arguments must be
+ * immutable.
  */
 export function memoize<Subject extends object, Rest extends readonly unknown[], Result>(
   compute: (subject: Subject, ...rest: Rest) => Result,
@@ -95,9 +96,10 @@ export function memoizeScan<Item extends object, Result>(
     const [first] = items;
     if (first === undefined || items.length <= SLICE_LENGTH) return scan(items);
     const cached = scansByFirstItem.get(first);
-    // Drop the cache entry of any item that used to be first, which would keep its old list alive.
+    // An item that was first in an earlier list still has a cache entry. Drop it, so that the earlier list
+    // can be garbage collected.
     if (cached === undefined) for (const item of items) scansByFirstItem.delete(item);
-    const stale = new Set(
+    const staleSliceIndexes = new Set(
       findDifferingIndexes(cached?.items ?? [], items).map((index) =>
         Math.floor(index / SLICE_LENGTH),
       ),
@@ -105,7 +107,7 @@ export function memoizeScan<Item extends object, Result>(
     const slices = Array.from(
       { length: Math.ceil(items.length / SLICE_LENGTH) },
       (_, sliceIndex) =>
-        (stale.has(sliceIndex) ? undefined : cached?.slices[sliceIndex]) ??
+        (staleSliceIndexes.has(sliceIndex) ? undefined : cached?.slices[sliceIndex]) ??
         scan(items.slice(sliceIndex * SLICE_LENGTH, (sliceIndex + 1) * SLICE_LENGTH)),
     );
     scansByFirstItem.set(first, { items, slices });
@@ -118,14 +120,14 @@ export function findDifferingIndexes(
   a: readonly object[],
   b: readonly object[],
 ): readonly number[] {
-  const positions: number[] = [];
-  if (a === b) return positions;
+  const indexes: number[] = [];
+  if (a === b) return indexes;
   const commonLength = Math.min(a.length, b.length);
   for (let index = 0; index < commonLength; index += 1) {
-    if (a[index] !== b[index]) positions.push(index);
+    if (a[index] !== b[index]) indexes.push(index);
   }
   for (let index = commonLength; index < Math.max(a.length, b.length); index += 1) {
-    positions.push(index);
+    indexes.push(index);
   }
-  return positions;
+  return indexes;
 }

@@ -25,13 +25,13 @@ export class Slots {
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
     await new Promise<void>((resolve) => {
       this.#waiting.push(resolve);
-      this.#admit();
+      this.#startWaitingTasks();
     });
     let isSlow = false;
     const cancelTimer = this.#startTimer(this.#limits.slowMs, () => {
       isSlow = true;
       this.#slowCount += 1;
-      this.#admit();
+      this.#startWaitingTasks();
     });
     try {
       return await work();
@@ -39,11 +39,11 @@ export class Slots {
       cancelTimer();
       this.#runningCount -= 1;
       if (isSlow) this.#slowCount -= 1;
-      this.#admit();
+      this.#startWaitingTasks();
     }
   }
 
-  #admit(): void {
+  #startWaitingTasks(): void {
     const { count, slowMax } = this.#limits;
     while (this.#runningCount < count + Math.min(this.#slowCount, slowMax)) {
       const start = this.#waiting.shift();

@@ -17,12 +17,13 @@ export function hasTrailer(message: string, key: string, value: string): boolean
     .replaceAll("\r\n", "\n")
     .trimEnd()
     .split(/\n\s*\n/);
-  let isAtEnd = true;
+  let isLastOfMessage = true;
   for (const paragraph of body.toReversed()) {
     const lines = paragraph.split("\n");
-    if (isAtEnd && lines.some((line) => isTrailer(line, key, value))) return true;
-    isAtEnd =
-      paragraph.startsWith("* ") || (isAtEnd && lines.every((line) => FOOTER_LINE.test(line)));
+    if (isLastOfMessage && lines.some((line) => isTrailer(line, key, value))) return true;
+    isLastOfMessage =
+      paragraph.startsWith("* ") ||
+      (isLastOfMessage && lines.every((line) => FOOTER_LINE.test(line)));
   }
   return false;
 }

@@ -3,7 +3,7 @@ import {
   isCredentialName,
   isHarmless,
   isSettingName,
-  maskAfter,
+  maskNamedValues,
   WITHHELD,
 } from "../base/credential-names.ts";
 import { maskCredentials } from "../base/masking.ts";
@@ -29,11 +29,11 @@ import { pointerSegments } from "./pointer.ts";
  */
 type Scope = "plain" | "credential" | "auth" | "reference" | "selector";
 
-const SELECTOR =
+const SELECTOR_FIELD =
   /^(?:selector|match(?:Labels|Expressions|Fields|LabelExpressions)|tolerations|taints|openAPIV3Schema)$|[a-z]Selector$/;
-const REFERENCE = /Refs?$|^(?:items|configMap|valueFrom|extract)$/;
+const REFERENCE_FIELD = /Refs?$|^(?:items|configMap|valueFrom|extract)$/;
 /** The value of a pair such as an `env` entry or a header. */
-const PAIR_VALUE = /^(?:value|values|default)$/;
+const PAIR_VALUE_FIELD = /^(?:value|values|default)$/;
 const FLAG = /^--?[\w.-]+$/;
 
 /** The deepest nesting that is masked and shown. The limit prevents a stack overflow. */
@@ -54,10 +54,10 @@ export function holdsCredential(pointer: string, value: Json | undefined): boole
 
 /** Whether the field names in a path indicate a credential. */
 export function isCredentialPath(pointer: string): boolean {
-  return isWithheld(scopeAt(pointer));
+  return masksScalars(scopeAt(pointer));
 }
 
-function isWithheld(scope: Scope): boolean {
+function masksScalars(scope: Scope): boolean {
   return scope === "credential" || scope === "auth";
 }
 
@@ -76,12 +76,12 @@ function scopeAt(pointer: string): Scope {
 
 /** The scope inside a field. `pairName` is the value of its sibling `name` field. */
 function scopeOfField(scope: Scope, name: string, pairName: string | undefined): Scope {
-  if (scope === "selector" || SELECTOR.test(name)) return "selector";
-  if (REFERENCE.test(name) || (scope === "reference" && name === "key")) return "reference";
+  if (scope === "selector" || SELECTOR_FIELD.test(name)) return "selector";
+  if (REFERENCE_FIELD.test(name) || (scope === "reference" && name === "key")) return "reference";
   // A section named `auth` mostly holds settings. Inside a credential, as in a Docker
   // configuration, `auth` is itself a credential.
   if (name === "auth" && scope !== "credential") return "auth";
-  if (pairName !== undefined && PAIR_VALUE.test(name) && isCredentialName(pairName)) {
+  if (pairName !== undefined && PAIR_VALUE_FIELD.test(name) && isCredentialName(pairName)) {
     return "credential";
   }
   const isCredential = scope === "credential" ? !isSettingName(name) : isCredentialName(name);
@@ -91,7 +91,7 @@ function scopeOfField(scope: Scope, name: string, pairName: string | undefined):
 function maskInScope(scope: Scope, value: Json, depth: number): Json {
   if (value === null || typeof value === "boolean") return value;
   if (typeof value !== "object") {
-    if (isWithheld(scope) && !isHarmless(String(value))) return WITHHELD;
+    if (masksScalars(scope) && !isHarmless(String(value))) return WITHHELD;
     return typeof value === "string" ? maskString(value, depth) : value;
   }
   if (depth >= DEPTH_MAX) return "(too deep to show)";
@@ -112,9 +112,9 @@ function maskInScope(scope: Scope, value: Json, depth: number): Json {
   );
 }
 
-function followsCredentialFlag(before: Json | undefined, item: Json): boolean {
-  if (typeof before !== "string" || typeof item !== "string") return false;
-  return FLAG.test(before) && !item.startsWith("--") && isCredentialName(before);
+function followsCredentialFlag(previousItem: Json | undefined, item: Json): boolean {
+  if (typeof previousItem !== "string" || typeof item !== "string") return false;
+  return FLAG.test(previousItem) && !item.startsWith("--") && isCredentialName(previousItem);
 }
 
 function scopeOfMember(scope: Scope, object: JsonObject, name: string): Scope {
@@ -158,7 +158,7 @@ const ASSIGNMENT =
 const DIRECTIVE = /^(([\w.-]{1,100})\s+)(\S+|"[^"]*";?)\s*$/;
 
 /** Within a line: `--password x`, `key=x`, `{ password: x }`, `define('PASSWORD', 'x')` and `<password>x`. */
-const INLINE =
+const INLINE_ASSIGNMENT =
   /(?<![\w-])--?([\w.-]{1,100})[ \t]+(?!--)|(?<![\w.-])(key)=|(?<![\w.-])(?!key\b)([\w.-]{1,100})["']?(?:[ \t]{0,9}(?:=>?|:=)[ \t]{1,9}|:[ \t]{1,9}|:(?=["']))|\(["']([\w.-]{1,100})["'], ?/gi;
 const XML_ELEMENT = /(<([\w.:-]{1,100})(?:\s[^<>]{0,200})?>)([^<\n]+)(?=<\/)/g;
 
@@ -199,8 +199,8 @@ function maskDirective(line: string): string {
 }
 
 function maskLineRemainder(scope: Scope, text: string): string {
-  if (isWithheld(scope)) return isHarmless(text) ? text : WITHHELD;
-  return maskAfter(text, INLINE).replaceAll(
+  if (masksScalars(scope)) return isHarmless(text) ? text : WITHHELD;
+  return maskNamedValues(text, INLINE_ASSIGNMENT).replaceAll(
     XML_ELEMENT,
     (whole, tag: string, name: string, value: string) =>
       isCredentialName(name) && !isHarmless(value) ? tag + WITHHELD : whole,

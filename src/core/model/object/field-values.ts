@@ -20,10 +20,10 @@ export interface FieldValues {
  * null values are skipped. The last step can be a quoted key:
  * `metadata.labels["example.org/cluster"]`.
  */
-export function findFieldValues(body: Json, field: string): FieldValues {
+export function findFieldValues(body: Json, fieldPath: string): FieldValues {
   let found: FieldValues = { values: [{ path: "", value: body }], typeMismatches: [] };
-  const [dotted = "", key] = field.split(/\["|"\]/);
-  for (const part of [...dotted.split("."), ...(key === undefined ? [] : [key])]) {
+  const [dottedPath = "", quotedKey] = fieldPath.split(/\["|"\]/);
+  for (const part of [...dottedPath.split("."), ...(quotedKey === undefined ? [] : [quotedKey])]) {
     const isList = part.endsWith("[]");
     const name = isList ? part.slice(0, -2) : part;
     found = applyStep(found, (from) =>

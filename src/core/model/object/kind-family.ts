@@ -2,7 +2,7 @@ import { type JsonObject, objectAt, textAt } from "./json.ts";
 import { idOf } from "./live-object.ts";
 import { groupOf, kindKey, parseKind } from "./object-id.ts";
 
-/** A group of built-in kinds that run pods in the same way. */
+/** A group of built-in kinds that run pods in the same way. It is unrelated to a family of stacks. */
 type WorkloadFamily = (typeof FAMILIES)[number][1];
 
 const FAMILIES = [
@@ -16,13 +16,13 @@ const FAMILIES = [
   ["Pod", "Pod"],
 ] as const;
 
-const WORKLOADS: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
+const FAMILY_BY_KIND: ReadonlyMap<string, WorkloadFamily> = new Map(FAMILIES);
 
-export const WORKLOAD_KINDS: readonly string[] = [...WORKLOADS.keys()];
+export const WORKLOAD_KINDS: readonly string[] = [...FAMILY_BY_KIND.keys()];
 
 /**
- * The workload kinds that are listed before a prune, to find those whose next pod would use the
- * orphan. If several do, the status names the first in this order.
+ * The workload kinds that are listed before a prune, to find workloads whose next pod would use the
+ * orphan. If several workloads would, the status names the one whose kind comes first here.
  */
 export const POD_CONTROLLERS = [
   ...["Deployment", "ReplicaSet", "StatefulSet", "DaemonSet"].map((kind) => ({
@@ -42,7 +42,7 @@ export function workloadFamilyOf(body: JsonObject): WorkloadFamily | undefined {
 
 /** The workload family of a `Kind.group`. */
 export function workloadFamilyOfKind(kind: string): WorkloadFamily | undefined {
-  return WORKLOADS.get(kind);
+  return FAMILY_BY_KIND.get(kind);
 }
 
 /** The pod template of a workload, or the Pod itself. */
@@ -83,7 +83,7 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
 
 /** Whether a kind can have a version without configuration. Workloads and custom resources can. */
 export function mayDeclareVersion(kind: string): boolean {
-  return WORKLOADS.has(kind) || !BUILT_IN_GROUPS.has(parseKind(kind).group);
+  return FAMILY_BY_KIND.has(kind) || !BUILT_IN_GROUPS.has(parseKind(kind).group);
 }
 
 /** Whether an object's kind is built into Kubernetes. */

@@ -25,13 +25,13 @@ function parseRequirement(text: string): Matcher | undefined {
   const groups = REQUIREMENT.exec(text)?.groups;
   if (groups === undefined) return undefined;
   const { absent, key = absent ?? "", sign, word, value, values = value } = groups;
-  const listed = values?.split(",").map((each) => each.trim());
+  const listedValues = values?.split(",").map((each) => each.trim());
   const isNegated = absent !== undefined || sign === "!=" || word === "notin";
   return (labels) => {
-    const found = textAt(labels, key);
-    if (found === undefined) return isNegated;
-    if (sign === "<") return Number(found) < Number(value);
-    if (sign === ">") return Number(found) > Number(value);
-    return (listed?.includes(found) ?? true) !== isNegated;
+    const labelValue = textAt(labels, key);
+    if (labelValue === undefined) return isNegated;
+    if (sign === "<") return Number(labelValue) < Number(value);
+    if (sign === ">") return Number(labelValue) > Number(value);
+    return (listedValues?.includes(labelValue) ?? true) !== isNegated;
   };
 }

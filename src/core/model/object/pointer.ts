@@ -23,7 +23,7 @@ export function pointerSegments(pointer: string): readonly string[] {
 }
 
 /** Names that need no brackets. */
-const PLAIN = /^[A-Za-z_$][\w$-]*$/;
+const PLAIN_NAME = /^[A-Za-z_$][\w$-]*$/;
 /** Characters that would make a bracketed name ambiguous. */
 const AMBIGUOUS = /[\s[\]"=,]/;
 
@@ -37,7 +37,7 @@ export function readablePath(pointer: string): string {
 
 /** Formats one segment of a pointer. A list item's segment already has brackets. */
 function segmentText(segment: string): string {
-  if (PLAIN.test(segment)) return `.${segment}`;
+  if (PLAIN_NAME.test(segment)) return `.${segment}`;
   if (segment.startsWith("[")) return segment;
   const isAmbiguous = segment === "" || AMBIGUOUS.test(segment);
   return `[${isAmbiguous ? JSON.stringify(segment) : segment}]`;

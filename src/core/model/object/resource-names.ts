@@ -41,8 +41,10 @@ export function findResource(
     fullNameMatches.length > 0
       ? fullNameMatches
       : candidates.filter(({ shortNames }) => shortNames.includes(name));
-  const core = matches.find((each) => each.group === "");
-  if (core !== undefined || matches.length <= 1) return { ok: true, value: core ?? matches[0] };
+  const coreGroupMatch = matches.find((each) => each.group === "");
+  if (coreGroupMatch !== undefined || matches.length <= 1) {
+    return { ok: true, value: coreGroupMatch ?? matches[0] };
+  }
   const expected = `one of ${matches.map(kindKey).toSorted().join(", ")}`;
   return {
     ok: false,

@@ -29,7 +29,7 @@ export type PreflightDecision = {
   | { readonly kind: "refused"; readonly error: WriteError }
 );
 
-/** Origins of the edges to objects without which the API server rejects this one. */
+/** The `origin` of an object's edges to its Namespace and CRD, without which the API server rejects it. */
 const PREREQUISITE_ORIGINS: ReadonlySet<string> = new Set([
   "structure:Namespace",
   "structure:CustomResourceDefinition",
@@ -52,7 +52,7 @@ export interface PreflightInput {
  */
 export function decidePreflight(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write } = input;
-  if (input.isRecreatable && input.areGatesOpen) return findDryRunOutcome(input, context);
+  if (input.isRecreatable && input.areGatesOpen) return decideByDryRun(input, context);
   if (write.kind === "revert" || !context.snapshot.rules.isPreflighted) {
     return WITHOUT_DRY_RUN.passed;
   }
@@ -75,16 +75,16 @@ function decideFirstDryRun(input: PreflightInput, context: PlanContext): Preflig
   if (stackBlockers.value.length + stackBlockers.queries.length > 0) {
     return WITHOUT_DRY_RUN.deferred;
   }
-  const arePrerequisitesApplied = hasPrerequisites(item, context);
+  const arePrerequisitesApplied = hasAppliedPrerequisites(item, context);
   // The object's Namespace or CRD is written earlier in this plan. A dry run would fail until then, so skip
   // it.
   if (areGatesOpen && !arePrerequisitesApplied) return WITHOUT_DRY_RUN.passed;
   const mustDefer =
     !arePrerequisitesApplied || (!areGatesOpen && isAdmissionChanging(item, context));
-  return mustDefer ? WITHOUT_DRY_RUN.deferred : findDryRunOutcome(input, context);
+  return mustDefer ? WITHOUT_DRY_RUN.deferred : decideByDryRun(input, context);
 }
 
-function findDryRunOutcome(input: PreflightInput, context: PlanContext): PreflightDecision {
+function decideByDryRun(input: PreflightInput, context: PlanContext): PreflightDecision {
   const { item, write, drift } = input;
   const key = preflightKey(item.key, write.desired.hash);
   const result = context.snapshot.dryRuns.get(key);
@@ -97,11 +97,11 @@ function findDryRunOutcome(input: PreflightInput, context: PlanContext): Preflig
       nextHistory: undefined,
     };
   }
-  const isNamespaceComing =
+  const willAncestorCreateNamespace =
     isNamespaceMissing(result) &&
     context.snapshot.ancestorNamespaces?.has(item.ref.id.namespace) === true;
-  if (isNamespaceComing) return WITHOUT_DRY_RUN.passed;
-  const outcome = outcomeOf(result, () => hasTransfer(input, context));
+  if (willAncestorCreateNamespace) return WITHOUT_DRY_RUN.passed;
+  const outcome = outcomeOf(result, () => transfersOwnership(input, context));
   const nextHistory = { desiredHash: write.desired.hash, outcome };
   return typeof outcome === "string"
     ? { kind: "passed", nextHistory }
@@ -127,7 +127,10 @@ function outcomeOf(
   return isInconclusive ? "unverified" : result.error;
 }
 
-function hasTransfer({ item, write, drift }: PreflightInput, { snapshot }: PlanContext): boolean {
+function transfersOwnership(
+  { item, write, drift }: PreflightInput,
+  { snapshot }: PlanContext,
+): boolean {
   return (
     drift.moves.length > 0 ||
     planStep(item, { ...write, drift, after: [] }, snapshot).transfer.length > 0
@@ -150,7 +153,7 @@ export function isKnownImmutable(item: ObjectState, write: CandidateWrite): bool
 }
 
 /** Whether the object's Namespace and CRD exist and have no pending change. */
-function hasPrerequisites(item: ObjectState, context: PlanContext): boolean {
+function hasAppliedPrerequisites(item: ObjectState, context: PlanContext): boolean {
   const prerequisites = (context.edgesFrom.get(item.key) ?? []).filter(({ origin }) =>
     PREREQUISITE_ORIGINS.has(origin),
   );

@@ -87,7 +87,7 @@ export function explainImmutable(
   const parts = [
     error.message,
     ...describeChangedFields(item, error.message),
-    helpText(item, rules),
+    describeRemedy(item, rules),
   ];
   return { ...error, message: parts.join("; ") };
 }
@@ -97,15 +97,15 @@ export function asCreateError(error: WriteError): WriteError {
   return error.code === "immutable" ? { ...error, code: "invalid" } : error;
 }
 
-function helpText(item: ObjectState, rules: StackRules): string {
+function describeRemedy(item: ObjectState, rules: StackRules): string {
   const protection = findProtection(item, rules);
-  const help =
+  const remedy =
     protection === undefined
       ? `this ${item.manifest.id.kind} field is immutable; set ${RECREATE_ANNOTATION} in Git to delete and recreate the object`
       : `Lockstep will not recreate it: ${protection}`;
   return item.live !== undefined && canKeepPods(item)
-    ? `${help}; to replace it by hand and keep its pods and claims, run: ${replaceCommand(item.live)}`
-    : help;
+    ? `${remedy}; to replace it by hand and keep its pods and claims, run: ${replaceCommand(item.live)}`
+    : remedy;
 }
 
 /**

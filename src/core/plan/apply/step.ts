@@ -115,7 +115,7 @@ function planOwnershipMoves(
   const { entries } = readManagerEntries(live);
   const ownEntry = ownEntryOf(live, manager);
   const unmanagedPaths = item.unmanaged.paths;
-  const unmanaged = filterUnmanaged(ownEntry?.fields ?? EMPTY_SET, unmanagedPaths);
+  const ownedUnmanagedPaths = filterUnmanaged(ownEntry?.fields ?? EMPTY_SET, unmanagedPaths);
   const foreignOwned =
     write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
   const ownPathSets = [
@@ -123,8 +123,8 @@ function planOwnershipMoves(
     ...drift.moves.map(({ paths }) => paths),
   ];
   const owned = unionAll([...ownPathSets, foreignOwned]);
-  const dropped = findRemovedPaths(owned, desired.body);
-  const removed = differenceSets(dropped, filterUnmanaged(owned, unmanagedPaths));
+  const pathsMissingFromDesired = findRemovedPaths(owned, desired.body);
+  const removed = differenceSets(pathsMissingFromDesired, filterUnmanaged(owned, unmanagedPaths));
   const emptiedCollections = findEmptiedCollections(owned, desired.body);
   const { id } = item.manifest;
   const object = { live, git: desired.created };
@@ -144,7 +144,8 @@ function planOwnershipMoves(
     findBlockingDefaults(live, desired.expected, removed),
     ownEntry?.fields ?? EMPTY_SET,
   );
-  // A client that updates whole objects owns the defaults that the API server filled in.
+  // A client that updates whole objects owns the defaults that the API server filled in, so those
+  // defaults are transferred from that client's entry.
   const defaultMoves = entries
     .map((entry) => ({ entry, paths: intersectSets(entry.fields, blockingDefaults) }))
     .filter(({ paths }) => !isEmptySet(paths));
@@ -155,8 +156,8 @@ function planOwnershipMoves(
       paths: differenceSets(paths, filterUnmanaged(paths, unmanagedPaths)),
     }),
   );
-  // A dropped field that lost its owner would stay for ever, so we claim it before the apply that
-  // removes it.
+  // An apply removes only fields that the applier owns. If Lockstep's Apply entry was lost, it must first
+  // claim the fields that Git dropped, or they would stay for ever.
   const ownerlessPaths = ownEntry === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const pathsToClaim = unionAll([
     drift.claims,
@@ -165,7 +166,7 @@ function planOwnershipMoves(
   ]);
   const { apiVersion } = item.ref;
   const { byVersion } = drift;
-  const releases = unionSets(coOwners.collectionsToStopOwning, unmanaged);
+  const releases = unionSets(coOwners.collectionsToStopOwning, ownedUnmanagedPaths);
   return {
     transfer: planTransfer({
       live,
@@ -177,7 +178,7 @@ function planOwnershipMoves(
       releases,
     }).patch,
     retainedFields: describeRetainedPaths(id, live, coOwners.retainedPaths),
-    releases: leavesOf(unmanaged).map(formatPath),
+    releases: leavesOf(ownedUnmanagedPaths).map(formatPath),
   };
 }
 
@@ -192,7 +193,7 @@ function findForeignOwnedPaths(
 ): FieldSet {
   if (lastApplied.kind !== "known") return EMPTY_SET;
   const { entries } = readManagerEntries(live);
-  const git = lastApplied.desired.body;
+  const lastAppliedBody = lastApplied.desired.body;
   const options = neverTouchedOptionsOf(rules);
   function isExempt(path: FieldPath): boolean {
     return isNeverTouched(id, formatPath(path), options);
@@ -201,12 +202,16 @@ function findForeignOwnedPaths(
     filterSet(
       entry.fields,
       (path) =>
-        isInDroppedSection(path, git, wanted.created) &&
+        isInDroppedSection(path, lastAppliedBody, wanted.created) &&
         !isExempt(path) &&
-        inferAllowance(entry, path, { object: { live, git }, rules }) !== undefined,
+        inferAllowance(entry, path, { object: { live, git: lastAppliedBody }, rules }) !==
+          undefined,
     ),
   );
-  return unionAll([findPathsOwnedByOthers(entries, git, isExempt), ...droppedSectionPaths]);
+  return unionAll([
+    findPathsOwnedByOthers(entries, lastAppliedBody, isExempt),
+    ...droppedSectionPaths,
+  ]);
 }
 
 /**
@@ -248,18 +253,18 @@ const STRATEGIES: ReadonlyMap<string, { readonly field: string; readonly type: s
 function findBlockingDefaults(live: JsonObject, desired: JsonObject, removed: FieldSet): FieldSet {
   const family = workloadFamilyOf(live);
   if (family === undefined || family === "Pod" || family === "Job") return EMPTY_SET;
-  const podSpec = [
+  const podSpecPath = [
     ...(family === "CronJob" ? ["spec", "jobTemplate"] : []),
     "spec",
     "template",
     "spec",
   ];
   // The server copies the deprecated alias back into an empty serviceAccountName.
-  const dropsAccount = hasPath(removed, fieldPath([...podSpec, "serviceAccountName"]));
+  const dropsServiceAccount = hasPath(removed, fieldPath([...podSpecPath, "serviceAccountName"]));
   const candidates = [
     ...findStrategyDefaults(desired),
-    ...findVolumeDefaults(desired, podSpec),
-    ...(dropsAccount ? [fieldPath([...podSpec, "serviceAccount"])] : []),
+    ...findVolumeDefaults(desired, podSpecPath),
+    ...(dropsServiceAccount ? [fieldPath([...podSpecPath, "serviceAccount"])] : []),
   ];
   return fieldSetOf(
     candidates.flatMap((path) => {
@@ -287,12 +292,15 @@ function findStrategyDefaults(desired: JsonObject): readonly FieldPath[] {
  * The `emptyDir` paths of volumes that now have a source. The API server defaults a volume without
  * a source to `emptyDir`, and allows only one source.
  */
-function findVolumeDefaults(desired: JsonObject, podSpec: readonly string[]): readonly FieldPath[] {
-  return listAt(desired, ...podSpec, "volumes")
+function findVolumeDefaults(
+  desired: JsonObject,
+  podSpecPath: readonly string[],
+): readonly FieldPath[] {
+  return listAt(desired, ...podSpecPath, "volumes")
     .filter(isJsonObject)
     .filter((volume) => Object.values(volume).some(isJsonObject))
     .map(({ name = "" }) => [
-      ...fieldPath([...podSpec, "volumes"]),
+      ...fieldPath([...podSpecPath, "volumes"]),
       { kind: "key", keys: new Map([["name", name]]) },
       ...fieldPath(["emptyDir"]),
     ]);

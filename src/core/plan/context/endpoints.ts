@@ -44,18 +44,24 @@ export function resolveEndpoint(context: PlanContext, id: ObjectId): EdgeEndpoin
     change: change === "none" && templateChange === "pending" ? templateChange : change,
     operatorLag:
       templateChange === "sent"
-        ? TEMPLATE_LAG
+        ? WAITING_FOR_NEW_TEMPLATE
         : findOperatorLag(item, observed.rollout, context.snapshot),
     isRecreated: item?.isRecreated === true,
     isFinishedJob: item?.jobOutcome === "complete",
     hookVerdict: item?.hook?.verdict,
-    ...(plan === undefined ? UNDECIDED : describePlannedEndpoint(context, plan)),
+    ...(plan === undefined ? NOT_PLANNED_YET : describePlannedEndpoint(context, plan)),
     ...(isUnenforced || matchesGit ? { isDrifted: false } : {}),
   };
 }
 
-const TEMPLATE_LAG = waiting("RollingOut", "its pod template changed just now; not observed yet");
-const OPERATOR_LAG = waiting("RollingOut", "its operator has not updated its workloads yet");
+const WAITING_FOR_NEW_TEMPLATE = waiting(
+  "RollingOut",
+  "its pod template changed just now; not observed yet",
+);
+const WAITING_FOR_OPERATOR = waiting(
+  "RollingOut",
+  "its operator has not updated its workloads yet",
+);
 
 /**
  * The change state of the workload from which a custom resource takes its pod template. A workload
@@ -65,20 +71,24 @@ function findTemplateChange(
   context: PlanContext,
   rollout: EdgeEndpoint["rollout"],
 ): EdgeEndpoint["change"] {
-  const source = rollout?.owned === undefined ? undefined : findTemplateWorkload(rollout.object);
-  const plan = source && context.decided.get(source);
-  if (source === undefined || plan === undefined) return "none";
-  const item = context.states.get(source);
+  const workloadKey =
+    rollout?.owned === undefined ? undefined : findTemplateWorkload(rollout.object);
+  const plan = workloadKey && context.decided.get(workloadKey);
+  if (workloadKey === undefined || plan === undefined) return "none";
+  const item = context.states.get(workloadKey);
   return isSyncedExternally(item, context.snapshot.memos) ? "none" : findChange(item, plan);
 }
 
+/** A `waiting` verdict while an operator has not yet updated its workloads after a change of its resource. */
 function findOperatorLag(
   item: ObjectState | undefined,
   rollout: EdgeEndpoint["rollout"],
   snapshot: Snapshot,
 ): EdgeEndpoint["operatorLag"] {
-  const expected = item?.history.progress?.reaction;
-  return rollout && findAwaitedReaction(expected, rollout, snapshot.nowMs) && OPERATOR_LAG;
+  const awaitedReaction = item?.history.progress?.reaction;
+  return (
+    rollout && findAwaitedReaction(awaitedReaction, rollout, snapshot.nowMs) && WAITING_FOR_OPERATOR
+  );
 }
 
 type ObservedEndpoint = Pick<EdgeEndpoint, "observation" | "rollout" | "missingPermission">;
@@ -152,10 +162,10 @@ type PlannedEndpoint = Pick<
   | "mayRecover"
 >;
 
-const UNDECIDED: PlannedEndpoint = { isDrifted: false, error: undefined, stall: undefined };
+const NOT_PLANNED_YET: PlannedEndpoint = { isDrifted: false, error: undefined, stall: undefined };
 
 function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): PlannedEndpoint {
-  const stall = plan.cause?.message ?? "it made no progress";
+  const stallMessage = plan.cause?.message ?? "it made no progress";
   return {
     planned: changesSpec(plan) ? plan.step?.expected : undefined,
     isBeingRecreated: isDeletedForRecreate(plan),
@@ -171,7 +181,7 @@ function describePlannedEndpoint(context: PlanContext, plan: ObjectPlan): Planne
     error: plan.error?.message,
     // `refused-component`: the object's manifest failed validation.
     isRejectedInGit: plan.error?.code === "refused-component",
-    stall: plan.phase === "Stalled" ? stall : undefined,
+    stall: plan.phase === "Stalled" ? stallMessage : undefined,
     mayRecover: plan.phase === "ApplyingChanges",
   };
 }
@@ -212,9 +222,9 @@ function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] |
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
   if (plan.blockers.some(isUnlistedKind) || waitsForRollback(plan)) return true;
-  const blocking = new Set(plan.blockers.map((each) => objectKey(each.to)));
+  const blockingKeys = new Set(plan.blockers.map((each) => objectKey(each.to)));
   return findLockstepEdgesTo(context, objectKey(plan.ref.id)).some((edge) =>
-    blocking.has(objectKey(edge.dependent)),
+    blockingKeys.has(objectKey(edge.dependent)),
   );
 }
 
@@ -231,6 +241,7 @@ function isDeletedForRecreate({ step }: ObjectPlan): boolean {
   return step?.why === "recreate";
 }
 
+/** `sent`: this plan writes the object's change. `pending`: a change or restart is still to be written. */
 function findChange(
   item: ObjectState | undefined,
   plan: ObjectPlan | undefined,
@@ -246,8 +257,8 @@ function findChange(
  */
 function isRestartPending({ mode, restart, skipStatus }: ObjectState): boolean {
   if (restart.deferredUntilMs !== undefined) return false;
-  const isWritten = mode.mode === "enforce" && skipStatus.skip === undefined;
-  return isWritten && restart.changedSources.length + restart.predictedSources.length > 0;
+  const isEnforced = mode.mode === "enforce" && skipStatus.skip === undefined;
+  return isEnforced && restart.changedSources.length + restart.predictedSources.length > 0;
 }
 
 /** Whether the plan has a step that changes the object, as opposed to bookkeeping. */

@@ -34,37 +34,38 @@ function findLiveOnlyEdges(context: PlanContext): readonly Edge[] {
   const { desired, members, rules } = context.snapshot;
   const input = { manifests: desired.manifests, associations: rules.associations };
   const referringObjects = [...context.select(selectWithReferences).values()];
-  const lastApplied = context.select(selectAppliedWithAfter).values();
+  const lastAppliedBodies = context.select(selectAppliedWithAfter).values();
   const orphans = referringObjects.flatMap(({ id, body }) => {
     const key = objectKey(id);
     const isOrphan = members.has(key) && !context.states.has(key);
     return isOrphan ? [{ id, body: withoutForeignOrderAnnotations(body, rules) }] : [];
   });
-  const dropped = findDroppedEdges([...lastApplied, ...orphans], input);
-  const found = [
+  const annotationEdges = findAfterAnnotationEdges([...lastAppliedBodies, ...orphans], input);
+  const edges = [
     ...findLiveEdges(referringObjects, input),
-    ...dropped,
+    ...annotationEdges,
     ...findOtherStackEdges(context),
-    ...findUnmanagedEdges(context),
+    ...findOutsideEdges(context),
   ].filter((edge) => !edge.informational && !isInGit(edge, context));
   // An object of another stack that this pass has read is found twice.
-  return uniqueBy(found, edgeKey);
+  return uniqueBy(edges, edgeKey);
 }
 
 function isInGit({ dependent, target }: Edge, { edgesFrom }: PlanContext): boolean {
   return (edgesFrom.get(objectKey(dependent)) ?? []).some((edge) => dequal(edge.target, target));
 }
 
-export function mayHaveReferences(object: JsonObject, catalogue: AssociationIndex): boolean {
+export function mayHaveReferences(object: JsonObject, associationIndex: AssociationIndex): boolean {
   return (
-    annotationOf(object, CONTROL_KEYS.after) !== undefined || catalogue.has(kindKey(idOf(object)))
+    annotationOf(object, CONTROL_KEYS.after) !== undefined ||
+    associationIndex.has(kindKey(idOf(object)))
   );
 }
 
 function selectWithReferences(key: ObjectKey, { snapshot }: PlanContext): ObjectBody | undefined {
   const body = findLive(key, snapshot);
-  const catalogue = snapshot.memos.call(indexAssociations, snapshot.rules.associations);
-  return body && mayHaveReferences(body, catalogue) ? { id: idOf(body), body } : undefined;
+  const associationIndex = snapshot.memos.call(indexAssociations, snapshot.rules.associations);
+  return body && mayHaveReferences(body, associationIndex) ? { id: idOf(body), body } : undefined;
 }
 
 function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): ObjectBody | undefined {
@@ -76,7 +77,7 @@ function selectAppliedWithAfter(key: ObjectKey, { states }: PlanContext): Object
     : { id: item.manifest.id, body };
 }
 
-function selectUnmanaged(
+function selectOutsideStack(
   key: ObjectKey,
   { states, snapshot }: PlanContext,
 ): JsonObject | undefined {
@@ -101,13 +102,16 @@ function findOtherStackEdges({ states, snapshot }: PlanContext): readonly Edge[]
     const input = { manifests: desired.manifests, associations };
     return [
       ...findLiveEdges(referringObjects, input),
-      ...findDroppedEdges(referringObjects, input),
+      ...findAfterAnnotationEdges(referringObjects, input),
     ];
   });
 }
 
 /** The edges of `lockstep.dev/after` annotations that Git may no longer have. */
-function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): readonly Edge[] {
+function findAfterAnnotationEdges(
+  bodies: readonly ObjectBody[],
+  input: GraphInput,
+): readonly Edge[] {
   const annotated = bodies.filter(({ body }) => annotationOf(body, CONTROL_KEYS.after));
   if (annotated.length === 0) return [];
   const manifestIndex = indexManifests(input);
@@ -121,45 +125,48 @@ function findDroppedEdges(bodies: readonly ObjectBody[], input: GraphInput): rea
  * agent or by another replica. Their references always count. Their `lockstep.dev/after` counts
  * only if an agent applied it.
  */
-function findUnmanagedEdges(context: PlanContext): readonly Edge[] {
+function findOutsideEdges(context: PlanContext): readonly Edge[] {
   const { states, snapshot } = context;
   const { dependents, desired, rules, otherStacks } = snapshot;
-  const cachedObjects = context.select(selectUnmanaged).values();
-  const found = [...dependents.values()]
+  const cachedObjects = context.select(selectOutsideStack).values();
+  const listedDependents = [...dependents.values()]
     .flatMap(({ objects }) => objects)
     .filter((object) => {
       const item = states.get(objectKey(idOf(object)));
-      // This list is the only source for the live references of an unreadable object.
+      // For an unreadable object of this stack, the result of a `dependents` query is the only source of
+      // its live references.
       return item === undefined || item.observation?.kind === "unreadable";
     });
-  const unmanaged = [...cachedObjects, ...found];
-  if (unmanaged.length === 0) return [];
+  const outsideObjects = [...cachedObjects, ...listedDependents];
+  if (outsideObjects.length === 0) return [];
   const { manifests } = desired;
-  const hasOwned = unmanaged.some((object) => labelOf(object, CONTROL_KEYS.partOf) !== undefined);
-  const otherStackEdges = (hasOwned ? otherStacks.all() : []).flatMap((otherStack) => {
-    const stackObjects = unmanaged.filter((object) => belongsToStack(object, otherStack));
+  const hasStackMember = outsideObjects.some(
+    (object) => labelOf(object, CONTROL_KEYS.partOf) !== undefined,
+  );
+  const otherStackEdges = (hasStackMember ? otherStacks.all() : []).flatMap((otherStack) => {
+    const stackObjects = outsideObjects.filter((object) => belongsToStack(object, otherStack));
     return edgesOf(stackObjects, { manifests, associations: otherStack.associations });
   });
   return [
-    ...edgesOf(unmanaged, { manifests, associations: rules.associations }),
+    ...edgesOf(outsideObjects, { manifests, associations: rules.associations }),
     ...otherStackEdges,
   ];
 }
 
 function edgesOf(objects: readonly JsonObject[], input: GraphInput): readonly Edge[] {
   const bodies = objects.map((body) => ({ id: idOf(body), body }));
-  const references = findLiveEdges(bodies, input);
+  const referenceEdges = findLiveEdges(bodies, input);
   const annotatedBodies = bodies.filter(({ body }) => isAfterAppliedByAgent(body));
-  if (annotatedBodies.length === 0) return references;
+  if (annotatedBodies.length === 0) return referenceEdges;
   const manifestIndex = indexManifests(input);
   const orderAnnotations = annotatedBodies.map(({ id, body }) =>
     findAfterEdges({ id, body, where: objectKey(id) }, manifestIndex),
   );
-  const after = orderAnnotations.flatMap(({ edges }) => edges);
+  const afterEdges = orderAnnotations.flatMap(({ edges }) => edges);
   const replacedEdgeKeys = new Set(
-    [...after, ...orderAnnotations.flatMap(({ disabled }) => disabled)].map(edgeKey),
+    [...afterEdges, ...orderAnnotations.flatMap(({ disabled }) => disabled)].map(edgeKey),
   );
-  return [...references.filter((edge) => !replacedEdgeKeys.has(edgeKey(edge))), ...after];
+  return [...referenceEdges.filter((edge) => !replacedEdgeKeys.has(edgeKey(edge))), ...afterEdges];
 }
 
 /**
@@ -189,14 +196,14 @@ export function withoutForeignOrderAnnotations(
   const annotations = objectAt(metadata, "annotations") ?? {};
   const orderAnnotations = Object.keys(annotations).filter(isOrderKey);
   if (orderAnnotations.length === 0) return live;
-  const names = [rules.manager, ...rules.renamedFrom];
+  const ownManagerNames = [rules.manager, ...rules.renamedFrom];
   function isOurs(key: string): boolean {
     const owners = findOwners(live, metadataPath("annotations", key));
-    return owners.some((entry) => names.some((name) => isOwnEntry(entry, name)));
+    return owners.some((entry) => ownManagerNames.some((name) => isOwnEntry(entry, name)));
   }
-  const foreign = new Set(orderAnnotations.filter((key) => !isOurs(key)));
-  if (foreign.size === 0) return live;
-  const ownAnnotations = Object.entries(annotations).filter(([key]) => !foreign.has(key));
+  const foreignKeys = new Set(orderAnnotations.filter((key) => !isOurs(key)));
+  if (foreignKeys.size === 0) return live;
+  const ownAnnotations = Object.entries(annotations).filter(([key]) => !foreignKeys.has(key));
   return {
     ...live,
     metadata: { ...metadata, annotations: Object.fromEntries(ownAnnotations) },
@@ -204,7 +211,7 @@ export function withoutForeignOrderAnnotations(
 }
 
 const WAVE_KEY = "argocd.argoproj.io/sync-wave";
-const GROUP_PREFIX = "kapp.k14s.io/";
+const KAPP_PREFIX = "kapp.k14s.io/";
 
 /**
  * Whether an edge only orders writes and implies no use, as sync waves, kapp change groups and pod selectors
@@ -215,7 +222,7 @@ export function isOrderOnly(edge: Edge): boolean {
   const { origin } = edge;
   return (
     origin === `annotation:${WAVE_KEY}` ||
-    origin.startsWith(`annotation:${GROUP_PREFIX}`) ||
+    origin.startsWith(`annotation:${KAPP_PREFIX}`) ||
     isFoundByLabels(edge) ||
     isPodSetup(edge)
   );

@@ -24,8 +24,8 @@ import {
  *
  * Lookups by key, here and in the snapshot, are recorded, and an object is replanned when something
  * that it read changes. Iterating over a map is correct too, but replans the reader every time: use
- * `select`, `findPlans` and `computeOncePerPlan`, with module-level functions. Time is not recorded, so a
- * result that depends on it must set a requeue time, as a rule does with `until`.
+ * `select`, `findPlans` and `computeOncePerPlan`, with module-level functions. Reading the time is not
+ * recorded, so a result that depends on it must set a requeue time. Rules do that with `until`.
  */
 export interface PlanContext {
   readonly snapshot: Snapshot;

@@ -20,14 +20,15 @@ import {
 export function findNarrowing(before: JsonObject, after: JsonObject): string | undefined {
   const [old, next] = [objectAt(before, "spec"), objectAt(after, "spec")];
   const setting =
-    SETTINGS.find((path) => !isJsonEqual(valueAt(old, ...path), valueAt(next, ...path))) ??
-    NAME_LISTS.find((path) => !isSubset(listAt(old, ...path), listAt(next, ...path)));
+    FIXED_SETTING_PATHS.find(
+      (path) => !isJsonEqual(valueAt(old, ...path), valueAt(next, ...path)),
+    ) ?? NAME_LIST_PATHS.find((path) => !isSubset(listAt(old, ...path), listAt(next, ...path)));
   if (setting !== undefined) return `spec.${setting.join(".")}`;
   return firstOf(listAt(old, "versions"), (version) => {
     const name = textAt(version, "name");
     const counterpart = listAt(next, "versions").find((each) => textAt(each, "name") === name);
     if (counterpart === undefined) return `version ${name}`;
-    const part = findInVersion(version, counterpart);
+    const part = findVersionNarrowing(version, counterpart);
     return part && `${part} in version ${name}`;
   });
 }
@@ -36,7 +37,7 @@ export function findNarrowing(before: JsonObject, after: JsonObject): string | u
  * Settings that must stay the same. The API server defaults none of them, so a live CRD can be compared with a
  * manifest.
  */
-const SETTINGS: readonly (readonly string[])[] = [
+const FIXED_SETTING_PATHS: readonly (readonly string[])[] = [
   ["scope"],
   ["names", "kind"],
   ["conversion", "webhook", "clientConfig", "url"],
@@ -49,12 +50,12 @@ const SETTINGS: readonly (readonly string[])[] = [
   ]),
 ];
 
-const NAME_LISTS: readonly (readonly string[])[] = [
+const NAME_LIST_PATHS: readonly (readonly string[])[] = [
   ["names", "shortNames"],
   ["names", "categories"],
 ];
 
-function findInVersion(old: Json, next: Json): string | undefined {
+function findVersionNarrowing(old: Json, next: Json): string | undefined {
   const flag = ["served", "storage"].find(
     (key) => valueAt(old, key) === true && valueAt(next, key) !== true,
   );
@@ -66,12 +67,12 @@ function findInVersion(old: Json, next: Json): string | undefined {
     return "the selectable fields";
   }
   const path = ["schema", "openAPIV3Schema"];
-  return findInSchema(valueAt(old, ...path), valueAt(next, ...path), "");
+  return findSchemaNarrowing(valueAt(old, ...path), valueAt(next, ...path), "");
 }
 
-const KEEPS_UNKNOWN = "x-kubernetes-preserve-unknown-fields";
+const PRESERVE_UNKNOWN_FIELDS = "x-kubernetes-preserve-unknown-fields";
 
-function findInSchema(
+function findSchemaNarrowing(
   old: Json | undefined,
   next: Json | undefined,
   field: string,
@@ -80,9 +81,9 @@ function findInSchema(
   const name = field === "" ? "the schema" : `the field ${field}`;
   if (!isJsonObject(old) || !isJsonObject(next)) return name;
   return firstOf([...new Set([...Object.keys(old), ...Object.keys(next)])], (keyword) => {
-    if (keyword === "properties") return findInProperties(old, next, field);
+    if (keyword === "properties") return findPropertyNarrowing(old, next, field);
     if (keyword === "items" || keyword === "additionalProperties") {
-      return findInSchema(old[keyword], next[keyword], `${field}[*]`);
+      return findSchemaNarrowing(old[keyword], next[keyword], `${field}[*]`);
     }
     const [oldValue, newValue] = [keywordOf(old, keyword), keywordOf(next, keyword)];
     const isHarmless =
@@ -96,12 +97,16 @@ function findInSchema(
  * Finds a removed or restricted property. If the old schema kept unknown fields, a new property counts too,
  * because it restricts a field that accepted any value.
  */
-function findInProperties(old: JsonObject, next: JsonObject, field: string): string | undefined {
-  const names = (old[KEEPS_UNKNOWN] === true ? [old, next] : [old]).flatMap((schema) =>
+function findPropertyNarrowing(
+  old: JsonObject,
+  next: JsonObject,
+  field: string,
+): string | undefined {
+  const names = (old[PRESERVE_UNKNOWN_FIELDS] === true ? [old, next] : [old]).flatMap((schema) =>
     Object.keys(objectAt(schema, "properties") ?? {}),
   );
   return firstOf([...new Set(names)], (name) =>
-    findInSchema(
+    findSchemaNarrowing(
       valueAt(old, "properties", name),
       valueAt(next, "properties", name),
       field === "" ? name : `${field}.${name}`,
@@ -125,7 +130,7 @@ function forKeywords(keywords: string, isHarmless: IsHarmless): [string, IsHarml
 /** The changes of a schema keyword after which every valid object stays valid and loses no field. */
 const HARMLESS_CHANGES: ReadonlyMap<string, IsHarmless> = new Map([
   ...forKeywords("description title example externalDocs", () => true),
-  ...forKeywords(`nullable ${KEEPS_UNKNOWN}`, (_, newValue) => newValue === true),
+  ...forKeywords(`nullable ${PRESERVE_UNKNOWN_FIELDS}`, (_, newValue) => newValue === true),
   ...forKeywords(
     "pattern format multipleOf exclusiveMinimum exclusiveMaximum allOf anyOf oneOf not",
     (_, newValue) => newValue === undefined,

@@ -46,28 +46,30 @@ export function findSharedCrd(
   }
   const { isChartCrd, crdPolicy } = rendering;
   if (crdPolicy === "create") return leaveExisting(manifest, live, snapshot);
-  const isGuarded =
+  const mustNotNarrow =
     isChartCrd === true && crdPolicy !== "replace" && snapshot.rules.takesOverCrds !== true;
-  return isGuarded ? guardAgainstNarrowing(manifest, { ...subject, live }, snapshot) : undefined;
+  return mustNotNarrow
+    ? guardAgainstNarrowing(manifest, { ...subject, live }, snapshot)
+    : undefined;
 }
 
 function leaveExisting(manifest: Manifest, live: JsonObject, { memos }: Snapshot): SharedCrd {
   const reason = "the chart's copy differs; to apply it, set helm.crds to replace";
-  return readOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
+  return asReadOnly(manifest, memos.call(areEquivalent, live, manifest.body) ? undefined : reason);
 }
 
 /**
  * Handles a CRD that another stack owns. If the CRD is in `templates/` and differs from the live one, this
- * returns `undefined`, so it is an ownership conflict, as it is under Helm.
+ * returns `undefined`. The CRD is then reported as an ownership conflict, as it is under Helm.
  */
 function shareWithStack(
   manifest: Manifest,
   { live, stack }: { readonly live: JsonObject; readonly stack: string },
   { memos }: Snapshot,
 ): SharedCrd | undefined {
-  if (memos.call(areEquivalent, live, manifest.body)) return readOnly(manifest);
+  if (memos.call(areEquivalent, live, manifest.body)) return asReadOnly(manifest);
   const reason = `stack ${stack} manages it, and the chart's copy differs; change it there, or set helm.skipCrds there to move it to this stack`;
-  return manifest.rendering?.isChartCrd === true ? readOnly(manifest, reason) : undefined;
+  return manifest.rendering?.isChartCrd === true ? asReadOnly(manifest, reason) : undefined;
 }
 
 function guardAgainstNarrowing(
@@ -77,23 +79,25 @@ function guardAgainstNarrowing(
 ): SharedCrd | undefined {
   const { live, owner } = subject;
   const isOurs = wasAppliedByStack(subject, rules);
-  const hasMark = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
-  if (isOurs && !hasMark && ownsVersions(live, rules)) return undefined;
+  const hasSharedAnnotation = annotationOf(live, CONTROL_KEYS.shared) !== undefined;
+  if (isOurs && !hasSharedAnnotation && ownsVersions(live, rules)) return undefined;
   const narrowedPart = memos.call(findNarrowing, live, manifest.body);
   if (narrowedPart !== undefined) {
     const reason = `someone else installed or changed it, and the chart's copy would remove or restrict ${narrowedPart}; to apply that copy, set helm.takeOverCrds: true`;
-    return readOnly(manifest, reason);
+    return asReadOnly(manifest, reason);
   }
-  const isForeign = !isOurs && owner.kind === "nobody";
-  if (isForeign && memos.call(areEquivalent, live, manifest.body)) return readOnly(manifest);
-  return { isReadOnly: false, isMarked: hasMark || isForeign, warnings: [] };
+  const isInstalledByOthers = !isOurs && owner.kind === "nobody";
+  if (isInstalledByOthers && memos.call(areEquivalent, live, manifest.body)) {
+    return asReadOnly(manifest);
+  }
+  return { isReadOnly: false, isMarked: hasSharedAnnotation || isInstalledByOthers, warnings: [] };
 }
 
 function areEquivalent(a: JsonObject, b: JsonObject): boolean {
   return (findNarrowing(a, b) ?? findNarrowing(b, a)) === undefined;
 }
 
-function readOnly({ id, location }: Manifest, reason?: string): SharedCrd {
+function asReadOnly({ id, location }: Manifest, reason?: string): SharedCrd {
   const where = fileAndLine(location);
   const warnings =
     reason === undefined ? [] : [{ where, what: `${objectKey(id)} is left as it is: ${reason}` }];

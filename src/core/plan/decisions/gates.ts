@@ -19,8 +19,9 @@ export interface GateDecision {
   /** A query is outstanding, so the result is provisional. */
   readonly hasQueries: boolean;
   /**
-   * The write is deferred to the next pass, which follows at once. Either this pass creates the
-   * target of a revert, or it writes a Secret or ConfigMap whose new content is not known yet.
+   * The write is deferred to the next pass, which follows at once. Either the write is a revert whose
+   * target this pass creates again, or this pass writes a Secret or ConfigMap whose new content is not
+   * known yet.
    */
   readonly waitsForNextPass: boolean;
   /** Targets with a write in this plan that must succeed first. */
@@ -30,7 +31,7 @@ export interface GateDecision {
 }
 
 /** The provisional decision until the stacks of `dependsOn` have been queried. */
-const STACKS_UNREAD: GateDecision = {
+const WAITING_FOR_STACK_QUERIES: GateDecision = {
   blockers: [],
   overrides: [],
   hasQueries: true,
@@ -46,18 +47,18 @@ export function decideGates(
   write: GatedWrite,
 ): GateDecision {
   // The stacks of `dependsOn` are queried first, before any target is read.
-  const stacks = checkStackDependencies({ item, write, context });
-  if (stacks.kind === "needs") {
-    requestQueries(context, stacks.queries);
-    return STACKS_UNREAD;
+  const stackCheck = checkStackDependencies({ item, write, context });
+  if (stackCheck.kind === "needs") {
+    requestQueries(context, stackCheck.queries);
+    return WAITING_FOR_STACK_QUERIES;
   }
   const edges = evaluateEdges(item, context, write);
   requestQueries(context, edges.queries);
   requestExternals(context, edges.externals);
   const subject = { item, write, edges, context };
-  const gates = runRules(GATE_RULES, subject);
-  const isHeld = gates.holds.some(({ blockers }) => blockers !== undefined);
-  const results = isHeld ? [gates] : [gates, runRules(CONFIRMATION_RULES, subject)];
+  const gateResult = runRules(GATE_RULES, subject);
+  const isHeld = gateResult.holds.some(({ blockers }) => blockers !== undefined);
+  const results = isHeld ? [gateResult] : [gateResult, runRules(CONFIRMATION_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
   const allBlockers = holds.flatMap((each) => each.blockers ?? []);
   const blockers =

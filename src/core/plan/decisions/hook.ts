@@ -29,7 +29,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
   const plan = planHook(item, context);
   const deleteAtMs = item.hook?.deleteAtMs ?? 0;
   const message = `${hook.phase} phase, on ${hook.operations.join(" and ")}`;
-  const isSettled = plan.phase === "Done" || plan.phase === "Ready";
+  const isDoneOrReady = plan.phase === "Done" || plan.phase === "Ready";
   const wait = describeReadinessWait(item, plan.blockers, context);
   const conditions = wait === undefined ? plan.conditions : [wait.condition, ...plan.conditions];
   return {
@@ -37,7 +37,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
     ...(item.hook?.isNotRun === true && plan.phase === "Done" && { isNotRun: true }),
     ...(item.isMember && item.live && isActiveHook(item.live) && { isActiveHook: true }),
     blockers: plan.blockers.slice(0, BLOCKERS_MAX),
-    conditions: isSettled ? plan.conditions : [{ type: "Hook", message }, ...conditions],
+    conditions: isDoneOrReady ? plan.conditions : [{ type: "Hook", message }, ...conditions],
     requeueAtMs:
       deleteAtMs > context.snapshot.nowMs
         ? deleteAtMs
@@ -48,7 +48,7 @@ export function decideHook(item: ObjectState, hook: Hook, context: PlanContext):
 function planHook(item: ObjectState, context: PlanContext): ObjectPlan {
   const status = item.hook?.status;
   if (status === "managed" || item.mode.mode === "off") return decideObject(item, context);
-  if (status === "pending") return planRun(item, context);
+  if (status === "pending") return planPendingRun(item, context);
   const plan = completePlan(item, context, NOTHING_DECIDED);
   if (item.jobOutcome !== "failed") {
     // A hook Job or Pod has no drift, so keep only the conditions that say what its pod waits for.
@@ -66,12 +66,13 @@ function describeFailure({ hook, key }: ObjectState, { snapshot }: PlanContext):
   return health?.kind === "failed" ? `the hook failed (${health.message})` : "the hook failed";
 }
 
-function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
+function planPendingRun(item: ObjectState, context: PlanContext): ObjectPlan {
   const {
     holds: [hold],
     untilMs,
   } = runRules(HOOK_RULES, { item, context });
-  const decision = hold === undefined ? decideReplacement(item, context) : { ...hold, untilMs };
+  const decision =
+    hold === undefined ? decideDeleteOfPreviousRun(item, context) : { ...hold, untilMs };
   return decision === undefined
     ? decideObject(item, context)
     : completePlan(item, context, { ...NOTHING_DECIDED, ...decision });
@@ -81,7 +82,10 @@ function planRun(item: ObjectState, context: PlanContext): ObjectPlan {
  * Plans the delete of the previous run, which keeps its logs until the next run may start. A later
  * pass creates the next run.
  */
-function decideReplacement(item: ObjectState, context: PlanContext): Partial<Decision> | undefined {
+function decideDeleteOfPreviousRun(
+  item: ObjectState,
+  context: PlanContext,
+): Partial<Decision> | undefined {
   if (item.live === undefined) return undefined;
   const write = { kind: "change", desired: item.wanted } as const;
   const error = findBackoff(item, write, context);

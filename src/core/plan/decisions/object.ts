@@ -39,10 +39,10 @@ import { decideGates, type GateDecision } from "./gates.ts";
  * state. A closed gate holds the whole pending change, but not the revert.
  */
 export function decideObject(item: ObjectState, context: PlanContext): ObjectPlan {
-  return decideWithRollbackProtection(item, (each) => decideState(each, context));
+  return decideWithRollbackProtection(item, (each) => planObject(each, context));
 }
 
-function decideState(item: ObjectState, context: PlanContext): ObjectPlan {
+function planObject(item: ObjectState, context: PlanContext): ObjectPlan {
   if (item.jobOutcome !== undefined) return completePlan(item, context, NOTHING_DECIDED);
   const {
     holds: [hold],
@@ -81,6 +81,7 @@ export function completePlan(
   return plan;
 }
 
+/** For a run of a single pass, adds the step that a held change would take, so that its diff can be shown. */
 function withHeldStep(item: ObjectState, decision: Decision, { snapshot }: PlanContext): Decision {
   const { step, drift, hasQueries } = decision;
   const isHeld = item.isPending && (step === undefined || keepsDesiredState(step));
@@ -132,8 +133,9 @@ function decideWrites(
 }
 
 /**
- * The writes to try, in order. A change makes the revert unnecessary. A fight defers only reverts.
- * A revert request in a mode other than `enforce` does not apply Git's change.
+ * The writes to try, in order: Git's change, then a revert, which is needed only if the change is held. A
+ * fight defers only the revert. If a user requests a revert in a mode other than `enforce`, Git's change
+ * is left out.
  */
 function listCandidateWrites(
   item: ObjectState,
@@ -157,10 +159,10 @@ function listReverts(
 ): readonly Pick<WriteAttempt, "write" | "drift">[] {
   const scope = revertScopeOf(item);
   const { lastAppliedWithMarks } = item.restart;
-  const target =
+  const revertTarget =
     scope === "all" && lastAppliedWithMarks !== undefined ? lastAppliedWithMarks : desired;
   const isDrifted = item.live === undefined || findReverted(drift, scope).length > 0;
-  if (isDrifted) return leavesDrift(item) ? [] : [planRevert(target, drift, scope)];
+  if (isDrifted) return leavesDrift(item) ? [] : [planRevert(revertTarget, drift, scope)];
   if (lastAppliedWithMarks === undefined || isRevertRequested(item)) return [];
   return [{ write: { kind: "revert", desired: lastAppliedWithMarks, why: "record" }, drift }];
 }
@@ -190,14 +192,14 @@ function decideWrite(attempt: WriteAttempt, context: PlanContext): Decision {
     holds: [hold],
     untilMs,
   } = runRules(WRITE_RULES, { item, write, earlierError: before.error, context });
-  if (hold === undefined) return decideAttempt(attempt, context);
+  if (hold === undefined) return checkGatesAndPreflight(attempt, context);
   return { ...before, ...hold, untilMs: earliest([before.untilMs, untilMs]) };
 }
 
-function decideAttempt(attempt: WriteAttempt, context: PlanContext): Decision {
+function checkGatesAndPreflight(attempt: WriteAttempt, context: PlanContext): Decision {
   const { item, write } = attempt;
-  const hasEdits = attempt.before.hotfix.kept.length > 0;
-  const isRecreatable = !hasEdits && mayRecreate(item, write, context.snapshot.rules);
+  const hasHotfixEdits = attempt.before.hotfix.kept.length > 0;
+  const isRecreatable = !hasHotfixEdits && mayRecreate(item, write, context.snapshot.rules);
   // An object that is known to need a recreate is gated like a create, and dry-run again once those
   // gates are open.
   const isRecreate = isRecreatable && isKnownImmutable(item, write);
@@ -265,9 +267,10 @@ function acceptWrite(
   checkResults: { readonly decision: Decision; readonly gates: GateDecision },
   context: PlanContext,
 ): Decision {
-  const isAbsenceCached = item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
+  const isAbsenceUnconfirmed =
+    item.live === undefined && !context.snapshot.freshlyRead.has(item.key);
   const queries: readonly Query[] = [
-    ...(isAbsenceCached ? [{ type: "object", ref: item.ref } as const] : []),
+    ...(isAbsenceUnconfirmed ? [{ type: "object", ref: item.ref } as const] : []),
     ...(write.kind === "change" ? findSourceQueries(item, context) : []),
   ];
   requestQueries(context, queries);
@@ -292,20 +295,22 @@ function decideRecreation(
   const { item, write, drift, before } = attempt;
   const { kind, desired } = write;
   const gates = decideGates(item, context, { kind, body: desired.body, isRecreate: true });
-  const held = {
+  const heldDecision = {
     ...withGatesAndPreflight(attempt, gates, rejection.preflight, context),
     error: before.error,
   };
-  if (!isOpen(gates)) return held;
+  if (!isOpen(gates)) return heldDecision;
   const {
     holds: [hold],
     hasQueries,
   } = runRules(RECREATE_RULES, { item, write, drift, updateError: rejection.error, context });
-  if (hold !== undefined) return { ...held, ...hold, hasQueries: held.hasQueries || hasQueries };
+  if (hold !== undefined) {
+    return { ...heldDecision, ...hold, hasQueries: heldDecision.hasQueries || hasQueries };
+  }
   const step = planStep(item, { ...write, drift, after: gates.after }, context.snapshot);
   const keepsPodsField = canKeepPods(item) ? { keepsPods: true } : {};
   return {
-    ...held,
+    ...heldDecision,
     error: undefined,
     step: { ...step, why: "recreate", transfer: [], ...keepsPodsField },
   };

@@ -51,13 +51,13 @@ function decideOrphans(
 ): readonly OrphanPlan[] {
   // Lazy, because this builds graphs of the whole stack, and kept orphans such as claims may stay
   // for years.
-  const inputs = once(() => {
+  const getInputs = once(() => {
     const pruneInputs = buildPruneInputs(orphans, inUseKeys, context);
     requestQueries(context, pruneInputs.queries);
     return pruneInputs;
   });
   return orphans.map(
-    (orphan) => decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, inputs()),
+    (orphan) => decideKeptOrTerminating(orphan, context) ?? decideDelete(orphan, getInputs()),
   );
 }
 
@@ -114,7 +114,7 @@ function explainCycles({ key }: Orphan, inputs: PruneInputs): readonly string[] 
   ];
 }
 
-/** The members of the cycle that are deleted before `key`. They are deleted one at a time, sorted by key. */
+/** The orphans in the cycle that are deleted before `key`. They are deleted one at a time, sorted by key. */
 function findEarlierInCycle(
   key: ObjectKey,
   { keys }: OrphanCycle,

@@ -49,24 +49,24 @@ export function buildDesiredObject(
   { rules, revision, digest, memos }: DesiredInputs,
 ): DesiredObject {
   const hashes = memos.call(hashBody, manifest.body, manifest.digest, rules, digest);
-  return memos.call(stampDesiredObject, manifest, rules, revision, hashes);
+  return memos.call(toDesiredObject, manifest, rules, revision, hashes);
 }
 
 type Hashes = Pick<DesiredObject, "hash" | "createdHash">;
 
 export function hashBody(
   body: JsonObject,
-  rendered: Manifest["digest"],
+  manifestDigest: Manifest["digest"],
   rules: StackRules,
   digest: Digest,
 ): Hashes {
   const hash = digest(canonicalText(withStackLabels(body, rules)));
   // `createdHash` prefers the manifest's digest to its body: generated values differ after a
   // restart, and the stored hash must not reveal secrets.
-  return { hash, createdHash: rendered === undefined ? hash : digest(rendered) };
+  return { hash, createdHash: manifestDigest === undefined ? hash : digest(manifestDigest) };
 }
 
-function stampDesiredObject(
+function toDesiredObject(
   manifest: Manifest,
   rules: StackRules,
   revision: string,
@@ -93,8 +93,11 @@ export function withRevisionAnnotations(
   revision: string,
   digest?: string,
 ): JsonObject {
-  const rendered = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
-  return withMetadata(body, "annotations", { [CONTROL_KEYS.revision]: revision, ...rendered });
+  const digestAnnotation = digest === undefined ? {} : { [CONTROL_KEYS.rendered]: digest };
+  return withMetadata(body, "annotations", {
+    [CONTROL_KEYS.revision]: revision,
+    ...digestAnnotation,
+  });
 }
 
 /**
@@ -117,11 +120,12 @@ function withoutKeys(
 ): JsonObject {
   const metadata = objectAt(body, "metadata") ?? {};
   const entries = objectAt(metadata, field) ?? {};
-  const kept = Object.entries(entries).filter(([key]) => !keys.includes(key));
-  const isUnchanged = kept.length > 0 && kept.length === Object.keys(entries).length;
+  const keptEntries = Object.entries(entries).filter(([key]) => !keys.includes(key));
+  const isUnchanged = keptEntries.length > 0 && keptEntries.length === Object.keys(entries).length;
   if (isUnchanged || metadata[field] === undefined) return body;
   const { [field]: _, ...otherMetadata } = metadata;
-  const remainingField = kept.length === 0 ? {} : { [field]: Object.fromEntries(kept) };
+  const remainingField =
+    keptEntries.length === 0 ? {} : { [field]: Object.fromEntries(keptEntries) };
   return { ...body, metadata: { ...otherMetadata, ...remainingField } };
 }
 
@@ -144,8 +148,8 @@ export function withRestartMarks(
   marks: RestartMarks,
   { template, digest }: { readonly template: readonly string[]; readonly digest: Digest },
 ): DesiredObject {
-  const text = formatMarks(marks);
-  if (text === "") return desired;
+  const marksText = formatMarks(marks);
+  if (marksText === "") return desired;
   const body = withMarks(desired.body, marks, template);
   function addMarks(other: JsonObject): JsonObject {
     return other === desired.body ? body : withMarks(other, marks, template);
@@ -155,7 +159,7 @@ export function withRestartMarks(
     body,
     created: addMarks(desired.created),
     expected: addMarks(desired.expected),
-    hash: digest(`${desired.hash}\n${text}`),
+    hash: digest(`${desired.hash}\n${marksText}`),
   };
 }
 
@@ -181,8 +185,8 @@ interface DataObject {
 }
 
 /**
- * The field managers that filled a Secret or ConfigMap before Git gave it data. Afterwards their
- * keys would look like drift, so the apply of Git's first key records their names on the object.
+ * The field managers that wrote the data of a Secret or ConfigMap while its manifest in Git had none. Once
+ * Git sets a key, their keys would look like drift, so that apply records their names on the object.
  */
 export function findDataWriters(
   { live, manifestBody, applied }: DataObject,

@@ -11,8 +11,9 @@ import { withMetadata } from "./desired-object.ts";
 export function withHelmMarks(manifest: Manifest, { tools }: StackRules): Manifest {
   const { body, hook, rendering } = manifest;
   const release = tools?.helmRelease;
-  const isMain = hook === undefined && rendering?.isInRelease === true && !rendering.isChartCrd;
-  if (release === undefined || !isMain) return manifest;
+  const isMainObject =
+    hook === undefined && rendering?.isInRelease === true && !rendering.isChartCrd;
+  if (release === undefined || !isMainObject) return manifest;
   const labelled = withMetadata(body, "labels", { "app.kubernetes.io/managed-by": "Helm" });
   return {
     ...manifest,

@@ -4,9 +4,9 @@ import { type Verdict } from "../../rollout/verdict.ts";
 /** The progress of a hook in the current rollout. */
 export interface HookProgress {
   /**
-   * The status of the hook's run, or one of three others. `idle`: the hook is not due. `unknown`: it is
-   * unclear whether this is an install or an upgrade. `managed`: a hook that is not a Job or Pod, reconciled
-   * like any other object.
+   * The status of the hook's run, or one of the following if it has no run. `idle`: the hook is not due.
+   * `unknown`: it is unclear whether this is an install or an upgrade. `managed`: a hook that is not a Job
+   * or Pod, reconciled like any other object.
    */
   readonly status: Run["status"] | "idle" | "unknown" | "managed";
   /** What gates see instead of the live object, which may belong to an earlier run. */

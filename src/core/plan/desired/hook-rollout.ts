@@ -44,22 +44,22 @@ export function describeHookRollout(snapshot: Snapshot, states: ObjectStates): H
   const { graph } = snapshot.desired;
   const order = graph.hooks;
   if (order === undefined) {
-    const remainder = findStateWithoutHooks(snapshot, states);
-    const text = remainder === undefined ? "" : serializeHookState(remainder);
+    const stateWithoutHooks = findStateWithoutHooks(snapshot, states);
+    const text = stateWithoutHooks === undefined ? "" : serializeHookState(stateWithoutHooks);
     return { states: states.hooks, unfinished: new Set(), state: text };
   }
   const state = advanceRuns(snapshot, states);
   const { hooks } = states;
-  const hookStates =
+  const hooksWithProgress =
     state === undefined ? hooks.map(asUnknown) : describeHooks(hooks, snapshot, state, order);
   const unfinished = new Set(
-    hookStates.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
+    hooksWithProgress.filter((item) => isUnfinished(item, snapshot)).map(({ key }) => key),
   );
-  const isRecorded = state !== undefined && !hooks.every(isReadOnly);
+  const shouldRecord = state !== undefined && !hooks.every(isReadOnly);
   return {
-    states: hookStates,
+    states: hooksWithProgress,
     unfinished,
-    state: isRecorded ? serializeHookState(state) : undefined,
+    state: shouldRecord ? serializeHookState(state) : undefined,
   };
 }
 
@@ -86,8 +86,8 @@ function findTargetsOfNonHooks({ stages, edges }: HookOrder): ReadonlySet<Object
       .filter(({ hook }) => hook !== undefined)
       .map(({ key }) => key),
   );
-  const uses = edges.filter(({ dependent }) => !hooks.has(objectKey(dependent)));
-  return new Set(uses.map(({ target }) => objectKey(target)));
+  const nonHookEdges = edges.filter(({ dependent }) => !hooks.has(objectKey(dependent)));
+  return new Set(nonHookEdges.map(({ target }) => objectKey(target)));
 }
 
 function describeHooks(
@@ -102,7 +102,7 @@ function describeHooks(
   const unfinishedTasks = tasks.filter(({ jobOutcome }) => jobOutcome !== "complete");
   const context = {
     state,
-    isSkipping: skipsHooks(snapshot, state.operation),
+    isSkippingHooks: skipsHooks(snapshot, state.operation),
     hasUnfinishedTask: unfinishedTasks.length > 0,
     isInstalling: unfinishedTasks.some(
       ({ manifest }) => manifest.hook?.operations.includes("upgrade") === false,
@@ -123,6 +123,7 @@ function describeHooks(
   );
 }
 
+/** Adds the progress of a task (a hook Job or Pod) to its object state. */
 function describeTask(item: ObjectState, run: Run | undefined, snapshot: Snapshot): ObjectState {
   if (run === undefined) return asDone(item, { status: "idle", isNotRun: !item.isMember });
   const { status } = run;
@@ -177,7 +178,7 @@ interface SupportContext {
    * A rollback runs no hook Job or Pod. Support hooks are not deleted meanwhile, because a Job or Pod of the
    * commit that is rolled back may still need them.
    */
-  readonly isSkipping: boolean;
+  readonly isSkippingHooks: boolean;
   readonly hasUnfinishedTask: boolean;
   /** An install-only task has yet to complete. */
   readonly isInstalling: boolean;
@@ -186,14 +187,15 @@ interface SupportContext {
 }
 
 function describeSupportHook(item: ObjectState, hook: Hook, context: SupportContext): ObjectState {
-  const isUsed = context.nonHookTargets.has(item.key);
-  const isDisposable = hook.deleteWhen.complete && isDisposableKind(item.ref.id) && !isUsed;
+  const isUsedByMainObject = context.nonHookTargets.has(item.key);
+  const isDisposable =
+    hook.deleteWhen.complete && isDisposableKind(item.ref.id) && !isUsedByMainObject;
   if (isDisposable && !context.hasUnfinishedTask) {
-    return asDone(item, { status: "idle", ...(!context.isSkipping && { deleteAtMs: 0 }) });
+    return asDone(item, { status: "idle", ...(!context.isSkippingHooks && { deleteAtMs: 0 }) });
   }
   const isMissing = item.live === undefined || isTerminating(item.live);
   const isDue = isMissing
-    ? isUsed || (!context.isSkipping && isSupportDue(item, hook, context))
+    ? isUsedByMainObject || (!context.isSkippingHooks && isSupportDue(item, hook, context))
     : isSupportDue(item, hook, context);
   if (!isDue) return asDone(item, { status: "idle" });
   return { ...(isDisposable && isMissing ? asNew(item) : item), hook: { status: "managed" } };
@@ -214,9 +216,9 @@ function isUnfinished(item: ObjectState, { rollouts, memos }: Snapshot): boolean
   if (item.hook?.status !== "managed") return item.jobOutcome !== "complete";
   if (hasChange(item, memos)) return true;
   const rollout = rollouts.get(item.key);
-  const isAwaited =
+  const mustBeHealthy =
     item.manifest.hook?.tool === "argo" && kindKey(item.ref.id) !== "PersistentVolumeClaim";
-  return isAwaited && rollout !== undefined && memos.call(assessHealth, rollout).kind !== "ok";
+  return mustBeHealthy && rollout !== undefined && memos.call(assessHealth, rollout).kind !== "ok";
 }
 
 function asDone(item: ObjectState, hook: HookProgress): ObjectState {

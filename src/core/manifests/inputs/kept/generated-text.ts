@@ -59,8 +59,8 @@ export interface GeneratedText extends ObjectText {
   readonly text: string;
   readonly holdReason?: HoldReason | undefined;
   /**
-   * Fields of other objects that revealed the reason to hold. Those objects are held too, because applying them
-   * would hide it from the next pass.
+   * Fields of other objects that show the reason to hold, such as a reordered list of user names. Those
+   * objects are held too, because once they are applied the next pass would no longer see the mismatch.
    */
   readonly evidence?: readonly ObjectText[];
 }
@@ -81,13 +81,13 @@ export type FixedTextsOf = () => readonly (FixedTexts & { readonly object: Rende
 const SHORT_LENGTH_MAX = 4096;
 
 export function findFixedTexts({ body, rendering }: Manifest): FixedTexts {
-  const generated = new Set(rendering?.generated.map(({ path }) => path.join("\n")));
+  const generatedPaths = new Set(rendering?.generated.map(({ path }) => path.join("\n")));
   function visit(value: Json, path: readonly Step[]): FixedTexts["short"] {
     if (isJsonList(value)) return value.flatMap((item, index) => visit(item, [...path, index]));
     if (isJsonObject(value)) {
       return Object.entries(value).flatMap(([key, item]) => visit(item, [...path, key]));
     }
-    if (typeof value !== "string" || generated.has(path.join("\n"))) return [];
+    if (typeof value !== "string" || generatedPaths.has(path.join("\n"))) return [];
     return [{ path, rendered: decodeField(body, path, value) }];
   }
   const texts = body["kind"] === "CustomResourceDefinition" ? [] : visit(body, []);
@@ -102,23 +102,23 @@ export function decodeField(body: JsonObject, path: readonly Step[], value: stri
 }
 
 /**
- * The text into which the chosen certificates or hashes (the matches of `pattern`) are inserted. If
- * nothing else in the field is generated, that is the rendered text, so that their number and the text
- * around them follow Git.
+ * Chooses the frame: the text around the certificates or hashes (the matches of `pattern`), into which the
+ * caller inserts the ones to apply. If nothing else in the field is generated, the frame is the rendered
+ * text, so that the number of matches and the text around them follow Git.
  */
 export function chooseFrame(
   kept: GeneratedText,
   pattern: RegExp,
 ): Pick<GeneratedText, "text" | "holdReason"> {
-  const { length } = findEmbedded(kept.rendered, pattern);
+  const matchCount = findEmbedded(kept.rendered, pattern).length;
   const [frame, otherFrame] = [kept.rendered, kept.other].map((text) =>
     fillEmbedded(
       text,
       pattern,
-      Array.from({ length }, () => ""),
+      Array.from({ length: matchCount }, () => ""),
     ),
   );
-  const hasSameCount = findEmbedded(kept.text, pattern).length === length;
+  const hasSameCount = findEmbedded(kept.text, pattern).length === matchCount;
   // Prefer the live text for certificates, so that a difference in white space causes no write.
   const isKeptUsable = hasSameCount && kept.holdReason === undefined && pattern === PEM;
   if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, holdReason: undefined };

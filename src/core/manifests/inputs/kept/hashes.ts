@@ -126,7 +126,7 @@ async function chooseHash(
     return { hash: live };
   }
   if (password.value === password.rendered) return { hash };
-  return { hash: await cryptography.hashLike(password.value, hash) };
+  return { hash: await cryptography.hashWithSaltOf(password.value, hash) };
 }
 
 /**
@@ -144,7 +144,9 @@ async function chooseByInputs(
   const isStale = liveStamp !== undefined && !(await cryptography.matchesHash(inputs, liveStamp));
   const salt = findEmbedded(kept.rendered, HASH)[0]?.value ?? hash;
   const stamp =
-    liveStamp === undefined || isStale ? await cryptography.hashLike(inputs, salt) : liveStamp;
+    liveStamp === undefined || isStale
+      ? await cryptography.hashWithSaltOf(inputs, salt)
+      : liveStamp;
   if (live !== undefined && !isStale) return { hash: live, stamp };
   return hasKeptValues ? { hash, holdReason: "hash-input" } : { hash, stamp };
 }

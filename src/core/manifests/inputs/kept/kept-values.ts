@@ -57,11 +57,14 @@ export async function keepValues(
   context: Context,
 ): Promise<KeptValues> {
   const withLiveValues = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
-  const listed = [...withLiveValues]
+  const withListItems = [...withLiveValues]
     .flatMap(([object, result]) => toTexts(object, result))
     .map((kept) => (isDerived(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts)));
-  const shared = shareValues(followEdits(listed, context.writerOf), context.digest);
-  const withCertificates = keepCertificates(shared, context);
+  const withSharedValues = shareValues(
+    followEdits(withListItems, context.writerOf),
+    context.digest,
+  );
+  const withCertificates = keepCertificates(withSharedValues, context);
   const { texts, stamps } = await keepHashes(
     withCertificates,
     listValues(withCertificates),
@@ -102,8 +105,8 @@ function toTexts(
 }
 
 function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[]): KeptObject {
-  const settled = texts.filter(({ holdReason }) => holdReason === undefined);
-  const body = settled.reduce(
+  const textsToApply = texts.filter(({ holdReason }) => holdReason === undefined);
+  const body = textsToApply.reduce(
     (result, kept) =>
       setField(
         result,
@@ -112,7 +115,7 @@ function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[
       ),
     withLiveValues,
   );
-  const outdated = settled.flatMap(({ path, live: liveText }) => {
+  const outdated = textsToApply.flatMap(({ path, live: liveText }) => {
     const live = textAt(withLiveValues, ...path) ?? "";
     return liveText === undefined || live === textAt(body, ...path) ? [] : [{ path, live }];
   });
@@ -120,23 +123,30 @@ function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[
 }
 
 /**
- * Adds the annotation `hashInputs` (see `keepHashes`). A missing annotation alone does not cause a
- * write.
+ * Adds the annotation `hashInputs`, a hash of the chart's inputs (see `keepHashes`). If the live object
+ * lacks it, it is added only together with a pending change, so that it causes no write of its own.
  */
 function withHashInputs(
   { manifest, live: [live = {}] }: RenderedObject,
   kept: KeptObject,
-  stamp: string | undefined,
+  inputsHash: string | undefined,
 ): KeptObject {
-  const liveStamp = annotationOf(live, CONTROL_KEYS.hashInputs);
+  const liveInputsHash = annotationOf(live, CONTROL_KEYS.hashInputs);
   const isPending = annotationOf(live, CONTROL_KEYS.rendered) !== manifest.digest;
-  if (stamp === undefined || stamp === liveStamp || (liveStamp === undefined && !isPending)) {
+  if (
+    inputsHash === undefined ||
+    inputsHash === liveInputsHash ||
+    (liveInputsHash === undefined && !isPending)
+  ) {
     return kept;
   }
   const path = ["metadata", "annotations", CONTROL_KEYS.hashInputs];
   return {
-    body: setField(kept.body, path, stamp),
-    outdated: [...kept.outdated, ...(liveStamp === undefined ? [] : [{ path, live: liveStamp }])],
+    body: setField(kept.body, path, inputsHash),
+    outdated: [
+      ...kept.outdated,
+      ...(liveInputsHash === undefined ? [] : [{ path, live: liveInputsHash }]),
+    ],
   };
 }
 
@@ -176,10 +186,11 @@ function describeHoldReason(kept: GeneratedText): readonly { key: ObjectKey; pro
   const { id, location } = kept.object.manifest;
   const [what, expected] = HOLD_REASONS[kept.holdReason];
   const evidence = kept.evidence ?? [];
-  const names = evidence.map(
+  const evidenceFields = evidence.map(
     ({ object, path }) => `${objectKey(object.manifest.id)} ${pathText(path)}`,
   );
-  const suffix = names.length === 0 ? "" : ` (the names are in ${names.join(", ")})`;
+  const suffix =
+    evidenceFields.length === 0 ? "" : ` (the names are in ${evidenceFields.join(", ")})`;
   const problem = {
     where: location.file,
     what: `${objectKey(id)}: ${pathText(kept.path)} ${what}${suffix}`,

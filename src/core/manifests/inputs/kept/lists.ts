@@ -22,8 +22,9 @@ interface Versions {
 }
 
 /**
- * For each rendered item the live one, or `undefined` if it is new. Or the reason why they cannot be
- * matched.
+ * The result of matching a rendered list with the live one. `items` has the text to apply for each
+ * rendered word, or `undefined` to keep the rendered word. Otherwise `holdReason` says why the lists
+ * cannot be matched.
  */
 type Match =
   | { readonly items: readonly (string | undefined)[] }
@@ -69,12 +70,12 @@ export function pairItems(
   renders: Omit<Versions, "live">,
   text: string,
 ): readonly (readonly [string, string])[] {
-  const stride = [1, 2].find((each) => findItemLength(renders, each) !== undefined);
+  const wordsPerEntry = [1, 2].find((count) => findItemLength(renders, count) !== undefined);
   const [words, keptWords] = [wordsOf(renders.rendered), wordsOf(text)];
-  if (stride === undefined || words.length !== keptWords.length) return [];
+  if (wordsPerEntry === undefined || words.length !== keptWords.length) return [];
   return words
     .map((word, index) => [word, keptWords[index] ?? word] as const)
-    .filter((_, index) => (index + 1) % stride === 0);
+    .filter((_, index) => (index + 1) % wordsPerEntry === 0);
 }
 
 /** The words of a text that has only words and separators. */
@@ -83,21 +84,22 @@ function wordsOf(text: string): readonly string[] {
 }
 
 /**
- * The length of the items, if every `stride`th word is generated and all have one length. A single
- * random string with punctuation in it almost never looks like that in two renders.
+ * The common length of the generated items, or `undefined` if the text is not a list of them. A single
+ * random string with punctuation in it almost never looks like such a list in two renders. `wordsPerEntry`
+ * is 1 for `item,item`, and 2 for `name:item,name:item`.
  */
 function findItemLength(
   { rendered, other }: Omit<Versions, "live">,
-  stride: number,
+  wordsPerEntry: number,
 ): number | undefined {
   const [words, otherWords] = [wordsOf(rendered), wordsOf(other)];
   const length = words.at(-1)?.length ?? 0;
   const isList =
     length >= ITEM_LENGTH_MIN &&
-    words.length % stride === 0 &&
+    words.length % wordsPerEntry === 0 &&
     rendered.replace(WORD, "x") === other.replace(WORD, "x") &&
     words.every((word, index) =>
-      (index + 1) % stride === 0
+      (index + 1) % wordsPerEntry === 0
         ? word !== otherWords[index] &&
           word.length === length &&
           otherWords[index]?.length === length
@@ -147,12 +149,14 @@ function matchBareItems(
   const count = wordsOf(versions.rendered).length;
   const liveItems = wordsOf(versions.live);
   // Items of another length were set by hand, and may contain what looks like a separator.
-  const isRegular = liveItems.length > 0 && liveItems.every((item) => item.length === length);
-  if (count === 1 && (!isRegular || liveItems.length === 1)) return undefined;
-  if (!isRegular && liveItems.length !== count) return matchEditedItems(versions);
+  const areAllGenerated = liveItems.length > 0 && liveItems.every((item) => item.length === length);
+  if (count === 1 && (!areAllGenerated || liveItems.length === 1)) return undefined;
+  if (!areAllGenerated && liveItems.length !== count) return matchEditedItems(versions);
   const nameLists = findNameLists(fixedTexts, count, liveItems.length);
-  const own = nameLists.filter(({ object }) => object === kept.object);
-  if (count !== liveItems.length && own.length > 0) return matchByNames(own, liveItems);
+  const listsInSameObject = nameLists.filter(({ object }) => object === kept.object);
+  if (count !== liveItems.length && listsInSameObject.length > 0) {
+    return matchByNames(listsInSameObject, liveItems);
+  }
   const evidence = nameLists.filter(({ positions }) =>
     positions.some((position, index) => position >= 0 && position !== index),
   );
@@ -177,10 +181,10 @@ function matchEditedItems({ rendered, live }: Versions): Match | undefined {
  */
 function matchByNames(nameLists: readonly NameList[], liveItems: readonly string[]): Match {
   const positions = nameLists[0]?.positions ?? [];
-  const isClear =
+  const isUnambiguous =
     positions.some((position) => position >= 0) &&
     nameLists.every((each) => each.positions.join() === positions.join());
-  return isClear
+  return isUnambiguous
     ? { items: positions.map((position) => liveItems[position]) }
     : { holdReason: "list-order" };
 }

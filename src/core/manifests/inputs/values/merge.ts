@@ -28,7 +28,7 @@ export function mergeReferencedValues(
   texts: readonly ReferencedText[],
 ): Parsed<HelmSettings> {
   const { valuesFrom: _, ...helm } = settings;
-  const inline = toMapping(helm.values);
+  const inlineValues = toMapping(helm.values);
   let result: Mapping = new Map();
   for (const referenced of texts) {
     const { where, text, targetPath, onValue } = referenced;
@@ -38,14 +38,14 @@ export function mergeReferencedValues(
       result = merge(result, toMapping(values, onValue));
       continue;
     }
-    result = merge(result, inline);
+    result = merge(result, inlineValues);
     if (!assignAll(result, targetPath, referenced)) {
       const expected = "literal: true, or the syntax of helm --set and a path through mappings";
       return invalid(where, `cannot be set at ${targetPath}`, expected);
     }
   }
   const integers: { readonly name: string; readonly value: string }[] = [];
-  const values = toObject(merge(result, inline), [], (path, integer) => {
+  const values = toObject(merge(result, inlineValues), [], (path, integer) => {
     integers.push({ name: formatSetPath(path), value: String(integer) });
   });
   const parameters = [...integers, ...(helm.parameters ?? [])];
@@ -67,9 +67,9 @@ function invalid(where: string, what: string, expected: string): Parsed<never> {
   return { ok: false, problems: [problem] };
 }
 
-function merge(base: Mapping, top: Mapping): Mapping {
+function merge(base: Mapping, override: Mapping): Mapping {
   const merged = new Map(base);
-  for (const [key, value] of top) {
+  for (const [key, value] of override) {
     const baseValue = merged.get(key);
     merged.set(
       key,
@@ -82,35 +82,35 @@ function merge(base: Mapping, top: Mapping): Mapping {
 function assignAll(root: Mapping, path: string, referenced: ReferencedText): boolean {
   const { text, literal = false, onValue = (value) => value } = referenced;
   const isQuoted = /^(["']).*\1$|^["']$/s.test(text);
-  const bare = isQuoted ? text.replaceAll(/^["']+|["']+$/g, "") : text;
-  function read(value: Assignment["value"]): Node {
+  const unquotedText = isQuoted ? text.replaceAll(/^["']+|["']+$/g, "") : text;
+  function toNode(value: Assignment["value"]): Node {
     if (typeof value === "string") return onValue(value);
     if (typeof value === "bigint") {
       const replaced = onValue(String(value));
       return replaced === String(value) ? value : replaced;
     }
-    return typeof value === "object" && value !== null ? value.map(read) : value;
+    return typeof value === "object" && value !== null ? value.map(toNode) : value;
   }
   const assignments = literal
     ? parseAssignments(`${path}=`, true)?.map((each) => ({ ...each, value: text }))
-    : parseAssignments(`${path}=${bare}`, isQuoted);
-  return assignments?.every((each) => assign(root, each.path, read(each.value))) ?? false;
+    : parseAssignments(`${path}=${unquotedText}`, isQuoted);
+  return assignments?.every((each) => assign(root, each.path, toNode(each.value))) ?? false;
 }
 
 /** Returns false where Helm fails, because the path leads through a value of another type. */
 function assign(parent: Mapping | Node[], [step, ...rest]: readonly Step[], value: Node): boolean {
   const [next] = rest;
-  const empty = typeof next === "number" ? [] : new Map<string, Node>();
+  const emptyChild = typeof next === "number" ? [] : new Map<string, Node>();
   let child: Node | undefined;
   if (parent instanceof Map) {
     const key = String(step);
-    child = parent.has(key) ? parent.get(key) : empty;
+    child = parent.has(key) ? parent.get(key) : emptyChild;
     parent.set(key, next === undefined ? value : (child ?? null));
   } else {
     const index = Number(step);
     while (parent.length <= index) parent.push(null);
-    child = parent[index] ?? empty;
-    if (typeof next === "string" && !(child instanceof Map)) child = empty;
+    child = parent[index] ?? emptyChild;
+    if (typeof next === "string" && !(child instanceof Map)) child = emptyChild;
     parent[index] = next === undefined ? value : child;
   }
   if (typeof next === "number") return Array.isArray(child) && assign(child, rest, value);
@@ -132,7 +132,7 @@ function toMapping(values: JsonObject, onValue?: ReferencedText["onValue"]): Map
  */
 function toObject(
   mapping: Mapping,
-  at: readonly Step[],
+  parentPath: readonly Step[],
   onInteger: (path: readonly Step[], integer: bigint) => void,
 ): JsonObject {
   function toJson(node: Node, path: readonly Step[]): Json {
@@ -142,5 +142,7 @@ function toObject(
     onInteger(path, node);
     return Number(node);
   }
-  return Object.fromEntries([...mapping].map(([key, node]) => [key, toJson(node, [...at, key])]));
+  return Object.fromEntries(
+    [...mapping].map(([key, node]) => [key, toJson(node, [...parentPath, key])]),
+  );
 }

@@ -33,7 +33,7 @@ export function parseAssignments(
   const matches = [...text.matchAll(ASSIGNMENT)];
   if (matches.reduce((sum, [match]) => sum + match.length, 0) < text.length) return undefined;
   function read(escaped: string): SetScalar {
-    return isString ? unescaped(escaped) : typed(unescaped(escaped));
+    return isString ? unescaped(escaped) : parseSetScalar(unescaped(escaped));
   }
   const assignments = matches.map(([, key = "", list, scalar = ""]) => ({
     path: Array.from(key.matchAll(STEP), ([name, index]) =>
@@ -68,7 +68,7 @@ function unescaped(text: string): string {
   return text.replaceAll(/\\(.)/gs, "$1");
 }
 
-function typed(text: string): SetScalar {
+function parseSetScalar(text: string): SetScalar {
   if (/^(?:true|false)$/i.test(text)) return text.toLowerCase() === "true";
   if (/^null$/i.test(text)) return null;
   if (!/^(?:0|[1-9]\d*|[+-]\d+)$/.test(text)) return text;

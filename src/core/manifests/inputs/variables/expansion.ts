@@ -31,7 +31,7 @@ export function expand(
 ): Expansion {
   const parts: Expansion[] = [];
   const opening = /\$[${]/g;
-  let consumed = 0;
+  let consumedLength = 0;
   for (let match = opening.exec(template); match !== null; match = opening.exec(template)) {
     const isEscape = match[0] === "$$";
     const end = isEscape ? match.index + 1 : findClosingBrace(template, opening.lastIndex);
@@ -40,12 +40,12 @@ export function expand(
       ? literal("$")
       : evaluate(template.slice(opening.lastIndex, end), lookup, depth);
     onExpression?.(part.text);
-    parts.push(literal(template.slice(consumed, match.index)), part);
-    consumed = end + 1;
-    opening.lastIndex = consumed;
+    parts.push(literal(template.slice(consumedLength, match.index)), part);
+    consumedLength = end + 1;
+    opening.lastIndex = consumedLength;
   }
   return {
-    text: parts.map(({ text }) => text).join("") + template.slice(consumed),
+    text: parts.map(({ text }) => text).join("") + template.slice(consumedLength),
     errors: parts.flatMap(({ errors }) => errors),
   };
 }
@@ -108,10 +108,13 @@ function changeCase(value: string, operation: string): string | undefined {
 
 /** Replaces a prefix (`/#`) or a suffix (`/%`). */
 function replaceAffix(value: string, operation: string): string | undefined {
-  const [, anchor, affix = "", other = ""] = /^\/([#%])([^/\\]+)\/([^\\]+)$/.exec(operation) ?? [];
+  const [, anchor, affix = "", replacement = ""] =
+    /^\/([#%])([^/\\]+)\/([^\\]+)$/.exec(operation) ?? [];
   if (anchor === undefined) return undefined;
-  if (anchor === "#") return value.startsWith(affix) ? other + value.slice(affix.length) : value;
-  return value.endsWith(affix) ? value.slice(0, -affix.length) + other : value;
+  if (anchor === "#") {
+    return value.startsWith(affix) ? replacement + value.slice(affix.length) : value;
+  }
+  return value.endsWith(affix) ? value.slice(0, -affix.length) + replacement : value;
 }
 
 /** Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have one `*`. */
@@ -123,7 +126,7 @@ function trim(value: string, operation: string): string | undefined {
   if (operator.startsWith("#")) {
     return value.replace(new RegExp(`^${operator === "#" ? shortest : longest}`, "s"), "");
   }
-  // A lookbehind matches from right to left.
+  // A lookbehind matches from right to left, so `.*?` finds the shortest suffix.
   const suffix = new RegExp(`$(?<=(${operator === "%" ? shortest : longest}))`, "s").exec(value);
   return value.slice(0, value.length - (suffix?.[1]?.length ?? 0));
 }

@@ -26,7 +26,7 @@ const STRING_FIELDS: readonly (readonly string[])[] = [
 ].map((pattern) => pattern.split("."));
 
 /** Structured fields of a label or node selector, which `*` must not match as map keys. */
-const SELECTOR_PARTS: ReadonlySet<Step> = new Set([
+const SELECTOR_FIELDS: ReadonlySet<Step> = new Set([
   "matchLabels",
   "matchExpressions",
   "nodeSelectorTerms",
@@ -59,5 +59,5 @@ export function isStringField(object: Json, path: readonly Step[]): boolean {
 
 function matches(part: string, step: Step | undefined): boolean {
   if (part === "[]") return typeof step === "number";
-  return part === "*" ? typeof step === "string" && !SELECTOR_PARTS.has(step) : part === step;
+  return part === "*" ? typeof step === "string" && !SELECTOR_FIELDS.has(step) : part === step;
 }

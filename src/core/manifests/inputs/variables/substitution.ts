@@ -101,7 +101,8 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (isJsonObject(value)) return visitObject(value, path);
     if (typeof value !== "string") return value;
     const text = expandString(value, path);
-    // Flux quotes a template that begins like YAML syntax or has several lines, so it stays a string.
+    // Flux substitutes in serialized YAML. There, a string that begins with punctuation or has several
+    // lines is quoted, so it stays a string.
     if (text === value || /^[^\w$]|\n/.test(value)) return text;
     const parsedValue = parseSubstitutedValue(text, isStringField(object, path));
     if (parsedValue !== text && secretFields.at(-1)?.path === path) {
@@ -148,7 +149,7 @@ function expandWithSecrets(
   return { ...expand(template, trackedLookup, { onExpression }), secrets };
 }
 
-/** The paths in a result of `substitute` that differ from what was written. */
+/** The paths at which the result of `substitute` differs from the original. */
 export function findSubstituted(
   original: Json | undefined,
   substituted: Json,

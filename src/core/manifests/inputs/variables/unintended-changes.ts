@@ -73,7 +73,7 @@ export function isChangedByParsing(
  * probably meant for the shell.
  */
 export function isScript(template: string, path: readonly Step[]): boolean {
-  const [parent, last] = path.slice(-2);
-  if (parent === "command" || parent === "args") return /\s/.test(template);
-  return template.startsWith("#!") || String(last).endsWith(".sh");
+  const [parentKey, key] = path.slice(-2);
+  if (parentKey === "command" || parentKey === "args") return /\s/.test(template);
+  return template.startsWith("#!") || String(key).endsWith(".sh");
 }
