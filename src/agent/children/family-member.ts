@@ -42,7 +42,7 @@ export class FamilyMember {
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
-    return { ...this.#parts.totals.describe(config), keptSecrets, recordsSecrets: true };
+    return { ...this.#parts.totals.describe(config), keptSecrets, waitsUntilSecretsStored: true };
   }
 
   isConfirmed(revision: string): boolean {

@@ -145,7 +145,7 @@ export class PruneTotals {
       otherMembers: totals.members - (own?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
-        keptFor: findKeptDependent(config, this.#lookup),
+        keptDependent: findKeptDependent(config, this.#lookup),
         predatesRollback: predatesRollback(config, this.#lookup),
         hold:
           findRemovalHold(config, this.#lookup) ??

@@ -13,12 +13,12 @@ import { rateLimitRules, recordRestart } from "../rollout/restart/rate-limit.ts"
 import { ownedDigest } from "./drift/detection.ts";
 import { DELETE_HASH, type ObjectPlan, type OrphanPlan, type Plan } from "./model/plan.ts";
 import {
-  isOrphanGone,
   isSameHistory,
   NO_HISTORY,
   type ObjectHistory,
   type Snapshot,
   type WriteError,
+  wasOrphanRemovedSince,
 } from "./model/snapshot.ts";
 import { isWebhookConfiguration } from "./webhooks/rejections.ts";
 
@@ -54,7 +54,10 @@ export function findHistoryUpdates(
   );
   const objectHistories = plan.active.map((each) => {
     const key = objectKey(each.ref.id);
-    const history = recordOrphans(recordOutcome(each, outcomes.get(key), snapshot), orphans);
+    const history = recordOrphansAtRejection(
+      recordOutcome(each, outcomes.get(key), snapshot),
+      orphans,
+    );
     // `refused` is the last write that the API server rejected.
     if (history.refused === undefined) return [key, history] as const;
     if (hasWebhookChanged && history.refused.error.code === "webhook-failed") {
@@ -63,10 +66,10 @@ export function findHistoryUpdates(
       return [key, { ...history, refused: { ...history.refused, ...retry } }] as const;
     }
     const edges = snapshot.memos.call(indexEdges, snapshot.desired.graph.edges).get(key) ?? [];
-    const isUnblocked = edges.some(
+    const wasTargetWritten = edges.some(
       ({ target }) => outcomes.get(objectKey(target))?.kind === "written",
     );
-    return [key, isUnblocked ? withoutBackOff(history) : history] as const;
+    return [key, wasTargetWritten ? withoutBackOff(history) : history] as const;
   });
   const updated = new Map([
     ...objectHistories,
@@ -78,7 +81,11 @@ export function findHistoryUpdates(
   ]);
 }
 
-function recordOrphans(history: ObjectHistory, orphans: readonly ObjectKey[]): ObjectHistory {
+/** Stores the current orphans with a rejected write. Pruning one of them may free a quota or an address. */
+function recordOrphansAtRejection(
+  history: ObjectHistory,
+  orphans: readonly ObjectKey[],
+): ObjectHistory {
   const { refused } = history;
   if (refused === undefined || haveSameItems(refused.orphans ?? [], orphans)) return history;
   return { ...history, refused: { ...refused, orphans } };
@@ -94,20 +101,20 @@ function recordDelete(
   snapshot: Snapshot,
 ): readonly (readonly [ObjectKey, ObjectHistory])[] {
   const key = objectKey(ref.id);
-  const before = snapshot.history.get(key);
+  const previousHistory = snapshot.history.get(key);
   const outcome = outcomes.get(key);
   if (outcome?.kind === "refused") {
     const refused = { desiredHash: DELETE_HASH, error: outcome.error };
-    return [[key, { ...keepAcrossDelete(before), ...backOff(ref, refused, snapshot) }]];
+    return [[key, { ...historyAfterDelete(previousHistory), ...backOff(ref, refused, snapshot) }]];
   }
-  const isWaiting = step === undefined || outcome?.kind === "skipped";
-  if (before === undefined) return [];
-  return [[key, isWaiting ? before : keepAcrossDelete(before)]];
+  const isNotDeletedYet = step === undefined || outcome?.kind === "skipped";
+  if (previousHistory === undefined) return [];
+  return [[key, isNotDeletedYet ? previousHistory : historyAfterDelete(previousHistory)]];
 }
 
 /** The history that is kept after a delete: the object's mode and its fights. */
-function keepAcrossDelete(before: ObjectHistory | undefined): ObjectHistory {
-  const { ownMode, fights } = before ?? NO_HISTORY;
+function historyAfterDelete(previousHistory: ObjectHistory | undefined): ObjectHistory {
+  const { ownMode, fights } = previousHistory ?? NO_HISTORY;
   return { ...NO_HISTORY, ownMode, fights };
 }
 
@@ -143,6 +150,10 @@ function countRestarts(
   return recordRestart(nextHistory.restarts, step.restartsFor, rateLimitContext);
 }
 
+/**
+ * Remembers who added the fields that were transferred to our Apply entry, if the apply that should have
+ * removed them failed. `managedFields` no longer shows it.
+ */
 function recordTransferred(
   { nextHistory, drifts }: ObjectPlan,
   outcome: StepResult | undefined,
@@ -186,7 +197,7 @@ function recordResult(
 ): ObjectHistory {
   // After the delete of a recreate, the create is not a revert, and the earlier error no longer
   // applies.
-  if (outcome?.kind === "deleted") return keepAcrossDelete(plan.nextHistory);
+  if (outcome?.kind === "deleted") return historyAfterDelete(plan.nextHistory);
   const { nextHistory } = plan;
   const historyAfterStep = recordStep(plan, outcome, snapshot);
   // A pass can have both a rejected change and a successful revert, so both results are kept.
@@ -238,8 +249,8 @@ function findNewDryRunError(
   // For a recreate, only a rejected delete starts a backoff.
   if (step?.why === "recreate") return undefined;
   const { preflight } = nextHistory;
-  const isFresh = preflight !== snapshot.history.get(objectKey(ref.id))?.preflight;
-  if (preflight === undefined || !isFresh) return undefined;
+  const isFromThisPass = preflight !== snapshot.history.get(objectKey(ref.id))?.preflight;
+  if (preflight === undefined || !isFromThisPass) return undefined;
   if (typeof preflight.outcome === "string") return undefined;
   const isReplacementRejected = error?.isReplacementRejected === true;
   return {
@@ -253,18 +264,21 @@ function backOff(
   { desiredHash, error }: FailedWrite,
   snapshot: Snapshot,
 ): Pick<ObjectHistory, "refused"> {
-  const before = snapshot.history.get(objectKey(id))?.refused;
-  // Attempt 0 makes `lockstep sync` wait for the retry. After a webhook's first failure, that
-  // leaves one pass to repair the webhook or report a deadlock.
+  const lastRejection = snapshot.history.get(objectKey(id))?.refused;
+  // With `attempts: 0`, `lockstep sync` waits for the retry instead of failing. After an admission webhook's
+  // first failure, that leaves one pass to repair the webhook or report a deadlock.
   const isNewOutage =
     error.code === "webhook-failed" &&
-    (before?.error.code !== error.code || before.isOutdated === true);
-  if (isNewOutage || (before !== undefined && isOrphanGone(before, snapshot))) {
+    (lastRejection?.error.code !== error.code || lastRejection.isOutdated === true);
+  if (
+    isNewOutage ||
+    (lastRejection !== undefined && wasOrphanRemovedSince(lastRejection, snapshot))
+  ) {
     return {
       refused: { desiredHash, error, attempts: 0, retryAtMs: snapshot.nowMs + LAG_MS },
     };
   }
-  const attempts = before?.desiredHash === desiredHash ? before.attempts + 1 : 1;
+  const attempts = lastRejection?.desiredHash === desiredHash ? lastRejection.attempts + 1 : 1;
   const { firstMs, longestMs } = BACK_OFF[error.retry];
   const waitMs = Math.min(firstMs * 2 ** (attempts - 1), longestMs);
   const retryAtMs = snapshot.nowMs + waitMs;

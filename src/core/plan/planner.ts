@@ -54,25 +54,25 @@ export class Planner {
 function assemblePlan(state: PlanState, snapshot: Snapshot, queries: readonly Query[]): Plan {
   const { context } = state;
   requestQueries(context, queries);
-  const decided = context.queries.size === 0 ? decideAll(state) : UNDECIDED;
-  const times = [
-    ...[...decided.active, ...decided.orphans].map((each) => each.requeueAtMs),
+  const decisions = context.queries.size === 0 ? decideAll(state) : UNDECIDED;
+  const requeueTimesMs = [
+    ...[...decisions.active, ...decisions.orphans].map((each) => each.requeueAtMs),
     ...snapshot.rules.ignore.map(({ untilMs = 0 }) =>
       untilMs > snapshot.nowMs ? untilMs : undefined,
     ),
   ];
   // Keep a removed child's hook state unless this plan deletes something. If the child was only renamed, the
   // new stack takes over those hook runs.
-  const keepsHooks =
-    snapshot.family?.removal !== undefined && decided.orphans.every(({ step }) => !step);
+  const keepsHookState =
+    snapshot.family?.removal !== undefined && decisions.orphans.every(({ step }) => !step);
   return {
     revision: snapshot.desired.revision,
     queries: [...context.queries.values()],
-    ...decided,
-    hookState: keepsHooks ? undefined : state.hookState,
+    ...decisions,
+    hookState: keepsHookState ? undefined : state.hookState,
     externalTargets: [...context.externalTargets.values()],
     warnings: findWarnings(context, snapshot),
-    requeueAtMs: earliest(times),
+    requeueAtMs: earliest(requeueTimesMs),
   };
 }
 

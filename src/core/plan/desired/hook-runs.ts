@@ -34,13 +34,14 @@ export interface ObjectStates {
 interface RunInputs {
   readonly snapshot: Snapshot;
   readonly states: ObjectStates;
-  readonly before: HookState | undefined;
+  readonly recordedState: HookState | undefined;
   readonly operation: HookOperation;
+  /** The content or the retry annotation has changed, so failed hooks run again. */
   readonly isRetry: boolean;
 }
 
 /** Kinds that people create by hand before an install. */
-const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "ServiceAccount"]);
+const PREREQUISITE_KINDS: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "ServiceAccount"]);
 
 /**
  * Brings the recorded state up to date with the desired content and the live tasks (hook Jobs and
@@ -48,38 +49,42 @@ const PREREQUISITES: ReadonlySet<string> = new Set(["Secret", "ConfigMap", "Serv
  * this is an install or an upgrade.
  */
 export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState | undefined {
-  const before = readState(snapshot, states);
+  const recordedState = readState(snapshot, states);
   const contentDigest = digestsOf(snapshot).all;
-  const isSameContent = before?.contentDigest === contentDigest;
-  const operation = isSameContent ? before.operation : findOperation(snapshot, states, before);
+  const isSameContent = recordedState?.contentDigest === contentDigest;
+  const operation = isSameContent
+    ? recordedState.operation
+    : findOperation(snapshot, states, recordedState);
   if (operation === undefined) return undefined;
-  const request = snapshot.hooks?.retry;
+  const retryAnnotation = snapshot.hooks?.retry;
   // A digest of the retry annotation, or "-" if it was never set.
   const retryDigest =
-    request === undefined ? (before?.retryDigest ?? "-") : shortDigest(snapshot, request);
-  const isRetry = !isSameContent || before.retryDigest !== retryDigest;
-  const context = { snapshot, states, before, operation, isRetry };
+    retryAnnotation === undefined
+      ? (recordedState?.retryDigest ?? "-")
+      : shortDigest(snapshot, retryAnnotation);
+  const isRetry = !isSameContent || recordedState.retryDigest !== retryDigest;
+  const context = { snapshot, states, recordedState, operation, isRetry };
   const runs = new Map<string, Run>();
   for (const item of states.hooks) {
     const { hook } = item.manifest;
     const run = hook && findRun(item, hook, context);
     if (run !== undefined) runs.set(item.key, run);
   }
-  const { reinstallTimesMs = [], isResetting = false } = before ?? {};
+  const { reinstallTimesMs = [], isResetting = false } = recordedState ?? {};
   return { operation, contentDigest, retryDigest, runs, reinstallTimesMs, isResetting };
 }
 
 /**
- * The hook state to record for a revision without hooks. The record shows that the stack once had hooks,
- * because a chart may render its install hooks only for an install.
+ * The hook state to record for a revision without hooks. An empty record is kept to show that the stack
+ * once had hooks, because a chart may render its install hooks only for an install.
  */
 export function findStateWithoutHooks(
   snapshot: Snapshot,
   states: ObjectStates,
 ): HookState | undefined {
-  const before = readState(snapshot, states);
-  if (before === undefined || snapshot.desired.manifests.length === 0) return undefined;
-  return { ...before, contentDigest: "-", runs: new Map() };
+  const recordedState = readState(snapshot, states);
+  if (recordedState === undefined || snapshot.desired.manifests.length === 0) return undefined;
+  return { ...recordedState, contentDigest: "-", runs: new Map() };
 }
 
 /** The recorded hook state. A reinstall replaces it with the state of an install in which no hook has run. */
@@ -110,11 +115,11 @@ export function isReadOnly({ mode }: ObjectState): boolean {
 function findOperation(
   snapshot: Snapshot,
   states: ObjectStates,
-  before: HookState | undefined,
+  recordedState: HookState | undefined,
 ): HookOperation | undefined {
-  const runs = [...(before?.runs.values() ?? [])];
+  const runs = [...(recordedState?.runs.values() ?? [])];
   const isInstalled =
-    before?.operation === "upgrade" ||
+    recordedState?.operation === "upgrade" ||
     (runs.length > 0 && runs.every(({ status }) => status === "complete")) ||
     states.some(({ key }) => provesInstall(key, snapshot)) ||
     [...snapshot.members].some((key) => provesInstall(key, snapshot));
@@ -135,23 +140,26 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
   // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it proves no
   // install.
-  const isOwnMark = snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
-  if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isOwnMark) return true;
+  const isAnnotatedByLockstep =
+    snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
+  if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isAnnotatedByLockstep) {
+    return true;
+  }
   if (snapshot.desired.graph.hooks?.hookPrerequisites.has(key) === true) return false;
-  return snapshot.members.has(key) || !PREREQUISITES.has(kindKey(idOf(object)));
+  return snapshot.members.has(key) || !PREREQUISITE_KINDS.has(kindKey(idOf(object)));
 }
 
 function findRun(item: ObjectState, hook: Hook, context: RunInputs): Run | undefined {
-  const recorded = context.before?.runs.get(item.key);
-  const lastRun = recorded && observeRun(recorded, item, context.snapshot);
+  const recordedRun = context.recordedState?.runs.get(item.key);
+  const lastRun = recordedRun && observeRun(recordedRun, item, context.snapshot);
   // An install hook that never completed is still due after the next commit.
-  const isOutstanding =
+  const isUnfinishedInstallHook =
     lastRun !== undefined && lastRun.status !== "complete" && hook.operations.includes("install");
-  if (!hook.operations.includes(context.operation) && !isOutstanding) {
+  if (!hook.operations.includes(context.operation) && !isUnfinishedInstallHook) {
     return lastRun?.status === "complete" ? lastRun : undefined;
   }
   if (skipsHooks(context.snapshot, context.operation)) return skipRun(item, lastRun, context);
-  return findRunOfTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
+  return findRunByOtherTool(item, lastRun, context) ?? findDueRun(item, lastRun, context);
 }
 
 /** Whether hooks are skipped. A rollback skips them, unless the stack has to be installed from nothing. */
@@ -182,14 +190,16 @@ function findDueRun(
   const { snapshot } = context;
   const contentDigest = contentDigestOf(item.manifest, snapshot);
   const keptRun =
-    lastRun?.contentDigest === contentDigest ? keepRun(lastRun, item, context) : undefined;
+    lastRun?.contentDigest === contentDigest
+      ? keepRunUnlessRetried(lastRun, item, context)
+      : undefined;
   if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
-  // The id covers the previous run, so that it differs when Git returns to earlier content. After a reinstall,
-  // or a revision without this hook, that run is not recorded, so use the uid of its Job or Pod.
-  const task = context.before && (item.live ?? snapshot.deletedJobs.get(item.key));
-  const previous = lastRun?.id ?? (task && uidOf(task));
-  const id = shortDigest(snapshot, `${previous} ${contentDigest}`);
+  // The id is derived from the previous run's id, so that it differs when Git returns to earlier content.
+  // After a reinstall, or a revision without this hook, that run is not recorded, so use its task's uid.
+  const task = context.recordedState && (item.live ?? snapshot.deletedJobs.get(item.key));
+  const previousRunId = lastRun?.id ?? (task && uidOf(task));
+  const id = shortDigest(snapshot, `${previousRunId} ${contentDigest}`);
   const run: Run = {
     status: "pending",
     id,
@@ -198,26 +208,26 @@ function findDueRun(
     continuesInstall: continuesInstall(lastRun, context),
   };
   return observeRun(
-    context.before === undefined ? reuseAppliedTask(run, item, context) : run,
+    context.recordedState === undefined ? reuseAppliedTask(run, item, context) : run,
     item,
     snapshot,
   );
 }
 
 /** A complete run, if Flux, Argo CD or Helm has applied the current content and so has run its hooks. */
-function findRunOfTool(
+function findRunByOtherTool(
   item: ObjectState,
   lastRun: Run | undefined,
   context: RunInputs,
 ): Run | undefined {
   const isOwnRun = lastRun !== undefined && !isReadOnly(item);
-  if (isOwnRun || !wasRolledOutByTool(context)) return undefined;
+  if (isOwnRun || !wasRolledOutByOtherTool(context)) return undefined;
   const contentDigest = contentDigestOf(item.manifest, context.snapshot);
   const endedAtMs = lastRun?.endedAtMs || context.snapshot.nowMs;
   return { status: "complete", id: contentDigest, contentDigest, endedAtMs, isSkipped: true };
 }
 
-function wasRolledOutByTool({ snapshot, states, operation }: RunInputs): boolean {
+function wasRolledOutByOtherTool({ snapshot, states, operation }: RunInputs): boolean {
   const { members, rules } = snapshot;
   if (rules.tools === undefined || operation === "install" || members.size > 0) return false;
   return states.some(isMain) && !states.some((each) => isMain(each) && !isLiveAsRendered(each));
@@ -240,12 +250,13 @@ function isLiveAsRendered({ live, wanted }: ObjectState): boolean {
  * Returns the run of the current content, or `undefined` if the hook is to run again because it failed or
  * hangs.
  */
-function keepRun(
+function keepRunUnlessRetried(
   run: Run,
   { live }: ObjectState,
   { snapshot, isRetry }: RunInputs,
 ): Run | undefined {
   if (isRetry && hasFailed(run)) return undefined;
+  // A retry does not interrupt a running task. The run is marked, and replaced only once it is overdue.
   const isSuperseded = run.status === "running" && (isRetry || run.isSuperseded === true);
   return isSuperseded && live !== undefined && isOverdue(live, snapshot)
     ? undefined
@@ -257,22 +268,26 @@ export function isOverdue(task: JsonObject, { nowMs, rules }: Snapshot): boolean
   return statusOf(task) === "running" && nowMs >= findDeadlineMs(task, rules.progressDeadlineMs);
 }
 
-function continuesInstall(lastRun: Run | undefined, { before, operation }: RunInputs): boolean {
+/** Whether a new run during an upgrade repeats a run of the install that never completed. */
+function continuesInstall(
+  lastRun: Run | undefined,
+  { recordedState, operation }: RunInputs,
+): boolean {
   if (operation === "install" || lastRun === undefined || lastRun.status === "complete") {
     return false;
   }
-  return before?.operation === "install" || lastRun.continuesInstall === true;
+  return recordedState?.operation === "install" || lastRun.continuesInstall === true;
 }
 
 /** Without recorded state, a task that was already applied for this content counts as its run. */
 function reuseAppliedTask(run: Run, item: ObjectState, { states, snapshot }: RunInputs): Run {
   // `keyInGit` is set for a hook that Lockstep renamed.
-  const applied = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;
-  const { lastApplied, live, jobOutcome } = applied;
+  const appliedItem = states.get(item.manifest.hook?.keyInGit ?? item.key) ?? item;
+  const { lastApplied, live, jobOutcome } = appliedItem;
   const isFromActiveRevision =
     lastApplied.kind === "known" && lastApplied.desired.revision === snapshot.desired.revision;
-  if (applied.isPending || (states.hasNonHookChange && !isFromActiveRevision)) return run;
-  return live !== undefined && applied === item
+  if (appliedItem.isPending || (states.hasNonHookChange && !isFromActiveRevision)) return run;
+  return live !== undefined && appliedItem === item
     ? { ...run, id: uidOf(live) }
     : { ...run, status: jobOutcome ?? "complete", endedAtMs: snapshot.nowMs };
 }
@@ -296,8 +311,8 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
   if (deletedJob !== undefined && belongsToRun(deletedJob, run)) {
     return statusOf(deletedJob) === "running" ? "lost" : statusOf(deletedJob);
   }
-  const isCertain = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
-  return run.status === "running" && isCertain ? "lost" : run.status;
+  const isCertainlyGone = snapshot.freshlyRead.has(key) && item.observation?.kind !== "unreadable";
+  return run.status === "running" && isCertainlyGone ? "lost" : run.status;
 }
 
 /**
@@ -305,9 +320,9 @@ function observeStatus(run: Run, item: ObjectState, snapshot: Snapshot): Run["st
  * other objects, so the hook runs once however often they change during the install.
  */
 function contentDigestOf(manifest: Manifest, snapshot: Snapshot): string {
-  const main =
+  const nonTaskDigest =
     manifest.hook?.operations.includes("upgrade") === true ? digestsOf(snapshot).nonTask : "";
-  return shortDigest(snapshot, main + serializeManifest(manifest));
+  return shortDigest(snapshot, nonTaskDigest + serializeManifest(manifest));
 }
 
 interface Digests {
@@ -321,11 +336,11 @@ function digestsOf({ desired, digest, memos }: Snapshot): Digests {
 }
 
 function digestManifests(manifests: readonly Manifest[], digest: Digest, memos: Memos): Digests {
-  const others = manifests.filter(
+  const nonTasks = manifests.filter(
     ({ hook, isImplicit }) => hook?.isTask !== true && isImplicit !== true,
   );
   const tasks = manifests.filter(({ hook }) => hook?.isTask === true);
-  const nonTask = digest(others.map((each) => memos.call(digestManifest, each, digest)).join());
+  const nonTask = digest(nonTasks.map((each) => memos.call(digestManifest, each, digest)).join());
   return { nonTask, all: shortDigest({ digest }, nonTask + tasks.map(serializeManifest).join()) };
 }
 

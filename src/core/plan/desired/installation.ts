@@ -48,7 +48,7 @@ export function wasRemoved(snapshot: Snapshot): boolean {
  */
 export function findRemoval(snapshot: Snapshot): Removal {
   const { desired, members, listFailed, listForbidden } = snapshot;
-  const showsInstall = countsAsInstalled(snapshot);
+  const showsInstall = buildInstallFilter(snapshot);
   for (const key of members) {
     const id = parseObjectId(key);
     if (id === undefined || showsInstall(id)) return NO_REMOVAL;
@@ -58,12 +58,12 @@ export function findRemoval(snapshot: Snapshot): Removal {
   const refs = manifests.flatMap((each) => [each, ...findFirstClaims(each)]);
   const presences = refs.map((ref) => findPresence(ref, snapshot));
   if (presences.includes("present")) return NO_REMOVAL;
-  const unreadable = refs[presences.indexOf("unreadable")];
-  const [subject] = unreadable === undefined ? listFailed.keys() : [objectKey(unreadable.id)];
+  const unreadableRef = refs[presences.indexOf("unreadable")];
+  const [subject] = unreadableRef === undefined ? listFailed.keys() : [objectKey(unreadableRef.id)];
   if (subject !== undefined) return { kind: "unknown", subject };
-  const unread = refs.filter((_, index) => presences[index] === "unread");
-  if (unread.length === 0) return { kind: "certain" };
-  return { kind: "unconfirmed", queries: unread.map(queryFor) };
+  const unreadRefs = refs.filter((_, index) => presences[index] === "unread");
+  if (unreadRefs.length === 0) return { kind: "certain" };
+  return { kind: "unconfirmed", queries: unreadRefs.map(queryFor) };
 }
 
 function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
@@ -71,12 +71,15 @@ function queryFor({ id, apiVersion, isGeneratedClaim }: Candidate): Query {
 }
 
 /**
- * Selects the objects that show that the stack is installed. Namespaces and CRDs do not, nor do
+ * Returns a test for objects that show that the stack is installed. Namespaces and CRDs do not, nor do
  * cluster-scoped objects of a stack that has namespaced ones, because they outlive a namespace.
  */
-function countsAsInstalled({ desired }: Snapshot): (id: ObjectId) => boolean {
-  const isNamespaced = desired.manifests.some(({ id, hook }) => !hook && id.namespace !== "");
-  return (id) => (isNamespaced ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id)));
+function buildInstallFilter({ desired }: Snapshot): (id: ObjectId) => boolean {
+  const hasNamespacedObjects = desired.manifests.some(
+    ({ id, hook }) => !hook && id.namespace !== "",
+  );
+  return (id) =>
+    hasNamespacedObjects ? id.namespace !== "" : !["Namespace", CRD].includes(kindKey(id));
 }
 
 /**
@@ -84,7 +87,7 @@ function countsAsInstalled({ desired }: Snapshot): (id: ObjectId) => boolean {
  * or CRD.
  */
 export function mayHaveOutlivedRemoval(id: ObjectId, snapshot: Snapshot): boolean {
-  if (countsAsInstalled(snapshot)(id)) return false;
+  if (buildInstallFilter(snapshot)(id)) return false;
   return (parseHookState(snapshot.hooks?.state ?? "")?.reinstallTimesMs.length ?? 0) > 0;
 }
 
@@ -100,21 +103,24 @@ export function isCreatable(manifest: Manifest, { rules }: Snapshot): boolean {
 
 /**
  * Whether Lockstep has applied a main object that should still exist. Jobs and Pods prove nothing,
- * because they may be deleted when they finish. Without hooks, losing the only object is drift.
+ * because they may be deleted when they finish. A stack without hooks needs two such objects, because the
+ * deletion of its only object is ordinary drift.
  */
 function wasInstalled(
   manifests: readonly Manifest[],
   showsInstall: (id: ObjectId) => boolean,
   snapshot: Snapshot,
 ): boolean {
-  const lasting = manifests.filter(({ id, hook }) => !hook && !TASK_KINDS.has(kindKey(id)));
-  if (lasting.length < (usesHooks(snapshot) ? 1 : 2)) return false;
-  const inGit = new Map(manifests.map((each) => [objectKey(each.id), each]));
+  const lastingManifests = manifests.filter(
+    ({ id, hook }) => !hook && !TASK_KINDS.has(kindKey(id)),
+  );
+  if (lastingManifests.length < (usesHooks(snapshot) ? 1 : 2)) return false;
+  const manifestsByKey = new Map(manifests.map((each) => [objectKey(each.id), each]));
   const runs: HookState["runs"] = parseHookState(snapshot.hooks?.state ?? "")?.runs ?? new Map();
   return [...snapshot.history.keys()].some((key) => {
     const id = hasBeenApplied(key, snapshot) ? parseObjectId(key) : undefined;
     if (id === undefined || !showsInstall(id) || TASK_KINDS.has(kindKey(id))) return false;
-    const manifest = inGit.get(key);
+    const manifest = manifestsByKey.get(key);
     return manifest === undefined
       ? !runs.has(key)
       : manifest.hook === undefined && isCreatable(manifest, snapshot);
@@ -145,8 +151,8 @@ function findFirstClaims({ id, body }: Manifest): readonly Candidate[] {
 }
 
 /**
- * Whether the object exists. The result is also `present` if the object may exist and a later read would not
- * settle that.
+ * Whether the object exists. `unread`: a fresh read is needed. The result is also `present` if the object may
+ * exist and a later read would not settle that.
  */
 function findPresence(
   { id, isGeneratedClaim }: Candidate,
@@ -162,14 +168,14 @@ function findPresence(
       return snapshot.freshlyRead.has(key) ? "gone" : "unread";
     // The server may only have stopped serving this version of the kind.
     case "not-served":
-      return !hasBeenApplied(key, snapshot) || isDefinitionGone(id, snapshot) ? "gone" : "present";
+      return !hasBeenApplied(key, snapshot) || isCrdGone(id, snapshot) ? "gone" : "present";
     case "unreadable":
       return isGeneratedClaim === true && isDenial(observation) ? "present" : "unreadable";
   }
 }
 
 /** Whether the stack's own CRD for the kind was deleted, which deletes all objects of the kind. */
-function isDefinitionGone({ group, kind }: ObjectId, { desired, observations }: Snapshot): boolean {
+function isCrdGone({ group, kind }: ObjectId, { desired, observations }: Snapshot): boolean {
   return desired.manifests.some(
     ({ id, body }) =>
       kindKey(id) === CRD &&

@@ -32,13 +32,13 @@ export function findDeletedJobOutcome(
   job: { readonly isGone: boolean; readonly history: ObjectHistory },
 ): JobEnd["outcome"] | undefined {
   const { ended } = job.history;
-  const isSame = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
-  return job.isGone && isSame ? ended.outcome : undefined;
+  const ranCurrentManifest = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
+  return job.isGone && ranCurrentManifest ? ended.outcome : undefined;
 }
 
 /**
- * Records the outcome of a Job that finished and was deleted between two passes, if it is the one
- * that was last applied and Git still has that manifest.
+ * Records the outcome of a Job that finished and was deleted between two passes, if Lockstep applied that Job
+ * last and Git still has its manifest.
  * @param job `isManifestUnchanged`: the last applied manifest is the current one. `finalState`: the
  * Job as its delete event showed it.
  */

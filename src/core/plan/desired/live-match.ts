@@ -15,15 +15,15 @@ import type { ObjectState } from "./object-state.ts";
 
 /**
  * Whether a live object has every value that its manifest sets, regardless of ownership. A value
- * that the API server normalises counts as different, unless `allowsNormalized`.
+ * that the API server normalises counts as different, unless `acceptsNormalizedValues`.
  */
 export function matchesManifest(
   live: JsonObject,
   manifest: JsonObject,
-  allowsNormalized = false,
+  acceptsNormalizedValues = false,
 ): boolean {
   const { metadata, ...content } = manifest;
-  const isEqual = allowsNormalized ? equalityOf(live) : isJsonEqual;
+  const isEqual = acceptsNormalizedValues ? equalityOf(live) : isJsonEqual;
   const metadataValues = ["labels", "annotations"].flatMap((field) =>
     Object.entries(objectAt(metadata, field) ?? {})
       .filter(([key]) => !CONTROL_KEY_NAMES.has(key))

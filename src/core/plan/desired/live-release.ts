@@ -27,10 +27,14 @@ export function isReleaseInstalled(snapshot: Snapshot): boolean {
 /** Whether it is certain that the stack's install has yet to create its first main object. */
 export function isInstallPending(snapshot: Snapshot): boolean {
   for (const key of snapshot.members) if (provesInstall(key, snapshot)) return false;
-  const kinds = mainObjectsOf(snapshot)
+  const observationKinds = mainObjectsOf(snapshot)
     .filter(({ id }) => !isProtectedKind(id))
     .map(({ id }) => snapshot.observations.get(objectKey(id))?.kind ?? "unreadable");
-  return kinds.includes("absent") && !kinds.includes("unreadable") && !isReleaseInstalled(snapshot);
+  return (
+    observationKinds.includes("absent") &&
+    !observationKinds.includes("unreadable") &&
+    !isReleaseInstalled(snapshot)
+  );
 }
 
 /** Whether every main object of the release is live as rendered, apart from generated values. */
@@ -38,11 +42,11 @@ export function isReleaseLive(snapshot: Snapshot): boolean {
   return mainObjectsOf(snapshot).every(({ id, body, digest, rendering }) => {
     const live = findLive(objectKey(id), snapshot);
     if (live === undefined) return false;
-    const fixedBody = (rendering?.generated ?? []).reduce(
+    const bodyWithoutGenerated = (rendering?.generated ?? []).reduce(
       (rest, { path }) => setField(rest, path, null),
       body,
     );
-    return appliedDigestOf(live) === digest || isStoredAs(fixedBody, live);
+    return appliedDigestOf(live) === digest || isStoredAs(bodyWithoutGenerated, live);
   });
 }
 
@@ -59,11 +63,11 @@ export function withLiveEdits(lookup: Lookup, snapshot: Snapshot): Lookup {
   const live = findLive(key, snapshot);
   if (live === undefined) return lookup;
   const edits = dataEntriesOf(live).filter(([name, value]) => {
-    const foundValue = textAt(lookedUp, "data", name);
+    const lookedUpValue = textAt(lookedUp, "data", name);
     return (
-      foundValue !== undefined &&
-      foundValue !== value &&
-      foundValue === textAt(manifest?.body, "data", name)
+      lookedUpValue !== undefined &&
+      lookedUpValue !== value &&
+      lookedUpValue === textAt(manifest?.body, "data", name)
     );
   });
   if (edits.length === 0) return lookup;
@@ -83,24 +87,24 @@ export function withLookupValues(snapshot: Snapshot, lookups: readonly Lookup[])
   );
   if (lookedUp.size === 0) return snapshot;
   const { desired, earlierManifests, memos } = snapshot;
-  function get(atKey: string): EarlierManifest | undefined {
-    const earlier = earlierManifests.get(atKey);
+  function get(earlierManifestKey: string): EarlierManifest | undefined {
+    const earlier = earlierManifests.get(earlierManifestKey);
     if (typeof earlier !== "object") return earlier;
     const key = objectKey(earlier.id);
     const object = lookedUp.get(key);
     const current = desired.manifests[indexOfKey(desired.manifests, key)];
-    return object && current ? memos.call(withKeptData, earlier, current, object) : earlier;
+    return object && current ? memos.call(withPreservedData, earlier, current, object) : earlier;
   }
   return { ...snapshot, earlierManifests: { get, keys: () => earlierManifests.keys() } };
 }
 
-function withKeptData(earlier: Manifest, current: Manifest, lookedUp: JsonObject): Manifest {
-  const kept = dataEntriesOf(lookedUp).filter(
+function withPreservedData(earlier: Manifest, current: Manifest, lookedUp: JsonObject): Manifest {
+  const preservedEntries = dataEntriesOf(lookedUp).filter(
     ([name, value]) =>
       value === textAt(current.body, "data", name) &&
       (textAt(earlier.body, "data", name) ?? value) !== value,
   );
-  if (kept.length === 0) return earlier;
-  const data = { ...objectAt(earlier.body, "data"), ...Object.fromEntries(kept) };
+  if (preservedEntries.length === 0) return earlier;
+  const data = { ...objectAt(earlier.body, "data"), ...Object.fromEntries(preservedEntries) };
   return { ...earlier, body: { ...earlier.body, data } };
 }

@@ -88,6 +88,7 @@ export interface ObjectState {
   readonly takeOver: TakeOver;
   /** Set for a chart's CRD that someone else installed or changed. */
   readonly sharedCrd: SharedCrd | undefined;
+  /** The desired state, built from the manifest in the active revision. */
   readonly wanted: DesiredObject;
   readonly lastApplied: LastApplied;
   readonly unmanaged: UnmanagedPaths;
@@ -118,7 +119,7 @@ export interface ObjectState {
 export interface RestartState {
   /** Sources whose content changed since the pods started. */
   readonly changedSources: readonly ObjectKey[];
-  /** The changed sources that were observed in the cluster, not predicted. */
+  /** The changed sources whose new content is already in the cluster. */
   readonly observedSources: readonly ObjectId[];
   /**
    * Sources that were absent and that a list by label would not show. They are read before the pods
@@ -132,7 +133,7 @@ export interface RestartState {
    * or the restart does not wait for a time.
    */
   readonly dueAtMs: number | undefined;
-  /** The restart waits for the current rollout, as the configuration asks. */
+  /** The configuration makes the restart wait for the current rollout. */
   readonly waitsForRollout: boolean;
   /** The restart is rate-limited until this time, in epoch milliseconds. */
   readonly deferredUntilMs: number | undefined;
@@ -200,7 +201,11 @@ export function buildObjectState(
   };
   const history = recordDeletedJob(storedHistory, deletedJob, wanted.createdHash);
   const jobOutcome = findDeletedJobOutcome(wanted.createdHash, { isGone, history });
-  const mode = applySelfHeal(chosenMode, { ...deletedJob, manifest, jobOutcome }, snapshot.rules);
+  const mode = modeUnderSelfHeal(
+    chosenMode,
+    { ...deletedJob, manifest, jobOutcome },
+    snapshot.rules,
+  );
   const commits = takeOver.kind === "needs-queries" ? takeOver.commits : [];
   return {
     key,
@@ -246,7 +251,7 @@ export function buildObjectState(
  * Under `apply.selfHeal: false`, a deleted object is only observed until Git changes it. Hooks and
  * finished Jobs have their own rules for running again.
  */
-function applySelfHeal(
+function modeUnderSelfHeal(
   chosen: ChosenMode,
   object: Pick<ObjectState, "manifest" | "jobOutcome"> & {
     readonly isGone: boolean;
@@ -278,7 +283,7 @@ function buildDesiredObjects(
   inputs: UnmanagedPathInputs,
 ): DesiredObjects {
   const { manifest, applied, live, sharedCrd } = object;
-  const isMarked = sharedCrd?.isMarked === true;
+  const needsSharedMark = sharedCrd?.isMarked === true;
   const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
   const dataWriters = findDataWriters(
     { live, manifestBody: manifest.body, applied: appliedBody },
@@ -291,13 +296,13 @@ function buildDesiredObjects(
     { rules, revision, digest, memos },
     { live, unmanaged },
   );
-  const current = {
-    wanted: withSharedMark(withDataWriters(desired, dataWriters), isMarked),
+  const fromGit = {
+    wanted: withSharedMark(withDataWriters(desired, dataWriters), needsSharedMark),
     unmanaged,
     warnings: sharedCrd === undefined ? warnings : [...warnings, ...sharedCrd.warnings],
     ownsUnmanagedPaths,
   };
-  if (applied?.kind !== "known") return { lastApplied: applied, ...current };
+  if (applied?.kind !== "known") return { lastApplied: applied, ...fromGit };
   // Placeholders (empty values in Git) that a controller has filled stay unmanaged in the last
   // applied state. Otherwise a revert would blank them while Git's change is held.
   const filledPlaceholders = findFilledPlaceholders({ body: applied.manifest.body, live }, rules);
@@ -311,10 +316,10 @@ function buildDesiredObjects(
       kind: "known",
       desired: withSharedMark(
         withDataWriters(lastAppliedObject.desired, readDataWriters(live)),
-        isMarked,
+        needsSharedMark,
       ),
     },
-    ...current,
+    ...fromGit,
   };
 }
 

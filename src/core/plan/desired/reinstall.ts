@@ -11,9 +11,9 @@ import {
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The progress of installing a removed stack again. `starting`: the recorded hook runs are discarded.
- * `resetting`: the discard is stored, and the objects' histories are cleared. With the steps in this order, a
- * crash neither repeats nor skips an install hook. An ordinary install follows.
+ * The progress of installing a removed stack again. In `starting`, the recorded hook runs are discarded. Once
+ * that is stored, `resetting` clears the objects' histories. With the steps in this order, a crash neither
+ * repeats nor skips an install hook. An ordinary install follows.
  */
 export type Reinstall =
   | Exclude<Removal, { kind: "certain" }>
@@ -38,10 +38,12 @@ export function findReinstall(snapshot: Snapshot): Reinstall {
     return { kind: hasStaleHistory(snapshot) ? "resetting" : "none" };
   }
   if (removal.kind !== "certain") return removal;
-  const recent = state?.reinstallTimesMs.filter((atMs) => atMs > snapshot.nowMs - WINDOW_MS) ?? [];
-  return { kind: recent.length < REINSTALLS_MAX ? "starting" : "none" };
+  const recentReinstalls =
+    state?.reinstallTimesMs.filter((atMs) => atMs > snapshot.nowMs - WINDOW_MS) ?? [];
+  return { kind: recentReinstalls.length < REINSTALLS_MAX ? "starting" : "none" };
 }
 
+/** Whether the history still records an apply of an object that the reinstall has yet to create. */
 function hasStaleHistory(snapshot: Snapshot): boolean {
   return snapshot.desired.manifests.some((manifest) => {
     const key = objectKey(manifest.id);
@@ -69,10 +71,10 @@ export function withReinstall(
       : item;
   }
   const { ownMode, fights, preflight, refused } = item.history;
-  const cleared = { ...NO_HISTORY, ownMode, fights, preflight, refused };
+  const clearedHistory = { ...NO_HISTORY, ownMode, fights, preflight, refused };
   return {
     ...asNew(item),
-    history: reinstall.kind === "starting" ? { ...item.history, ended: undefined } : cleared,
+    history: reinstall.kind === "starting" ? { ...item.history, ended: undefined } : clearedHistory,
   };
 }
 

@@ -14,7 +14,7 @@ import type { DesiredObject } from "./desired-object.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
- * The body of a dry-run apply. An absent object gets all that Git sets. Unmanaged paths that we
+ * The body of a dry-run apply. For an absent object it includes the unmanaged paths. Unmanaged paths that we
  * still own get their live values, because omitting them would remove them.
  */
 export function dryRunBody(
@@ -115,7 +115,7 @@ function removePath(value: Json, [element, ...remainingPath]: FieldPath): Json |
   const remainder = removePath(found.value, remainingPath);
   if (isJsonList(value)) return unlessEmpty(replaceItem(value, found.value, remainder));
   return isJsonObject(value) && element.kind === "field"
-    ? unlessEmpty(replaceMember(value, element.name, remainder))
+    ? unlessEmpty(replaceField(value, element.name, remainder))
     : value;
 }
 
@@ -131,12 +131,12 @@ function replaceItem(
   });
 }
 
-function replaceMember(map: JsonObject, name: string, remainder: Json | undefined): JsonObject {
-  const members = Object.entries(map).flatMap(([key, each]): [string, Json][] => {
+function replaceField(map: JsonObject, name: string, remainder: Json | undefined): JsonObject {
+  const fields = Object.entries(map).flatMap(([key, each]): [string, Json][] => {
     if (key !== name) return [[key, each]];
     return remainder === undefined ? [] : [[key, remainder]];
   });
-  return Object.fromEntries(members);
+  return Object.fromEntries(fields);
 }
 
 function unlessEmpty<Container extends readonly Json[] | JsonObject>(

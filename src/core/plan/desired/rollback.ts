@@ -27,24 +27,28 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
 function protectData(item: ObjectState, live: JsonObject): ObjectState {
   const { manifest, mode, history, wanted } = item;
   const isStorage = isProtectedKind(manifest.id) && kindKey(manifest.id) !== "Namespace";
-  const spared = { ...item, isProtectedInRollback: true } as const;
-  if (mode.mode !== "enforce") return spared;
-  if (isStorage) return asKept(item, "an earlier spec may lose data");
-  if (history.immutableFor === describeChange(item)) return asKept(item, IMMUTABLE);
+  const protectedItem = { ...item, isProtectedInRollback: true } as const;
+  if (mode.mode !== "enforce") return protectedItem;
+  if (isStorage) return asLeftUnchanged(item, "an earlier spec may lose data");
+  if (history.immutableChangeId === changeIdOf(item)) {
+    return asLeftUnchanged(item, IMMUTABLE_REASON);
+  }
   const applied = item.lastApplied.kind === "known" ? item.lastApplied.desired.body : undefined;
   const field = findLossyScaleDown({ live, wanted: wanted.body, applied });
-  if (field === undefined) return spared;
-  return asKept(
+  if (field === undefined) return protectedItem;
+  return asLeftUnchanged(
     item,
     `scaling down may delete claims; to roll it back too, lower ${field} by hand`,
   );
 }
 
-const IMMUTABLE = "an immutable field differs, and a rollback recreates nothing that may hold data";
+const IMMUTABLE_REASON =
+  "an immutable field differs, and a rollback recreates nothing that may hold data";
 
 /**
  * Plans an object. If it may hold data and the rollback's change fails on an immutable field, plans it again
- * as left unchanged. Its dependents learn this from its history in the next pass.
+ * as left unchanged. The history records this, so that its dependents stop waiting for the change in the next
+ * pass.
  */
 export function decideWithRollbackProtection(
   item: ObjectState,
@@ -52,13 +56,13 @@ export function decideWithRollbackProtection(
 ): ObjectPlan {
   const plan = decide(item);
   if (item.isProtectedInRollback !== true || plan.error?.code !== "immutable") return plan;
-  const kept = decide(asKept(item, IMMUTABLE));
-  const nextHistory = { ...kept.nextHistory, immutableFor: describeChange(item) };
-  return { ...kept, waitsForNextPass: true, nextHistory };
+  const unchangedPlan = decide(asLeftUnchanged(item, IMMUTABLE_REASON));
+  const nextHistory = { ...unchangedPlan.nextHistory, immutableChangeId: changeIdOf(item) };
+  return { ...unchangedPlan, waitsForNextPass: true, nextHistory };
 }
 
 /** Identifies a change by the live object's uid and the desired revision and digest. */
-function describeChange({ live = {}, manifest, wanted }: ObjectState): string {
+function changeIdOf({ live = {}, manifest, wanted }: ObjectState): string {
   return `${uidOf(live)} ${wanted.revision} ${manifest.digest}`;
 }
 
@@ -66,7 +70,7 @@ function describeChange({ live = {}, manifest, wanted }: ObjectState): string {
  * Makes the rollback leave the object unchanged. The object keeps its applied revision, so that a later revert
  * of drift does not make the rollback's change either.
  */
-function asKept(item: ObjectState, reason: string): ObjectState {
+function asLeftUnchanged(item: ObjectState, reason: string): ObjectState {
   const what = `the rollback keeps it as it is, because ${reason}`;
   return {
     ...item,

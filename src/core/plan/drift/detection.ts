@@ -71,7 +71,8 @@ export interface DriftDecision {
   /** The error of dry-running the last applied state. */
   readonly error: WriteError | undefined;
   /**
-   * That dry run failed on an immutable field, so the object was replaced and cannot be reverted.
+   * The dry run of the last applied state failed on an immutable field. Someone has replaced the object, and
+   * an apply cannot revert that.
    */
   readonly isImmutable: boolean;
   /** Another client wrote during the check, so the drift is unknown. */
@@ -111,14 +112,14 @@ export function decideDrift(
   live: JsonObject,
   context: PlanContext,
 ): DriftDecision {
-  const base = item.lastApplied.kind === "known" ? item.lastApplied.desired : item.wanted;
-  const subject = { item, base, live, context };
+  const baseline = item.lastApplied.kind === "known" ? item.lastApplied.desired : item.wanted;
+  const subject = { item, baseline, live, context };
   const result = verifyLiveObject(subject);
   if (isPendingQueries(result)) return { ...NO_DRIFT, hasQueries: true, queries: result.queries };
   if (result === "stale") return { ...NO_DRIFT, isDriftUnknown: true };
-  const applied =
+  const dryRunApplied =
     typeof result === "object" && result.kind === "applied" ? result.object : undefined;
-  const confirmedDrift = findConfirmedDrift(driftInput(subject, applied), subject);
+  const confirmedDrift = findConfirmedDrift(driftInput(subject, dryRunApplied), subject);
   if (isPendingQueries(confirmedDrift)) {
     return { ...NO_DRIFT, hasQueries: true, queries: confirmedDrift.queries };
   }
@@ -130,8 +131,8 @@ export function decideDrift(
       isSharedCrd: item.sharedCrd !== undefined,
     }),
   );
-  const isChecked = result === "verified" || applied !== undefined;
-  const isSettled = isChecked && !found.some(needsRevert);
+  const isChecked = result === "verified" || dryRunApplied !== undefined;
+  const matchesLastApplied = isChecked && !found.some(needsRevert);
   return {
     found,
     ignored,
@@ -143,10 +144,10 @@ export function decideDrift(
     isImmutable: errorOf(result)?.code === "immutable",
     isDriftUnknown: false,
     claims: unionAll(found.map((each) => each.claims)),
-    formerlyOwned: findFormerlyOwned(subject, applied),
+    formerlyOwned: findFormerlyOwned(subject, dryRunApplied),
     byVersion,
-    verified: isSettled
-      ? { desiredHash: base.hash, ownedDigest: ownedDigest(live, context.snapshot) }
+    verified: matchesLastApplied
+      ? { desiredHash: baseline.hash, ownedDigest: ownedDigest(live, context.snapshot) }
       : undefined,
   };
 }
@@ -157,11 +158,11 @@ export function decideDrift(
  */
 function findFormerlyOwned(
   { live, context }: DriftSubject,
-  applied: JsonObject | undefined,
+  dryRunApplied: JsonObject | undefined,
 ): FieldSet {
   const { manager } = context.snapshot.rules;
-  if (applied === undefined || ownEntryOf(live, manager) !== undefined) return EMPTY_SET;
-  return ownEntryOf(applied, manager)?.fields ?? EMPTY_SET;
+  if (dryRunApplied === undefined || ownEntryOf(live, manager) !== undefined) return EMPTY_SET;
+  return ownEntryOf(dryRunApplied, manager)?.fields ?? EMPTY_SET;
 }
 
 /** The API server's error for the last applied state, unless revertible drift may be its cause. */
@@ -202,10 +203,10 @@ function isReportable(
  * answer. `stale`: the dry run conflicted even after a fresh read.
  */
 function verifyLiveObject(subject: DriftSubject): VerificationResult | PendingQueries {
-  const { item, base, live, context } = subject;
+  const { item, baseline, live, context } = subject;
   if (item.lastApplied.kind !== "known") return "unknown";
   const currentHashes = {
-    desiredHash: base.hash,
+    desiredHash: baseline.hash,
     ownedDigest: ownedDigest(live, context.snapshot),
   };
   if (isJsonEqual(item.history.verified ?? null, currentHashes)) return "verified";
@@ -268,29 +269,34 @@ function digestOwned(live: JsonObject, manager: string, digest: Digest): string 
 interface DriftSubject {
   readonly item: ObjectState;
   /** The last applied state, or the state in Git if that is unknown. */
-  readonly base: DesiredObject;
+  readonly baseline: DesiredObject;
   readonly live: JsonObject;
   readonly context: PlanContext;
 }
 
 /** A dry-run apply against exactly this uid and resourceVersion. */
-function findDryRun({ item, base, live, context }: DriftSubject): DryRunResult | PendingQueries {
-  const key = [item.key, base.hash, uidOf(live), resourceVersionOf(live)].join("\n");
+function findDryRun({
+  item,
+  baseline,
+  live,
+  context,
+}: DriftSubject): DryRunResult | PendingQueries {
+  const key = [item.key, baseline.hash, uidOf(live), resourceVersionOf(live)].join("\n");
   const result = context.snapshot.dryRuns.get(key);
   if (result !== undefined) return result;
-  const body = withPreconditions(dryRunBody(item, base), live);
+  const body = withPreconditions(dryRunBody(item, baseline), live);
   return { queries: [{ type: "dry-run", ref: item.ref, key, body }] };
 }
 
 function driftInput(
-  { item, base, live, context }: DriftSubject,
+  { item, baseline, live, context }: DriftSubject,
   dryRunApplied: JsonObject | undefined,
 ): DriftInput {
   const { rules } = context.snapshot;
   return {
     id: item.manifest.id,
     live,
-    desired: item.lastApplied.kind === "lost" ? "unknown" : base.body,
+    desired: item.lastApplied.kind === "lost" ? "unknown" : baseline.body,
     dryRunApplied,
     pending: item.wanted.body,
     rules,
@@ -302,8 +308,8 @@ function driftInput(
 }
 
 /**
- * Finds the drift, without server defaults. A foreign field that a new object also has is a
- * default, which one dry-run create per desired object reveals. Fields that are owned at another
+ * Finds the drift, without server defaults. A foreign field is a default if a dry-run create of the desired
+ * object has it too. Fields that are owned at another
  * API version can be transferred once the object was read at that version.
  */
 function findConfirmedDrift(
@@ -318,7 +324,7 @@ function findConfirmedDrift(
   const allowedPaths = initialResult.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
     .map(({ location: path }) => path);
-  const byVersion = readVersions(subject, initialResult.found);
+  const byVersion = readAtOtherApiVersions(subject, initialResult.found);
   const dryRunCreate = initialResult.needsDryRunCreate ? findDryRunCreate(subject) : undefined;
   if (isPendingQueries(byVersion) || isPendingQueries(dryRunCreate)) {
     return {
@@ -339,14 +345,14 @@ function findConfirmedDrift(
 
 function findDryRunCreate({
   item,
-  base,
+  baseline,
   live,
   context,
 }: DriftSubject): DryRunCreateResult | PendingQueries {
-  const key = `${item.key}\n${base.hash}`;
+  const key = `${item.key}\n${baseline.hash}`;
   const dryRunCreate = context.snapshot.dryRunCreates.get(key);
   if (dryRunCreate !== undefined) return dryRunCreate;
-  const body = dryRunCreateBody(withoutAllocatedAddresses(base.created, live));
+  const body = dryRunCreateBody(withoutAllocatedAddresses(baseline.created, live));
   return { queries: [{ type: "dry-run-create", ref: item.ref, key, body }] };
 }
 
@@ -355,13 +361,13 @@ function findDryRunCreate({
  * transfer fields: when Git has a change, or an addition at another version is to be reverted. A
  * version that is unreadable, or shows another resourceVersion, is left out.
  */
-function readVersions(
+function readAtOtherApiVersions(
   subject: DriftSubject,
   found: readonly FoundDrift[],
 ): ObjectByVersion | PendingQueries {
   const { item, live } = subject;
   const isNeeded = item.isPending || found.some(isUnrevertibleAddition);
-  const apiVersions = isNeeded ? otherVersionsOf(live) : [];
+  const apiVersions = isNeeded ? otherApiVersionsOf(live) : [];
   if (apiVersions.length === 0) return NO_VERSIONS;
   const results = apiVersions.map((apiVersion) => findAtVersion(subject, apiVersion));
   const queries = results.filter(isPendingQueries).flatMap((each) => each.queries);
@@ -371,7 +377,7 @@ function readVersions(
       const isUsable =
         !isPendingQueries(observation) &&
         observation.kind === "present" &&
-        isSameState(observation.object, live);
+        isSameResourceVersion(observation.object, live);
       return isUsable ? [[apiVersions[index] ?? "", observation.object]] : [];
     },
   );
@@ -395,14 +401,14 @@ function isUnrevertibleAddition({ drift, isRevertible }: FoundDrift): boolean {
  * The API versions of the object's field managers, other than the one at which it was read.
  * Subresources do not count.
  */
-function otherVersionsOf(live: JsonObject): readonly string[] {
+function otherApiVersionsOf(live: JsonObject): readonly string[] {
   const entries = readManagerEntries(live).entries.filter(isOfMainResource);
   const versions = new Set(entries.map(({ apiVersion }) => apiVersion));
   versions.delete(textAt(live, "apiVersion") ?? "");
   return [...versions];
 }
 
-function isSameState(object: JsonObject, live: JsonObject): boolean {
+function isSameResourceVersion(object: JsonObject, live: JsonObject): boolean {
   return resourceVersionOf(object) === resourceVersionOf(live) && uidOf(object) === uidOf(live);
 }
 
@@ -412,12 +418,12 @@ function isSameState(object: JsonObject, live: JsonObject): boolean {
  * render is assumed to hold them, because that render is no longer available.
  */
 function receiptKindOf({ manifest, live, history }: ObjectState): Verification["receipt"] {
-  const isSecret =
+  const mayHoldSecrets =
     kindKey(manifest.id) === "Secret" ||
     isSensitive(manifest.digest) ||
     (manifest.rendering?.generated.length ?? 0) > 0 ||
     (appliedDigestOf(live) ?? history.appliedDigest ?? manifest.digest) !== manifest.digest;
-  return isSecret ? "keyed" : undefined;
+  return mayHoldSecrets ? "keyed" : undefined;
 }
 
 /**

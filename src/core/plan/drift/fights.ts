@@ -43,8 +43,8 @@ export function decideFights(
   const time = chooseRevertTime(fights, foreignChanges, fightContext);
   const isDue = time.atMs !== undefined && time.atMs <= nowMs;
   // A revert that a user requested is not rate-limited.
-  const isDeferred = !isDue && item.revertRequest?.scope === undefined;
-  return { fights, foreignChanges, time, isDeferred: foreignChanges.length > 0 && isDeferred };
+  const isRateLimited = !isDue && item.revertRequest?.scope === undefined;
+  return { fights, foreignChanges, time, isDeferred: foreignChanges.length > 0 && isRateLimited };
 }
 
 function findForeignChanges(item: ObjectState, { found }: DriftDecision): readonly ForeignChange[] {
@@ -57,8 +57,8 @@ function findForeignChanges(item: ObjectState, { found }: DriftDecision): readon
     .filter((each) => needsRevert(each) && isInScope(each, scope))
     .filter((each) => item.lastApplied.kind !== "none" || !isLastApplied(each.drift.path))
     .map((each) => attributeDrift(each, item));
-  const reported = drifts.filter((drift) => !isOwnAnnotation(drift));
-  if (reported.length > 0) return reported.map(foreignChangeOf);
+  const reportedDrifts = drifts.filter((drift) => !isOwnAnnotation(drift));
+  if (reportedDrifts.length > 0) return reportedDrifts.map(foreignChangeOf);
   // Drift in Lockstep's own annotations counts for the whole object (the empty path), so that a
   // client that keeps rewriting only those is still rate-limited.
   return drifts.slice(0, 1).map((drift) => foreignChangeOf({ ...drift, path: "" }));

@@ -24,7 +24,7 @@ export interface HotfixDecision {
   readonly ended: readonly FoundDrift[];
   /** A request in an annotation that is not in the state ConfigMap yet. It already protects the edits. */
   readonly newRequest: AnnotatedRequest | undefined;
-  /** The object has an annotation that was acted on, and is to be removed. */
+  /** The object still has a hot-fix annotation that was already acted on. The annotation is to be removed. */
   readonly hasUsedRequest: boolean;
 }
 
@@ -50,15 +50,15 @@ export function decideHotfix(
   if (request === undefined && drift.found.length === 0) return { hotfix: NO_HOTFIX, drift };
   const { objects, requests } = snapshot.hotfixes ?? {};
   const isNew = request !== undefined && isNewRequest(request, requests ?? new Map());
-  const requested = {
+  const requestDecision = {
     ...NO_HOTFIX,
     ...(isNew ? { newRequest: request } : { hasUsedRequest: request !== undefined }),
   };
-  const state = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
-  if (state === undefined) return { hotfix: requested, drift };
-  const edits = drift.found.filter((each) => isEdit(each, item, snapshot));
-  if (state === "ended") return { hotfix: { ...requested, ended: edits }, drift };
-  return { hotfix: { ...requested, kept: edits }, drift: withoutEdits(drift, edits) };
+  const hotfixState = isNew && request.end !== undefined ? "active" : objects?.get(item.key);
+  if (hotfixState === undefined) return { hotfix: requestDecision, drift };
+  const edits = drift.found.filter((each) => isEditByPerson(each, item, snapshot));
+  if (hotfixState === "ended") return { hotfix: { ...requestDecision, ended: edits }, drift };
+  return { hotfix: { ...requestDecision, kept: edits }, drift: withoutEdits(drift, edits) };
 }
 
 function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): DriftDecision {
@@ -81,7 +81,7 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
  * Whether a person made the change. Kubernetes does not record who removed a field, so a removal counts unless
  * the watch saw a program make it.
  */
-function isEdit(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
+function isEditByPerson(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
   if (found.concerns !== "value" || isToolMetadata(found)) return false;
   const { class: kind, manager, sharedWith } = attributeDrift(found, item);
   if (manager === "") return kind === "removed";
@@ -89,8 +89,9 @@ function isEdit(found: FoundDrift, item: ObjectState, { rules }: Snapshot): bool
 }
 
 /**
- * Whether the drift is in the labels and annotations that tools keep on the object itself. The
- * restart marks on the pod template are part of an edit, because restoring them would restart pods.
+ * Whether the drift is in the labels and annotations that tools keep on the object itself. Changed restart
+ * marks on the pod template are not included: they count as part of the hot-fix, because restoring them would
+ * restart pods.
  */
 function isToolMetadata({ drift }: FoundDrift): boolean {
   const [top, field, key] = pointerSegments(drift.path);

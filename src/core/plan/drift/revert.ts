@@ -100,10 +100,8 @@ export function findUnenforcedPaths(
     [...fights.paths].flatMap(([path, { managers, isDrifted }]) => {
       const unmanagedPath = path === "" ? undefined : findUnmanaged(item.unmanaged.paths, path);
       if (unmanagedPath === undefined) {
-        const location = { id: item.manifest.id, path };
-        const [rule, ...others] = managers.map((each) =>
-          findUnconditionalRule(each, location, rules),
-        );
+        const field = { id: item.manifest.id, path };
+        const [rule, ...others] = managers.map((each) => findUnconditionalRule(each, field, rules));
         // No rule allows removing a field or deleting the object.
         const isAllowed = rule !== undefined && !others.includes(undefined) && !isDrifted;
         return isAllowed && path !== "" ? [[path, describeAllowRule(rule)] as const] : [];

@@ -26,20 +26,20 @@ export interface FailedRollout {
   readonly stalled: readonly Pick<ObjectStatus, "id" | "cause">[];
   readonly snapshot: Pick<Snapshot, "rollouts" | "members" | "rules" | "nowMs">;
   /**
-   * A reason why the stack may not be rolled back now. Reasons in the rollout history are checked separately.
+   * A reason that forbids a rollback now. Reasons in the rollout history are checked separately.
    */
   readonly obstacle: string | undefined;
 }
 
-interface Response {
+interface FailureResponse {
   readonly stored: StoredFailure;
   readonly rollback?: StoredRollback;
 }
 
-type Chosen = Extract<RollbackChoice, { kind: "chosen" }>;
+type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
 
 /** Describes a failed rollout, and decides whether to roll the stack back. */
-export function decideResponse(failed: FailedRollout, stored: StoredFailure): Response {
+export function decideResponse(failed: FailedRollout, stored: StoredFailure): FailureResponse {
   const { stack, records, snapshot, hasChildren } = failed;
   const [{ id, cause } = { id: "the rollout" }] = failed.stalled;
   const choice = chooseRollback({
@@ -50,22 +50,24 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Re
     comparesContent: !hasChildren,
     isAutomatic: true,
   });
-  const described = describeRollout(failed, stored.failure);
+  const description = describeRollout(failed, stored.failure);
   if (choice.kind !== "chosen") {
-    return { stored: { failure: { ...described, noRollback: NO_GOOD_ROLLOUT } } };
+    return { stored: { failure: { ...description, noRollback: NO_GOOD_ROLLOUT } } };
   }
+  // `target` is the last good rollout, and `undone` holds the rollouts after it, newest first.
   const { target, undone, rollback } = choice;
   const failure = {
-    ...described,
+    ...description,
     ...describeChange(target, undone),
     ...gatherSecrets(undone),
     newData: findNewData(snapshot, target, undone),
   };
   const { rolledBack = [] } = stored;
+  // `noRollback` is the reason for not rolling back.
   const noRollback = failed.obstacle ?? findObstacle(records[0], rolledBack, choice);
   if (noRollback !== undefined) return { stored: { failure: { ...failure, noRollback } } };
-  const contents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
-  return { stored: { failure, rolledBack: contents }, rollback };
+  const rolledBackContents = [failure.content, ...rolledBack].slice(0, ROLLED_BACK_MAX);
+  return { stored: { failure, rolledBack: rolledBackContents }, rollback };
 }
 
 /**
@@ -124,7 +126,7 @@ export function findHistoryObstacle(
 function findObstacle(
   failed: RolloutRecord,
   rolledBack: readonly string[],
-  { target, undone }: Chosen,
+  { target, undone }: ChosenRollback,
 ): string | undefined {
   if (rolledBack.includes(contentOf(failed))) {
     return `${shortCommit(failed.commit)} was already rolled back once`;
@@ -150,12 +152,15 @@ function findNewData(
   const earliestMs = Math.max(Date.parse(lastGood.end ?? lastGood.start), startMs - CLOCK_SKEW_MS);
   // The API server rounds its times down to seconds.
   const sinceMs = Math.min(earliestMs, startMs - (startMs % 1_000));
-  function isNew(object: JsonObject): boolean {
+  function wasCreatedByFailedRollouts(object: JsonObject): boolean {
     return Date.parse(textAt(object, "metadata", "creationTimestamp") ?? "") >= sinceMs;
   }
   return [...rollouts]
     .flatMap(([id, { object }]) => {
-      const loss = members.has(id) && isNew(object) ? findDataLoss(object, rules) : undefined;
+      const loss =
+        members.has(id) && wasCreatedByFailedRollouts(object)
+          ? findDataLoss(object, rules)
+          : undefined;
       return loss === undefined ? [] : [{ id, loss }];
     })
     .slice(0, NEW_DATA_MAX);

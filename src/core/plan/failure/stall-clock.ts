@@ -6,6 +6,7 @@ export const DEFAULT_AFTER_MS = 120_000;
 
 /** How long each object of one rollout has been stalled. */
 export interface StallClock {
+  /** When the clock was last advanced. */
   readonly atMs: number;
   readonly objects: ReadonlyMap<string, { readonly totalMs: number; readonly isStalled: boolean }>;
   /**
@@ -45,10 +46,11 @@ export function advanceStallClock(
   const objects = new Map<string, { totalMs: number; isStalled: boolean }>();
   let dueAtMs: number | undefined;
   for (const { id, phase, cause } of unready) {
-    const earlier = previous?.objects.get(id);
+    const previousStall = previous?.objects.get(id);
     const isStalled = phase === "Stalled";
-    if (earlier === undefined && !isStalled) continue;
-    const totalMs = (earlier?.totalMs ?? 0) + (earlier?.isStalled === true ? elapsedMs : 0);
+    if (previousStall === undefined && !isStalled) continue;
+    const totalMs =
+      (previousStall?.totalMs ?? 0) + (previousStall?.isStalled === true ? elapsedMs : 0);
     objects.set(id, { totalMs, isStalled });
     if (!isStalled) continue;
     const waitMs = cause?.reason === "ProgressDeadlineExceeded" ? 0 : afterMs - totalMs;

@@ -15,25 +15,25 @@ import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";
 /** For each deadlocked object, a message that describes the cycle and how to break it. */
 export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 
-const NONE: Deadlocks = new Map();
+const NO_DEADLOCKS: Deadlocks = new Map();
 
 /**
  * Finds the waits that only a user can end: cycles of held objects, and repairs of an admission webhook that
  * its own outage prevents.
  */
 export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
-  if (context.snapshot.isSuspended === true || context.queries.size > 0) return NONE;
+  if (context.snapshot.isSuspended === true || context.queries.size > 0) return NO_DEADLOCKS;
   return new Map([...findWaitCycles(context, orphans), ...findOutageDeadlocks(context, orphans)]);
 }
 
 /**
  * Finds objects that wait for themselves through others, so that no order of writes satisfies them all. A
  * cycle in Git is rejected earlier. The cycles found here are closed by live state: a downgrade that waits for
- * its dependents, or an orphan that waits for its users. A cycle is not reported while any of its members may
+ * its dependents, or an orphan that waits for its users. A cycle is not reported while any of its objects may
  * still make progress.
  */
 function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
-  if (!mayHaveCycle(context)) return NONE;
+  if (!mayHaveCycle(context)) return NO_DEADLOCKS;
   const waits = filterStuck(findPermanentWaits(context, orphans), context);
   const successors = new Map(
     [...waits].map(([key, objectWaits]) => [
@@ -42,7 +42,7 @@ function findWaitCycles(context: PlanContext, orphans: readonly OrphanPlan[]): D
     ]),
   );
   const cycles = findComponents(successors).filter(({ length }) => length > 1);
-  return new Map(cycles.flatMap((members) => describeComponent(members, waits)));
+  return new Map(cycles.flatMap((component) => describeComponent(component, waits)));
 }
 
 /**
@@ -58,8 +58,8 @@ function waitsForDependent({ blockers }: ObjectPlan): boolean {
 }
 
 /**
- * Keeps the stuck objects: those that wait for another stuck object. Targets come first, so a chain
- * that is not stuck is removed in one round.
+ * Keeps the stuck objects: those that wait for another stuck object. The map lists targets before
+ * their dependents, so a chain that is not stuck is removed in one iteration.
  */
 function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
   const stuck = new Map(candidateWaits);
@@ -82,12 +82,15 @@ function filterStuck(candidateWaits: Waits, context: PlanContext): Waits {
   }
 }
 
-/** Pairs each member with the message of a cycle that it is on, or else of the first cycle. */
+/**
+ * Pairs each object of a strongly connected component with the message of a cycle that it is on, or else of
+ * the first cycle.
+ */
 function describeComponent(
-  members: readonly ObjectKey[],
+  component: readonly ObjectKey[],
   waits: Waits,
 ): readonly (readonly [ObjectKey, string])[] {
-  const keys = members.toSorted(compareText);
+  const keys = component.toSorted(compareText);
   const cycles = findCycles(keys, (key) => waits.get(key) ?? []).map((cycle) => ({
     keys: new Set(cycle.map(({ dependent }) => objectKey(dependent))),
     text: explainDeadlock(cycle),
@@ -114,16 +117,18 @@ function findPermanentWaits(context: PlanContext, orphans: readonly OrphanPlan[]
     const key = objectKey(plan.ref.id);
     return [key, waitsOf(key, plan, context)] as const;
   });
-  const ids = new Map(orphans.map(({ ref }) => [objectKey(ref.id), ref.id] as const));
+  const orphanIds = new Map(orphans.map(({ ref }) => [objectKey(ref.id), ref.id] as const));
   const orphanWaits = orphans.map(
-    (orphan) => [objectKey(orphan.ref.id), waitsOfOrphan(orphan, ids, context)] as const,
+    (orphan) => [objectKey(orphan.ref.id), waitsOfOrphan(orphan, orphanIds, context)] as const,
   );
   return new Map([...heldObjectWaits, ...orphanWaits].filter(([, waits]) => waits.length > 0));
 }
 
 function waitsOf(key: ObjectKey, plan: ObjectPlan, context: PlanContext): readonly PermanentWait[] {
   const item = context.states.get(key);
-  if (item === undefined || !isHeldPermanently(plan) || !isStable(item, context)) return [];
+  if (item === undefined || !isHeldPermanently(plan) || !isAbsentOrRolledOut(item, context)) {
+    return [];
+  }
   const { id } = plan.ref;
   const otherGateCount = plan.blockers.length - 1;
   return plan.blockers
@@ -143,28 +148,27 @@ function isHeldPermanently(plan: ObjectPlan): boolean {
 }
 
 /**
- * Whether the object is absent or rolled out, so that only a write can change the version that it
- * runs.
+ * If so, only a write can change the version that the object runs.
  */
-function isStable({ key, manifest }: ObjectState, context: PlanContext): boolean {
+function isAbsentOrRolledOut({ key, manifest }: ObjectState, context: PlanContext): boolean {
   const isAbsent = context.snapshot.observations.get(key)?.kind === "absent";
   return isAbsent || isLiveRolledOut(manifest.id, context);
 }
 
 /**
- * The waits of an orphan that a write can end: those for objects whose live state, but not their
- * manifest, refers to it.
+ * The waits of an orphan that a write can end. It waits for each object that still refers to it, and a write
+ * removes that reference if the object's manifest no longer has it.
  */
 function waitsOfOrphan(
   { action, requeueAtMs, ref, waits = [] }: OrphanPlan,
-  ids: ReadonlyMap<ObjectKey, ObjectId>,
+  orphanIds: ReadonlyMap<ObjectKey, ObjectId>,
   context: PlanContext,
 ): readonly PermanentWait[] {
   if (action !== "hold" || requeueAtMs !== undefined || !isLiveRolledOut(ref.id, context)) {
     return [];
   }
   return waits.flatMap((dependentKey): readonly PermanentWait[] => {
-    const target = ids.get(dependentKey) ?? context.states.get(dependentKey)?.manifest.id;
+    const target = orphanIds.get(dependentKey) ?? context.states.get(dependentKey)?.manifest.id;
     if (target === undefined || isNeededInGit(ref.id, dependentKey, context)) return [];
     const wait = { gate: "its deletion", origin: "", reason: undefined, isReverse: true };
     return [{ dependent: ref.id, target, ...wait, otherGateCount: waits.length - 1 }];

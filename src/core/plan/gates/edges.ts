@@ -30,7 +30,7 @@ export interface WriteEdges {
   /** One result for each target. Empty for a revert, which only has to respect version skew. */
   readonly gates: readonly GateResult[];
   readonly skew: GateResult;
-  /** The external targets that the results depend on. */
+  /** The targets outside the cluster that the results depend on. */
   readonly externals: readonly ExternalLookup[];
   /** Reads of the rollout statuses that the endpoints lack. */
   readonly queries: readonly Query[];
@@ -45,14 +45,16 @@ export function evaluateEdges(
   const dependents = findDependentEdges(item, context, { self, ...write }).map((edge) =>
     resolveEdge(context, edge, edge.dependent),
   );
-  const paths = context.snapshot.rules.versionPaths;
+  const versionPaths = context.snapshot.rules.versionPaths;
   const isChange = write.kind === "change";
   function evaluate(
     targets: readonly ResolvedEdge[],
     externals: readonly ExternalLookup[],
   ): WriteEdges {
-    const skew = checkSkew({ self, targets, dependents, ...write }, paths);
-    const gates = isChange ? targets.map((resolvedEdge) => evaluateGate(resolvedEdge, paths)) : [];
+    const skew = checkSkew({ self, targets, dependents, ...write }, versionPaths);
+    const gates = isChange
+      ? targets.map((resolvedEdge) => evaluateGate(resolvedEdge, versionPaths))
+      : [];
     const ids = [...dependents, ...targets].map(({ endpoint }) => endpoint.id);
     const queries = findStatusQueries(context, [self.id, ...ids]);
     return { self, targets, dependents, gates, skew, externals, queries };
@@ -70,7 +72,8 @@ export function evaluateEdges(
     [],
   );
   if (edges.every(({ externalKind }) => externalKind === "")) return withoutExternalResults;
-  // Query an external target only if its gate holds the write so far, and its Secret is not about to change.
+  // An edge to a target outside the cluster points at the Secret that says how to reach it. Query the target
+  // only if its gate is closed without the result, and that Secret is not about to change.
   const blockers = [...withoutExternalResults.gates, withoutExternalResults.skew].flatMap(
     (each) => each.blockers,
   );
@@ -119,10 +122,10 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
     targets,
     dependents: [],
   } as const;
-  const paths = context.snapshot.rules.versionPaths;
-  const gates = targets.map((resolvedEdge) => evaluateGate(resolvedEdge, paths));
+  const versionPaths = context.snapshot.rules.versionPaths;
+  const gates = targets.map((resolvedEdge) => evaluateGate(resolvedEdge, versionPaths));
   return {
-    overrides: [...gates, checkSkew(write, paths)].flatMap((each) => each.overrides),
+    overrides: [...gates, checkSkew(write, versionPaths)].flatMap((each) => each.overrides),
     externals,
     queries: findStatusQueries(context, [
       ...resolvedEdges.map(({ endpoint }) => endpoint.id),
@@ -132,18 +135,19 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
 }
 
 /**
- * The lockstep edges to the object. Finding live dependents reads every other stack, so it is
- * skipped for a new object or one without a version.
+ * The `lockstep` edges to the object. Finding live dependents reads every other stack, so only the edges in
+ * Git are returned if the write cannot lower a version.
  */
 function findDependentEdges(
   { key }: ObjectState,
   context: PlanContext,
   write: GatedWrite & { readonly self: EdgeEndpoint },
 ): readonly Edge[] {
-  const paths = context.snapshot.rules.versionPaths;
+  const versionPaths = context.snapshot.rules.versionPaths;
   const hasVersion =
-    write.self.observation !== "absent" && declaredVersion(write.body, paths) !== undefined;
-  const mayLower = hasVersion || mayBeLower(write, paths) || lowersMinVersion(write, paths);
+    write.self.observation !== "absent" && declaredVersion(write.body, versionPaths) !== undefined;
+  const mayLower =
+    hasVersion || mayBeLower(write, versionPaths) || lowersMinVersion(write, versionPaths);
   return mayLower ? findLockstepEdgesTo(context, key) : findGitLockstepEdgesTo(context, key);
 }
 
@@ -167,22 +171,22 @@ function findEarlierWaveEdges(
   context: PlanContext,
 ): readonly Edge[] {
   const { waves } = context.snapshot.desired.graph;
-  const ownWave = waves?.byObject.get(key);
-  if (waves === undefined || ownWave === undefined) return [];
+  const objectWave = waves?.byObject.get(key);
+  if (waves === undefined || objectWave === undefined) return [];
   const directEdges = (context.edgesFrom.get(key) ?? []).filter(
     ({ gate }) => gate.kind !== "exists" && gate.kind !== "ready",
   );
   const awaitedKeys = new Set(directEdges.map(({ target }) => objectKey(target)));
   const earlierWaveTargets = [...awaitedKeys].filter(
-    (target) => (waves.byObject.get(target) ?? ownWave) < ownWave,
+    (target) => (waves.byObject.get(target) ?? objectWave) < objectWave,
   );
-  // No extra edges are needed: a pending object of the previous wave holds this one, and itself
-  // waits for the earlier waves.
+  // No extra edges are needed if all targets in earlier waves have pending changes: they hold this object, and
+  // themselves wait for the waves before them.
   if (earlierWaveTargets.every((target) => context.states.get(target)?.isPending)) {
     return [];
   }
   return context
-    .findPlans(waveIfUnsettled, ownWave)
+    .findPlans(waveIfUnsettled, objectWave)
     .filter(({ ref }) => !awaitedKeys.has(objectKey(ref.id)))
     .map(({ ref }) => waveEdge(manifest.id, ref.id))
     .filter((edge) => !waves.overridden.has(edgeKey(edge)));

@@ -17,8 +17,9 @@ export interface ExternalLookup extends Queried<ExternalResult | undefined> {
 }
 
 /**
- * Looks up the external target of an edge. It is queried if there is no result, or if its Secret has changed since. A Secret that
- * cannot be watched may still be readable by name.
+ * Looks up the external target of an edge. The edge points at the Secret that says how to reach the target.
+ * The target is queried if there is no result, or if the Secret has changed since. An unreadable Secret does
+ * not prevent the query, because a Secret that cannot be watched may still be readable by name.
  *
  * @returns `undefined` if the edge has no external target, or its Secret does not exist.
  */
@@ -28,11 +29,11 @@ export function findExternal(context: PlanContext, edge: Edge): ExternalLookup |
   if (target === undefined || observation === undefined) return undefined;
   if (observation.kind === "absent" || observation.kind === "not-served") return undefined;
   const status = context.snapshot.external.get(externalKey(target));
-  const isMissing = status === undefined || isOutdated(status, observation);
+  const needsQuery = status === undefined || isOutdated(status, observation);
   return {
     target,
     value: status?.result,
-    queries: isMissing ? [{ type: "external", ...target }] : [],
+    queries: needsQuery ? [{ type: "external", ...target }] : [],
   };
 }
 

@@ -3,7 +3,7 @@ import type { Blocker } from "../../rollout/verdict.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 
-const NONE: Queried<readonly Blocker[]> = { value: [], queries: [] };
+const NO_BLOCKERS: Queried<readonly Blocker[]> = { value: [], queries: [] };
 
 /**
  * The stacks of `dependsOn` that hold an object's change or prune. Their state is queried only when there is
@@ -27,5 +27,5 @@ export function findChangeBlockers(
   { ref, restart }: ObjectState,
   context: PlanContext,
 ): Queried<readonly Blocker[]> {
-  return restart.isDue && restart.isRestartOnly ? NONE : findStackBlockers(ref, context);
+  return restart.isDue && restart.isRestartOnly ? NO_BLOCKERS : findStackBlockers(ref, context);
 }

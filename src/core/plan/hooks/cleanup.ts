@@ -39,15 +39,15 @@ function isDeletable({ isMember, mode, skipStatus }: ObjectState): boolean {
 }
 
 /**
- * Why no orphan may be pruned yet: the previous version is in use until the hooks that precede the post phase
- * have completed.
+ * Why no orphan may be pruned yet: the previous version of the application is in use until all hook Jobs and
+ * Pods, other than post hooks, have completed.
  */
 export function findHookHold(context: PlanContext): string | undefined {
-  const unfinished = listHooks(context).find(
+  const unfinishedHook = listHooks(context).find(
     ({ manifest: { hook }, jobOutcome }) =>
       hook?.isTask === true && hook.phase !== "post" && jobOutcome !== "complete",
   );
-  return unfinished && `waits for the hook ${unfinished.key} to complete`;
+  return unfinishedHook && `waits for the hook ${unfinishedHook.key} to complete`;
 }
 
 function listHooks(context: PlanContext): readonly ObjectState[] {

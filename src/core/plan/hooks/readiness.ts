@@ -24,8 +24,8 @@ export function withoutReadinessWaits(
     if (!isReadinessWait(edge.origin, edge.target, context)) return edge;
     const stuckAtMs =
       item.hook?.isInstall === true ? findStuckTime(edge.target, context) : undefined;
-    const isOver = rules.startsPostHooksAtOnce === true || nowMs >= (stuckAtMs ?? Infinity);
-    return isOver ? { ...edge, gate: { kind: "exists" } } : edge;
+    const isWaitOver = rules.startsPostHooksAtOnce === true || nowMs >= (stuckAtMs ?? Infinity);
+    return isWaitOver ? { ...edge, gate: { kind: "exists" } } : edge;
   });
 }
 

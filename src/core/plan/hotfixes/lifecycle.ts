@@ -4,8 +4,8 @@ import { HOTFIX_MS_MAX } from "../policy/hotfix-request.ts";
 import type { HotfixRecord } from "./records.ts";
 
 /**
- * How long an expiring hot-fix waits for the forge to report the state of its pull request. That may just have
- * been merged, and a revert would then restart the pods twice.
+ * How long an expiring hot-fix waits for the forge to report the state of its pull request. The pull request
+ * may just have been merged, and a revert would then restart the pods twice.
  */
 const FORGE_WAIT_MS = 30_000;
 
@@ -46,14 +46,14 @@ export interface HotfixClock {
   readonly leadingSinceMs: number;
 }
 
-function untilOf({ mergedAtMs, untilMs }: HotfixRecord): number {
+function expiryMsOf({ mergedAtMs, untilMs }: HotfixRecord): number {
   return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
 }
 
-function deadlineOf(record: HotfixRecord, { leadingSinceMs }: HotfixClock): number {
+function expiryWithForgeWaitMsOf(record: HotfixRecord, { leadingSinceMs }: HotfixClock): number {
   return record.isProposed === true && record.pullRequest !== undefined
     ? Math.max(record.untilMs, leadingSinceMs) + FORGE_WAIT_MS
-    : untilOf(record);
+    : expiryMsOf(record);
 }
 
 /** Ends a hot-fix whose time is up, or that the configuration no longer allows. */
@@ -64,7 +64,9 @@ export function withExpiry(
 ): HotfixRecord {
   if (record.end !== undefined) return record;
   const atMs = clock.nowMs;
-  if (atMs >= deadlineOf(record, clock)) return { ...record, end: { atMs, why: "expired" } };
+  if (atMs >= expiryWithForgeWaitMsOf(record, clock)) {
+    return { ...record, end: { atMs, why: "expired" } };
+  }
   return isAllowed ? record : { ...record, end: { atMs, why: "ended" } };
 }
 
@@ -73,26 +75,26 @@ export function nextChangeAtMs(record: HotfixRecord, clock: HotfixClock): number
   const { end, untilMs } = record;
   const timesMs =
     end === undefined
-      ? [untilMs, deadlineOf(record, clock)]
+      ? [untilMs, expiryWithForgeWaitMsOf(record, clock)]
       : [end.atMs + ENDED_SHOWN_MS, end.atMs + ENDED_KEPT_MS_MAX];
   return Math.min(...timesMs.filter((each) => each > clock.nowMs));
 }
 
 /** The record after an observation. `undefined` once nothing is left to do or show. */
 export function advanceHotfix(
-  before: HotfixRecord,
+  previous: HotfixRecord,
   observation: HotfixObservation,
   nowMs: number,
 ): HotfixRecord | undefined {
   const { editedPaths, proposal, unavailable } = observation;
-  const counted = {
-    ...before,
-    edits: editedPaths?.length ?? before.edits,
+  const updated = {
+    ...previous,
+    edits: editedPaths?.length ?? previous.edits,
     ...(proposal && { paths: [...proposal.paths], note: proposal.note }),
     ...(unavailable !== undefined && { note: unavailable, isProposed: undefined }),
   };
-  if (before.end !== undefined) return afterEnd(counted, observation, nowMs - before.end.atMs);
-  const record = withPullRequest(counted, observation, nowMs);
+  if (previous.end !== undefined) return afterEnd(updated, observation, nowMs - previous.end.atMs);
+  const record = withPullRequest(updated, observation, nowMs);
   if (record.end !== undefined) return record;
   if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
   return unavailable === undefined ? withPullRequestIntent(record, nowMs) : record;
@@ -112,10 +114,13 @@ function afterEnd(
 
 /** Decides whether to open or close a pull request. The decision is stored before the forge is called. */
 function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecord {
-  const isWanted = record.edits > 0 && nowMs < record.untilMs;
-  if (record.isProposed !== true) return isWanted ? { ...record, isProposed: true } : record;
-  const isEmptied = record.pullRequest !== undefined && record.paths?.length === 0;
-  return isWanted && !isEmptied ? record : { ...record, isWithdrawn: true };
+  const needsPullRequest = record.edits > 0 && nowMs < record.untilMs;
+  if (record.isProposed !== true) {
+    return needsPullRequest ? { ...record, isProposed: true } : record;
+  }
+  // `isProposed`: a pull request may be open. `isWithdrawn`: Lockstep is to close it.
+  const isPullRequestEmpty = record.pullRequest !== undefined && record.paths?.length === 0;
+  return needsPullRequest && !isPullRequestEmpty ? record : { ...record, isWithdrawn: true };
 }
 
 function withPullRequest(
@@ -125,14 +130,18 @@ function withPullRequest(
 ): HotfixRecord {
   if (pullRequest === undefined) return record;
   if (pullRequest.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
-  const linked = { ...record, pullRequest: { number: pullRequest.number, url: pullRequest.url } };
-  if (pullRequest.state === "open") return linked;
-  const final = { ...linked, isProposed: undefined, isWithdrawn: undefined };
-  if (pullRequest.state === "merged") return { ...final, mergedAtMs: record.mergedAtMs ?? nowMs };
-  if (record.isWithdrawn !== true) return { ...final, end: { atMs: nowMs, why: "closed" } };
+  const withLink = { ...record, pullRequest: { number: pullRequest.number, url: pullRequest.url } };
+  if (pullRequest.state === "open") return withLink;
+  const withFinishedPullRequest = { ...withLink, isProposed: undefined, isWithdrawn: undefined };
+  if (pullRequest.state === "merged") {
+    return { ...withFinishedPullRequest, mergedAtMs: record.mergedAtMs ?? nowMs };
+  }
+  if (record.isWithdrawn !== true) {
+    return { ...withFinishedPullRequest, end: { atMs: nowMs, why: "closed" } };
+  }
   return nowMs < record.untilMs
     ? withoutPullRequest(record)
-    : { ...final, end: { atMs: nowMs, why: "expired" } };
+    : { ...withFinishedPullRequest, end: { atMs: nowMs, why: "expired" } };
 }
 
 /**
@@ -164,7 +173,7 @@ export function describeHotfixes(records: readonly HotfixRecord[], nowMs: number
     .filter(({ end }) => end === undefined)
     .map((each) => ({
       ...commonFieldsOf(each),
-      until: formatTime(untilOf(each)),
+      until: formatTime(expiryMsOf(each)),
       state: each.mergedAtMs === undefined ? ("active" as const) : ("merged" as const),
       edits: each.edits,
       ...(each.note !== undefined && { note: each.note }),

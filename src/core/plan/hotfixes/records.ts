@@ -37,7 +37,7 @@ export type HotfixRecord = Readonly<z.output<typeof recordSchema>>;
 /** The value of the key `hotfixes` in the state ConfigMap. Both fields are sorted oldest first. */
 export interface StoredHotfixes {
   readonly records: readonly HotfixRecord[];
-  /** The annotations that were acted on, as in `HotfixView`. */
+  /** The hot-fix annotations that were acted on: the time that each one names, by its fingerprint. */
   readonly requests: ReadonlyMap<string, string>;
 }
 
@@ -61,10 +61,14 @@ export function parseHotfixes(text = ""): StoredHotfixes {
 
 export function serializeHotfixes({ records, requests }: StoredHotfixes): string {
   if (records.length + requests.size === 0) return "";
-  const dropped = new Set(records.filter(({ end }) => end !== undefined).slice(0, -HOTFIXES_MAX));
+  const oldestEnded = new Set(
+    records.filter(({ end }) => end !== undefined).slice(0, -HOTFIXES_MAX),
+  );
   return JSON.stringify({
     // Parsing fixes the order of the keys, so that equal records give equal text.
-    records: records.filter((each) => !dropped.has(each)).map((each) => recordSchema.parse(each)),
+    records: records
+      .filter((each) => !oldestEnded.has(each))
+      .map((each) => recordSchema.parse(each)),
     requests: [...requests].slice(-REQUESTS_MAX),
   });
 }
@@ -74,7 +78,8 @@ export function findActive({ records }: StoredHotfixes, id: string): HotfixRecor
 }
 
 /**
- * Starts, extends or ends a hot-fix. @returns The updated hot-fixes, or the reason why the request is refused.
+ * Starts, extends or ends a hot-fix.
+ * @returns The updated hot-fixes, or the reason why the request is refused.
  */
 export function applyRequest(
   stored: StoredHotfixes,
@@ -82,19 +87,21 @@ export function applyRequest(
   nowMs: number,
 ): StoredHotfixes | { readonly refusal: string } {
   const active = findActive(stored, id);
-  function replacing(record: HotfixRecord): StoredHotfixes {
+  function withActiveReplaced(record: HotfixRecord): StoredHotfixes {
     return { ...stored, records: stored.records.map((each) => (each === active ? record : each)) };
   }
   if (end === undefined) {
-    return active ? replacing({ ...active, end: { atMs: nowMs, why: "ended" } }) : stored;
+    return active ? withActiveReplaced({ ...active, end: { atMs: nowMs, why: "ended" } }) : stored;
   }
   const untilMs = "atMs" in end ? end.atMs : nowMs + end.afterMs;
   const reason = truncate(escapeInvisibleCharacters(maskCredentials(text)), REASON_LENGTH_MAX);
   if (active !== undefined) {
-    const lastMs = active.sinceMs + HOTFIX_MS_MAX;
-    return untilMs > lastMs
-      ? { refusal: `a hot-fix lasts at most 7 days, so this one must end by ${formatTime(lastMs)}` }
-      : replacing({ ...active, untilMs, reason: reason || active.reason });
+    const latestEndMs = active.sinceMs + HOTFIX_MS_MAX;
+    return untilMs > latestEndMs
+      ? {
+          refusal: `a hot-fix lasts at most 7 days, so this one must end by ${formatTime(latestEndMs)}`,
+        }
+      : withActiveReplaced({ ...active, untilMs, reason: reason || active.reason });
   }
   if (stored.records.filter((each) => each.end === undefined).length >= HOTFIXES_MAX) {
     return { refusal: `its stack already has ${HOTFIXES_MAX} hot-fixes` };
@@ -114,9 +121,11 @@ export function applyAnnotation(
 ): StoredHotfixes {
   if (!isNewRequest(request, stored.requests)) return stored;
   const atMs = (findActive(stored, request.id)?.sinceMs ?? nowMs) + HOTFIX_MS_MAX;
-  const asked = applyRequest(stored, request, nowMs);
+  const resultAsRequested = applyRequest(stored, request, nowMs);
   const result =
-    "refusal" in asked ? applyRequest(stored, { ...request, end: { atMs } }, nowMs) : asked;
+    "refusal" in resultAsRequested
+      ? applyRequest(stored, { ...request, end: { atMs } }, nowMs)
+      : resultAsRequested;
   const requests = new Map(stored.requests);
   requests.delete(request.fingerprint);
   requests.set(request.fingerprint, request.at);

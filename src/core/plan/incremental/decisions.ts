@@ -37,10 +37,10 @@ export class DecisionTable {
   /** When each plan has to be recomputed even if none of its inputs changes. */
   readonly #expiriesMs = new Map<Entry, number>();
   readonly #requests = new Map<Entry, Requests>();
-  #ordered: readonly Entry[] = [];
+  #inPlanningOrder: readonly Entry[] = [];
   /** Indexed by rank: 1 while the object is queued to be decided, otherwise 0. */
   #queue = new Uint8Array(0);
-  #objects: readonly ObjectPlan[] = [];
+  #plans: readonly ObjectPlan[] = [];
 
   constructor(context: TrackedContext, entries: Entries, states: StateTable) {
     this.#context = context;
@@ -75,32 +75,36 @@ export class DecisionTable {
   }
 
   *update(): Generator<void, void> {
-    const shared = this.#context.refreshShared((input) => this.#readers.of(input).size > 0);
-    for (const input of shared) this.invalidateReaders(input);
-    const { ordered } = this.#entries;
-    const changed = yield* this.#decideDirty(ordered);
-    if (ordered !== this.#ordered) this.#objects = plansOf(ordered);
-    else if (changed.length > 0) this.#objects = withPlans(this.#objects, changed);
-    this.#ordered = ordered;
+    const changedComputations = this.#context.refreshOncePerPlanResults(
+      (input) => this.#readers.of(input).size > 0,
+    );
+    for (const input of changedComputations) this.invalidateReaders(input);
+    const { inPlanningOrder } = this.#entries;
+    const changed = yield* this.#decideDirty(inPlanningOrder);
+    if (inPlanningOrder !== this.#inPlanningOrder) this.#plans = plansOf(inPlanningOrder);
+    else if (changed.length > 0) this.#plans = withPlans(this.#plans, changed);
+    this.#inPlanningOrder = inPlanningOrder;
   }
 
   /** Returns the plans, and adds the queries of all objects to the running computation. */
   read(): Pick<Plan, "objects" | "active"> {
     for (const [, requests] of [...this.#requests].toSorted(([a], [b]) => byRank(a, b))) {
-      this.#context.request(requests);
+      this.#context.addRequests(requests);
     }
-    return { objects: this.#objects, active: plansOf([...this.#active].toSorted(byRank)) };
+    return { objects: this.#plans, active: plansOf([...this.#active].toSorted(byRank)) };
   }
 
-  *#decideDirty(ordered: readonly Entry[]): Generator<void, readonly Entry[]> {
-    if (this.#queue.length !== ordered.length) this.#queue = new Uint8Array(ordered.length);
+  *#decideDirty(inPlanningOrder: readonly Entry[]): Generator<void, readonly Entry[]> {
+    if (this.#queue.length !== inPlanningOrder.length) {
+      this.#queue = new Uint8Array(inPlanningOrder.length);
+    }
     const queue = this.#queue;
     for (const { rank } of this.#dirty) queue[rank] = 1;
     this.#dirty.clear();
     const changed: Entry[] = [];
     for (let rank = queue.indexOf(1); rank >= 0; rank = queue.indexOf(1, rank)) {
       queue[rank] = 0;
-      const entry = ordered[rank];
+      const entry = inPlanningOrder[rank];
       if (entry !== undefined && this.#decide(entry)) changed.push(entry);
       yield;
     }
@@ -112,7 +116,7 @@ export class DecisionTable {
    * @returns Whether its plan changed.
    */
   #decide(entry: Entry): boolean {
-    const { key, rank, stateWithRestarts, plan: before } = entry;
+    const { key, rank, stateWithRestarts, plan: previousPlan } = entry;
     this.#states.refreshRevision(entry);
     const {
       value: { item, plan },
@@ -121,11 +125,11 @@ export class DecisionTable {
     } = this.#context.run(rank, key, () => decideEntry(entry, this.#context));
     this.#readers.set(entry, inputs);
     setOrDelete(this.#requests, entry, requests);
-    this.#classify(entry, plan);
-    const hasChanged = !isSamePlan(before, plan);
+    this.#updateActiveAndExpiry(entry, plan);
+    const hasChanged = !isSamePlan(previousPlan, plan);
     if (hasChanged) {
       entry.plan = plan;
-      this.#context.regroupPlan(entry, before);
+      this.#context.regroupPlan(entry, previousPlan);
     }
     const readers = this.#readers.of(key);
     if (readers.size > 0 && (hasChanged || !isSameState(stateWithRestarts, item))) {
@@ -134,7 +138,7 @@ export class DecisionTable {
     return hasChanged;
   }
 
-  #classify(entry: Entry, plan: ObjectPlan): void {
+  #updateActiveAndExpiry(entry: Entry, plan: ObjectPlan): void {
     const { snapshot } = this.#context;
     const hasNewHistory = !isSameHistory(snapshot.history.get(entry.key), plan.nextHistory);
     setMembership(
@@ -143,8 +147,8 @@ export class DecisionTable {
       hasNewHistory || this.#requests.has(entry) || isActive(plan),
     );
     // These plans are recomputed whenever time passes. A history update may contain the current
-    // time, a hook's delete time replaces its other timers, a failed list is retried 30 s from now, and
-    // a hot-fix annotation is valid only before the time that it names.
+    // time, a hook's `requeueAtMs` may show only its delete time, a failed list is retried 30 s from now,
+    // and a hot-fix annotation is valid only before the time that it names.
     const live = entry.stateWithRestarts?.live;
     const dependsOnNow =
       hasNewHistory ||
@@ -202,11 +206,8 @@ function plansOf(entries: readonly Entry[]): readonly ObjectPlan[] {
   return entries.map(({ plan }) => plan).filter((plan) => plan !== undefined);
 }
 
-function withPlans(
-  objects: readonly ObjectPlan[],
-  changed: readonly Entry[],
-): readonly ObjectPlan[] {
-  const copy = [...objects];
+function withPlans(plans: readonly ObjectPlan[], changed: readonly Entry[]): readonly ObjectPlan[] {
+  const copy = [...plans];
   for (const { rank, plan } of changed) if (plan !== undefined) copy[rank] = plan;
   return copy;
 }

@@ -19,6 +19,7 @@ export interface Entry {
   rank: number;
   /** The manifest at the revision that the live object was applied from, kept when a newer revision became active. */
   retainedManifest: { readonly revision: string; readonly manifest: Manifest } | undefined;
+  /** The state as built from the snapshot. */
   initialState: ObjectState | undefined;
   /** `initialState`, plus the progress of a hook. */
   stateWithHooks: ObjectState | undefined;
@@ -38,17 +39,16 @@ export class Entries {
   readonly #byAppliedRevision = new Index<Entry>();
   /** Objects whose desired state is not applied yet. */
   readonly #pending = new Set<Entry>();
-  #listed: readonly Entry[] = [];
-  #ordered: readonly Entry[] = [];
+  #inManifestOrder: readonly Entry[] = [];
+  #inPlanningOrder: readonly Entry[] = [];
 
-  /** In the order of the manifests. */
-  get listed(): readonly Entry[] {
-    return this.#listed;
+  get inManifestOrder(): readonly Entry[] {
+    return this.#inManifestOrder;
   }
 
   /** Targets before their dependents. The array is replaced when the order changes. */
-  get ordered(): readonly Entry[] {
-    return this.#ordered;
+  get inPlanningOrder(): readonly Entry[] {
+    return this.#inPlanningOrder;
   }
 
   get(key: string): Entry | undefined {
@@ -60,13 +60,16 @@ export class Entries {
    * the object.
    */
   setInitialState(entry: Entry, state: ObjectState | undefined): void {
-    const [before, applied] = [appliedRevisionOf(entry.initialState), appliedRevisionOf(state)];
-    if (before !== undefined && before !== applied) this.#byAppliedRevision.delete(before, entry);
-    if (applied !== undefined) this.#byAppliedRevision.add(applied, entry);
+    const oldRevision = appliedRevisionOf(entry.initialState);
+    const newRevision = appliedRevisionOf(state);
+    if (oldRevision !== undefined && oldRevision !== newRevision) {
+      this.#byAppliedRevision.delete(oldRevision, entry);
+    }
+    if (newRevision !== undefined) this.#byAppliedRevision.add(newRevision, entry);
     setMembership(
       this.#pending,
       entry,
-      state !== undefined && (applied === undefined || state.isPending),
+      state !== undefined && (newRevision === undefined || state.isPending),
     );
     entry.initialState = state;
   }
@@ -75,10 +78,10 @@ export class Entries {
    * Looks up the retained manifest of a previously active revision, which saves a checkout of that
    * revision.
    */
-  findRetainedManifest(key: string): Manifest | undefined {
-    const entry = this.#byKey.get(subjectOf(key) ?? "");
+  findRetainedManifest(earlierManifestKey: string): Manifest | undefined {
+    const entry = this.#byKey.get(subjectOf(earlierManifestKey) ?? "");
     if (entry?.retainedManifest === undefined) return undefined;
-    return manifestAtKey(entry.key, entry.retainedManifest.revision) === key
+    return manifestAtKey(entry.key, entry.retainedManifest.revision) === earlierManifestKey
       ? entry.retainedManifest.manifest
       : undefined;
   }
@@ -95,11 +98,11 @@ export class Entries {
     const changed =
       before === undefined ? [] : this.#findAffectedByRevisionChange(before, snapshot);
     let hasNewTier = false;
-    const listed = this.#listed.slice(0, manifests.length);
+    const inManifestOrder = this.#inManifestOrder.slice(0, manifests.length);
     for (const index of graph === before?.graph
       ? findDifferingIndexes(before.manifests, manifests)
       : manifests.keys()) {
-      const [previousEntry, manifest] = [listed[index], manifests[index]];
+      const [previousEntry, manifest] = [inManifestOrder[index], manifests[index]];
       if (manifest === undefined) break;
       const entry =
         previousEntry?.manifest === manifest ? previousEntry : this.#findOrCreate(manifest);
@@ -108,11 +111,11 @@ export class Entries {
       hasNewTier ||= tier !== entry.tier;
       entry.tier = tier;
       entry.manifest = manifest;
-      listed[index] = entry;
+      inManifestOrder[index] = entry;
     }
     const removed =
-      hasNewTier || findDifferingIndexes(listed, this.#listed).length > 0
-        ? this.#reorder(listed)
+      hasNewTier || findDifferingIndexes(inManifestOrder, this.#inManifestOrder).length > 0
+        ? this.#reorder(inManifestOrder)
         : [];
     return { changed: [...changed, ...removed.map(({ key }) => key)], removed };
   }
@@ -134,16 +137,18 @@ export class Entries {
     return entry;
   }
 
-  #reorder(listed: readonly Entry[]): readonly Entry[] {
-    for (const entry of this.#listed) entry.rank = -1;
-    this.#ordered = listed.toSorted((a, b) => a.tier - b.tier || compareText(a.key, b.key));
-    for (const [rank, entry] of this.#ordered.entries()) entry.rank = rank;
-    const removed = this.#listed.filter(({ rank }) => rank < 0);
+  #reorder(inManifestOrder: readonly Entry[]): readonly Entry[] {
+    for (const entry of this.#inManifestOrder) entry.rank = -1;
+    this.#inPlanningOrder = inManifestOrder.toSorted(
+      (a, b) => a.tier - b.tier || compareText(a.key, b.key),
+    );
+    for (const [rank, entry] of this.#inPlanningOrder.entries()) entry.rank = rank;
+    const removed = this.#inManifestOrder.filter(({ rank }) => rank < 0);
     for (const entry of removed) {
       this.#byKey.delete(entry.key);
       this.setInitialState(entry, undefined);
     }
-    this.#listed = listed;
+    this.#inManifestOrder = inManifestOrder;
     return removed;
   }
 
@@ -158,8 +163,9 @@ export class Entries {
         entry.retainedManifest = { revision, manifest: entry.manifest };
       }
     }
-    const next = snapshot.desired.revision;
-    const appliedAtNextRevision = next === revision ? [] : this.#byAppliedRevision.get(next);
+    const nextRevision = snapshot.desired.revision;
+    const appliedAtNextRevision =
+      nextRevision === revision ? [] : this.#byAppliedRevision.get(nextRevision);
     return [...changed, ...[...this.#pending, ...appliedAtNextRevision].map(({ key }) => key)];
   }
 }

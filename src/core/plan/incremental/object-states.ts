@@ -101,12 +101,18 @@ export class StateTable {
   }
 
   #rebuildState(entry: Entry): boolean {
-    const stateInputs = this.#unmanagedInputs;
-    invariant(stateInputs !== undefined, "unmanaged path inputs are set before states are built");
+    const unmanagedInputs = this.#unmanagedInputs;
+    invariant(
+      unmanagedInputs !== undefined,
+      "unmanaged path inputs are set before states are built",
+    );
     const { snapshot } = this.#context;
     const { value, inputs } = this.#context.run(BEFORE_ALL, entry.key, () =>
       withReinstall(
-        withoutRollbackChange(buildObjectState(entry.manifest, snapshot, stateInputs), snapshot),
+        withoutRollbackChange(
+          buildObjectState(entry.manifest, snapshot, unmanagedInputs),
+          snapshot,
+        ),
         this.#reinstall,
         snapshot,
       ),
@@ -131,7 +137,7 @@ export class StateTable {
     const reinstall = findReinstall(snapshot);
     if (dequal(reinstall, this.#reinstall)) return;
     this.#reinstall = reinstall;
-    for (const entry of this.#entries.listed) this.#dirty.add(entry);
+    for (const entry of this.#entries.inManifestOrder) this.#dirty.add(entry);
   }
 
   #updateUnmanagedInputs(snapshot: Snapshot): void {
@@ -145,7 +151,7 @@ export class StateTable {
     ) {
       return;
     }
-    const before = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
+    const previousAutoscalers = this.#unmanagedInputs?.autoscalers ?? new Map<ObjectKey, unknown>();
     this.#autoscalers = { ...settings, live: [...live], listFailed: new Map(settings.listFailed) };
     const desired = { manifests: this.#findAutoscalers(snapshot.desired.manifests) };
     this.#unmanagedInputs = findUnmanagedPathInputs({
@@ -154,37 +160,39 @@ export class StateTable {
       autoscalers: this.#autoscalers,
     });
     const affected = areSettingsSame
-      ? findDifferentKeys(before, this.#unmanagedInputs.autoscalers).flatMap(
+      ? findDifferentKeys(previousAutoscalers, this.#unmanagedInputs.autoscalers).flatMap(
           (key) => this.#entries.get(key) ?? [],
         )
-      : this.#entries.listed;
+      : this.#entries.inManifestOrder;
     for (const entry of affected) this.#dirty.add(entry);
   }
 
   #updateHooks({ desired: { graph } }: Snapshot): readonly Input[] {
     for (const entry of this.#hooks) this.refreshRevision(entry);
     const hooks = this.#hooks.flatMap(({ initialState }) => initialState ?? []);
-    const rollout = describeHookRollout(this.#context.snapshot, {
+    const hookRollout = describeHookRollout(this.#context.snapshot, {
       hooks,
       reinstall: this.#reinstall,
       get: (key) => this.#entries.get(key)?.initialState,
       some: (test) =>
-        this.#entries.listed.some(
+        this.#entries.inManifestOrder.some(
           ({ initialState }) => initialState !== undefined && test(initialState),
         ),
       hasNonHookChange: hooks.length > 0 && this.#context.select(selectNonHookChange).size > 0,
     });
-    this.#hookState = rollout.state;
-    const changed = rollout.states.flatMap((item) => {
+    this.#hookState = hookRollout.state;
+    const changed = hookRollout.states.flatMap((item) => {
       const entry = this.#entries.get(item.key);
       return entry !== undefined && this.#setStateWithHooks(entry, item) ? [item.key] : [];
     });
-    const edgeInputs = [graph.edges, graph.hooks, ...rollout.unfinished];
+    const edgeInputs = [graph.edges, graph.hooks, ...hookRollout.unfinished];
     if (haveSameItems(edgeInputs, this.#edgeInputs)) return changed;
     this.#edgeInputs = edgeInputs;
-    const dependents = this.#context.setEdges(findGatedEdges(graph, rollout.unfinished));
-    for (const key of dependents) this.#context.invalidateObject(key);
-    return [...changed, ...dependents, ALL_EDGES];
+    const dependentsWithChangedEdges = this.#context.setEdges(
+      findGatedEdges(graph, hookRollout.unfinished),
+    );
+    for (const key of dependentsWithChangedEdges) this.#context.invalidateObject(key);
+    return [...changed, ...dependentsWithChangedEdges, ALL_EDGES];
   }
 }
 

@@ -52,11 +52,11 @@ export class Readers<Reader> {
     return this.#byInput.get(input);
   }
 
-  set(reader: Reader, read: readonly Input[]): void {
-    const before = this.#inputs.get(reader) ?? [];
-    const inputs = read.length === 0 ? read : [...new Set(read)];
-    if (haveSameItems(before, inputs)) return;
-    for (const input of before) this.#byInput.delete(input, reader);
+  set(reader: Reader, inputsRead: readonly Input[]): void {
+    const previousInputs = this.#inputs.get(reader) ?? [];
+    const inputs = inputsRead.length === 0 ? inputsRead : [...new Set(inputsRead)];
+    if (haveSameItems(previousInputs, inputs)) return;
+    for (const input of previousInputs) this.#byInput.delete(input, reader);
     for (const input of inputs) this.#byInput.add(input, reader);
     if (inputs.length === 0) this.#inputs.delete(reader);
     else this.#inputs.set(reader, inputs);

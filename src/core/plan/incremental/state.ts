@@ -68,10 +68,12 @@ export class PlanState {
   /** The queries that must be answered before any object can be decided. */
   findStateQueries(): readonly Query[] {
     const { removalQueries } = this.#states;
-    if (this.context.select(selectWithQueries).size === 0) return removalQueries;
+    if (this.context.select(selectIfHasQueries).size === 0) return removalQueries;
     return [
       ...removalQueries,
-      ...this.#entries.listed.flatMap(({ stateWithHooks }) => stateWithHooks?.queries ?? []),
+      ...this.#entries.inManifestOrder.flatMap(
+        ({ stateWithHooks }) => stateWithHooks?.queries ?? [],
+      ),
     ];
   }
 
@@ -115,6 +117,6 @@ export class PlanState {
   }
 }
 
-function selectWithQueries(key: ObjectKey, { states }: PlanContext): true | undefined {
+function selectIfHasQueries(key: ObjectKey, { states }: PlanContext): true | undefined {
   return states.get(key)?.queries[0] === undefined ? undefined : true;
 }

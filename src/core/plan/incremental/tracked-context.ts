@@ -48,11 +48,11 @@ export class TrackedContext implements PlanContext {
   #edgesFrom: PlanContext["edgesFrom"] = new Map();
   readonly #selections = new Map<Selector<unknown>, Selection<unknown>>();
   readonly #groups = new Map<PlanClassifier, PlanGroups>();
-  readonly #cachedResults = new Map<
+  readonly #reusableResults = new Map<
     object,
     { readonly inputs: readonly unknown[]; readonly value: unknown }
   >();
-  #sharedResults = new Map<(context: PlanContext) => unknown, Result<unknown>>();
+  #oncePerPlanResults = new Map<(context: PlanContext) => unknown, Result<unknown>>();
 
   constructor(snapshot: TrackedSnapshot, entries: Entries, log: ReadLog) {
     this.snapshot = snapshot.view;
@@ -67,7 +67,7 @@ export class TrackedContext implements PlanContext {
           ? entry.stateWithRestarts
           : entry?.stateWithHooks;
       },
-      () => entries.listed.map(({ key }) => key),
+      () => entries.inManifestOrder.map(({ key }) => key),
     );
     this.decided = new TrackedMap(
       log,
@@ -75,7 +75,7 @@ export class TrackedContext implements PlanContext {
         const entry = entries.get(key);
         return entry !== undefined && entry.rank < this.#position ? entry.plan : undefined;
       },
-      () => entries.ordered.map(({ key }) => key),
+      () => entries.inPlanningOrder.map(({ key }) => key),
     );
     this.edgesFrom = new TrackedMap(
       log,
@@ -112,7 +112,11 @@ export class TrackedContext implements PlanContext {
     this.#log.recordRead(UNTRACKED);
     const groups =
       this.#groups.get(classify) ??
-      new PlanGroups(classify, { graph: this.snapshot.desired.graph }, this.#entries.ordered);
+      new PlanGroups(
+        classify,
+        { graph: this.snapshot.desired.graph },
+        this.#entries.inPlanningOrder,
+      );
     this.#groups.set(classify, groups);
     const visible = groups.find(beforeWave).filter(({ rank }) => rank < this.#position);
     return visible.toSorted(byRank).flatMap(({ plan }) => plan ?? []);
@@ -120,18 +124,18 @@ export class TrackedContext implements PlanContext {
 
   computeOncePerPlan<Value>(compute: (context: PlanContext) => Value): Value {
     this.#log.recordRead(compute);
-    const { value, requests } = this.#computeShared(compute);
-    if (requests !== undefined) this.request(requests);
+    const { value, requests } = this.#getOncePerPlanResult(compute);
+    if (requests !== undefined) this.addRequests(requests);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
     return value as Value;
   }
 
   reuse<Value>(cacheKey: object, inputs: readonly unknown[], compute: () => Value): Value {
-    const cached = this.#cachedResults.get(cacheKey);
+    const cached = this.#reusableResults.get(cacheKey);
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- stored under the function that made it
     if (cached !== undefined && haveSameItems(cached.inputs, inputs)) return cached.value as Value;
     const value = compute();
-    this.#cachedResults.set(cacheKey, { inputs, value });
+    this.#reusableResults.set(cacheKey, { inputs, value });
     return value;
   }
 
@@ -152,7 +156,7 @@ export class TrackedContext implements PlanContext {
   }
 
   /** Adds the queries and external targets of an earlier computation to those of the running one. */
-  request({ queries, externalTargets }: Requests): void {
+  addRequests({ queries, externalTargets }: Requests): void {
     for (const [key, query] of queries) this.queries.set(key, query);
     for (const [key, target] of externalTargets) this.externalTargets.set(key, target);
   }
@@ -165,43 +169,44 @@ export class TrackedContext implements PlanContext {
     const isSame = dequal(edges, this.#gatedEdges);
     this.#gatedEdges = edges;
     if (isSame) return [];
-    const before = this.#edgesFrom;
+    const previousEdges = this.#edgesFrom;
     this.#edgesFrom = groupBy(edges, (edge) => objectKey(edge.dependent));
-    return findDifferentKeys(before, this.#edgesFrom);
+    return findDifferentKeys(previousEdges, this.#edgesFrom);
   }
 
   /** Recomputes the `computeOncePerPlan` results that are in use, and returns those that changed. */
-  refreshShared(isUsed: (input: Input) => boolean): readonly Input[] {
-    const before = this.#sharedResults;
-    this.#sharedResults = new Map();
-    return [...before].flatMap(([compute, cached]) => {
+  refreshOncePerPlanResults(isUsed: (input: Input) => boolean): readonly Input[] {
+    const previousResults = this.#oncePerPlanResults;
+    this.#oncePerPlanResults = new Map();
+    return [...previousResults].flatMap(([compute, cached]) => {
       if (!isUsed(compute)) return [];
-      const { value, requests } = this.#computeShared(compute);
+      const { value, requests } = this.#getOncePerPlanResult(compute);
       return dequal(cached.value, value) && dequal(cached.requests, requests) ? [] : [compute];
     });
   }
 
   invalidateObject(key: ObjectKey): void {
-    const staleMax = this.#entries.listed.length + this.#snapshot.raw.members.size + STALE_KEYS_MAX;
+    const staleMax =
+      this.#entries.inManifestOrder.length + this.#snapshot.raw.members.size + STALE_KEYS_MAX;
     for (const [selector, selection] of this.#selections) {
       selection.invalidate(key);
       if (selection.staleCount > staleMax) this.#selections.delete(selector);
     }
   }
 
-  regroupPlan(entry: Entry, before: ObjectPlan | undefined): void {
-    for (const groups of this.#groups.values()) groups.move(entry, before);
+  regroupPlan(entry: Entry, previousPlan: ObjectPlan | undefined): void {
+    for (const groups of this.#groups.values()) groups.move(entry, previousPlan);
   }
 
   resetForRevision(hasSameGraph: boolean): void {
     if (!hasSameGraph) this.#groups.clear();
-    this.#cachedResults.clear();
+    this.#reusableResults.clear();
   }
 
-  #computeShared(compute: (context: PlanContext) => unknown): Result<unknown> {
+  #getOncePerPlanResult(compute: (context: PlanContext) => unknown): Result<unknown> {
     const result =
-      this.#sharedResults.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
-    this.#sharedResults.set(compute, result);
+      this.#oncePerPlanResults.get(compute) ?? this.run(BEFORE_ALL, undefined, () => compute(this));
+    this.#oncePerPlanResults.set(compute, result);
     return result;
   }
 
@@ -213,7 +218,7 @@ export class TrackedContext implements PlanContext {
   #allKeys(): Set<ObjectKey> {
     const { observations, members, history } = this.#snapshot.raw;
     return new Set([
-      ...this.#entries.listed.map(({ key }) => key),
+      ...this.#entries.inManifestOrder.map(({ key }) => key),
       ...observations.keys(),
       ...members,
       ...history.keys(),
@@ -278,8 +283,8 @@ class PlanGroups {
     for (const entry of entries) this.move(entry, undefined);
   }
 
-  move(entry: Entry, before: ObjectPlan | undefined): void {
-    this.#groupOf(before)?.delete(entry);
+  move(entry: Entry, previousPlan: ObjectPlan | undefined): void {
+    this.#groupOf(previousPlan)?.delete(entry);
     this.#groupOf(entry.plan)?.add(entry);
   }
 

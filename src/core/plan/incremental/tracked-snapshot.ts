@@ -31,11 +31,14 @@ export class TrackedSnapshot {
   ) {
     this.#snapshot = snapshot;
     this.#log = log;
-    const listedFields = { ...commonFields(snapshot), ...this.#keyedFields(findRetainedManifest) };
-    this.view = { ...snapshot, ...listedFields };
+    const speciallyHandledFields = {
+      ...commonFields(snapshot),
+      ...this.#keyedFields(findRetainedManifest),
+    };
+    this.view = { ...snapshot, ...speciallyHandledFields };
     for (const field of fieldsOf(snapshot)) {
-      if (!(field in listedFields)) {
-        Object.defineProperty(this.view, field, { get: () => this.#read(field) });
+      if (!(field in speciallyHandledFields)) {
+        Object.defineProperty(this.view, field, { get: () => this.#readField(field) });
       }
     }
   }
@@ -135,14 +138,14 @@ export class TrackedSnapshot {
     };
   }
 
-  #read(field: keyof Snapshot): unknown {
+  #readField(field: keyof Snapshot): unknown {
     const snapshot = this.#snapshot;
     if (!this.#log.isRecording) return snapshot[field];
     this.#log.recordRead(field);
     if (!this.#copies.has(field)) {
       this.#copies.set(field, copyCollections(unkeyedPart(snapshot, field)));
     }
-    return field === "sources" ? this.#sources(snapshot) : snapshot[field];
+    return field === "sources" ? this.#trackedSources(snapshot) : snapshot[field];
   }
 
   #readOtherStacks(list: keyof OtherStackLists): readonly OtherStack[] {
@@ -152,10 +155,10 @@ export class TrackedSnapshot {
     if (!this.#otherStackCopies.has(list)) {
       this.#otherStackCopies.set(list, withoutLiveState(otherStacks));
     }
-    return this.#otherStacks(otherStacks);
+    return this.#trackedOtherStacks(otherStacks);
   }
 
-  readonly #sources = memoize(
+  readonly #trackedSources = memoize(
     ({ sources }: Snapshot): Snapshot["sources"] =>
       sources && {
         ...sources,
@@ -164,20 +167,22 @@ export class TrackedSnapshot {
       },
   );
 
-  readonly #otherStacks = memoize((otherStacks: readonly OtherStack[]): readonly OtherStack[] => {
-    const log = this.#log;
-    return otherStacks.map(({ rollouts, pruneBlockersByOrphan, ...otherFields }) => ({
-      ...otherFields,
-      get rollouts(): OtherStack["rollouts"] {
-        log.recordRead(UNTRACKED);
-        return rollouts;
-      },
-      get pruneBlockersByOrphan(): OtherStack["pruneBlockersByOrphan"] {
-        log.recordRead(UNTRACKED);
-        return pruneBlockersByOrphan;
-      },
-    }));
-  });
+  readonly #trackedOtherStacks = memoize(
+    (otherStacks: readonly OtherStack[]): readonly OtherStack[] => {
+      const log = this.#log;
+      return otherStacks.map(({ rollouts, pruneBlockersByOrphan, ...otherFields }) => ({
+        ...otherFields,
+        get rollouts(): OtherStack["rollouts"] {
+          log.recordRead(UNTRACKED);
+          return rollouts;
+        },
+        get pruneBlockersByOrphan(): OtherStack["pruneBlockersByOrphan"] {
+          log.recordRead(UNTRACKED);
+          return pruneBlockersByOrphan;
+        },
+      }));
+    },
+  );
 }
 
 /**
@@ -217,9 +222,14 @@ function unkeyedPart(snapshot: Snapshot, field: keyof Snapshot): unknown {
 }
 
 function withoutLiveState(otherStacks: readonly OtherStack[]): unknown {
-  // `referring` needs no tracking of its own, because it is only read together with `rollouts`.
-  const untracked = { rollouts: undefined, referring: undefined, pruneBlockersByOrphan: undefined };
-  return otherStacks.map((each) => ({ ...each, ...untracked }));
+  // Reading `rollouts` or `pruneBlockersByOrphan` counts as `UNTRACKED`, so they need no comparison.
+  // `referring` is only read together with `rollouts`.
+  const omittedFields = {
+    rollouts: undefined,
+    referring: undefined,
+    pruneBlockersByOrphan: undefined,
+  };
+  return otherStacks.map((each) => ({ ...each, ...omittedFields }));
 }
 
 /**

@@ -46,7 +46,7 @@ export function assessAgentLiveness({
   }
 }
 
-/** The time that a new leader gets for its first pass, which writes nothing if the stored status is still true. */
+/** How long a new leader's first pass may take. That pass writes nothing if the status is still true. */
 const FIRST_PASS_MS = 120_000;
 
 /**

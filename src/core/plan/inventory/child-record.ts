@@ -25,14 +25,17 @@ export interface RecordedChild extends ChildRecord {
 }
 
 /** Reads a child's record. `undefined` unless the object is the state ConfigMap of a child stack. */
-export function readRecordedChild(state: JsonObject): RecordedChild | undefined {
-  const [parent, root] = [labelOf(state, CHILD_LABELS.parent), labelOf(state, CHILD_LABELS.root)];
+export function readRecordedChild(stateConfigMap: JsonObject): RecordedChild | undefined {
+  const [parent, root] = [
+    labelOf(stateConfigMap, CHILD_LABELS.parent),
+    labelOf(stateConfigMap, CHILD_LABELS.root),
+  ];
   // Check the name too: a tenant may write a ConfigMap with these labels, but not one whose name has this
   // prefix.
   const prefix = stackObjectName("");
-  const { name } = idOf(state);
+  const { name } = idOf(stateConfigMap);
   if (parent === undefined || root === undefined || !name.startsWith(prefix)) return undefined;
-  const settings = textAt(state, "data", CHILD_SETTINGS_KEY) ?? "";
-  const hasRelease = textAt(state, "data", "release") !== undefined;
+  const settings = textAt(stateConfigMap, "data", CHILD_SETTINGS_KEY) ?? "";
+  const hasRelease = textAt(stateConfigMap, "data", "release") !== undefined;
   return { name: name.slice(prefix.length), parent, root, settings, hasRelease };
 }

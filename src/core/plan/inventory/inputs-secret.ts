@@ -6,8 +6,8 @@ import type { ObjectId } from "../../model/object/object-id.ts";
 export const INPUTS_LABEL = "lockstep.dev/inputs-of";
 
 /** The id of the Secret that stores a stack's input history. */
-export function inputsSecretId(state: ObjectId): ObjectId {
-  return { ...state, kind: "Secret", name: `${state.name}-inputs` };
+export function inputsSecretId(stateConfigMap: ObjectId): ObjectId {
+  return { ...stateConfigMap, kind: "Secret", name: `${stateConfigMap.name}-inputs` };
 }
 
 export function isInputsSecret(secret: JsonObject): boolean {

@@ -30,10 +30,11 @@ export function isMember(
 ): boolean {
   const partOf = labelOf(live, CONTROL_KEYS.partOf) ?? "";
   if (partOf !== identity.applySetId && !identity.earlierApplySetIds.has(partOf)) return false;
-  const names = [identity.manager, ...identity.renamedFrom];
-  return readEntriesOf(live, names).some(
+  const managerNames = [identity.manager, ...identity.renamedFrom];
+  return readEntriesOf(live, managerNames).some(
     (entry) =>
-      names.some((name) => isOwnEntry(entry, name)) && hasPath(entry.fields, PART_OF_LABEL_PATH),
+      managerNames.some((name) => isOwnEntry(entry, name)) &&
+      hasPath(entry.fields, PART_OF_LABEL_PATH),
   );
 }
 

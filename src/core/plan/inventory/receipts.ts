@@ -18,8 +18,8 @@ const RECEIPTS_MAX = 50_000;
 export interface Verification {
   readonly uid: string;
   /**
-   * `keyed`: the object holds secret values, so its receipt is salted with a secret. `none`: the
-   * owned values do not cover the desired state, so it gets no receipt.
+   * `keyed`: the object holds secret values, so its receipt is salted with a secret. `none`: it gets no
+   * receipt, for example because other managers own some of its desired fields.
    */
   readonly receipt?: "keyed" | "none" | undefined;
   readonly verified: { readonly desiredHash: string; readonly ownedDigest: string } | undefined;
@@ -33,12 +33,12 @@ export type ReceiptCheck = (verification: Verification) => boolean;
  */
 export class Receipts {
   readonly #digest: Digest;
-  readonly #context: string;
+  readonly #contextDigest: string;
   /** The verifications whose receipts must be recomputed when the secret changes. */
-  readonly #keyed = new Map<ObjectKey, Verification>();
+  readonly #keyedVerifications = new Map<ObjectKey, Verification>();
   #receipts = new Map<ObjectKey, string>();
   #isSorted = true;
-  #stored: ReadonlySet<string> = new Set();
+  #restoredReceipts: ReadonlySet<string> = new Set();
   #secret: string | undefined;
   #check: ReceiptCheck | undefined;
   #text: string | undefined = "";
@@ -49,7 +49,7 @@ export class Receipts {
    */
   constructor(digest: Digest, context: unknown) {
     this.#digest = digest;
-    this.#context = digest(JSON.stringify(context, jsonReplacer));
+    this.#contextDigest = digest(JSON.stringify(context, jsonReplacer));
   }
 
   /** The concatenated receipts, as stored in the state ConfigMap. */
@@ -66,7 +66,7 @@ export class Receipts {
 
   /** Loads stored receipts. Corrupt text is harmless, because it matches nothing. */
   restore(text: string): void {
-    this.#stored = new Set(text.match(new RegExp(`.{${RECEIPT_LENGTH}}`, "g")));
+    this.#restoredReceipts = new Set(text.match(new RegExp(`.{${RECEIPT_LENGTH}}`, "g")));
     this.#text = text;
     this.#check = undefined;
   }
@@ -81,10 +81,11 @@ export class Receipts {
     if (secret !== this.#secret) {
       this.#secret = secret;
       this.#check = undefined;
-      for (const [key, verification] of this.#keyed) this.update(key, verification);
+      for (const [key, verification] of this.#keyedVerifications) this.update(key, verification);
     }
-    const stored = this.#stored;
-    this.#check ??= (verification) => stored.has(this.#receiptOf(verification, secret) ?? "");
+    const restoredReceipts = this.#restoredReceipts;
+    this.#check ??= (verification) =>
+      restoredReceipts.has(this.#receiptOf(verification, secret) ?? "");
     return this.#check;
   }
 
@@ -94,8 +95,8 @@ export class Receipts {
    */
   update(key: ObjectKey, verification: Verification | undefined): void {
     if (verification !== undefined && verification.verified === undefined) return;
-    if (verification?.receipt === "keyed") this.#keyed.set(key, verification);
-    else this.#keyed.delete(key);
+    if (verification?.receipt === "keyed") this.#keyedVerifications.set(key, verification);
+    else this.#keyedVerifications.delete(key);
     const receipt = verification && this.#receiptOf(verification, this.#secret);
     if (receipt === this.#receipts.get(key)) return;
     this.#isSorted &&= this.#receipts.has(key);
@@ -112,7 +113,7 @@ export class Receipts {
       return undefined;
     }
     const hex = this.#digest(
-      [salt, this.#context, uid, verified.desiredHash, verified.ownedDigest].join("\n"),
+      [salt, this.#contextDigest, uid, verified.desiredHash, verified.ownedDigest].join("\n"),
     );
     const bytes = hex
       .slice(0, 16)

@@ -15,7 +15,10 @@ export interface RollbackRequest {
   readonly reason: string;
   readonly nowMs: number;
   readonly isAutomatic?: boolean;
-  /** Whether rollouts with equal `content` count as the same. Set for a stack without children. */
+  /**
+   * Whether rollouts with the same digest of manifests (`content`) count as one. Set for a stack without
+   * children.
+   */
   readonly comparesContent?: boolean;
 }
 
@@ -52,13 +55,14 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   if (newest === undefined) {
     return refuse("no-earlier-commit", `stack ${stack} has no recorded rollout to return to`);
   }
+  // `from` is the revision that is rolled back.
   // A second rollback keeps the `from` of the first, because a rollback ends when a new commit differs from
   // `from`.
   const from = current === undefined ? newest : revisionOf(current.from, current.fromInputs);
   const target =
     to === undefined
       ? findLastGood(records, { from, comparesContent })
-      : findNamed(request, to, from);
+      : findRolloutOfCommit(request, to, from);
   if (target === undefined) {
     return refuse(
       "no-earlier-commit",
@@ -66,7 +70,7 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     );
   }
   if ("kind" in target) return target;
-  if (current !== undefined && isSame(target, revisionOf(current.to, current.toInputs))) {
+  if (current !== undefined && isSameRevision(target, revisionOf(current.to, current.toInputs))) {
     return { kind: "unchanged", rollback: current };
   }
   const undone = records.slice(0, records.indexOf(target));
@@ -83,22 +87,28 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
   return { kind: "chosen", rollback, target, undone };
 }
 
-function findNamed(request: RollbackRequest, to: string, from: Revision): RolloutRecord | Refusal {
+function findRolloutOfCommit(
+  request: RollbackRequest,
+  to: string,
+  from: Revision,
+): RolloutRecord | Refusal {
   const { records, stack, current } = request;
   const total = records[0]?.number ?? 0;
-  const isPartial = total > records.length;
-  const hint = isPartial
+  const isHistoryTruncated = total > records.length;
+  const hint = isHistoryTruncated
     ? `the cluster stores only ${records.length} of its ${total} rollouts, which "lockstep history ${stack}" lists. To return to an older commit, revert to it in Git`
     : `"lockstep history ${stack}" lists its commits`;
-  const exact = records.filter(({ commit }) => commit === to);
+  const exactMatches = records.filter(({ commit }) => commit === to);
   const matches =
-    exact.length > 0 ? exact : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
+    exactMatches.length > 0
+      ? exactMatches
+      : records.filter(({ commit }) => commit.startsWith(to.toLowerCase()));
   const commits = [...new Set(matches.map(({ commit }) => commit))];
   const [commit] = commits;
   if (commit === undefined) {
     return refuse(
       "unknown-commit",
-      `stack ${stack} has no ${isPartial ? "stored " : ""}rollout of ${quoted(to)}; ${hint}`,
+      `stack ${stack} has no ${isHistoryTruncated ? "stored " : ""}rollout of ${quoted(to)}; ${hint}`,
     );
   }
   if (commits.length > 1) {
@@ -106,11 +116,13 @@ function findNamed(request: RollbackRequest, to: string, from: Revision): Rollou
     return refuse("ambiguous-commit", `${quoted(to)} matches several commits: ${names}`);
   }
   const name = shortCommit(commit);
-  const good = matches.filter(({ outcome }) => outcome === "succeeded");
-  const target = good.find((each) => !isSame(each, from));
+  const goodMatches = matches.filter(({ outcome }) => outcome === "succeeded");
+  const target = goodMatches.find((each) => !isSameRevision(each, from));
   if (target !== undefined) return target;
-  if (good.length === 0) {
-    const verdict = isPartial ? "has no stored good rollout of" : "never finished rolling out";
+  if (goodMatches.length === 0) {
+    const verdict = isHistoryTruncated
+      ? "has no stored good rollout of"
+      : "never finished rolling out";
     return refuse("not-rolled-out", `stack ${stack} ${verdict} ${name}; ${hint}`);
   }
   return refuse(
@@ -125,7 +137,7 @@ function revisionOf(commit: string, inputs: string | undefined): Revision {
   return { commit, ...(inputs !== undefined && { inputs }) };
 }
 
-function isSame(a: Revision, b: Revision): boolean {
+function isSameRevision(a: Revision, b: Revision): boolean {
   return a.commit === b.commit && a.inputs === b.inputs;
 }
 

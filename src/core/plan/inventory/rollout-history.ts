@@ -26,9 +26,13 @@ export function parseRollouts(text = ""): readonly RolloutRecord[] {
 export function serializeRollouts(records: readonly RolloutRecord[], unreportedCount = 0): string {
   // Allow three more than the unreported ones: a rollout in progress, and two older good rollouts.
   const countMax = Math.max(ROLLOUTS_MAX, Math.min(unreportedCount, UNREPORTED_MAX) + 3);
-  const needed = new Set([...records.slice(0, 1), ...listGood(records).slice(0, 2), ...records]);
-  const kept = new Set(takeFitting([...needed].slice(0, countMax), BYTES_MAX));
-  return records.flatMap((each) => (kept.has(each) ? JSON.stringify(each) : [])).join("\n");
+  const byPriority = new Set([
+    ...records.slice(0, 1),
+    ...listGood(records).slice(0, 2),
+    ...records,
+  ]);
+  const keptRecords = new Set(takeFitting([...byPriority].slice(0, countMax), BYTES_MAX));
+  return records.flatMap((each) => (keptRecords.has(each) ? JSON.stringify(each) : [])).join("\n");
 }
 
 /**
@@ -44,11 +48,13 @@ export function markReported(records: readonly RolloutRecord[]): string {
 export function countUnreported(records: readonly RolloutRecord[], mark = ""): number {
   const [numberText, reportedOutcome] = mark.split(" ");
   // A mark above the newest rollout number is from a history that has since been deleted, so ignore it.
-  const last = Number(numberText) <= (records[0]?.number ?? 0) ? Number(numberText) : 0;
+  const lastReportedNumber =
+    Number(numberText) <= (records[0]?.number ?? 0) ? Number(numberText) : 0;
   return records.filter(
     ({ number, outcome }) =>
       outcome !== "in-progress" &&
-      (number > last || (number === last && outcome !== reportedOutcome)),
+      (number > lastReportedNumber ||
+        (number === lastReportedNumber && outcome !== reportedOutcome)),
   ).length;
 }
 
@@ -57,7 +63,10 @@ export type Revision = Pick<RolloutRecord, "commit" | "inputs" | "content">;
 interface Exclusions {
   /** The revision that is about to be rolled back, and so cannot be the target. */
   readonly from?: Revision;
-  /** Whether rollouts with equal `content` count as the same. Set for a stack without children. */
+  /**
+   * Whether rollouts with the same digest of manifests (`content`) count as one. Set for a stack without
+   * children.
+   */
   readonly comparesContent?: boolean | undefined;
 }
 

@@ -17,7 +17,7 @@ import { fitReceipts } from "./receipts.ts";
 import { isSameStatusText } from "./stored-status.ts";
 
 /** The keys that are stored as they are, and left out while they are empty. */
-const OPTIONAL_TEXTS = [
+const OPTIONAL_TEXT_KEYS = [
   "rollouts",
   "reportedRollouts",
   "rollback",
@@ -37,7 +37,10 @@ export interface StoredState {
    * The revision for which a user confirmed a prune above the limit. It is empty if there is none.
    */
   readonly confirmedPrune: string;
-  /** The commit that `lockstep sync` asked a manual stack to apply, until that sync ends. */
+  /**
+   * The commit that `lockstep sync` asked the leader of a manually synced stack to apply, until that sync
+   * ends.
+   */
   readonly requestedSync?: string | undefined;
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
@@ -79,7 +82,7 @@ export interface StoredState {
   readonly failure?: string | undefined;
   /** The stack's hot-fixes (`parseHotfixes`). */
   readonly hotfixes?: string | undefined;
-  /** The states that notifications have reported. */
+  /** What notifications have already reported, so that no message is sent twice. */
   readonly notified?: string | undefined;
 }
 
@@ -115,9 +118,9 @@ export function stateConfigMapId(stack: string, agentNamespace: string): ObjectI
 }
 
 /** A stack's Lease has the same name and namespace as its state ConfigMap. */
-export function leaseRef(state: ObjectId): ObjectRef {
+export function leaseRef(stateConfigMap: ObjectId): ObjectRef {
   const group = "coordination.k8s.io";
-  return { id: { ...state, group, kind: "Lease" }, apiVersion: `${group}/v1` };
+  return { id: { ...stateConfigMap, group, kind: "Lease" }, apiVersion: `${group}/v1` };
 }
 
 /** Renders the state ConfigMap for a server-side apply. */
@@ -172,9 +175,9 @@ export function renderStateConfigMap(
 }
 
 function pickOptionalTexts(
-  textOf: (key: (typeof OPTIONAL_TEXTS)[number]) => string,
+  textOf: (key: (typeof OPTIONAL_TEXT_KEYS)[number]) => string,
 ): Readonly<Record<string, string>> {
-  const keys = OPTIONAL_TEXTS.filter((key) => textOf(key) !== "");
+  const keys = OPTIONAL_TEXT_KEYS.filter((key) => textOf(key) !== "");
   return Object.fromEntries(keys.map((key) => [key, textOf(key)]));
 }
 
@@ -238,8 +241,8 @@ export function isStateConfigMapOf(live: JsonObject, applySetIds: ReadonlySet<st
 }
 
 /** The tool that manages an ApplySet, without its version. */
-export function toolOf(state: JsonObject): string | undefined {
-  return annotationOf(state, APPLY_SET_KEYS.tooling)?.split("/")[0];
+export function toolOf(live: JsonObject): string | undefined {
+  return annotationOf(live, APPLY_SET_KEYS.tooling)?.split("/")[0];
 }
 
 function splitList(text: string | undefined): readonly string[] {
@@ -329,8 +332,9 @@ export function withRevision(
   state: StoredState,
   revision: string,
 ): Pick<StoredState, "revision" | "confirmedPrune"> {
-  const hasEnded = state.confirmedPrune === state.revision && revision !== state.revision;
-  return { revision, confirmedPrune: hasEnded ? "" : state.confirmedPrune };
+  const isConfirmationOutdated =
+    state.confirmedPrune === state.revision && revision !== state.revision;
+  return { revision, confirmedPrune: isConfirmationOutdated ? "" : state.confirmedPrune };
 }
 
 const TEXT_FIELDS = [
@@ -354,7 +358,7 @@ export function isSameStoredState(a: StoredState, b: StoredState): boolean {
     dequal(a.child, b.child) &&
     dequal(a.endedJobs, b.endedJobs) &&
     TEXT_FIELDS.every((text) => a[text] === b[text]) &&
-    OPTIONAL_TEXTS.every((text) => (a[text] ?? "") === (b[text] ?? "")) &&
+    OPTIONAL_TEXT_KEYS.every((text) => (a[text] ?? "") === (b[text] ?? "")) &&
     isSameStatusText(a.status, b.status) &&
     isWithinScope(a.scope, b.scope) &&
     isWithinScope(b.scope, a.scope)

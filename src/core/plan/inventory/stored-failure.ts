@@ -31,7 +31,7 @@ const revertSchema = z.object({
   /** The failed commits that the pull request reverts. `stacks` names their stacks. */
   commits: z.array(z.string()),
   stacks: z.array(z.string()),
-  /** The failed commits of earlier pull requests, which were merged or closed. */
+  /** The failed commits that earlier pull requests covered. Those pull requests were merged or closed. */
   settled: z.array(z.string()),
   /** Set while the pull request is open. */
   pullRequest: z.object({ number: z.int(), url: z.string() }).exactOptional(),
@@ -54,11 +54,13 @@ const storedFailureSchema = z.object({
 /** What `onFailure` has seen and done. */
 export type StoredFailure = Published<typeof storedFailureSchema>;
 
-const NOTHING: StoredFailure = {};
+const NO_STORED_FAILURE: StoredFailure = {};
 
 /** Parses the stored failure. Users can edit the ConfigMap, so invalid text counts as empty. */
 export function parseFailure(text = ""): StoredFailure {
-  return text === "" ? NOTHING : (storedFailureSchema.safeParse(parseJson(text)).data ?? NOTHING);
+  return text === ""
+    ? NO_STORED_FAILURE
+    : (storedFailureSchema.safeParse(parseJson(text)).data ?? NO_STORED_FAILURE);
 }
 
 /** Merges `change` into the stored text. Equal content gives equal text. */

@@ -14,15 +14,15 @@ const PATHS_MAX = 20;
  */
 const PATHS_BYTES_MAX = 12_000;
 
-const time = z.number().min(0).max(8.64e15);
+const timeSchema = z.number().min(0).max(8.64e15);
 const count = z.int().min(0);
 
-const fight = z.object({
+const fightSchema = z.object({
   managers: z.array(z.string().max(1_024)).max(10),
   count,
-  firstMs: time,
-  lastMs: time,
-  recentMs: z.array(time).max(1_000),
+  firstMs: timeSchema,
+  lastMs: timeSchema,
+  recentMs: z.array(timeSchema).max(1_000),
   /** The stored name of `delayedCount`: the reverts since the budget ran out. */
   slowed: count.exactOptional(),
   /** The stored name of `hasExhaustedBudget`. */
@@ -36,13 +36,13 @@ const fight = z.object({
 const storedFightsSchema = z.array(
   z.object({
     id: z.string(),
-    whole: fight,
-    paths: z.array(z.tuple([z.string(), fight])).max(PATHS_MAX),
+    whole: fightSchema,
+    paths: z.array(z.tuple([z.string(), fightSchema])).max(PATHS_MAX),
   }),
 );
 
 type StoredObjectFights = z.output<typeof storedFightsSchema>[number];
-type StoredFight = z.output<typeof fight>;
+type StoredFight = z.output<typeof fightSchema>;
 
 /**
  * Serializes fights by object key for the state ConfigMap. The text is deterministic, and empty if
@@ -89,17 +89,17 @@ function toStoredObject(id: string, { whole, paths }: ObjectFights): readonly St
  * The stored form of a fight. `lastActivityMs` changes in every pass, so it is omitted; `lastMs`
  * replaces it after a restart.
  */
-function toStoredFight(fightState: Fight): StoredFight {
+function toStoredFight(fight: Fight): StoredFight {
   return {
-    count: fightState.count,
-    firstMs: fightState.firstMs,
-    lastMs: fightState.lastMs,
-    hasSpent: fightState.hasExhaustedBudget,
-    isNeverStopped: fightState.isNeverStopped,
-    isTaken: fightState.isDrifted,
-    managers: [...fightState.managers],
-    recentMs: [...fightState.recentMs],
-    ...(fightState.delayedCount === undefined ? {} : { slowed: fightState.delayedCount }),
+    count: fight.count,
+    firstMs: fight.firstMs,
+    lastMs: fight.lastMs,
+    hasSpent: fight.hasExhaustedBudget,
+    isNeverStopped: fight.isNeverStopped,
+    isTaken: fight.isDrifted,
+    managers: [...fight.managers],
+    recentMs: [...fight.recentMs],
+    ...(fight.delayedCount === undefined ? {} : { slowed: fight.delayedCount }),
   };
 }
 

@@ -2,8 +2,8 @@ import { z } from "zod";
 import { rollbackSchema } from "../../report/documents/incident-status.ts";
 
 /**
- * The inputs of the newest commit, as of the leader's last check that they do not end the rollback. No field
- * reveals a secret.
+ * A change of inputs can end a rollback. This records the newest commit's inputs as of the leader's last check
+ * that did not end it. No field reveals a secret.
  */
 const baselineSchema = z.object({
   inputs: z.string(),
@@ -20,7 +20,7 @@ const baselineSchema = z.object({
 export type InputsBaseline = Readonly<z.output<typeof baselineSchema>>;
 
 const storedRollbackSchema = rollbackSchema.omit({ inheritedFrom: true }).extend({
-  /** The `inputs` of the rollouts that `to` and `from` belong to. */
+  /** The ids of the inputs with which the commits `to` and `from` were rolled out. */
   toInputs: z.string().exactOptional(),
   fromInputs: z.string().exactOptional(),
   /** The newest commit and its inputs when the leader first saw the rollback. They may be newer than `from`. */

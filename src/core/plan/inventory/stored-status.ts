@@ -20,7 +20,8 @@ const OBJECT_BYTES_MIN = 140;
 
 /**
  * Serializes the status for the state ConfigMap. If it is too large, ready objects are dropped
- * first, then whole lists. The next pass recomputes them, and only their start times are lost.
+ * first, then whole lists. The next pass recomputes what was dropped, except for the times at which each
+ * state began.
  */
 export function renderStatusText(status: StackStatus): string {
   if (status.objects.length * OBJECT_BYTES_MIN <= STATUS_BYTES_MAX) {
@@ -30,9 +31,9 @@ export function renderStatusText(status: StackStatus): string {
   // `leftOut`: skipped files. `declined`: proposals that users declined. `refusals`: errors of the
   // whole stack.
   const { leftOut: _, declined: __, ...baseStatus } = status;
-  const unsettled = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
+  const unreadyObjects = withoutReady(status.objects).filter(({ phase }) => phase !== "Ready");
   const reducedStatuses: readonly StackStatus[] = [
-    { ...baseStatus, objects: unsettled, lints: [] },
+    { ...baseStatus, objects: unreadyObjects, lints: [] },
     { ...baseStatus, objects: [], drift: [], lints: [], orphans: [], refusals: [] },
   ];
   return reducedStatuses.map(serializeStatus).find(fitsLimit) ?? "";

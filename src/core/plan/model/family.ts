@@ -18,19 +18,22 @@ export interface FamilyPrunes {
   /** Set for a child that its parent no longer declares. */
   readonly removal: ChildRemoval | undefined;
   /**
-   * The Secrets that the state records as kept, because they may hold the password of data that
-   * stays in the cluster.
+   * The Secrets that the state ConfigMap records as not to be pruned, because they may hold the password of
+   * data that stays in the cluster.
    */
   readonly keptSecrets?: readonly string[];
   /** Whether prunes wait until `keptSecrets` is stored. Not set in a preview, which stores nothing. */
-  readonly recordsSecrets?: boolean;
+  readonly waitsUntilSecretsStored?: boolean;
 }
 
 interface ChildRemoval {
   /** The reason why none of the child's objects is deleted yet. */
   readonly hold: string | undefined;
-  /** The name of a stack that depends on the removed child, and that a rollback keeps. */
-  readonly keptFor?: string | undefined;
-  /** Whether the child is older than the rollouts that a rollback undoes, as after a move between parents. */
+  /** The name of a stack that depends on the removed child, and that a rollback does not remove. */
+  readonly keptDependent?: string | undefined;
+  /**
+   * Whether the child already ran before the rollouts that a rollback undoes, for example under another
+   * parent.
+   */
   readonly predatesRollback?: boolean | undefined;
 }

@@ -21,7 +21,7 @@ export interface AnnotatedRequest extends HotfixRequest {
   /** When the annotation's field manager last wrote (RFC 3339). Empty if unknown. */
   readonly at: string;
   /**
-   * How the annotation was written. `typed`: by a command that sends only what its user entered. `undo`: by
+   * How the annotation was written. `typed`: by `kubectl annotate`, `edit` or `patch`. `undo`: by
    * `kubectl rollout undo`.
    */
   readonly origin: "typed" | "undo" | "unknown";

@@ -65,8 +65,8 @@ export function chooseMode(
   if (rules.mode === "off") return { mode: "off", origin: "stack" };
   if (objectMode !== undefined) {
     const mode = weakerOf(objectMode, rules.modeMax ?? "enforce");
-    // If `modeMax` weakens an annotated `create-only`, the origin stays `object`, so that the object is never
-    // pruned later.
+    // An annotated `enforce` above `modeMax` is ignored. A weakened `create-only` keeps the origin `object`,
+    // so that the object is never pruned later.
     if (mode === objectMode || objectMode !== "enforce") return { mode, origin: "object" };
   }
   const kindMode = rules.modes.get(kindKey(id));

@@ -122,7 +122,7 @@ export interface AcknowledgeStep {
   readonly annotations: readonly string[];
 }
 
-/** The inputs of a field diff. Its values are not masked. */
+/** The states that the diff of a pending change compares. Their values are not masked. */
 export interface PendingChange {
   /** The write, even if it is held, with the body to dry-run. Set only in a one-off pass, such as a preview. */
   readonly step: WriteStep | undefined;
@@ -147,6 +147,7 @@ export interface ObjectPlan {
   readonly drifts: readonly PlannedDrift[];
   readonly version: { readonly declared: string | undefined; readonly running: readonly string[] };
   readonly appliedRevision: string;
+  /** The field managers from which the first apply takes the object over. */
   readonly takesOver: readonly string[];
   /** A hook that is `Done`, although Lockstep has not run it. */
   readonly isNotRun?: true;
@@ -244,7 +245,10 @@ export interface OrphanPlan {
   readonly reason: string;
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
-  /** With `confirm`: `reason` up to the commit trailer, without the alternative command. */
+  /**
+   * Set with `confirm`: the part of `reason` that asks for the commit trailer, without the alternative
+   * command.
+   */
   readonly trailerRequest?: string;
   /** The orphan has a deletion timestamp. */
   readonly terminating?: true;

@@ -57,11 +57,11 @@ export function findSkip(
   manifest: JsonObject = {},
 ): SkipFinding {
   if (live === undefined) return NO_SKIP;
-  const byLabel = findLabelSkip(live, rules, nowMs);
+  const labelFinding = findLabelSkip(live, rules, nowMs);
   const marks = findLiveProtections(live, manifest, rules);
-  if (byLabel.skip !== undefined || marks.length === 0) return byLabel;
+  if (labelFinding.skip !== undefined || marks.length === 0) return labelFinding;
   const unsupported = marks.filter(({ effect }) => effect === "unsupported");
-  const notes = [...byLabel.notes, ...unsupported.map(explainUnsupported)];
+  const notes = [...labelFinding.notes, ...unsupported.map(explainUnsupported)];
   const mark = marks.find(({ effect }) => UPDATE_STOPPING_EFFECTS.has(effect));
   if (mark === undefined) return { skip: undefined, notes };
   if (!rules.allowSkip) {

@@ -69,9 +69,10 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly neverRecreate?: readonly RecreateEntry[] | undefined;
   /** `helm.skipCrds`: the charts' CRDs are not rendered, so a CRD that is gone from Git is kept. */
   readonly skipsCrds?: boolean | undefined;
-  /** `helm.takeOverCrds`: a chart's CRD is applied even if that narrows one of someone else. */
+  /** `helm.takeOverCrds`: a chart's CRD is applied even if it narrows the CRD that someone else installed. */
   readonly takesOverCrds?: boolean | undefined;
-  /** Set for a stack with `flux` or `argocd` in `children.from`, and for all its descendants. */
+  /** The rules for coexisting with Flux or Argo CD. Set for a stack with `flux` or `argocd` in `children.from`,
+   * and for all its descendants. */
   readonly tools?: ToolRules;
   /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
   readonly observeOnlyReason?: string;
@@ -89,7 +90,7 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
      */
     readonly objectsMax: number;
     readonly percentMax: number;
-    /** Protected kinds (`PersistentVolumeClaim`) that may be deleted all the same. */
+    /** `prune.allowKinds`: protected kinds, such as `PersistentVolumeClaim`, that may be pruned. */
     readonly unprotected: ReadonlySet<string>;
   };
 }
@@ -125,7 +126,9 @@ export interface OtherStack {
    * process does not run it.
    */
   readonly rollouts: ReadonlyMap<ObjectKey, RolloutStatus> | undefined;
-  /** The keys of `rollouts` whose objects may refer to others. If undefined, all of them are searched. */
+  /**
+   * The keys of `rollouts` whose objects may refer to other objects. `undefined` means that any of them may.
+   */
   readonly referring?: ReadonlySet<ObjectKey> | undefined;
   /**
    * For each orphan, the objects that blocked its deletion in the last pass. Empty while suspended.
@@ -134,8 +137,7 @@ export interface OtherStack {
 }
 
 /**
- * When the other stacks' repositories were checked for an object, and whether that was in this
- * pass.
+ * When the other stacks' repositories were last checked for an object that may have moved to or from them.
  */
 export interface StackCheck {
   readonly atMs: number;
@@ -228,7 +230,7 @@ export interface Snapshot {
    * a missing Namespace.
    */
   readonly ancestorNamespaces?: ReadonlySet<string>;
-  /** The other stacks of the config. */
+  /** The other stacks of the same agent. */
   readonly otherStacks: OtherStackLists;
   /**
    * The objects for which the other stacks' repositories were checked since this revision became
@@ -355,7 +357,7 @@ export interface ObjectHistory {
         readonly retryAtMs: number;
         /**
          * The orphans that existed at the rejection. Each may hold a port, a name or a quota, so
-         * its removal ends the wait.
+         * its removal makes the retry due at once.
          */
         readonly orphans?: readonly ObjectKey[];
         /** A webhook configuration has changed since, so the next attempt may succeed. */
@@ -378,7 +380,7 @@ export interface ObjectHistory {
   /** The active rollback cannot apply this object's change, so the object's targets do not wait for it. */
   readonly isRollbackStuck?: true;
   /** Identifies the rollback's change (uid, revision and digest) that was rejected for an immutable field. */
-  readonly immutableFor?: string;
+  readonly immutableChangeId?: string;
   /** How a Job ended, and for which manifest. */
   readonly ended: JobEnd | undefined;
   /**
@@ -491,7 +493,7 @@ export function isSameHistory(a: ObjectHistory | undefined, b: ObjectHistory): b
 }
 
 /** Whether an orphan has been removed since the write was rejected. */
-export function isOrphanGone(
+export function wasOrphanRemovedSince(
   { orphans = [] }: NonNullable<ObjectHistory["refused"]>,
   snapshot: Snapshot,
 ): boolean {
@@ -511,8 +513,8 @@ export interface PodUser {
 /** Restart marks that are kept in memory, because the workload is not written. */
 export interface RecordedSources {
   /**
-   * The marks that the live workload had at the time, serialized. If those change, they replace
-   * `marks`.
+   * The live workload's own marks when `marks` was recorded, serialized. If the live marks change, they
+   * replace `marks`.
    */
   readonly liveMarksText: string;
   readonly marks: RestartMarks;

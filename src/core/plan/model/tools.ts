@@ -3,6 +3,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 
 /** What a stack leaves as it is, so that Flux or Argo CD can manage its objects again. */
 export interface ToolRules {
+  /** The tools: `flux`, `argocd` or both. */
   readonly names: readonly Conventions[];
   /** Path patterns of the labels and annotations that Flux or Argo CD sets. */
   readonly toolTrackingPaths: readonly string[];

@@ -26,7 +26,7 @@ export function holdsData(live: JsonObject, { neverRecreate = [] }: StackRules):
 
 /**
  * Which data is deleted with a live object; `undefined` if none is known to be. A configured entry of `neverRecreate` replaces the
- * catalogue's. An exception whose result is unknown does not apply.
+ * catalogue's. An entry's `unless` expression rules out data loss only if it is known to be true.
  */
 export function findDataLoss(
   live: JsonObject,

@@ -15,7 +15,7 @@ export const HOTFIX_MS_MAX = 7 * 86_400_000;
 
 const ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.hotfix);
 
-const TYPING_MANAGERS: ReadonlySet<string> = new Set([
+const HAND_EDIT_MANAGERS: ReadonlySet<string> = new Set([
   "kubectl-annotate",
   "kubectl-edit",
   "kubectl-patch",
@@ -44,15 +44,15 @@ export function findHotfixRequest(
     const message = `annotation ${CONTROL_KEYS.hotfix} is ignored, because hot-fixes are disabled (allowSkip: false)`;
     return { rejection: { type: "SkipIgnored", message } };
   }
-  const [limit = ""] = text.split(/\s/, 1);
-  const end = limit === "end" ? undefined : parseEnd(limit, nowMs);
+  const [endText = ""] = text.split(/\s/, 1);
+  const end = endText === "end" ? undefined : parseEnd(endText, nowMs);
   const writer = findWriter(live);
   if (end === "invalid" && writer.origin !== "undo") {
     const message = `annotation ${CONTROL_KEYS.hotfix} is "${maskedExcerpt(text)}", so edits are still reverted; expected a duration or a future RFC 3339 time within 7 days, and optionally a reason, such as "2h INC-43"`;
     return { rejection: { type: "NotUnderstood", message } };
   }
   const id = objectKey(idOf(live));
-  const reason = text.slice(limit.length).trim();
+  const reason = text.slice(endText.length).trim();
   const fingerprint = digest(`${id}\n${text}`).slice(0, 16);
   return {
     request: { id, end: end === "invalid" ? undefined : end, reason, fingerprint, ...writer },
@@ -74,7 +74,7 @@ function parseEnd(text: string, nowMs: number): HotfixRequest["end"] | "invalid"
  */
 function findWriter(live: JsonObject): Pick<AnnotatedRequest, "at" | "origin"> {
   const { manager, operation, at } = attributeToOwners(findOwners(live, ANNOTATION_PATH));
-  if (TYPING_MANAGERS.has(manager)) return { at, origin: "typed" };
+  if (HAND_EDIT_MANAGERS.has(manager)) return { at, origin: "typed" };
   const isUndo =
     kindKey(idOf(live)) === "Deployment.apps" &&
     operation === "Update" &&

@@ -18,7 +18,7 @@ const MOVING_REASON_PREFIX = "it is moving to stack ";
  * The stack that a kept orphan is moving to. The orphan is pruned after all if that stack removes it from Git
  * before taking it over.
  */
-export function receiverOf({ reason }: { readonly reason: string }): string | undefined {
+export function destinationStackOf({ reason }: { readonly reason: string }): string | undefined {
   return reason.startsWith(MOVING_REASON_PREFIX)
     ? reason.slice(MOVING_REASON_PREFIX.length)
     : undefined;
@@ -51,10 +51,10 @@ export function findKeepReason(
   if (unappliedMark !== undefined) {
     return `in the last commit that had it, ${unappliedMark}; delete it by hand`;
   }
-  const namespaceUser = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
+  const stackUsingNamespace = otherStacks.all().find(({ implicitKey }) => implicitKey === key);
   return (
     explainKeptByRules(object, rules) ??
-    (namespaceUser && `stack ${namespaceUser.name} needs it (createNamespace)`)
+    (stackUsingNamespace && `stack ${stackUsingNamespace.name} needs it (createNamespace)`)
   );
 }
 

@@ -67,7 +67,7 @@ export function findTakeOver(
   if (live === undefined || owner.kind !== "other") return { kind: "not-wanted" };
   const move = findMove(manifest, owner.partOf, snapshot);
   if (move !== "not-moving") return { kind: move };
-  if (takeOverIn(manifest) !== owner.name) return { kind: "not-wanted" };
+  if (takeOverAnnotationOf(manifest) !== owner.name) return { kind: "not-wanted" };
   // A stack with our name belongs to another agent, which may read this same repository.
   const hasSameName = owner.name === snapshot.rules.name;
   const liveRevision = hasSameName ? (annotationOf(live, CONTROL_KEYS.revision) ?? "") : "";
@@ -77,16 +77,16 @@ export function findTakeOver(
   const manifests = commits.map((commit) => manifestAt(manifest, commit, snapshot));
   const unreadCommits = commits.filter((_, index) => manifests[index] === undefined);
   if (unreadCommits.length > 0) return { kind: "needs-queries", commits: unreadCommits };
-  const isUsed = manifests.some(
-    (each) => typeof each === "object" && takeOverIn(each) === owner.name,
+  const wasAnnotationUsed = manifests.some(
+    (each) => typeof each === "object" && takeOverAnnotationOf(each) === owner.name,
   );
-  return { kind: isUsed ? "already-used" : "wanted" };
+  return { kind: wasAnnotationUsed ? "already-used" : "wanted" };
 }
 
 /**
  * Whether the object moves to this stack without an annotation: it carries an earlier name of this
- * stack, or its owner is another stack of this agent that no longer has it in Git. That stack may
- * not have fetched the commit yet.
+ * stack, or its owner is another stack of this agent that no longer has it in Git. The owner may not have
+ * fetched that commit yet, so its repository is checked first.
  */
 function findMove(
   { id }: Manifest,
@@ -104,7 +104,7 @@ function findMove(
   return stackChecks.has(key) ? "not-moving" : "needs-stack-check";
 }
 
-function takeOverIn(manifest: Manifest): string | undefined {
+function takeOverAnnotationOf(manifest: Manifest): string | undefined {
   return annotationOf(manifest.body, CONTROL_KEYS.takeOver);
 }
 
@@ -157,20 +157,20 @@ interface OtherAgent {
  * Finds the GitOps tool that has marked a live object as its own. A mark that the manifest sets does not
  * count.
  *
- * @param ignored The tools whose labels and annotations Lockstep deliberately leaves in place.
+ * @param ignoredTools  The tools whose labels and annotations Lockstep deliberately leaves in place.
  * @see https://fluxcd.io/flux/components/kustomize/kustomizations/
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */
 export function findOtherAgent(
   live: JsonObject,
   manifest: JsonObject,
-  ignored: readonly Conventions[] = [],
+  ignoredTools: readonly Conventions[] = [],
 ): OtherAgent | undefined {
-  const flux = ignored.includes("flux")
+  const flux = ignoredTools.includes("flux")
     ? undefined
     : (findFlux(live, manifest, { kind: "Kustomization", group: "kustomize" }) ??
       findFlux(live, manifest, { kind: "HelmRelease", group: "helm" }));
-  return flux ?? (ignored.includes("argocd") ? undefined : findArgo(live, manifest));
+  return flux ?? (ignoredTools.includes("argocd") ? undefined : findArgo(live, manifest));
 }
 
 function findFlux(
@@ -189,11 +189,13 @@ function findFlux(
   };
 }
 
-const TRACKING = "argocd.argoproj.io/tracking-id";
-const INSTANCE = "app.kubernetes.io/instance";
+const TRACKING_ANNOTATION = "argocd.argoproj.io/tracking-id";
+const INSTANCE_LABEL = "app.kubernetes.io/instance";
 
 function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefined {
-  const trackingId = annotationOf(manifest, TRACKING) === undefined && annotationOf(live, TRACKING);
+  const trackingId =
+    annotationOf(manifest, TRACKING_ANNOTATION) === undefined &&
+    annotationOf(live, TRACKING_ANNOTATION);
   const application =
     typeof trackingId === "string" ? trackingId.split(":")[0] : findArgoInstanceLabel(live);
   if (application === undefined) return undefined;
@@ -206,9 +208,9 @@ function findArgo(live: JsonObject, manifest: JsonObject): OtherAgent | undefine
 
 /** The instance label, if Argo CD's field manager owns it. Many other tools set it too. */
 function findArgoInstanceLabel(live: JsonObject): string | undefined {
-  const label = labelOf(live, INSTANCE);
+  const label = labelOf(live, INSTANCE_LABEL);
   if (label === undefined) return undefined;
-  const path = metadataPath("labels", INSTANCE);
+  const path = metadataPath("labels", INSTANCE_LABEL);
   const isSetByArgo = readEntriesOf(live, ["argocd-controller"]).some(({ fields }) =>
     hasPath(fields, path),
   );

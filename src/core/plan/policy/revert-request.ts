@@ -48,18 +48,21 @@ export function findRevertRequest(
   const foreignEntries = entries.filter(
     (entry) => !isOwnEntry(entry, rules.manager) && !isReleaseMarker(entry),
   );
-  const names = [...new Set(foreignEntries.map(({ manager }) => manager))].toSorted();
+  const managerNames = [...new Set(foreignEntries.map(({ manager }) => manager))].toSorted();
   const isAccepted = mode.mode === "enforce" || text === history.acceptedRevertManager;
-  const isKnown = isAccepted || names.includes(text);
-  if (text !== "" && isKnown) return { scope: { manager: text }, error: "", by };
-  return { scope: undefined, error: describeInvalidRequest(text, names), by };
+  const isValidManager = isAccepted || managerNames.includes(text);
+  if (text !== "" && isValidManager) return { scope: { manager: text }, error: "", by };
+  return { scope: undefined, error: describeInvalidRequest(text, managerNames), by };
 }
 
-function describeInvalidRequest(text: string, names: readonly string[]): string {
-  const shownNames = names.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
-  const more = names.length > shownNames.length ? [`${names.length - shownNames.length} more`] : [];
+function describeInvalidRequest(text: string, managerNames: readonly string[]): string {
+  const shownNames = managerNames.slice(0, NAMES_SHOWN_MAX).map(maskedExcerpt);
+  const more =
+    managerNames.length > shownNames.length
+      ? [`${managerNames.length - shownNames.length} more`]
+      : [];
   const managerList =
-    names.length === 0 ? "none besides Lockstep" : [...shownNames, ...more].join(", ");
+    managerNames.length === 0 ? "none besides Lockstep" : [...shownNames, ...more].join(", ");
   const error =
     text === "" ? "empty" : `"${maskedExcerpt(text)}", which owns no field of the object`;
   return `annotation ${CONTROL_KEYS.revert} is ${error}; expected "all" or one of the object's field managers: ${managerList}`;

@@ -10,7 +10,7 @@ import {
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 
 /**
- * Matches the names of custom resource fields that set the number of members, such as those of a database
+ * Matches the names of custom resource fields that set the number of replicas, such as those of a database
  * cluster.
  */
 const COUNT_FIELD = /^(?:replicas|instances|numberOfInstances|count|size|members|shards|nodes)$/;
@@ -24,16 +24,16 @@ interface Change {
 
 /**
  * The path of a field whose change scales down an object with data, if that may delete the claims of the
- * removed members. For a custom resource, the operator is assumed to delete them.
+ * removed replicas. For a custom resource, the operator is assumed to delete them.
  */
 export function findLossyScaleDown(change: Change): string | undefined {
   const { live, wanted, applied } = change;
   if (isBuiltInKind(live)) return findRemovedOrdinals(change);
-  const counts = new Map(listCounts(wanted["spec"], "spec"));
-  const declared = new Map(listCounts((applied ?? live)["spec"], "spec"));
+  const wantedCounts = new Map(listCounts(wanted["spec"], "spec"));
+  const appliedCounts = new Map(listCounts((applied ?? live)["spec"], "spec"));
   return listCounts(live["spec"], "spec").find(
     // A count that Git never set is a default or was set by an autoscaler, so the change does not lower it.
-    ([path, count]) => count > (counts.get(path) ?? (declared.has(path) ? 0 : count)),
+    ([path, count]) => count > (wantedCounts.get(path) ?? (appliedCounts.has(path) ? 0 : count)),
   )?.[0];
 }
 
@@ -44,15 +44,17 @@ function findRemovedOrdinals({ live, wanted, applied = live }: Change): string |
   if (!policies.includes("Delete")) return undefined;
   const [before, after] = [ordinalsOf(live), ordinalsOf(wanted)];
   if (before.start !== after.start) return "spec.ordinals.start";
-  const isDeclared = [wanted, applied].some(
+  const setsReplicas = [wanted, applied].some(
     (each) => valueAt(each, "spec", "replicas") !== undefined,
   );
-  return isDeclared && after.count < before.count ? "spec.replicas" : undefined;
+  return setsReplicas && after.count < before.count ? "spec.replicas" : undefined;
 }
 
 function listCounts(value: Json | undefined, path: string): readonly (readonly [string, number])[] {
   if (isJsonList(value)) {
-    return value.flatMap((each, at) => listCounts(each, `${path}[${textAt(each, "name") ?? at}]`));
+    return value.flatMap((each, index) =>
+      listCounts(each, `${path}[${textAt(each, "name") ?? index}]`),
+    );
   }
   if (!isJsonObject(value)) return [];
   return Object.entries(value).flatMap(([key, each]) =>

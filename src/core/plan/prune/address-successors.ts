@@ -18,17 +18,17 @@ export function findAddressSuccessors(
   context: PlanContext,
 ): Queried<ReadonlyMap<ObjectKey, ObjectKey>> {
   const queries: Query[] = [];
-  const services = prunable.filter(({ object }) => kindKey(idOf(object)) === "Service");
+  const orphanedServices = prunable.filter(({ object }) => kindKey(idOf(object)) === "Service");
   const successors = new Map<ObjectKey, ObjectKey>();
-  for (const { ref } of services.length === 0 ? [] : context.findPlans(isRejectedService)) {
+  for (const { ref } of orphanedServices.length === 0 ? [] : context.findPlans(isRejectedService)) {
     const item = context.states.get(objectKey(ref.id));
     if (item === undefined) continue;
     const { created } = item.wanted;
-    const holders = services.filter(
+    const addressHolders = orphanedServices.filter(
       ({ object }) => !isJsonEqual(withoutAllocatedAddresses(created, object), created),
     );
-    if (holders.length === 0) continue;
-    const bodyWithoutAddresses = holders.reduce(
+    if (addressHolders.length === 0) continue;
+    const bodyWithoutAddresses = addressHolders.reduce(
       (body, { object }) => withoutAllocatedAddresses(body, object),
       created,
     );
@@ -41,7 +41,7 @@ export function findAddressSuccessors(
     );
     queries.push(...dryRunCreate.queries);
     if (dryRunCreate.value?.kind !== "created") continue;
-    for (const { key } of holders) successors.set(key, item.key);
+    for (const { key } of addressHolders) successors.set(key, item.key);
   }
   return { value: successors, queries };
 }

@@ -26,27 +26,28 @@ export function needsResourceOf(
   const rollout = snapshot.rollouts.get(objectKey(plan.ref.id));
   if (rollout === undefined || podTemplateOrPodOf(orphan) === undefined) return false;
   const { reason = "", message = "" } = findStallCause(rollout) ?? {};
-  const ports = hostPortsOf(orphan);
+  const orphanPorts = hostPortsOf(orphan);
   if (message.includes("didn't have free ports")) {
-    return hostPortsOf(rollout.object).some((port) => ports.includes(port));
+    return hostPortsOf(rollout.object).some((port) => orphanPorts.includes(port));
   }
   const orphanUsedKeys = findUsedKeys(orphan);
-  const sharesVolume = findUsedKeys(rollout.object).some(
+  const needsSameExclusiveVolume = findUsedKeys(rollout.object).some(
     (key) =>
       key.startsWith("PersistentVolumeClaim/") &&
       orphanUsedKeys.includes(key) &&
       !listAt(findLive(key, snapshot), "spec", "accessModes").some((mode) =>
-        SHARED_MODES.has(mode),
+        SHARED_ACCESS_MODES.has(mode),
       ),
   );
-  if (!sharesVolume || reason.includes("Image")) return false;
+  // A pod that cannot pull its image is stalled for another reason than the volume.
+  if (!needsSameExclusiveVolume || reason.includes("Image")) return false;
   return (
     message.includes("ReadWriteOncePod") ||
     findPodRevisions(rollout).updated.some((pod) => conditionStatus(pod, "PodScheduled") === "True")
   );
 }
 
-const SHARED_MODES: ReadonlySet<unknown> = new Set(["ReadWriteMany", "ReadOnlyMany"]);
+const SHARED_ACCESS_MODES: ReadonlySet<unknown> = new Set(["ReadWriteMany", "ReadOnlyMany"]);
 
 function hostPortsOf(workload: JsonObject): readonly number[] {
   const spec = objectAt(podTemplateOrPodOf(workload), "spec");

@@ -12,15 +12,15 @@ import type { Dependents } from "./dependents.ts";
  * deleted together.
  */
 export interface OrphanCycle {
-  /** The members, sorted. */
+  /** The orphans in the cycle, sorted. */
   readonly keys: readonly ObjectKey[];
   /** One cycle among them, for messages: `A → B (origin) → A (origin)`. */
   readonly text: string;
 }
 
 /**
- * The dependency cycles among the orphans, by member. A cycle in Git is rejected, but live objects
- * can form one if they come from different commits or were written by two tools.
+ * The dependency cycles among the orphans, by the key of each orphan that is in one. A cycle in Git is
+ * rejected, but live objects can form one if they come from different commits or were written by two tools.
  *
  * @param prunable The orphans that are not kept, by key.
  */
@@ -47,8 +47,8 @@ export function findOrphanCycles(
   );
   const cycles = findComponents(successors).filter(({ length }) => length > 1);
   return new Map(
-    cycles.flatMap((members) => {
-      const keys = members.toSorted(compareText);
+    cycles.flatMap((cycleKeys) => {
+      const keys = cycleKeys.toSorted(compareText);
       const [cycle] = describeCycles(keys, (key) => edgesFrom.get(key) ?? []);
       return keys.map((key) => [key, { keys, text: cycle?.text ?? "" }] as const);
     }),
@@ -59,9 +59,8 @@ export function findOrphanCycles(
 type OrphanWaits = ReadonlyMap<ObjectKey, readonly ObjectKey[]>;
 
 /**
- * The orphans that are deleted first to break a cycle across stacks, whose members wait only for
- * each other. The lowest key is chosen. Each stack computes this alone, from the waits of the
- * others' last passes.
+ * The orphans that are deleted first to break a cycle across stacks, in which orphans wait only for each
+ * other. The lowest key is chosen. Each stack computes this alone, from the waits of the others' last passes.
  *
  * @param ownWaits All orphans of this stack that are not kept.
  */
@@ -76,13 +75,13 @@ export function findCycleBreakers(
         [key, awaitedKeys.filter((each) => pruneBlockersByOrphan.has(each))] as const,
     ),
   );
-  const cycles = findComponents(successors).filter((members) => {
-    const memberKeys = new Set(members);
-    return members.every(
-      (key) => pruneBlockersByOrphan.get(key)?.every((each) => memberKeys.has(each)) === true,
+  const cycles = findComponents(successors).filter((cycleKeys) => {
+    const keySet = new Set(cycleKeys);
+    return cycleKeys.every(
+      (key) => pruneBlockersByOrphan.get(key)?.every((each) => keySet.has(each)) === true,
     );
   });
-  const breakers = cycles.flatMap((members) => members.toSorted(compareText).slice(0, 1));
+  const breakers = cycles.flatMap((cycleKeys) => cycleKeys.toSorted(compareText).slice(0, 1));
   return new Set(breakers.filter((key) => (ownWaits.get(key) ?? []).length > 0));
 }
 

@@ -61,12 +61,14 @@ export function findLiveDependents(
 ): LiveDependents {
   const { desired, rules, otherStacks } = context.snapshot;
   const live = context.select(selectLive);
-  const others = otherStacks
+  const otherStackInputs = otherStacks
     .all()
     .flatMap(({ name, manifests, associations }) => [name, manifests, associations]);
   // Cached, because an orphan can be held for days, and this builds graphs of the whole stack.
-  return context.reuse(indexDependents, [live, desired, rules, ...others, ...orphans.keys()], () =>
-    indexDependents(context, live, orphans),
+  return context.reuse(
+    indexDependents,
+    [live, desired, rules, ...otherStackInputs, ...orphans.keys()],
+    () => indexDependents(context, live, orphans),
   );
 }
 
@@ -78,16 +80,16 @@ function indexDependents(
   const orphanObjects = [...orphans.keys()].flatMap((key) => live.get(key) ?? []);
   const { associations } = context.snapshot.rules;
   const { templates } = context.snapshot.rules.restarts;
-  const gitPairs = listManifestSets(context).flatMap(
+  const gitDependencies = listManifestSets(context).flatMap(
     (set) =>
       dependentsOf([...set.objects, ...orphanObjects], {
         ...set,
         isInGit: true,
         orphans,
         templates,
-      }).pairs,
+      }).dependencies,
   );
-  const gitPairKeys = new Set(gitPairs.map(pairKey));
+  const gitDependencyKeys = new Set(gitDependencies.map(dependencyKey));
   const options = { associations, stack: "", isInGit: false, orphans, templates };
   const liveResult = dependentsOf(
     [...live.values()].filter(({ isFinished }) => !isFinished),
@@ -96,10 +98,10 @@ function indexDependents(
   // Edges join only neighbouring sync waves, so the orphans' edges are also computed without the objects that
   // stay.
   const orphanResult = dependentsOf(orphanObjects, options);
-  const liveOnly = [...liveResult.pairs, ...orphanResult.pairs].filter(
-    (each) => !gitPairKeys.has(pairKey(each)),
+  const liveOnlyDependencies = [...liveResult.dependencies, ...orphanResult.dependencies].filter(
+    (each) => !gitDependencyKeys.has(dependencyKey(each)),
   );
-  const found = [...gitPairs, ...liveOnly];
+  const found = [...gitDependencies, ...liveOnlyDependencies];
   const groups = groupBy(found, ({ target }) => target);
   return {
     byOrphan: new Map(
@@ -142,32 +144,35 @@ interface EdgeOptions {
   readonly orphans: ReadonlyMap<ObjectKey, unknown>;
 }
 
-interface Pair {
+interface Dependency {
   readonly target: ObjectKey;
   readonly dependent: LiveDependent;
 }
 
-function pairKey({ target, dependent }: Pair): string {
+function dependencyKey({ target, dependent }: Dependency): string {
   return `${target}\n${objectKey(dependent.id)}`;
 }
 
 function dependentsOf(
   objects: readonly GraphObject[],
   { isInGit, stack, associations, orphans, templates }: EdgeOptions,
-): { readonly pairs: readonly Pair[]; readonly problem: string | undefined } {
-  const catalogue = indexAssociations(associations);
-  const { edges, problems } = findEdges(indexObjects(objects, undefined, { templates }), catalogue);
-  const pairs = edges.flatMap((edge): Pair[] => {
+): { readonly dependencies: readonly Dependency[]; readonly problem: string | undefined } {
+  const associationIndex = indexAssociations(associations);
+  const { edges, problems } = findEdges(
+    indexObjects(objects, undefined, { templates }),
+    associationIndex,
+  );
+  const dependencies = edges.flatMap((edge): Dependency[] => {
     const [target, dependent] = [objectKey(edge.target), objectKey(edge.dependent)];
-    const isOrphan = orphans.has(dependent);
+    const isDependentOrphan = orphans.has(dependent);
     // A dependent that is itself an orphan holds the prune through any edge of its live object. Any other
     // dependent holds it only through an edge that implies use, not just order.
-    const holdsPrune = isOrphan ? !isInGit : !isOrderOnly(edge);
+    const holdsPrune = isDependentOrphan ? !isInGit : !isOrderOnly(edge);
     if (edge.informational || !orphans.has(target) || !holdsPrune) return [];
     return [{ target, dependent: { id: edge.dependent, isInGit, stack, origin: edge.origin } }];
   });
   const orphanProblem = problems.find(({ object }) => orphans.has(objectKey(object.id)));
-  return { pairs, problem: orphanProblem?.problem.what };
+  return { dependencies, problem: orphanProblem?.problem.what };
 }
 
 interface LiveObject extends GraphObject {
@@ -222,7 +227,7 @@ const SUPPORT_KINDS: ReadonlySet<string> = new Set([
  * @param prunable The orphans that are to be deleted.
  */
 export function waitForFinalizers(dependents: Dependents, prunable: readonly Orphan[]): Dependents {
-  const withFinalizers = prunable.filter(({ object }) => needsController(object));
+  const withFinalizers = prunable.filter(({ object }) => needsOperatorToDelete(object));
   if (withFinalizers.length === 0) return dependents;
   const deletedFirst = new Set(withFinalizers.map(({ key }) => key));
   for (const key of deletedFirst) {
@@ -230,19 +235,24 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
   }
   // To avoid a cycle, an orphan that must be deleted before some of these custom resources waits only for a
   // custom resource that has no dependents.
-  const withoutDependents = withFinalizers.find(
+  const firstWithoutDependents = withFinalizers.find(
     ({ key }) => (dependents.get(key) ?? []).length === 0,
   );
-  const namespaces = new Set(
+  const workloadNamespaces = new Set(
     prunable
       .filter(({ object }) => isLongRunning(object))
       .map(({ object }) => idOf(object).namespace),
   );
   const result = new Map(dependents);
   for (const { key, object } of prunable) {
-    const awaited = deletedFirst.has(key) ? withoutDependents : withFinalizers[0];
-    if (awaited === undefined || !mayServeOperator(object, namespaces)) continue;
-    const dependent = { id: idOf(awaited.object), isInGit: false, stack: "", origin: "finalizer" };
+    const awaitedResource = deletedFirst.has(key) ? firstWithoutDependents : withFinalizers[0];
+    if (awaitedResource === undefined || !mayServeOperator(object, workloadNamespaces)) continue;
+    const dependent = {
+      id: idOf(awaitedResource.object),
+      isInGit: false,
+      stack: "",
+      origin: "finalizer",
+    };
     result.set(key, [...(dependents.get(key) ?? []), dependent]);
   }
   return result;
@@ -252,7 +262,7 @@ export function waitForFinalizers(dependents: Dependents, prunable: readonly Orp
  * Whether deleting the object needs a running operator. That includes a CRD, whose delete removes
  * all of its resources, even those that were never in Git.
  */
-function needsController(object: JsonObject): boolean {
+function needsOperatorToDelete(object: JsonObject): boolean {
   if (isBuiltInKind(object)) return idOf(object).kind === "CustomResourceDefinition";
   return listAt(object, "metadata", "finalizers").some((each) => !COLLECTOR_FINALIZERS.has(each));
 }
@@ -262,12 +272,12 @@ function isLongRunning(object: JsonObject): boolean {
   return family !== undefined && family !== "Job" && family !== "CronJob";
 }
 
-function mayServeOperator(object: JsonObject, namespaces: ReadonlySet<string>): boolean {
+function mayServeOperator(object: JsonObject, workloadNamespaces: ReadonlySet<string>): boolean {
   const id = idOf(object);
   const isPermission = id.group === "rbac.authorization.k8s.io" || kindKey(id) === "ServiceAccount";
   return (
     isLongRunning(object) ||
     isPermission ||
-    (SUPPORT_KINDS.has(kindKey(id)) && namespaces.has(id.namespace))
+    (SUPPORT_KINDS.has(kindKey(id)) && workloadNamespaces.has(id.namespace))
   );
 }

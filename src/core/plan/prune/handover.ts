@@ -29,7 +29,7 @@ import { findFirstUnread } from "./unfinished-rollouts.ts";
 const INGRESS = "Ingress.networking.k8s.io";
 
 /** The objects of one namespace between which traffic may move. */
-interface Routes {
+interface TrafficObjects {
   readonly manifests: readonly Manifest[];
   readonly orphans: readonly JsonObject[];
   readonly context: PlanContext;
@@ -112,8 +112,11 @@ function findFirstUnready(
  * The objects in Git that take over an orphan's traffic. An orphaned Ingress, Service and workload are kept
  * together, so each inherits the successors of the orphan that routes traffic to it.
  */
-function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Manifest[]> {
-  const { manifests, orphans } = routes;
+function findSuccessors(
+  orphan: JsonObject,
+  namespaceObjects: TrafficObjects,
+): Queried<readonly Manifest[]> {
+  const { manifests, orphans } = namespaceObjects;
   if (isKind(orphan, INGRESS)) {
     const hosts = hostsOf(orphan);
     const backends = manifests
@@ -127,19 +130,21 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
   if (isKind(orphan, "Service")) {
     const key = objectKey(idOf(orphan));
     return joinQueried([
-      withoutQueries(manifests.filter((each) => isNewLoadBalancer(each, orphan, routes.context))),
+      withoutQueries(
+        manifests.filter((each) => isNewLoadBalancer(each, orphan, namespaceObjects.context)),
+      ),
       ...orphans
         .filter((each) => isKind(each, INGRESS) && backendsOf(each).includes(key))
-        .map((ingress) => findSuccessors(ingress, routes)),
+        .map((ingress) => findSuccessors(ingress, namespaceObjects)),
     ]);
   }
   const selector = objectAt(orphan, "spec", "selector", "matchLabels");
   return joinQueried([
     withoutQueries(manifests.filter(({ body }) => selects(selector, body))),
-    ...manifests.map((each) => findBehindSameService(each, orphan, routes)),
+    ...manifests.map((each) => findBehindSameService(each, orphan, namespaceObjects)),
     ...orphans
       .filter((each) => isKind(each, "Service") && selects(selectorOf(each), orphan))
-      .map((service) => findSuccessors(service, routes)),
+      .map((service) => findSuccessors(service, namespaceObjects)),
   ]);
 }
 
@@ -150,7 +155,7 @@ function findSuccessors(orphan: JsonObject, routes: Routes): Queried<readonly Ma
 function findBehindSameService(
   { id, body }: Manifest,
   workload: JsonObject,
-  { manifests, context }: Routes,
+  { manifests, context }: TrafficObjects,
 ): Queried<readonly Manifest[]> {
   if (kindKey(id) !== "Service") return withoutQueries([]);
   const live = findLive(objectKey(id), context.snapshot);

@@ -27,7 +27,8 @@ export interface PruneInputs extends OrphanGraph {
   readonly queries: readonly Query[];
   /** The reason to hold prunes for a hook that has not completed. */
   readonly hookHold: string | undefined;
-  readonly limitError: ConfirmationRequest | undefined;
+  /** Set if the prune needs a user's confirmation, for example because it exceeds the prune limit. */
+  readonly confirmationRequest: ConfirmationRequest | undefined;
   /**
    * Whether a Secret is kept because it may hold the password of data that stays in the cluster, and the state
    * ConfigMap does not record that yet.
@@ -43,28 +44,28 @@ export interface PruneInputs extends OrphanGraph {
 
 export function buildPruneInputs(
   orphans: readonly Orphan[],
-  inUse: ReadonlySet<ObjectKey>,
+  orphansUsedByPods: ReadonlySet<ObjectKey>,
   context: PlanContext,
 ): PruneInputs {
-  const byKey = new Map(orphans.map((each) => [each.key, each]));
-  const dependents = findLiveDependents(context, byKey);
+  const orphansByKey = new Map(orphans.map((each) => [each.key, each]));
+  const dependents = findLiveDependents(context, orphansByKey);
   const prunable = orphans.filter(({ keepReason }) => keepReason === undefined);
-  const { value: successors, queries } = findAddressSuccessors(prunable, context);
+  const { value: addressSuccessors, queries } = findAddressSuccessors(prunable, context);
   const blockingDependents = waitForFinalizers(
     withoutDependentsAwaitingSuccessor(
-      withoutOrderingEdgesOf(inUse, dependents.byOrphan),
-      successors,
+      withoutOrderingEdgesOf(orphansUsedByPods, dependents.byOrphan),
+      addressSuccessors,
       context,
     ),
     prunable,
   );
-  const heldBehindOrphans = once(() => findHeldBehind(context, byKey.keys()));
+  const heldBehindOrphans = once(() => findHeldBehind(context, orphansByKey.keys()));
   const rolloutFinder = once(() => findUnfinishedRollout(context, heldBehindOrphans()));
   const graph = {
     context,
-    orphans: byKey,
+    orphans: orphansByKey,
     dependents: blockingDependents,
-    uses: groupBy(findOtherStackUses(context, byKey), ({ target }) => target),
+    uses: groupBy(findOtherStackUses(context, orphansByKey), ({ target }) => target),
     cyclicComponents: findOrphanCycles(
       new Map(prunable.map(({ key, ref }) => [key, ref.id])),
       blockingDependents,
@@ -82,22 +83,22 @@ export function buildPruneInputs(
     queries,
     hookHold: findHookHold(context),
     findUsingRollout: ({ key, object }) =>
-      successors.has(key)
+      addressSuccessors.has(key)
         ? findUnfinishedRollout(
             context,
-            findHeldBehind(context, [...byKey.keys(), ...successors.values()]),
+            findHeldBehind(context, [...orphansByKey.keys(), ...addressSuccessors.values()]),
           )(object)
         : rolloutFinder()(object),
     findSuccessor: (orphan) =>
-      successors.has(orphan.key)
+      addressSuccessors.has(orphan.key)
         ? withoutQueries(undefined)
         : findUnreadySuccessor(orphan, prunable, heldBehindOrphans(), context),
-    limitError: explainPruneLimit(orphans, context.snapshot),
+    confirmationRequest: explainPruneLimit(orphans, context.snapshot),
     hasUnrecordedPassword: hasUnrecordedPassword(orphans, context.snapshot),
   };
 }
 
-/** The members of the orphan's dependency cycle, or only the orphan if it is in none. */
+/** The orphans in the same dependency cycle as this one, or only this one if it is in no cycle. */
 export function findCycleMembers(
   key: ObjectKey,
   { cyclicComponents, orphans }: PruneInputs,

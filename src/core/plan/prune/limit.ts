@@ -33,23 +33,23 @@ export function explainPruneLimit(
 ): ConfirmationRequest | undefined {
   const { confirmedPrune, desired, family, members, rules } = snapshot;
   if (confirmedPrune === desired.revision) return undefined;
-  const isRemoved = family?.removal !== undefined;
-  const dataCause = explainDataHolder(orphans, snapshot);
+  const isRemovedChild = family?.removal !== undefined;
+  const dataCause = explainAbandonedData(orphans, snapshot);
   if (dataCause !== undefined) return requestFor(dataCause, rules.name, snapshot);
   const ownCount = countPrunes(
     orphans.filter(({ keepReason }) => keepReason === undefined),
     snapshot,
   );
   if (ownCount === 0) return undefined;
-  if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemoved) {
+  if (desired.manifests.length === 0 && desired.hasChildren !== true && !isRemovedChild) {
     return requestFor("Git contains no objects", rules.name, snapshot);
   }
   const count = ownCount + (family?.otherOrphans ?? 0);
   const total = members.size + (family?.otherMembers ?? 0);
   if (!exceedsLimit(count, total, rules.prune)) return undefined;
   const cause = `prune limit exceeded (${countText(count, "object")} of ${total})`;
-  const isShared = family !== undefined && family.otherOrphans > 0;
-  return requestFor(cause, isShared ? family.confirmingStack : rules.name, snapshot);
+  const doOtherStacksPrune = family !== undefined && family.otherOrphans > 0;
+  return requestFor(cause, doOtherStacksPrune ? family.confirmingStack : rules.name, snapshot);
 }
 
 function requestFor(cause: string, stack: string, { isRollback }: Snapshot): ConfirmationRequest {
@@ -58,7 +58,7 @@ function requestFor(cause: string, stack: string, { isRollback }: Snapshot): Con
   return { text, stack };
 }
 
-function explainDataHolder(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
+function explainAbandonedData(orphans: readonly Orphan[], snapshot: Snapshot): string | undefined {
   const [holder] = findAbandonedData(orphans, snapshot);
   if (holder === undefined) return undefined;
   return snapshot.family?.removal === undefined
@@ -105,7 +105,7 @@ function countPrunes(prunable: readonly CountedOrphan[], snapshot: Snapshot): nu
  * Kinds that are often renamed with each change, because they are immutable or to restart their
  * consumers.
  */
-const RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
+const OFTEN_RENAMED_KINDS: ReadonlySet<string> = new Set(["ConfigMap", "Secret", "Job.batch"]);
 
 /**
  * The hash suffix that kustomize appends to generated names.
@@ -117,9 +117,9 @@ const KUSTOMIZE_HASH = /-[24-9bcdfghkmt]{10}$/;
 const GENERATED_SUFFIX = /[-.](?:[a-z]*\d[a-z\d]*|[a-f]{5,})(?:[-.]\d+)*$/;
 
 /**
- * Leaves out the orphans that Git has replaced with the same name and another suffix. Only
- * kustomize's hash certainly marks a version. Other suffixes may just number separate objects, so
- * each new object then replaces only one orphan.
+ * Leaves out the orphans that Git has replaced with the same name and another suffix. With kustomize's hash
+ * as the suffix, one new object replaces all such orphans. Other suffixes may just number separate objects,
+ * so each new object then replaces only one orphan.
  */
 function withoutReplaced(
   orphans: readonly CountedOrphan[],
@@ -129,9 +129,10 @@ function withoutReplaced(
   return orphans.filter(({ ref, object }) => {
     const stem = stemOf(ref.id);
     if (stem === "") return true;
-    const versions = snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
-    if (KUSTOMIZE_HASH.test(ref.id.name)) return versions.length === 0;
-    const successor = versions.find(
+    const sameStemManifests =
+      snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
+    if (KUSTOMIZE_HASH.test(ref.id.name)) return sameStemManifests.length === 0;
+    const successor = sameStemManifests.find(
       (each) => !matchedManifests.has(each) && isNewer(each, object, snapshot),
     );
     if (successor !== undefined) matchedManifests.add(successor);
@@ -146,6 +147,6 @@ function groupByStem(manifests: readonly Manifest[]): ReadonlyMap<string, readon
 /** The key without the generated suffix; empty if there is none. */
 function stemOf(id: ObjectId): string {
   const suffix = KUSTOMIZE_HASH.exec(id.name) ?? GENERATED_SUFFIX.exec(id.name);
-  if (suffix === null || !RENAMED_KINDS.has(kindKey(id))) return "";
+  if (suffix === null || !OFTEN_RENAMED_KINDS.has(kindKey(id))) return "";
   return objectKey({ ...id, name: id.name.slice(0, suffix.index) });
 }

@@ -18,10 +18,10 @@ import { keepRollbackData } from "./rollback.ts";
 
 /** The members of the stack that Git no longer has, each with the reason to keep it, if there is one. */
 export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
-  const members = [...context.select(selectOrphan)];
-  if (members.length === 0) return withoutQueries([]);
+  const orphanCandidates = [...context.select(selectOrphan)];
+  if (orphanCandidates.length === 0) return withoutQueries([]);
   const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
-  const found = members.flatMap(([key, object]) => {
+  const found = orphanCandidates.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
     const orphan = {

@@ -40,7 +40,7 @@ export function findOtherStackUses(
     );
     if (live.length === 0) return [];
     const rollouts = live.map(([, rollout]) => rollout);
-    const referenceUses = findReferences(otherStack, rollouts, orphans);
+    const referenceUses = findReferenceUses(otherStack, rollouts, orphans);
     const referencePairs = new Set(referenceUses.map(pairKey));
     const rolloutUses = findRolloutUses(otherStack, rollouts, orphans, snapshot.memos);
     return [...referenceUses, ...rolloutUses.filter((each) => !referencePairs.has(pairKey(each)))];
@@ -51,7 +51,7 @@ function pairKey({ target, by }: OtherStackUse): string {
   return `${target}\n${by}`;
 }
 
-function findReferences(
+function findReferenceUses(
   { name, associations }: OtherStack,
   rollouts: readonly RolloutStatus[],
   orphans: ReadonlyMap<ObjectKey, Orphan>,
@@ -81,8 +81,8 @@ function findRolloutUses(
     ([, { ref }]) => ref.id.group === "" && USED_BY_PODS.has(ref.id.kind),
   );
   if (podUsableOrphans.length === 0) return [];
-  const rolling = rollouts.filter((each) => memos.call(isRolling, each));
-  return rolling.flatMap(({ object }) => {
+  const unfinishedRollouts = rollouts.filter((each) => memos.call(mayStillRunOldPods, each));
+  return unfinishedRollouts.flatMap(({ object }) => {
     const id = idOf(object);
     const by = objectKey(id);
     const reason = `waits for ${by} in stack ${name}, which may use it until its rollout completes`;
@@ -92,7 +92,7 @@ function findRolloutUses(
   });
 }
 
-function isRolling(rollout: RolloutStatus): boolean {
+function mayStillRunOldPods(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   const runsPods = workloadFamilyOf(object) !== undefined || !isBuiltInKind(object);
   return runsPods && assessHealth(rollout).kind !== "ok" && mayRunOlderSpec(rollout);

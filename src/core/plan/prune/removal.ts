@@ -94,7 +94,7 @@ export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): r
  */
 export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Snapshot): boolean {
   return (
-    family?.recordsSecrets === true &&
+    family?.waitsUntilSecretsStored === true &&
     orphans.some(
       ({ key, keepReason }) =>
         keepReason === PASSWORD_REASON && family.keptSecrets?.includes(key) !== true,

@@ -27,7 +27,7 @@ export function keepRollbackData(
     ...runningHooks.map(({ key }) => [key, "a rollback deletes no running hook"] as const),
   ]);
   const namespaces = new Set(context.select(selectDataNamespace).values());
-  const { keptFor, predatesRollback } = snapshot.family?.removal ?? {};
+  const { keptDependent, predatesRollback } = snapshot.family?.removal ?? {};
   const childData =
     snapshot.family?.removal && holders.find(({ ref }) => !ENCLOSING_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
@@ -35,8 +35,8 @@ export function keepRollbackData(
     // A generated password exists only in its Secret, and may be read without any visible reference. So any
     // Secret may be a password.
     const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
-    if (keptFor !== undefined) {
-      reasons.set(key, `stack ${keptFor} needs it, and a rollback keeps that`);
+    if (keptDependent !== undefined) {
+      reasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {
       reasons.set(key, "a rollback removes no child stack that came from another parent");
     } else if (childData !== undefined) {

@@ -2,7 +2,7 @@ import { explainImmutable, mayRecreate } from "../../apply/recreate.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { CandidateWrite } from "../../desired/desired-object.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
-import { isOrphanGone, type WriteError } from "../../model/snapshot.ts";
+import { type WriteError, wasOrphanRemovedSince } from "../../model/snapshot.ts";
 import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, WriteSubject } from "./subject.ts";
 
@@ -37,7 +37,7 @@ export function findBackoff(
   const isWaiting =
     refused?.desiredHash === write.desired.hash &&
     context.snapshot.nowMs < refused.retryAtMs &&
-    !isOrphanGone(refused, context.snapshot);
+    !wasOrphanRemovedSince(refused, context.snapshot);
   return isWaiting ? refused.error : undefined;
 }
 

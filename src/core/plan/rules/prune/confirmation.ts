@@ -10,11 +10,13 @@ export function checkConfirmation({
   inputs,
   context,
 }: PruneSubject): PruneCheck {
-  const trailerRequest = inputs.limitError?.text ?? findUnconfirmed(key, inputs);
+  const trailerRequest = inputs.confirmationRequest?.text ?? findUnconfirmed(key, inputs);
   if (trailerRequest === undefined) return PASS;
   const { otherStacks, stackChecks, desired, family, isRollback, rules } = context.snapshot;
   // A removed child cannot be synced by itself, so the command names an ancestor.
-  const stack = family?.removal ? family.confirmingStack : (inputs.limitError?.stack ?? rules.name);
+  const stack = family?.removal
+    ? family.confirmingStack
+    : (inputs.confirmationRequest?.stack ?? rules.name);
   const command = `lockstep sync --stack ${stack} --confirm-prune ${desired.revision.slice(0, 10)}`;
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
