@@ -66,9 +66,10 @@ export async function waitForCommit(
       const { status } = await readStoredStatus(setup, stack);
       const revisions = await readCoveredCommits(setup, status);
       const hasCommit = await includesCommit(revisions, status);
-      const isApplied = hasCommit && !holdsInputs(status);
+      const isApplied = hasCommit && !hasUnappliedInputs(status);
       const isRolledOut = isApplied && rolloutOf(status) === "complete" && !isStackOff(status);
-      const isHeld = !isApplied && (await includesCommit(findHeld(status, deadlineMs), status));
+      const isHeld =
+        !isApplied && (await includesCommit(findHeldCommits(status, deadlineMs), status));
       onProgress({ status, hasCommit, isRolledOut, ...(isHeld && { isHeld }) });
       if (isRolledOut || isHeld) return;
     } catch (error) {
@@ -88,15 +89,18 @@ export async function waitForCommit(
  * Whether the stack is pinned at its tip. The commit is then active, but the inputs that it declares are
  * not applied.
  */
-function holdsInputs(status: StackStatus): boolean {
+function hasUnappliedInputs(status: StackStatus): boolean {
   return isPinned(status) && status.revision === status.tip;
 }
 
 /**
- * The commit that will not roll out in time: it was rolled back, or waits for a window that opens after the
- * deadline.
+ * The commits that will not roll out in time: one that was rolled back, and the tip if it waits for a
+ * window that opens after the deadline.
  */
-function findHeld({ rollback, tip, window }: StackStatus, deadlineMs: number): readonly string[] {
-  const isInTime = window === undefined || Date.parse(window.opensAt) <= deadlineMs;
-  return [...(rollback === undefined ? [] : [rollback.from]), ...(isInTime ? [] : [tip])];
+function findHeldCommits(
+  { rollback, tip, window }: StackStatus,
+  deadlineMs: number,
+): readonly string[] {
+  const opensInTime = window === undefined || Date.parse(window.opensAt) <= deadlineMs;
+  return [...(rollback === undefined ? [] : [rollback.from]), ...(opensInTime ? [] : [tip])];
 }

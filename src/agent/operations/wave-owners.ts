@@ -44,22 +44,24 @@ async function removeWaveOwnersOnce(
   const stackOwners: { readonly key: string; readonly uid: string; readonly live: JsonObject }[] =
     [];
   for (const owner of owners) {
-    const live = await readOwner(setup, owner, id.namespace);
+    const live = await readOwnerIfMember(setup, owner, id.namespace);
     if (live !== undefined) {
       stackOwners.push({ key: keyOf(owner, id.namespace), uid: owner.uid, live });
     }
   }
-  const uids = new Set(stackOwners.map(({ uid }) => uid));
-  if (uids.size > 0 && !isDryRun) {
-    await cluster.patchMetadata({ ref, patch: planOwnerRemoval(configSource, uids) });
+  const removedUids = new Set(stackOwners.map(({ uid }) => uid));
+  if (removedUids.size > 0 && !isDryRun) {
+    await cluster.patchMetadata({ ref, patch: planOwnerRemoval(configSource, removedUids) });
   }
   return {
     ...baseResult,
     source: "present",
-    // The owners that were removed, those of them with Wave's finalizer, and those that stay.
+    // `disowned` lists the removed owners, and `finalizers` those of them that have Wave's finalizer.
     disowned: stackOwners.map(({ key }) => key),
-    finalizers: stackOwners.filter(({ live }) => hasFinalizer(live)).map(({ key }) => key),
-    kept: owners.filter(({ uid }) => !uids.has(uid)).map((each) => keyOf(each, id.namespace)),
+    finalizers: stackOwners.filter(({ live }) => hasWaveFinalizer(live)).map(({ key }) => key),
+    kept: owners
+      .filter(({ uid }) => !removedUids.has(uid))
+      .map((each) => keyOf(each, id.namespace)),
   };
 }
 
@@ -69,7 +71,7 @@ const NO_OWNERS = { disowned: [], finalizers: [], kept: [] } as const;
  * Returns the workload that an owner reference names, if its uid matches and it is a member of the
  * stack.
  */
-async function readOwner(
+async function readOwnerIfMember(
   { ports, rules }: Reconciler["setup"],
   { kind, name, uid }: WaveOwner,
   namespace: string,
@@ -86,6 +88,6 @@ function keyOf({ kind, name }: WaveOwner, namespace: string): string {
   return objectKey({ group: "apps", kind, namespace, name });
 }
 
-function hasFinalizer(live: JsonObject): boolean {
+function hasWaveFinalizer(live: JsonObject): boolean {
   return listAt(live, "metadata", "finalizers").includes(WAVE_FINALIZER);
 }

@@ -6,7 +6,7 @@ export interface Marker {
   /** A digest of the inputs of the preview. Absent if it must be retried. */
   readonly fingerprint?: string | undefined;
   /**
-   * The paths read by stacks that the pull request adds or redeclares. The fingerprint covers them.
+   * The paths read by stacks whose declaration the pull request adds or changes. The fingerprint covers them.
    */
   readonly footprint?: Footprint | undefined;
   /** The commit status, if it may have to be posted again because a later pipeline lacks it. */

@@ -16,7 +16,11 @@ import { Trigger } from "../runtime/trigger.ts";
 import { MARKER_PREFIX, type Marker, parseMarker, renderMarker } from "./marker.ts";
 import { FamilyPreview, type FamilyResult } from "./planning/family-preview.ts";
 import type { PreviewedStack } from "./planning/planner.ts";
-import { type FamilyPorts, isCatchingUp, RunningFamily } from "./planning/running-family.ts";
+import {
+  type FamilyPorts,
+  hasDescendantBehindTip,
+  RunningFamily,
+} from "./planning/running-family.ts";
 import { mergeSource, readChanges } from "./repository/merged-source.ts";
 import type {
   PreviewRepositories,
@@ -24,7 +28,7 @@ import type {
   RepositoryAccess,
 } from "./repository/repository.ts";
 
-/** The shortest time between two rounds over the pull requests. */
+/** The shortest time between two rounds. A round updates the previews of all open pull requests. */
 const INTERVAL_MS = 1_000;
 /**
  * The retry delay. It doubles for a failing pull request, but stays at `firstMs` when a whole round
@@ -32,9 +36,9 @@ const INTERVAL_MS = 1_000;
  */
 const BACKOFF: Backoff = { firstMs: 60_000, maxMs: 3_600_000 };
 /** The longest that a preview waits for a running pass to end. */
-const YIELD_MS_MAX = 10_000;
+const IDLE_WAIT_MS_MAX = 10_000;
 const POLL_MS = 50;
-/** The longest that stopping waits for the round. It cannot abort requests that other stacks share. */
+/** How long stopping waits for the running round, whose requests may be shared and so are not aborted. */
 const STOP_MS_MAX = 2_000;
 
 export interface PublisherPorts extends FamilyPorts, Pick<RepositoryAccess, "key" | "openForge"> {
@@ -62,11 +66,11 @@ export class PreviewPublisher {
   readonly #repository: PreviewRepository;
   readonly #leaveRepository: () => Promise<void>;
   readonly #trigger = new Trigger();
-  readonly #records = new Map<number, PreviewRecord>();
+  readonly #lastPreviews = new Map<number, PreviewRecord>();
   /** The context of the commit status. It also identifies the comment. */
   readonly #statusContext: string;
-  #lastStackState = "";
-  #isRefreshRequested = false;
+  #stateAfterLastPass = "";
+  #isRoundRequested = false;
   #isPollDue = false;
   #wasLeader = false;
 
@@ -99,7 +103,7 @@ export class PreviewPublisher {
   }
 
   #requestRound(): void {
-    this.#isRefreshRequested = true;
+    this.#isRoundRequested = true;
     this.#trigger.fire();
   }
 
@@ -112,12 +116,12 @@ export class PreviewPublisher {
     // Once the stack has settled at a commit (`hasFinished` was true), later changes of health are
     // ignored, because pods are replaced all the time.
     if (
-      this.#lastStackState === `${state} true` ||
-      this.#lastStackState === `${state} ${hasFinished}`
+      this.#stateAfterLastPass === `${state} true` ||
+      this.#stateAfterLastPass === `${state} ${hasFinished}`
     ) {
       return;
     }
-    this.#lastStackState = `${state} ${hasFinished}`;
+    this.#stateAfterLastPass = `${state} ${hasFinished}`;
     // Record the lost Lease now, because it may be acquired again before the next round.
     if (!elector.isLeader) this.#wasLeader = false;
     this.#requestRound();
@@ -160,44 +164,44 @@ export class PreviewPublisher {
   /** Updates the previews of the open pull requests, starting with those that have a new commit. */
   async publish(signal: AbortSignal): Promise<void> {
     const { elector, errors, source } = this.#stack;
-    this.#isRefreshRequested = false;
+    this.#isRoundRequested = false;
     if (elector.isLeader && !this.#wasLeader) {
       // Another leader may have written this stack's comments meanwhile.
-      this.#records.clear();
+      this.#lastPreviews.clear();
       this.#repository.comments.clear();
     }
     this.#wasLeader = elector.isLeader;
     if (signal.aborted || !elector.isLeader || errors.has("cluster") || !this.#hasSeenTip) return;
-    if (this.#isCatchingUp) return this.#requestRound();
+    if (this.#hasDescendantBehindTip) return this.#requestRound();
     const { tip } = source;
     const pulls = await this.#repository.pulls.read(tip);
     if (pulls === undefined || source.tip !== tip) return;
     const openNumbers = new Set(pulls.map(({ number }) => number));
-    for (const number of this.#records.keys()) {
-      if (!openNumbers.has(number)) this.#records.delete(number);
+    for (const number of this.#lastPreviews.keys()) {
+      if (!openNumbers.has(number)) this.#lastPreviews.delete(number);
     }
-    if (this.#isPollDue) await this.#checkStatuses(pulls, signal);
+    if (this.#isPollDue) await this.#repostStatuses(pulls, signal);
     if (source.tip === tip) await this.#updateAll(pulls, signal);
   }
 
   /** Posts the commit statuses again if a new pipeline may lack them. */
-  async #checkStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
+  async #repostStatuses(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
     this.#isPollDue = false;
     for (const pull of pulls) {
       if (signal.aborted || !this.#stack.elector.isLeader) return;
-      const record = this.#records.get(pull.number);
+      const record = this.#lastPreviews.get(pull.number);
       if (record?.head !== pull.headCommit || record.watchedStatus === undefined) continue;
       try {
         const watchedStatus = await this.#postStatus(pull, record.watchedStatus);
-        this.#records.set(pull.number, { ...record, watchedStatus });
+        this.#lastPreviews.set(pull.number, { ...record, watchedStatus });
       } catch (error) {
         this.#warnUnlessRateLimited(pull, error);
       }
     }
   }
 
-  get #isCatchingUp(): boolean {
-    return isCatchingUp(this.#stack.setup.config, this.#ports.localStacks);
+  get #hasDescendantBehindTip(): boolean {
+    return hasDescendantBehindTip(this.#stack.setup.config, this.#ports.localStacks);
   }
 
   /** Whether the stack has planned its tip, or rejected it. */
@@ -213,8 +217,8 @@ export class PreviewPublisher {
   async #updateAll(pulls: readonly OpenPullRequest[], signal: AbortSignal): Promise<void> {
     const { elector, errors, source, status, hasFinished } = this.#stack;
     const { tip } = source;
-    const isHolding = status.objects.some(({ action }) => action === "hold");
-    const stackState = `${isHolding} ${status.suspended !== undefined} ${status.chart?.version}`;
+    const hasHeldObjects = status.objects.some(({ action }) => action === "hold");
+    const stackState = `${hasHeldObjects} ${status.suspended !== undefined} ${status.chart?.version}`;
     const duePulls = this.#findDuePulls(pulls, `${tip} ${stackState}`, hasFinished);
     if (duePulls.length === 0) return;
     // A pull request may be based on a commit that the stack has not fetched yet.
@@ -223,14 +227,14 @@ export class PreviewPublisher {
     }
     const family = new RunningFamily(this.#stack, this.#ports, this.#source);
     for (const pull of duePulls) {
-      await this.#yieldToSync(signal);
+      await this.#waitForIdleStack(signal);
       if (signal.aborted || !elector.isLeader || source.tip !== tip) return;
-      if (this.#isCatchingUp) return this.#requestRound();
-      const isRefresh = this.#records.get(pull.number)?.head === pull.headCommit;
+      if (this.#hasDescendantBehindTip) return this.#requestRound();
+      const hasSameHead = this.#lastPreviews.get(pull.number)?.head === pull.headCommit;
       await this.#updateAndRecord(pull, { family, tip, stackState, signal });
       // Start a new round, so that a newly pushed pull request does not wait behind the many
       // previews that a merge made outdated.
-      if (isRefresh && this.#isRefreshRequested) return;
+      if (hasSameHead && this.#isRoundRequested) return;
     }
   }
 
@@ -247,7 +251,7 @@ export class PreviewPublisher {
     const pushedPulls: OpenPullRequest[] = [];
     const outdatedPulls: OpenPullRequest[] = [];
     for (const pull of pulls) {
-      const record = this.#records.get(pull.number);
+      const record = this.#lastPreviews.get(pull.number);
       if (record?.head !== pull.headCommit) pushedPulls.push(pull);
       else if (
         (record.retry?.atMs ?? Infinity) <= nowMs ||
@@ -259,9 +263,9 @@ export class PreviewPublisher {
     return [...pushedPulls, ...outdatedPulls];
   }
 
-  async #yieldToSync(signal: AbortSignal): Promise<void> {
+  async #waitForIdleStack(signal: AbortSignal): Promise<void> {
     const { clock } = this.#stack.setup.ports;
-    const untilMs = clock.now() + YIELD_MS_MAX;
+    const untilMs = clock.now() + IDLE_WAIT_MS_MAX;
     while (!this.#stack.isIdle && !signal.aborted && clock.now() < untilMs) {
       await pause(clock, POLL_MS, signal);
     }
@@ -272,13 +276,13 @@ export class PreviewPublisher {
     const { fingerprint, footprint, watchedStatus } = await this.#update(pull, round).catch(
       (error: unknown): Marker => {
         this.#warnUnlessRateLimited(pull, error);
-        const previous = this.#records.get(pull.number);
+        const previous = this.#lastPreviews.get(pull.number);
         return previous?.head === pull.headCommit ? { watchedStatus: previous.watchedStatus } : {};
       },
     );
-    const failures = (this.#records.get(pull.number)?.retry?.failures ?? 0) + 1;
+    const failures = (this.#lastPreviews.get(pull.number)?.retry?.failures ?? 0) + 1;
     const nowMs = this.#stack.setup.ports.clock.now();
-    this.#records.set(pull.number, {
+    this.#lastPreviews.set(pull.number, {
       head: pull.headCommit,
       watchedStatus,
       baseKey: `${round.tip} ${round.stackState} ${pull.mergeBase}`,
@@ -311,7 +315,7 @@ export class PreviewPublisher {
           ? undefined
           : [inputKey, stackState, await family.readFootprintKey(footprint)],
       );
-    const record = this.#records.get(number);
+    const record = this.#lastPreviews.get(number);
     if (record !== undefined && record.fingerprint === (await fingerprintOf(record))) return record;
     const comment = await this.#findComment(number, { isFresh: inputKey !== undefined });
     const marker = parseMarker(comment?.body ?? "");
@@ -339,8 +343,8 @@ export class PreviewPublisher {
   }
 
   /**
-   * This stack's newest comment. Unless `isFresh` is set, it may come from an earlier read for any
-   * stack, which is valid until a comment is written or a leader changes.
+   * This stack's newest comment. Unless `isFresh` is set, it may come from the cache that the branch's
+   * stacks share, which is valid until a comment is written or a leader changes.
    */
   async #findComment(
     number: number,
@@ -361,7 +365,7 @@ export class PreviewPublisher {
   async #post(
     pull: OpenPullRequest,
     { review = reviewPlan(emptyStatus("")), stacks }: FamilyResult,
-    { comment, ...inputs }: Marker & { readonly comment: ForgeComment | undefined },
+    { comment, ...markerFields }: Marker & { readonly comment: ForgeComment | undefined },
   ): Promise<Marker> {
     const { clusterName, config } = this.#stack.setup;
     const { comments, forge } = this.#repository;
@@ -369,7 +373,7 @@ export class PreviewPublisher {
       state: review.failures.length > 0 ? "failure" : "success",
       description: summarizeReview(review).slice(0, forge.limits.description),
     });
-    const marker = { ...inputs, watchedStatus };
+    const marker = { ...markerFields, watchedStatus };
     const title = `Lockstep preview: ${markdownCode(config.name)} on ${markdownCode(clusterName)}`;
     const text = stacks ? renderStackReviews(title, review, stacks) : renderReview(title, review);
     const body = `${renderMarker(this.#statusContext, marker)}\n${text}\n<sub>Commit ${shortCommit(pull.headCommit)}, as if merged. Nothing was applied.</sub>`;
@@ -381,7 +385,7 @@ export class PreviewPublisher {
     return marker;
   }
 
-  /** @returns the status if it must be checked again. */
+  /** @returns the status if it may have to be posted again, because a later pipeline would lack it. */
   async #postStatus(
     pull: OpenPullRequest,
     status: PostedStatus,
@@ -402,7 +406,7 @@ export class PreviewPublisher {
     try {
       await forge.previews.editComment(number, { id: comment.id, body });
     } catch (error) {
-      // The comment was deleted meanwhile, or is another user's copy of ours.
+      // The comment was deleted meanwhile, or another user wrote it and copied our marker.
       if (!(error instanceof ForgeError) || !["forbidden", "not-found"].includes(error.code)) {
         throw error;
       }

@@ -51,7 +51,10 @@ export function mayOpenPullRequests({
   );
 }
 
-/** A branch that no other cluster or stack uses. `subject` must be valid in a branch name. */
+/**
+ * The branch for a hot-fix or revert pull request. No other cluster or stack uses it. `subject` must be valid
+ * in a branch name.
+ */
 export function incidentBranchOf({ clusterName, config }: StackSetup, subject: string): string {
   return `lockstep/${clusterName}/${config.name}.${subject}`;
 }
@@ -104,15 +107,15 @@ export class BranchPullRequest {
     this.#setGoal({ kind: "close", key: "", comment });
   }
 
-  /** Follows the pull request without changing it. */
+  /** Reads the pull request's state, and polls it while it is open, without changing it. */
   watch(): void {
     this.#setGoal({ kind: "watch", key: "" });
   }
 
-  /** Reads the forge at once, unless it is failing. */
+  /** Reads the forge at once, unless a retry after an error is already scheduled. */
   refresh(): void {
     this.#isDue = true;
-    if (this.#failureCount === 0) this.#start();
+    if (this.#failureCount === 0) this.#startIfDue();
   }
 
   /** Waits until the current attempt has ended. */
@@ -129,10 +132,10 @@ export class BranchPullRequest {
   #setGoal(goal: Goal): void {
     this.#isDue ||= !isSameGoal(goal, this.#goal);
     this.#goal = goal;
-    if (this.#failureCount === 0) this.#start();
+    if (this.#failureCount === 0) this.#startIfDue();
   }
 
-  #start(): void {
+  #startIfDue(): void {
     const goal = this.#goal;
     const ports = this.#parts.setup.ports.pullRequests;
     if (goal === undefined || ports === undefined || this.#isStopped) return;
@@ -144,18 +147,18 @@ export class BranchPullRequest {
       .catch((error: unknown) => this.#handleError(error))
       .finally(() => {
         this.#delivery = undefined;
-        if (this.#failureCount === 0) this.#start();
+        if (this.#failureCount === 0) this.#startIfDue();
       });
   }
 
   async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
     const { queue, setup } = this.#parts;
     const found = await ports.forge.findPullRequest({ head: this.branch, base: ports.base.branch });
-    this.#recordState(found);
-    const isReached = isSameGoal(goal, this.#reachedGoal);
-    const isFinal = found !== undefined && found.state !== "open";
+    this.#recordPullRequest(found);
+    const wasGoalReached = isSameGoal(goal, this.#reachedGoal);
+    const isMergedOrClosed = found !== undefined && found.state !== "open";
     if (goal.kind === "close" && found?.state === "open") await this.#close(ports, found, goal);
-    if (goal.kind === "propose" && !isFinal && !isReached) {
+    if (goal.kind === "propose" && !isMergedOrClosed && !wasGoalReached) {
       const proposal = await goal.build();
       if (proposal !== undefined) await this.#publish(ports, found, proposal);
     }
@@ -165,7 +168,7 @@ export class BranchPullRequest {
     }
     this.#reachedGoal = goal;
     this.#clearError();
-    if (!isReached) queue.requestPass();
+    if (!wasGoalReached) queue.requestPass();
     // Keep polling, because a user may merge or close the pull request without a webhook.
     if (this.#current?.state === "open") {
       this.#schedule(Math.min(setup.config.reports.everyMs, POLL_MS_MAX));
@@ -174,7 +177,7 @@ export class BranchPullRequest {
 
   async #publish(
     { base, branchOf, forge, labels }: PullRequestPorts,
-    open: PullRequest | undefined,
+    openPullRequest: PullRequest | undefined,
     { title, body, ...change }: Proposal,
   ): Promise<void> {
     const branch = branchOf(this.branch);
@@ -182,26 +185,27 @@ export class BranchPullRequest {
     if (tip?.isOurs === false) {
       // A user has pushed to the branch. Leave the pull request alone, because our text may no longer
       // describe it.
-      if (open !== undefined) return;
+      if (openPullRequest !== undefined) return;
       throw takenBranchError(this.branch);
     }
     this.#assertLeader();
     const { kind } = await branch.rebuild({ ...change, expected: tip?.commit });
     if (kind === "empty") return;
-    if (kind === "lost-race")
+    if (kind === "lost-race") {
       throw new SourceError("lost-race", "its branch changed during the update");
+    }
     // The title leaves room for a user's draft prefix.
     const content = {
       title: truncate(title, forge.limits.title - 10),
       body: truncate(body, forge.limits.body - 1_000),
     };
     this.#assertLeader();
-    if (open === undefined) {
+    if (openPullRequest === undefined) {
       this.#needsLabels = labels.length > 0;
-      this.#recordState(
+      this.#recordPullRequest(
         await forge.createPullRequest({ head: this.branch, base: base.branch, ...content }),
       );
-    } else await updateContent(forge, open, content);
+    } else await updateContent(forge, openPullRequest, content);
   }
 
   /**
@@ -210,27 +214,27 @@ export class BranchPullRequest {
    */
   async #close(
     { forge }: PullRequestPorts,
-    open: PullRequest,
+    openPullRequest: PullRequest,
     { comment }: { readonly comment: string },
   ): Promise<void> {
     const note = `> ${comment}\n\n`;
     this.#assertLeader();
-    if (!open.body.startsWith(note.trim())) {
-      const body = truncate(note + open.body, forge.limits.body);
-      await forge.updatePullRequest(open.number, { title: open.title, body });
+    if (!openPullRequest.body.startsWith(note.trim())) {
+      const body = truncate(note + openPullRequest.body, forge.limits.body);
+      await forge.updatePullRequest(openPullRequest.number, { title: openPullRequest.title, body });
     }
-    await forge.closePullRequest(open.number);
-    this.#recordState({ ...open, state: "closed" });
-    await forge.comment(open.number, comment);
+    await forge.closePullRequest(openPullRequest.number);
+    this.#recordPullRequest({ ...openPullRequest, state: "closed" });
+    await forge.comment(openPullRequest.number, comment);
   }
 
-  #recordState(found: PullRequest | undefined): void {
-    const seen: KnownPullRequest =
+  #recordPullRequest(found: PullRequest | undefined): void {
+    const latest: KnownPullRequest =
       found === undefined
         ? { state: "none" }
         : { state: found.state, number: found.number, url: found.url };
-    if (dequal(seen, this.#current)) return;
-    this.#current = seen;
+    if (dequal(latest, this.#current)) return;
+    this.#current = latest;
     this.#parts.queue.requestPass();
   }
 
@@ -268,7 +272,7 @@ export class BranchPullRequest {
     if (this.#isStopped) return;
     this.#timer.set(delayMs, () => {
       this.#isDue = true;
-      this.#start();
+      this.#startIfDue();
     });
   }
 }

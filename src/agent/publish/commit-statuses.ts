@@ -10,7 +10,7 @@ import type { PublisherContext } from "./context.ts";
 /**
  * The shortest time between two progress updates. A rollout's description changes with each pod.
  */
-const UPDATE_MS = 10_000;
+const UPDATE_INTERVAL_MS = 10_000;
 
 const BACKOFF: Backoff = { firstMs: 60_000 };
 
@@ -33,7 +33,7 @@ interface TrackedCommit {
   /** States that the forge will not accept for this commit. */
   readonly rejectedStates: Set<PostedStatus["state"]>;
   /** The earliest time for the next progress update. */
-  updateAtMs: number;
+  nextUpdateAtMs: number;
   retryAtMs: number;
 }
 
@@ -86,7 +86,7 @@ export class CommitStatusPublisher {
 
   /**
    * Forgets what was posted, because another leader may have changed it. Also tracks the recorded
-   * revision, which that leader may have left pending.
+   * revision, whose commit status that leader may have left as "pending".
    */
   restore(recordedRevision: string): void {
     for (const trackedCommit of this.#commits.values()) trackedCommit.postedStatus = "unknown";
@@ -109,7 +109,7 @@ export class CommitStatusPublisher {
       postedStatus: "unknown",
       postCount: 0,
       rejectedStates: new Set(),
-      updateAtMs: 0,
+      nextUpdateAtMs: 0,
       retryAtMs: 0,
     });
   }
@@ -152,15 +152,15 @@ export class CommitStatusPublisher {
       });
       trackedCommit.postedStatus = desiredStatus;
       trackedCommit.postCount += 1;
-      trackedCommit.updateAtMs = ports.clock.now() + UPDATE_MS;
+      trackedCommit.nextUpdateAtMs = ports.clock.now() + UPDATE_INTERVAL_MS;
     } catch (error) {
       if (!(error instanceof ForgeError)) throw error;
       ports.log.warn(`cannot update the commit status: ${error.message}`, {
         stack: config.name,
         code: error.code,
       });
-      const isGone = state === "superseded" && error.code === "not-found";
-      if (error.httpStatus === 422 || isGone) trackedCommit.rejectedStates.add(state);
+      const isCommitGone = state === "superseded" && error.code === "not-found";
+      if (error.httpStatus === 422 || isCommitGone) trackedCommit.rejectedStates.add(state);
       else trackedCommit.retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), error });
       this.#rateLimitedUntilMs = error.retryAtMs ?? 0;
     }
@@ -189,5 +189,5 @@ function findDueTime(
     postedStatus.description === desiredStatus.description;
   return isSame || trackedCommit.postCount >= UPDATES_MAX
     ? undefined
-    : Math.max(retryAtMs, trackedCommit.updateAtMs);
+    : Math.max(retryAtMs, trackedCommit.nextUpdateAtMs);
 }

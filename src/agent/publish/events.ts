@@ -56,7 +56,7 @@ export async function recordEvents(
       ...[...affectedIds].flatMap((id) => positions.get(id) ?? []),
     ]),
   ].toSorted((a, b) => a - b);
-  const before = new Map(
+  const previousById = new Map(
     changedPositions
       .flatMap((position) => previous.objects[position] ?? [])
       .map((each) => [each.id, each]),
@@ -71,7 +71,7 @@ export async function recordEvents(
         fights: fights.get(id) ?? [],
         restarts: restarts.filter(({ consumers }) => consumers.includes(id)),
       };
-      return eventsOf({ object, before: before.get(id), ...objectChanges }, nameObject);
+      return eventsOf({ object, before: previousById.get(id), ...objectChanges }, nameObject);
     });
   const allEvents = [...findIncidentEvents(previous, status), ...events];
   await Promise.all(
@@ -94,16 +94,18 @@ interface ObjectChange {
 }
 
 /**
- * The contested fields that this pass reverted. A pass that only waits for the backoff records no
- * Event.
+ * The contested fields (those in a fight) that this pass reverted. A pass that only waits for the backoff
+ * records no Event.
  */
 function findNewFightReverts(
   { fights }: StackStatus,
   previous: Pick<StackStatus, "fights">,
 ): readonly FightStatus[] {
-  const counts = new Map(previous.fights.map(({ id, path, count }) => [`${id}\n${path}`, count]));
+  const previousCounts = new Map(
+    previous.fights.map(({ id, path, count }) => [`${id}\n${path}`, count]),
+  );
   return fights.filter(
-    ({ id, path, count, contested }) => contested && counts.get(`${id}\n${path}`) !== count,
+    ({ id, path, count, contested }) => contested && previousCounts.get(`${id}\n${path}`) !== count,
   );
 }
 
@@ -176,7 +178,7 @@ function driftEvents({ drift }: ObjectChange): readonly EventContent[] {
   return [{ type: "Warning", reason: "DriftReverted", note }];
 }
 
-/** An Event series for contested fields. Its count shows how often they were reverted. */
+/** An Event series for contested fields. The count of the series shows how often they were reverted. */
 function fightEvents({ fights }: ObjectChange): readonly EventContent[] {
   if (fights.length === 0) return [];
   const parts = fights.slice(0, PATHS_MAX).map(explainFight);

@@ -16,7 +16,10 @@ import type { ReportBranchPort } from "../../ports/report-branch-port.ts";
 /** The maximum number of pages in one read. */
 const READ_PAGES_MAX = 20;
 
-/** The rollouts of one stack on the report branch. Every method throws `SourceError`. */
+/**
+ * The rollouts of one stack on the report branch. They are stored in numbered files (pages), and an index file
+ * names the last page. Every method throws `SourceError`.
+ */
 export class HistoryBranch {
   readonly #branch: Pick<ReportBranchPort, "readFiles" | "commit">;
   readonly #location: HistoryLocation;
@@ -38,12 +41,15 @@ export class HistoryBranch {
     const lastPage = await this.#readLastPage();
     let lines = parseRollouts(lastPage.json);
     let records = mergeRollouts(lines);
-    for (let unread = lastPage.number - 1; unread > 0 && records.length < limit; ) {
-      const wanted = Math.ceil((limit - records.length) / PAGE_LINES_MAX);
-      const length = Math.min(wanted, unread, READ_PAGES_MAX);
-      unread -= length;
-      const first = unread + 1;
-      const paths = Array.from({ length }, (_, at) => pagePaths(this.#location, first + at).json);
+    for (let unreadPages = lastPage.number - 1; unreadPages > 0 && records.length < limit; ) {
+      const neededPages = Math.ceil((limit - records.length) / PAGE_LINES_MAX);
+      const length = Math.min(neededPages, unreadPages, READ_PAGES_MAX);
+      unreadPages -= length;
+      const firstPage = unreadPages + 1;
+      const paths = Array.from(
+        { length },
+        (_, offset) => pagePaths(this.#location, firstPage + offset).json,
+      );
       const files = await this.#branch.readFiles(paths);
       // The older pages were deleted from the branch.
       if (files.size === 0) break;
@@ -59,8 +65,8 @@ export class HistoryBranch {
    */
   async #readLastPage(): Promise<HistoryPage> {
     const index = indexPath(this.#location);
-    const firstNumber = parseIndex((await this.#branch.readFiles([index])).get(index));
-    for (let number = firstNumber; ; number += 1) {
+    const indexedPage = parseIndex((await this.#branch.readFiles([index])).get(index));
+    for (let number = indexedPage; ; number += 1) {
       const { json, markdown } = pagePaths(this.#location, number);
       const next = pagePaths(this.#location, number + 1).json;
       const files = await this.#branch.readFiles([json, markdown, next]);

@@ -30,7 +30,7 @@ export function openHistoryBranch({ clusterName, config, ports }: StackSetup): H
 }
 
 /**
- * Copies ended rollouts to the report branch, with `reports.history`. The stack's state is the queue:
+ * Copies ended rollouts to the report branch if `reports.history` is set. The state ConfigMap is the queue:
  * it keeps each record until `reportedRollouts` says that the branch has it.
  */
 export class HistoryPublisher {
@@ -58,7 +58,7 @@ export class HistoryPublisher {
     const { errors, setup } = this.#context;
     this.#hasRecordedPass = true;
     if (this.isDelivering) return;
-    const count = this.#waitingCount;
+    const count = this.#unreportedCount;
     if (count === 0) {
       // Clear an earlier error, because another leader may have committed the rollouts.
       if (this.#context.state.current !== undefined) errors.clear("history");
@@ -74,7 +74,7 @@ export class HistoryPublisher {
   async flush(): Promise<void> {
     await this.#delivery;
     this.stop();
-    if (this.#hasRecordedPass && !this.isDelivering && this.#waitingCount > 0) this.#start();
+    if (this.#hasRecordedPass && !this.isDelivering && this.#unreportedCount > 0) this.#start();
     await this.#delivery;
   }
 
@@ -82,7 +82,7 @@ export class HistoryPublisher {
     this.#timer.stop();
   }
 
-  get #waitingCount(): number {
+  get #unreportedCount(): number {
     const { elector, rollouts, setup, state } = this.#context;
     if (setup.config.reports.history !== true || !elector.isLeader) return 0;
     return countUnreported(rollouts.records, state.current?.content.reportedRollouts);
@@ -92,7 +92,7 @@ export class HistoryPublisher {
     this.stop();
     this.#delivery = this.#deliver().finally(() => {
       this.#delivery = undefined;
-      // The pass shows or clears an error, and schedules the next commit.
+      // The next pass shows or clears the error in the status, and schedules the next commit.
       this.#context.queue.requestPass();
     });
   }

@@ -28,30 +28,35 @@ function findRollbackEvents(previous: StackStatus, status: StackStatus): readonl
   const { name, revision, rollback } = status;
   if (rollback === undefined) return [];
   const { changed, replaced } = findChangedObjects(previous, status);
-  const before = new Map(replaced.map(({ id, appliedRevision }) => [id, appliedRevision]));
+  const previousRevisions = new Map(
+    replaced.map(({ id, appliedRevision }) => [id, appliedRevision]),
+  );
   const note = `${explainRollback(rollback, false)}: ${noteText(noteRollback(rollback, name))}`;
   return changed
     .filter(
-      ({ id, appliedRevision }) => appliedRevision === revision && before.get(id) !== revision,
+      ({ id, appliedRevision }) =>
+        appliedRevision === revision && previousRevisions.get(id) !== revision,
     )
     .map(({ id }) => ({ id, type: "Warning", reason: "RolledBack", note }));
 }
 
 function findHotfixEvents(
-  { hotfixes: before = [] }: StackStatus,
+  { hotfixes: previousHotfixes = [] }: StackStatus,
   status: StackStatus,
 ): readonly ObjectEvent[] {
   const { hotfixes = [] } = status;
-  const name = nameObjects(status);
-  const started = hotfixes
-    .filter(({ id, until }) => !before.some((each) => each.id === id && each.until === until))
+  const nameObject = nameObjects(status);
+  const startedOrExtended = hotfixes
+    .filter(
+      ({ id, until }) => !previousHotfixes.some((each) => each.id === id && each.until === until),
+    )
     .map((each): ObjectEvent => {
-      const note = noteText(noteHotfix(each, name(each.id)));
+      const note = noteText(noteHotfix(each, nameObject(each.id)));
       return { id: each.id, type: "Warning", reason: "HotfixStarted", note };
     });
   const note = "it is kept in sync with Git again";
-  const ended = before
+  const ended = previousHotfixes
     .filter(({ id }) => !hotfixes.some((each) => each.id === id))
     .map(({ id }): ObjectEvent => ({ id, type: "Normal", reason: "HotfixEnded", note }));
-  return [...started, ...ended];
+  return [...startedOrExtended, ...ended];
 }

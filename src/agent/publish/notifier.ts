@@ -35,8 +35,8 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queu
 }
 
 /**
- * Sends a stack's changes of state to its receivers. What was reported, and what no receiver has
- * accepted yet, is in the state key `notified`.
+ * Sends a stack's changes of state to its receivers. The key `notified` of the state ConfigMap stores what
+ * was reported, and the notifications that no receiver has accepted yet.
  */
 export class Notifier {
   readonly #parts: Parts;
@@ -51,7 +51,7 @@ export class Notifier {
    * replica knows of it.
    */
   #hasUnstoredOutage = false;
-  #isPassRecorded = false;
+  #hasPublishedPass = false;
   #rejectedTip: { readonly commit: string; readonly subject: string } | undefined;
   #lastAttemptedText: string | undefined;
   #writes: Promise<void> = Promise.resolve();
@@ -60,7 +60,7 @@ export class Notifier {
     const { config, ports } = parts.setup;
     this.#parts = parts;
     this.#deadlineTimer = new Timer(ports.clock);
-    this.#outbox = new Outbox(parts, () => this.#store());
+    this.#outbox = new Outbox(parts, () => this.#storeInBackground());
     this.#stateChanges = new StateChanges({
       deadlineMs: config.gates.progressDeadlineMs,
       reportsRollouts: config.parent?.sharesCommit !== true,
@@ -86,10 +86,10 @@ export class Notifier {
     const stored = parseNotified(content.notified);
     // After a lost connection, this process may have sent notifications that it could not store. Keep its
     // record, unless another leader has sent more.
-    const isAhead =
+    const isOwnRecordNewer =
       this.#restoredTerm !== undefined && this.#notificationCount >= (stored?.count ?? 0);
     this.#restoredTerm = elector.term;
-    if (isAhead) return;
+    if (isOwnRecordNewer) return;
     const { outage } = this.#stateChanges.notified;
     this.#stateChanges.restore(stored, status && this.#view(status));
     if (this.#hasUnstoredOutage) {
@@ -108,7 +108,7 @@ export class Notifier {
     const { elector, state } = this.#parts;
     while (state.current === undefined) await state.read();
     if (!elector.isLeader) return;
-    this.#isPassRecorded = true;
+    this.#hasPublishedPass = true;
     this.#hasUnstoredOutage = false;
     const view = this.#view();
     // A suspended stack does not revert drift, so also report the drift that is still open.
@@ -122,23 +122,23 @@ export class Notifier {
   /** Reports a pass that `publish` was not called for: it threw, was incomplete, or had no Lease. */
   onPassEnded(): void {
     const { currentStatus, elector, setup } = this.#parts;
-    const wasRecorded = this.#isPassRecorded;
-    this.#isPassRecorded = false;
-    if (wasRecorded || !this.#hasReceivers) return;
-    if (elector.otherHolder !== undefined) return this.#standBy();
+    const wasPublished = this.#hasPublishedPass;
+    this.#hasPublishedPass = false;
+    if (wasPublished || !this.#hasReceivers) return;
+    if (elector.otherHolder !== undefined) return this.#yieldToOtherLeader();
     // No replica can hold the Lease while the API server is down, so a top-level stack reports the outage
     // without the Lease. A child does not.
     if (!elector.isLeader && setup.config.parent !== undefined) return this.#deadlineTimer.stop();
     const status = currentStatus();
-    const hasError = status.refusals.some(({ service }) => service === "cluster");
+    const hasClusterError = status.refusals.some(({ service }) => service === "cluster");
     const noLease = { id: "", code: "no-lease", message: "cannot acquire the stack's Lease" };
     const view = this.#view(
-      elector.isLeader || hasError ? status : { ...status, refusals: [noLease] },
+      elector.isLeader || hasClusterError ? status : { ...status, refusals: [noLease] },
     );
     const changes = this.#stateChanges.nextOutage(view);
     this.#hasUnstoredOutage ||= changes.length > 0;
     this.#send(changes);
-    if (hasError) this.#store();
+    if (hasClusterError) this.#storeInBackground();
   }
 
   /** Sends what is pending, waits briefly for the receivers, and stores the result. */
@@ -156,7 +156,7 @@ export class Notifier {
     return (this.#parts.setup.ports.receivers?.length ?? 0) > 0;
   }
 
-  #standBy(): void {
+  #yieldToOtherLeader(): void {
     const summary = "recovered: the cluster is reachable, and another replica leads";
     if (this.#hasUnstoredOutage) this.#send([{ event: "recovered", summary, details: [] }]);
     this.#hasUnstoredOutage = false;
@@ -187,13 +187,13 @@ export class Notifier {
   #send(changes: readonly Change[]): void {
     const { queue, setup } = this.#parts;
     this.#notificationCount += changes.length;
-    this.#outbox.add(changes.map((each) => this.#describe(each)));
+    this.#outbox.add(changes.map((each) => this.#toNotification(each)));
     const { dueAtMs } = this.#stateChanges;
     if (dueAtMs === undefined) this.#deadlineTimer.stop();
     else this.#deadlineTimer.set(dueAtMs - setup.ports.clock.now(), () => queue.requestPass());
   }
 
-  #describe({ event, commit: ownCommit, details, ...others }: Change): Notification {
+  #toNotification({ event, commit: ownCommit, details, ...others }: Change): Notification {
     const { currentStatus, rollouts, setup, source } = this.#parts;
     const commit = ownCommit ?? currentStatus().revision;
     const { subject = "" } =
@@ -230,7 +230,7 @@ export class Notifier {
    * Writes `notified` at once, in the background. If this write fails, it is saved with the next status
    * write.
    */
-  #store(): void {
+  #storeInBackground(): void {
     this.#writes = this.#writes.then(async () => this.#write());
   }
 

@@ -5,8 +5,8 @@ import { pause, Timer } from "../runtime/timers.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { PublisherContext } from "./context.ts";
 
-/** How long a message waits for the pull request that is being opened for it. */
-const LINK_WAIT_MS = 10_000;
+/** How long a notification waits for a pull request to be opened, so that it can link to it. */
+const PULL_REQUEST_WAIT_MS = 10_000;
 /** How long a stack that stops waits for its receivers. */
 const SETTLE_MS = 1_500;
 const PENDING_MAX = 100;
@@ -38,19 +38,21 @@ export class Outbox {
 
   /** Takes over the notifications that an earlier leader did not deliver. The next `add` sends them. */
   replace(notifications: readonly Notification[]): void {
-    const running = new Set([...this.#deliveries.keys()].map(keyOf));
-    this.#unsent = notifications.filter((each) => !running.has(keyOf(each)));
+    const keysBeingSent = new Set([...this.#deliveries.keys()].map(keyOf));
+    this.#unsent = notifications.filter((each) => !keysBeingSent.has(keyOf(each)));
   }
 
   add(notifications: readonly Notification[]): void {
     const all = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
     // A pending failure notification will link to the same pull request, so mark `revert-proposed` as a
     // repetition of it.
-    const linked = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
+    const lastFailure = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
     this.#unsent = all.map((each) =>
-      linked && each.event === "revert-proposed" ? { ...each, repeats: [linked.event] } : each,
+      lastFailure && each.event === "revert-proposed"
+        ? { ...each, repeats: [lastFailure.event] }
+        : each,
     );
-    this.#sendDue(LINK_WAIT_MS);
+    this.#sendDue(PULL_REQUEST_WAIT_MS);
   }
 
   async settle(): Promise<void> {
@@ -77,7 +79,7 @@ export class Outbox {
     const { elector, setup } = this.#parts;
     this.#timer.stop();
     for (const notification of this.#unsent) {
-      const link = this.#findLink(notification);
+      const link = this.#findPullRequestLink(notification);
       const ageMs = setup.ports.clock.now() - Date.parse(notification.time ?? "");
       if (link.isExpected && link.url === undefined && ageMs >= 0 && ageMs < linkWaitMs) {
         return this.#timer.set(linkWaitMs - ageMs, () => {
@@ -98,11 +100,12 @@ export class Outbox {
       return wasLeftToNextLeader;
     }
     // A rollback may have begun while a stall waited for its link, which makes the stall's advice outdated.
-    const isOutdated = notification.event === "stalled" && currentStatus().rollback !== undefined;
+    const hasOutdatedAdvice =
+      notification.event === "stalled" && currentStatus().rollback !== undefined;
     const message = {
       ...notification,
       ...(url !== undefined && { url }),
-      ...(isOutdated && { next: `lockstep status ${setup.config.name}` }),
+      ...(hasOutdatedAdvice && { next: `lockstep status ${setup.config.name}` }),
     };
     await sendToAll(setup.ports.receivers ?? [], message, isLeftToNextLeader);
     this.#deliveries.delete(notification);
@@ -111,7 +114,7 @@ export class Outbox {
     else if (!this.#isStopped) this.#onDelivered();
   }
 
-  #findLink({ event, object, url }: Notification): {
+  #findPullRequestLink({ event, object, url }: Notification): {
     isExpected: boolean;
     url: string | undefined;
   } {
@@ -124,10 +127,11 @@ export class Outbox {
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
     if (!FAILURE_EVENTS.has(event)) return { isExpected: false, url };
-    // The pull request for a failure opens when `onFailure` acts, which is also when it rolls back.
+    // The revert pull request opens `onFailure.after` a failure, at the same time as an automatic rollback.
     const { pullRequest, after = Infinity } = config.onFailure ?? {};
-    const isDue = event === "stalled" ? after < LINK_WAIT_MS : rollback?.automatic === true;
-    const isExpected = pullRequest === true && event !== "blocked" && isDue;
+    const opensSoon =
+      event === "stalled" ? after < PULL_REQUEST_WAIT_MS : rollback?.automatic === true;
+    const isExpected = pullRequest === true && event !== "blocked" && opensSoon;
     return { isExpected, url: revertPullRequest?.url };
   }
 }
@@ -137,8 +141,8 @@ function keyOf({ time, event, summary, object }: Notification): string {
 }
 
 /**
- * Waits until one receiver has accepted the notification, or all have given up. Waiting for all
- * would let one that is down cause repetitions for the others.
+ * Waits until one receiver has accepted the notification, or all have given up. If it waited for all, one
+ * receiver that is down would keep the notification stored, and the others would get it again after a restart.
  */
 export async function sendToAll(
   receivers: readonly NotificationPort[],
@@ -147,7 +151,7 @@ export async function sendToAll(
 ): Promise<boolean> {
   const results = receivers.map(async (each) => each.send(notification, isObsolete));
   return new Promise((resolve, reject) => {
-    const noted = results.map(async (result) => (await result) && resolve(true));
-    Promise.all(noted).then(() => resolve(false), reject);
+    const resolutions = results.map(async (result) => (await result) && resolve(true));
+    Promise.all(resolutions).then(() => resolve(false), reject);
   });
 }

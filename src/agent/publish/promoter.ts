@@ -20,12 +20,12 @@ import { pause } from "../runtime/timers.ts";
 import type { OtherStacks } from "../stacks/other-stacks.ts";
 import type { PublisherContext } from "./context.ts";
 
-const CHECK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 /**
  * The check interval when other stacks must be healthy too. It is longer because reading them may
  * take requests.
  */
-const CHECK_OTHERS_MS = 5_000;
+const MULTI_STACK_CHECK_INTERVAL_MS = 5_000;
 const BACKOFF: Backoff = { firstMs: 60_000 };
 /** If the health is unknown for this long, the healthy period starts again. */
 const UNKNOWN_HEALTH_MS_MAX = 30_000;
@@ -51,7 +51,7 @@ export class Promoter {
   #requiredStacks: readonly StackConfig[] = [];
   #status: PromotionStatus | undefined;
   #healthyPeriod:
-    | { readonly commit: string; readonly sinceMs: number; seenAtMs: number }
+    | { readonly commit: string; readonly sinceMs: number; lastHealthyAtMs: number }
     | undefined;
   #retryAtMs = 0;
 
@@ -66,8 +66,8 @@ export class Promoter {
   }
 
   /**
-   * Restores a finished promotion, so that a restart does not promote the commit again and undo a
-   * rollback of the branch.
+   * Restores a finished promotion, so that a restart does not promote the commit again after a user has
+   * reset the target branch.
    */
   restore(storedStatus: PromotionStatus | undefined): void {
     this.#healthyPeriod = undefined;
@@ -95,15 +95,15 @@ export class Promoter {
     while (!signal.aborted) {
       const commit = this.#parts.currentStatus().revision;
       const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
-      const isInCharge = this.#updateRequiredStacks();
-      if (!elector.isLeader || !isInCharge) this.#healthyPeriod = undefined;
+      const isPromotingStack = this.#updateRequiredStacks();
+      if (!elector.isLeader || !isPromotingStack) this.#healthyPeriod = undefined;
       else if (isPending) {
-        const outcome = await this.#check(target, commit);
-        if (outcome !== undefined) this.#report({ branch: target.branch, commit, ...outcome });
+        const outcome = await this.#promoteIfDue(target, commit);
+        if (outcome !== undefined) this.#setStatus({ branch: target.branch, commit, ...outcome });
       }
       await pause(
         setup.ports.clock,
-        this.#requiredStacks.length === 0 ? CHECK_MS : CHECK_OTHERS_MS,
+        this.#requiredStacks.length === 0 ? CHECK_INTERVAL_MS : MULTI_STACK_CHECK_INTERVAL_MS,
         signal,
       );
     }
@@ -117,22 +117,24 @@ export class Promoter {
   #updateRequiredStacks(): boolean {
     const { config, stacks } = this.#parts.setup;
     const promotedStacks = stacks.current.findPromotedTogether(config);
-    const isInCharge = promotedStacks[0]?.name === config.name;
-    const required = isInCharge ? findRequired(promotedStacks, stacks.current).slice(1) : [];
+    const isPromotingStack = promotedStacks[0]?.name === config.name;
+    const required = isPromotingStack
+      ? findRequiredStacks(promotedStacks, stacks.current).slice(1)
+      : [];
     if (!haveSameItems(required, this.#requiredStacks)) this.#healthyPeriod = undefined;
     this.#requiredStacks = required;
-    if (!isInCharge && this.#status !== undefined) {
+    if (!isPromotingStack && this.#status !== undefined) {
       this.#status = undefined;
       this.#parts.queue.requestPass();
     }
-    return isInCharge;
+    return isPromotingStack;
   }
 
   /**
    * Checks the health, and promotes the commit if it is due. @returns `undefined` if there is
    * nothing new to report.
    */
-  async #check(target: Target, commit: string): Promise<Outcome | undefined> {
+  async #promoteIfDue(target: Target, commit: string): Promise<Outcome | undefined> {
     const { clock } = this.#parts.setup.ports;
     try {
       const { reason, isKnown } = await this.#assessHealth(commit);
@@ -144,18 +146,18 @@ export class Promoter {
       const nowMs = clock.now();
       if (
         this.#healthyPeriod?.commit !== commit ||
-        nowMs - this.#healthyPeriod.seenAtMs > UNKNOWN_HEALTH_MS_MAX
+        nowMs - this.#healthyPeriod.lastHealthyAtMs > UNKNOWN_HEALTH_MS_MAX
       ) {
-        this.#healthyPeriod = { commit, sinceMs: nowMs, seenAtMs: nowMs };
+        this.#healthyPeriod = { commit, sinceMs: nowMs, lastHealthyAtMs: nowMs };
       }
-      this.#healthyPeriod.seenAtMs = nowMs;
+      this.#healthyPeriod.lastHealthyAtMs = nowMs;
       const dueAtMs = this.#healthyPeriod.sinceMs + target.afterMs;
       if (nowMs < dueAtMs) return { state: "waiting", dueAt: formatTime(dueAtMs) };
       if (nowMs < this.#retryAtMs && this.#status?.commit === commit) return undefined;
       return await this.#promote(target, commit).finally(() => {
         // Passes kept checking the health during the push, so a slow push does not restart the
         // healthy period.
-        if (this.#healthyPeriod !== undefined) this.#healthyPeriod.seenAtMs = clock.now();
+        if (this.#healthyPeriod !== undefined) this.#healthyPeriod.lastHealthyAtMs = clock.now();
       });
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
@@ -173,11 +175,11 @@ export class Promoter {
         const { status } = await otherStacks.readStatus(stack);
         // Do not expect a child at this commit: it stays at the last commit that touched it. Its parent's
         // `rollout` shows whether it is up to date.
-        const isAtCommit = stack.parent === undefined && haveSameCommits(stack, setup.config);
-        return { status, expectedCommit: isAtCommit ? commit : status.revision };
+        const mustBeAtCommit = stack.parent === undefined && haveSameCommits(stack, setup.config);
+        return { status, expectedCommit: mustBeAtCommit ? commit : status.revision };
       }),
     );
-    // The deepest child comes first, because its obstacle is the cause of its parents'.
+    // Report the deepest child's obstacle first, because it is also what holds up its ancestors.
     const statuses = [
       ...otherStatuses.filter(({ status }) => status.parent !== undefined).toReversed(),
       { status: this.#parts.currentStatus(), expectedCommit: commit },
@@ -233,7 +235,7 @@ export class Promoter {
     return existing.url;
   }
 
-  #report(status: PromotionStatus): void {
+  #setStatus(status: PromotionStatus): void {
     if (dequal(status, this.#status)) return;
     const { queue, setup } = this.#parts;
     this.#status = status;
@@ -249,7 +251,10 @@ export class Promoter {
 }
 
 /** The promoted stacks with their children, and what all of them depend on. */
-function findRequired(promoted: readonly StackConfig[], stacks: StackSet): readonly StackConfig[] {
+function findRequiredStacks(
+  promoted: readonly StackConfig[],
+  stacks: StackSet,
+): readonly StackConfig[] {
   const names = new Set(promoted.map(({ name }) => name));
   const children = stacks.all.filter(
     (each) => each.parent !== undefined && names.has(rootNameOf(each)),
@@ -261,7 +266,7 @@ function isDone(status: PromotionStatus | undefined): boolean {
   return status?.state === "promoted" || status?.state === "proposed";
 }
 
-/** Whether the promotion is held for a rollout or prune that the stack has finished since the last check. */
+/** Whether the promotion still says that it waits for a rollout or prune that the stack has since finished. */
 export function isOutdatedHold(promotion: PromotionStatus, status: StackStatus): boolean {
   return (
     promotion.state === "held" &&

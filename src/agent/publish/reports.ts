@@ -23,10 +23,10 @@ import type { PublisherContext } from "./context.ts";
 import { type HistoryContext, HistoryPublisher } from "./history.ts";
 
 /**
- * An empty stored queue. It records that a child's last report says "drift found", so that the report is
- * closed later.
+ * An empty stored queue. It records that a child's last report says "drift found", so that a "No drift"
+ * report follows, even after a restart.
  */
-const OPEN_REPORT_MARK = "[]";
+const DRIFT_FOUND_MARK = "[]";
 
 const BACKOFF: Backoff = { firstMs: 30_000 };
 
@@ -64,12 +64,12 @@ export class ReportPublisher {
   #hasUnsentEntries = false;
   #isFlushing = false;
   /** Whether the queue is from an earlier run, which may have masked fewer values. */
-  #isRestored = false;
+  #mustMaskRestoredQueue = false;
   /**
-   * Whether the branch may have a report that must be closed. A child without such a report does not read
-   * the branch.
+   * Whether the report on the branch may say "drift found". Otherwise a child does not read the branch until
+   * it has drift.
    */
-  #mayHaveOpenReport: boolean;
+  #branchMayReportDrift: boolean;
   /** Set once a removed child has begun to delete its report. Nothing is published after that. */
   #removal: "running" | "ended" | undefined;
   #lastCommitAtMs: number | undefined;
@@ -80,7 +80,7 @@ export class ReportPublisher {
     this.#context = context;
     this.#timer = new Timer(ports.clock);
     this.#history = new HistoryPublisher(context);
-    this.#mayHaveOpenReport = config.parent === undefined;
+    this.#branchMayReportDrift = config.parent === undefined;
     this.#location = { path: config.reports.path, cluster: clusterName, stack: config.name };
   }
 
@@ -96,7 +96,7 @@ export class ReportPublisher {
   /** The queue as stored in the state ConfigMap. */
   get storedText(): string {
     const text = this.#hasUnsentEntries ? serializeQueue(this.#queue) : "";
-    return text === "" && this.#isChild && this.#mayHaveOpenReport ? OPEN_REPORT_MARK : text;
+    return text === "" && this.#isChild && this.#branchMayReportDrift ? DRIFT_FOUND_MARK : text;
   }
 
   get #isChild(): boolean {
@@ -106,8 +106,8 @@ export class ReportPublisher {
   /** Continues with the queue of the previous leader. */
   restore(text: string): void {
     this.#queue = readQueue(text);
-    this.#isRestored = true;
-    this.#mayHaveOpenReport = !this.#isChild || text !== "";
+    this.#mustMaskRestoredQueue = true;
+    this.#branchMayReportDrift = !this.#isChild || text !== "";
     this.#hasUnsentEntries = this.#queue !== EMPTY_QUEUE;
     this.#branchContent = undefined;
     this.#retryAtMs = 0;
@@ -115,23 +115,23 @@ export class ReportPublisher {
 
   publish(drifts: readonly DriftStatus[]): void {
     if (this.#removal === undefined) this.#history.publish();
-    if (this.#isRestored) {
+    if (this.#mustMaskRestoredQueue) {
       this.#queue = {
         ...this.#queue,
         // Drift that was found and went away since the last report.
         ended: this.#queue.ended.map((each) => this.#maskDrift(each)),
       };
-      this.#isRestored = false;
+      this.#mustMaskRestoredQueue = false;
     }
-    const decision = this.#decide(drifts);
+    const decision = this.#planReport(drifts);
     this.#updateQueue(decision);
     const isBranchKnown =
       this.#delivery === undefined &&
       !this.#context.errors.has("reports") &&
-      (this.#branchContent !== undefined || !this.#mayHaveOpenReport);
+      (this.#branchContent !== undefined || !this.#branchMayReportDrift);
     if (isBranchKnown && decision.kind !== "commit") return this.#scheduleIfWaiting(decision);
     this.#needsDelivery = true;
-    this.#start();
+    this.#startIfDue();
   }
 
   /** Waits until the report is committed, has failed or is due later. */
@@ -145,19 +145,19 @@ export class ReportPublisher {
     await this.settle();
     this.stop();
     if (!this.#context.elector.isLeader) return;
-    const decision = this.#decide();
+    const decision = this.#planReport();
     if (decision.kind !== "wait" || !decision.hasChanges) return;
     this.#isFlushing = true;
-    this.#start();
+    this.#startIfDue();
     await this.settle();
     this.#isFlushing = false;
   }
 
   /**
-   * Commits what is queued, and then deletes a removed child's files, which stay in the history. A
+   * Commits what is queued, and then deletes a removed child's files, which stay in the Git history. A
    * failure is only logged, because the credentials may be read-only.
    *
-   * @returns whether that has ended. A pass is requested when it does.
+   * @returns whether the removal has ended. A pass is requested when it ends.
    */
   remove(): boolean {
     if (this.#removal !== undefined) return this.#removal === "ended";
@@ -177,14 +177,14 @@ export class ReportPublisher {
     this.#history.stop();
   }
 
-  #start(): void {
+  #startIfDue(): void {
     if (this.#delivery !== undefined || this.#removal !== undefined) return;
     if (this.#context.setup.ports.clock.now() < this.#retryAtMs) return;
     this.#needsDelivery = false;
     this.#delivery = this.#deliver().finally(() => {
       if (this.#removal !== undefined) return;
       this.#delivery = undefined;
-      if (this.#needsDelivery) this.#start();
+      if (this.#needsDelivery) this.#startIfDue();
     });
   }
 
@@ -195,7 +195,7 @@ export class ReportPublisher {
     this.#isFlushing = true;
     try {
       await this.#readBranch();
-      const decision = this.#decide();
+      const decision = this.#planReport();
       if (decision.kind === "commit" && this.#hasUnsentEntries) await this.#commit(decision);
       if (this.#files.size === 0) return;
       const files = new Map([...this.#files.keys()].map((path) => [path, null]));
@@ -213,7 +213,7 @@ export class ReportPublisher {
     const { errors, queue, setup } = this.#context;
     try {
       await this.#readBranch();
-      const decision = this.#decide();
+      const decision = this.#planReport();
       this.#updateQueue(decision);
       this.#scheduleIfWaiting(decision);
       if (decision.kind === "commit") await this.#commit(decision);
@@ -247,7 +247,7 @@ export class ReportPublisher {
       entries: storedReport.entries.map((each) => this.#maskDrift(redactEntry(each))),
       ignored: storedReport.ignored.map((each) => this.#maskDrift(redactEntry(each))),
     };
-    this.#setReport(report);
+    this.#setBranchReport(report);
     if (report === undefined) return;
     if (FIELDS_WITH_VALUES.every((list) => dequal(report[list], valueAt(rawReport, list)))) return;
     this.#files = new Map([
@@ -256,9 +256,9 @@ export class ReportPublisher {
     ]);
   }
 
-  #setReport(report: DriftReport | undefined): void {
+  #setBranchReport(report: DriftReport | undefined): void {
     this.#branchContent = { report };
-    if (this.#isChild) this.#mayHaveOpenReport = report?.drift === "found";
+    if (this.#isChild) this.#branchMayReportDrift = report?.drift === "found";
   }
 
   #maskDrift<Entry extends DriftStatus>(drift: Entry): Entry {
@@ -276,12 +276,12 @@ export class ReportPublisher {
   }: Extract<ReportDecision, { kind: "commit" }>): Promise<void> {
     const { config, ports } = this.#context.setup;
     const commit = await ports.reportBranch.commit({ files, message });
-    this.#setReport(report);
+    this.#setBranchReport(report);
     this.#files = files;
     this.#lastCommitAtMs = ports.clock.now();
     // Entries that arrived during the commit stay in the queue.
     this.#queue = removeCommitted(this.#queue, queue);
-    this.#updateQueue(this.#decide());
+    this.#updateQueue(this.#planReport());
     if (commit !== undefined) {
       ports.log.info("drift report committed", { stack: config.name, commit });
     }
@@ -302,7 +302,7 @@ export class ReportPublisher {
     if (hadUnsentEntries && !this.#hasUnsentEntries) this.#context.queue.requestPass();
   }
 
-  #decide(drifts?: readonly DriftStatus[]): ReportDecision {
+  #planReport(drifts?: readonly DriftStatus[]): ReportDecision {
     const { elector, setup, source } = this.#context;
     const status = this.#context.currentStatus();
     return planReport({
@@ -333,7 +333,7 @@ export class ReportPublisher {
       // Clear the backoff, because a timer can fire slightly before the clock reaches its time.
       this.#retryAtMs = 0;
       // Only the leader commits. Another leader reads the queue from the state ConfigMap.
-      if (this.#context.elector.isLeader) this.#start();
+      if (this.#context.elector.isLeader) this.#startIfDue();
       else this.#schedule(BACKOFF.firstMs);
     });
   }

@@ -35,13 +35,14 @@ interface Parts {
 }
 
 /**
- * Runs `gates.healthChecks` once the stack's own objects have rolled out. They hold no write. After
+ * Runs `gates.healthChecks` once the stack's own objects have rolled out. They delay no write. After
  * they have passed they are not repeated for that revision, so an idle stack sends no requests.
  */
 export class HealthChecks {
   readonly #parts: Parts;
-  #passedState: DesiredState | undefined;
-  #started: { readonly content: string; readonly atMs: number } | undefined;
+  #passedDesiredState: DesiredState | undefined;
+  /** When the checks first ran for the manifests with the digest `content`. */
+  #deadlineStart: { readonly content: string; readonly atMs: number } | undefined;
   #unmet: readonly HealthCheckStatus[] = [];
 
   constructor(parts: Parts) {
@@ -61,7 +62,7 @@ export class HealthChecks {
   async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
     const { desired, digest, memos } = snapshot;
     const { config, ports, rules } = this.#parts.setup;
-    if (config.gates.healthChecks === undefined || this.#passedState === desired) return;
+    if (config.gates.healthChecks === undefined || this.#passedDesiredState === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
       this.#unmet = [];
       return;
@@ -69,17 +70,23 @@ export class HealthChecks {
     const nowMs = ports.clock.now();
     // Commits that change none of the objects must not keep extending the deadline.
     const content = memos.call(digestContent, desired.manifests, digest);
-    if (this.#started?.content !== content) this.#started = { content, atMs: nowMs };
-    const isLate = nowMs >= this.#started.atMs + rules.progressDeadlineMs;
+    if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
+    const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
     const unmet = (await this.#parts.requests.run({
       keys: [],
-      send: async () => this.#read(desired, isSinglePass),
+      send: async () => this.#runChecks(desired, isSinglePass),
     })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
-    this.#unmet = unmet.map((each) => ({ ...each, isProgressing: each.isProgressing && !isLate }));
-    if (unmet.length === 0) [this.#passedState, this.#started] = [desired, undefined];
+    this.#unmet = unmet.map((each) => ({
+      ...each,
+      isProgressing: each.isProgressing && !isPastDeadline,
+    }));
+    if (unmet.length === 0) [this.#passedDesiredState, this.#deadlineStart] = [desired, undefined];
   }
 
-  async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly HealthCheckStatus[]> {
+  async #runChecks(
+    desired: DesiredState,
+    isSinglePass: boolean,
+  ): Promise<readonly HealthCheckStatus[]> {
     const { config, ports } = this.#parts.setup;
     const lists = new OwnedLists(ports.cluster);
     const results = await Promise.all([
@@ -92,21 +99,24 @@ export class HealthChecks {
   }
 
   async #checkObject(
-    named: ObjectRef,
+    configuredRef: ObjectRef,
     desired: DesiredState,
     lists: OwnedLists,
   ): Promise<HealthCheckStatus | undefined> {
     const { cache, setup } = this.#parts;
     const { ports, rules } = setup;
-    const served = await ports.cluster.findKind(named.id).catch((error: unknown) => {
+    const servedKind = await ports.cluster.findKind(configuredRef.id).catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
     });
-    const id = served?.isNamespaced === false ? { ...named.id, namespace: "" } : named.id;
+    const id =
+      servedKind?.isNamespaced === false
+        ? { ...configuredRef.id, namespace: "" }
+        : configuredRef.id;
     const target = objectKey(id);
     // The plan has already assessed the stack's own objects.
     if (desired.graph.tiers.has(target)) return undefined;
     // Like Flux, read the preferred version, because the named one may no longer be served.
-    const apiVersion = served ? apiVersionOf(served) : named.apiVersion;
+    const apiVersion = servedKind ? apiVersionOf(servedKind) : configuredRef.apiVersion;
     const scope = { paths: rules.versionPaths, cache, lists, managers: [] };
     const { value, rollout } = await readRollout({ id, apiVersion }, ports, scope);
     if (value.kind === "unreadable") {
@@ -132,7 +142,9 @@ export class HealthChecks {
     }
     // Skip the stack itself, its ancestors and its descendants. A parent's rollout includes its children's,
     // so such a check would wait for itself.
-    if (isPartOf(other, config.name) || isPartOf(config, name)) return undefined;
+    if (isOrDescendsFrom(other, config.name) || isOrDescendsFrom(config, name)) {
+      return undefined;
+    }
     if (stacks.current.withDependencies([other]).some((each) => each.name === config.name)) {
       const message = "it depends on this stack; remove the check or its dependsOn";
       return { target, message, isProgressing: false };
@@ -143,6 +155,6 @@ export class HealthChecks {
   }
 }
 
-function isPartOf(stack: StackConfig, name: string): boolean {
+function isOrDescendsFrom(stack: StackConfig, name: string): boolean {
   return stack.name === name || descendsFrom(stack, name);
 }

@@ -8,7 +8,7 @@ import type { Recorder } from "./recorder.ts";
  * How long a stack that is not in sync must make no progress before its manual sync ends. A child that
  * waited for another child needs a moment to notice that it may continue.
  */
-const REST_MS = 5_000;
+const QUIET_MS = 5_000;
 
 interface Parts {
   readonly setup: StackSetup;
@@ -24,10 +24,10 @@ interface Progress {
   readonly isLeader: () => boolean;
 }
 
-/** Carries out the request that `lockstep sync` stores for a stack with `apply.manual`, and ends it. */
+/** Tracks the request that `lockstep sync` stores for a stack with `apply.manual`, and removes it when done. */
 export class ManualSync {
   readonly #parts: Parts;
-  #restEndsAtMs: number | undefined;
+  #quietEndsAtMs: number | undefined;
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -42,7 +42,7 @@ export class ManualSync {
 
   get retryAtMs(): number | undefined {
     const nowMs = this.#parts.setup.ports.clock.now();
-    return (this.#restEndsAtMs ?? 0) > nowMs ? this.#restEndsAtMs : undefined;
+    return (this.#quietEndsAtMs ?? 0) > nowMs ? this.#quietEndsAtMs : undefined;
   }
 
   /**
@@ -54,13 +54,13 @@ export class ManualSync {
     const { recorder, registry, setup, state } = this.#parts;
     if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
     if (!this.isRunning || !isSettled() || !isLeader()) {
-      this.#restEndsAtMs = undefined;
+      this.#quietEndsAtMs = undefined;
       return false;
     }
     const nowMs = setup.ports.clock.now();
-    this.#restEndsAtMs ??= nowMs + REST_MS;
-    if (!status.inSync && nowMs < this.#restEndsAtMs) return false;
-    this.#restEndsAtMs = undefined;
+    this.#quietEndsAtMs ??= nowMs + QUIET_MS;
+    if (!status.inSync && nowMs < this.#quietEndsAtMs) return false;
+    this.#quietEndsAtMs = undefined;
     const commit = state.current?.content.requestedSync;
     // Store the status first, because `lockstep sync` prints it as soon as the request is removed.
     await recorder.flush();

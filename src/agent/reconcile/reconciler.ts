@@ -220,10 +220,10 @@ export class Reconciler {
    */
   get hasFinished(): boolean {
     const hasErrors = this.errors.has("cluster") || this.errors.has("source");
-    return this.#hasStopped && (hasErrors || !this.#manualSync.isRunning);
+    return this.#hasStoppedProgressing && (hasErrors || !this.#manualSync.isRunning);
   }
 
-  get #hasStopped(): boolean {
+  get #hasStoppedProgressing(): boolean {
     const { errors, source } = this;
     if (this.planning.hasSlowObjects || this.executor.slowKeys.length > 0) return false;
     if (source.isRendering) return false;
@@ -237,7 +237,7 @@ export class Reconciler {
     const isUnrenderable = status.problems.length > 0 || source.chart.isUnresolved;
     if ((isUnrenderable || source.pins.isPinned) && source.desired === undefined) return true;
     if (this.#dependencies.isWaiting) return false;
-    if (this.planning.history.isRetrying) return false;
+    if (this.planning.history.hasPendingEarlyRetry) return false;
     return (
       source.target !== "" &&
       (status.revision === source.target || source.isTipRejected) &&
@@ -319,7 +319,10 @@ export class Reconciler {
     if (isConcerned) this.queue.requestPass();
   }
 
-  /** During a long pass, stops reporting "in sync" if a change is known. @returns whether the status changed. */
+  /**
+   * Stops reporting "in sync" during a long pass if a change is queued or in progress.
+   * @returns whether the status changed.
+   */
   clearInSyncIfChanged(): boolean {
     const { tip } = this.source;
     const hasChange =
@@ -359,7 +362,7 @@ export class Reconciler {
     }
     this.planning.restore(status, content);
     this.rollouts.restore(status);
-    // `queue` stores the unsent drift reports, and `offers` the pull request's proposals.
+    // `content.queue` has the unsent drift reports, and `content.offers` the pull request's proposals.
     if (this.elector.isLeader) this.reports.restore(content.queue);
     this.pullRequests.restore(live && content.offers);
     this.notifier.restore(content, status);
@@ -420,7 +423,7 @@ export class Reconciler {
     await this.restore();
     planning.history.mergeFights((await state.read()).content);
     source.pins.beginPass(isPreview);
-    const planned = await this.#plan(isLeader, isSinglePass || isPreview);
+    const planned = await this.#activateAndPlan(isLeader, isSinglePass || isPreview);
     if (planned === undefined) return this.#passWithoutRevision(isLeader);
     if (!planned.isComplete) {
       errors.clear("cluster");
@@ -464,16 +467,16 @@ export class Reconciler {
     if (!isPreview) await this.failures.respond(planned.snapshot, this.ownStatus, isLeader);
     const needsRequeue =
       execution.needsRequeue || plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
-    const hasEnded = await this.#manualSync.onPassEnded({
+    const hasManualSyncEnded = await this.#manualSync.onPassEnded({
       status: this.status,
-      isSettled: () => !needsRequeue && this.#hasStopped && !this.isWaitingForOtherStack,
+      isSettled: () => !needsRequeue && this.#hasStoppedProgressing && !this.isWaitingForOtherStack,
       isLeader,
     });
     return {
       steps: execution.steps,
       planned: isPreview ? planned : undefined,
       drifts: plan.active.flatMap(({ drifts }) => drifts),
-      needsRequeue: needsRequeue || hasEnded,
+      needsRequeue: needsRequeue || hasManualSyncEnded,
       requeueAtMs: this.#nextRequeueAtMs(plan.requeueAtMs, planned.snapshot.nowMs),
       waits: findWaits(plan, planned.snapshot, this.#dependencies.awaitedStacks),
     };
@@ -483,7 +486,7 @@ export class Reconciler {
    * Activates a revision and plans it. If the plan shows that the Helm release needs another revision
    * number, that revision is rendered and planned instead.
    */
-  async #plan(
+  async #activateAndPlan(
     isLeader: () => boolean,
     isSinglePass: boolean,
   ): Promise<(PlannedPass & { readonly isComplete: boolean }) | undefined> {
@@ -498,7 +501,8 @@ export class Reconciler {
         slowWriteKeys: executor.slowKeys,
       });
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
-      // Planning reads the state's watch, which may show a new rollback or the end of one.
+      // Planning rereads the state ConfigMap. If a rollback has begun or ended there, the wrong revision was
+      // planned.
       const isComplete = !source.pins.isOutdated && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
@@ -507,8 +511,9 @@ export class Reconciler {
   async #passWithoutRevision(isLeader: () => boolean): Promise<PassResult> {
     const { tip, problems } = this.source;
     // No watch runs before the first plan, so read the state again to detect a new suspension.
-    const isStopped = this.status.notEnforcing !== undefined && this.errors.has("source");
-    if (isStopped || this.source.pins.isPinned) {
+    const isStoppedBySourceError =
+      this.status.notEnforcing !== undefined && this.errors.has("source");
+    if (isStoppedBySourceError || this.source.pins.isPinned) {
       this.state.invalidate();
       await this.state.read();
     }

@@ -31,7 +31,7 @@ const STATUS_EVERY_MS = 1_000;
  */
 const SLOW_KIND_RETRY_MS = 600_000;
 
-/** The maximum number of contested paths that get their own gauge. */
+/** The maximum number of fields in a fight that get their own gauge. */
 const CONTESTED_MAX = 20;
 
 interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
@@ -57,9 +57,9 @@ export class Recorder {
   readonly #timer: Timer;
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
-  #writeAheadCount = 0;
+  #lastWriteAheadCount = 0;
   /** The first revision at which a child was in sync since it started or became the leader. */
-  #startRevision: string | undefined;
+  #firstInSyncRevision: string | undefined;
   #lastMeasuredStatus: StackStatus | undefined;
   #serializedStatus: { readonly status: StackStatus; readonly text: string } | undefined;
 
@@ -96,14 +96,14 @@ export class Recorder {
     const storedFights = planning.history.storedFights;
     await state.write((newest) =>
       elector.isLeader
-        ? this.#keepStoredCommit(newest, { ...storedFights, ...this.#storedFields(newest) })
+        ? this.#keepStoredCommit(newest, { ...storedFights, ...this.#deferrableFields(newest) })
         : {},
     );
     planning.history.markStored(storedFights);
   }
 
   restore(): void {
-    this.#startRevision = undefined;
+    this.#firstInSyncRevision = undefined;
   }
 
   stop(): void {
@@ -126,10 +126,10 @@ export class Recorder {
       endedJobs: history.endedJobs,
     };
     const fights = pass && history.storedFights;
-    // There may be many children, so limit their writes: the write before a new commit's steps also starts
-    // the rate limit.
-    if (setup.config.parent !== undefined && state.writeAheadCount !== this.#writeAheadCount) {
-      this.#writeAheadCount = state.writeAheadCount;
+    // There may be many children, so their rate limit also counts the write-ahead: the write of the state that
+    // precedes a plan's steps.
+    if (setup.config.parent !== undefined && state.writeAheadCount !== this.#lastWriteAheadCount) {
+      this.#lastWriteAheadCount = state.writeAheadCount;
       this.#writtenAtMs = clock.now();
     }
     const dueInMs = this.#writtenAtMs + STATUS_EVERY_MS - clock.now();
@@ -140,7 +140,7 @@ export class Recorder {
     ) {
       const isStored =
         this.#serializedStatus?.status === status &&
-        isSameStoredState({ ...content, ...fights, ...this.#storedFields(content) }, content);
+        isSameStoredState({ ...content, ...fights, ...this.#deferrableFields(content) }, content);
       if (!isStored) this.#timer.set(dueInMs, () => queue.requestPass());
       return;
     }
@@ -149,7 +149,7 @@ export class Recorder {
         ? this.#keepStoredCommit(newest, {
             ...urgentFields,
             ...fights,
-            ...this.#storedFields(newest),
+            ...this.#deferrableFields(newest),
             ...(pass && withRevision(newest, revision)),
           })
         : {},
@@ -167,21 +167,25 @@ export class Recorder {
     const status = this.#parts.currentStatus();
     const { revision } = stored;
     if (this.#parts.setup.config.parent?.sharesCommit !== true || !status.inSync) return changes;
-    this.#startRevision ??= status.revision;
-    if (status.revision !== this.#startRevision || status.revision === revision) return changes;
-    const atStored = {
+    this.#firstInSyncRevision ??= status.revision;
+    if (status.revision !== this.#firstInSyncRevision || status.revision === revision) {
+      return changes;
+    }
+    const changesAtStoredCommit = {
       ...changes,
       revision,
       status: renderStatusText({ ...status, revision, tip: revision }),
     };
-    return isSameStoredState({ ...stored, ...atStored }, stored) ? atStored : changes;
+    return isSameStoredState({ ...stored, ...changesAtStoredCommit }, stored)
+      ? changesAtStoredCommit
+      : changes;
   }
 
   /**
    * The state ConfigMap keys that may be written late. `receipts` has digests of earlier checks,
    * `offers` the pull request's proposals, and `queue` the unsent drift reports.
    */
-  #storedFields(stored: StoredState): Partial<StoredState> {
+  #deferrableFields(stored: StoredState): Partial<StoredState> {
     const { pullRequests, reports } = this.#parts;
     const status = this.#parts.currentStatus();
     if (this.#serializedStatus?.status !== status) {

@@ -66,7 +66,7 @@ export class RolloutRecorder {
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored: { readonly base: string; readonly text: string } | undefined;
   /** The last commit that was fully rolled out. Only a change of its inputs can make it roll out again. */
-  #doneCommit = "";
+  #rolledOutCommit = "";
   readonly #memos = new Memos();
   readonly #childRecordQueue = pLimit(1);
 
@@ -89,7 +89,7 @@ export class RolloutRecorder {
 
   restore(status: StackStatus | undefined): void {
     this.#unstored = undefined;
-    this.#doneCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
+    this.#rolledOutCommit = status && rolloutOf(status) === "complete" ? status.revision : "";
   }
 
   /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
@@ -97,18 +97,21 @@ export class RolloutRecorder {
     const { records } = this;
     const children = this.#parts.children.listRollouts(this.#parts.setup.config);
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
-    const isPlain = snapshot.isRollback !== true && !declaresChildren(this.#parts.setup.config);
-    if (ownChanges.length === 0 && isPlain) return undefined;
+    const mayBeginWithoutWrites =
+      snapshot.isRollback === true || declaresChildren(this.#parts.setup.config);
+    if (ownChanges.length === 0 && !mayBeginWithoutWrites) return undefined;
     const origin = this.#origin(snapshot);
-    const isSame = hasSameContent(records[0], origin);
-    const begins =
-      (ownChanges.length > 0 && !isSame) ||
+    const continuesNewestRollout = hasSameContent(records[0], origin);
+    const beginsRollout =
+      (ownChanges.length > 0 && !continuesNewestRollout) ||
       (await this.#beginsWithoutWrites(origin, listSharedRollouts(children)));
-    if (!begins && !isSame) return undefined;
-    const begun = begins ? await this.#beginAfterAncestors(records, origin) : records;
+    if (!beginsRollout && !continuesNewestRollout) return undefined;
+    const currentRecords = beginsRollout
+      ? await this.#beginAfterAncestors(records, origin)
+      : records;
     const next = addChanges(
-      begun,
-      [...ownChanges, ...findChildChanges(children, begun)],
+      currentRecords,
+      [...ownChanges, ...findChildChanges(children, currentRecords)],
       this.#mask,
     );
     return next === records ? undefined : this.#serialize(next);
@@ -137,7 +140,10 @@ export class RolloutRecorder {
     });
   }
 
-  /** Adds the manual repairs to a status, unless the active revision has succeeded before. */
+  /**
+   * Adds `manualRepairs` to a status: objects that a person edited or skipped, which may be why the stack is
+   * healthy. They do not count if the active revision has succeeded before.
+   */
   withManualRepairs(status: StackStatus, previous: StackStatus, snapshot: Snapshot): StackStatus {
     const { records } = this;
     const { people } = snapshot.rules;
@@ -150,7 +156,10 @@ export class RolloutRecorder {
     return hasSucceededBefore ? status : { ...status, manualRepairs, inSync: false };
   }
 
-  /** Notes the outcome that a pass of the leader shows. @param status Without the children. */
+  /**
+   * Ends the newest rollout if a pass of the leader shows that it succeeded or failed.
+   * @param status The stack's own status, without its children.
+   */
   async observe(snapshot: Snapshot, execution: Execution, status: StackStatus): Promise<void> {
     const { children, setup, source, state } = this.#parts;
     if (state.current === undefined || state.suspension !== undefined) return;
@@ -158,7 +167,7 @@ export class RolloutRecorder {
     const { rollouts: base = "" } = state.current.content;
     const { records } = this;
     if (records[0]?.outcome === "succeeded") {
-      if (status.rollout === "complete") this.#doneCommit = status.revision;
+      if (status.rollout === "complete") this.#rolledOutCommit = status.revision;
       return;
     }
     const progress = withChildProgress(
@@ -166,19 +175,19 @@ export class RolloutRecorder {
       children.listRollouts(setup.config),
       records,
     );
-    const begun = await this.#findDescribedRecords(records, snapshot, progress);
-    if (begun === undefined) return;
-    if (progress.isDone) this.#doneCommit = status.revision;
+    const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
+    if (currentRecords === undefined) return;
+    if (progress.isDone) this.#rolledOutCommit = status.revision;
     const next = endRollout(
-      begun,
-      { ...this.#withFirstFailure(progress, begun), now: this.#now },
+      currentRecords,
+      { ...this.#withFirstFailure(progress, currentRecords), now: this.#now },
       this.#mask,
     );
     if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
   }
 
   /**
-   * Names the commit that first failed in the cause. After `lockstep resume`, the newest commit may be
+   * Prefixes the cause with the commit that failed first. After `lockstep resume`, the newest commit may be
    * unrelated to the failure.
    */
   #withFirstFailure(progress: Progress, records: Records): Progress {
@@ -190,10 +199,11 @@ export class RolloutRecorder {
   }
 
   /**
-   * Returns the history whose newest rollout `progress` describes. A revision that is complete without any
-   * write gets a record only if it is the stack's first, or follows a rollout that did not succeed.
+   * Returns the history with the rollout that `progress` is about as its newest record. A revision that is
+   * complete without any write gets a record only if it is the stack's first, or follows a rollout that did
+   * not succeed.
    */
-  async #findDescribedRecords(
+  async #findRecordsToEnd(
     records: Records,
     snapshot: Snapshot,
     { isDone, cause }: Progress,
@@ -208,9 +218,11 @@ export class RolloutRecorder {
       newest?.outcome === "failed" && children.listRollouts(setup.config).length > 0;
     if (mayBeRepair ? isAt(newest, origin) : hasSameContent(newest, origin)) return records;
     if (!isDone || ["observe", "off"].includes(setup.config.mode)) return undefined;
+    // The trigger `found` means that the cluster already matched Git when the history began.
     return this.#begin(records, newest === undefined ? { ...origin, trigger: "found" } : origin);
   }
 
+  /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): Origin {
     const { digest } = this.#parts.setup.ports;
     const { active, inputs, pins } = this.#parts.source;
@@ -225,7 +237,7 @@ export class RolloutRecorder {
     };
     if (isRollback === true) return { trigger: "rollback", ...revision };
     const [newest] = this.records;
-    const isKnownCommit = [this.#doneCommit, newest?.commit].includes(revision.commit);
+    const isKnownCommit = [this.#rolledOutCommit, newest?.commit].includes(revision.commit);
     const hasNewInputs = isKnownCommit && newest?.inputs !== revision.inputs;
     return { trigger: hasNewInputs ? "inputs" : "commit", ...revision };
   }
@@ -237,7 +249,7 @@ export class RolloutRecorder {
   ): Promise<boolean> {
     const { setup, source } = this.#parts;
     const [newest] = this.records;
-    if (this.#isRollbackDue(origin)) return true;
+    if (this.#rollbackNeedsRecord(origin)) return true;
     if (isAt(newest, origin)) return false;
     if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
@@ -253,7 +265,7 @@ export class RolloutRecorder {
    * Whether a rollback of this stack still needs a record. It gets one even if it changes nothing, because
    * `lockstep rollback` waits for it.
    */
-  #isRollbackDue(origin: Origin): boolean {
+  #rollbackNeedsRecord(origin: Origin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
     if (newest?.trigger === "rollback" && isAt(newest, origin)) return false;
@@ -282,8 +294,8 @@ export class RolloutRecorder {
   #serialize(records: Records): string {
     const { setup, state } = this.#parts;
     if (setup.config.reports.history !== true) return serializeRollouts(records);
-    const mark = state.current?.content.reportedRollouts;
-    return serializeRollouts(records, countUnreported(records, mark));
+    const reportedRollouts = state.current?.content.reportedRollouts;
+    return serializeRollouts(records, countUnreported(records, reportedRollouts));
   }
 
   get #now(): string {

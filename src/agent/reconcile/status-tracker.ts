@@ -53,14 +53,13 @@ export class StatusTracker {
   readonly #parts: Parts;
   readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
-  #current: StackStatus;
+  #own: StackStatus;
   /**
-   * `status` is `#current` with the stack's parent and children added. `own` is the `#current` that it was
-   * made from.
+   * The cached result of `current`: `status` is `own` with the stack's parent and children added.
    */
   #withFamily: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
   /** When the objects were last compared with Git. RFC 3339, or empty. */
-  #lastSeenAt = "";
+  #lastComparedAt = "";
 
   constructor(
     parts: Parts,
@@ -70,29 +69,30 @@ export class StatusTracker {
     this.#summarizer = summarizer;
     this.#parts = parts;
     this.#children = children;
-    this.#current = emptyStatus(parts.setup.config.name);
+    this.#own = emptyStatus(parts.setup.config.name);
   }
 
   get current(): StackStatus {
-    return this.#withFamily?.own === this.#current ? this.#withFamily.status : this.#addFamily();
+    return this.#withFamily?.own === this.#own ? this.#withFamily.status : this.#updateWithFamily();
   }
 
   /** The status of the stack's own objects, without its children. */
   get own(): StackStatus {
-    return this.#current;
+    return this.#own;
   }
 
-  #addFamily(): StackStatus {
+  #updateWithFamily(): StackStatus {
     const { setup } = this.#parts;
-    const own = this.#current;
+    const own = this.#own;
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
-    const named = parent === undefined ? own : { ...own, parent: parent.name };
-    const related = summary === undefined ? named : withChildren(named, summary);
+    const statusWithParent = parent === undefined ? own : { ...own, parent: parent.name };
+    const statusWithChildren =
+      summary === undefined ? statusWithParent : withChildren(statusWithParent, summary);
     const status =
       parent?.isRemoved === true
-        ? withRemoval(related, parent.file, this.#children.findRemovalHold(setup.config))
-        : related;
+        ? withRemoval(statusWithChildren, parent.file, this.#children.findRemovalHold(setup.config))
+        : statusWithChildren;
     const previous = this.#withFamily?.status;
     this.#withFamily = {
       own,
@@ -105,28 +105,32 @@ export class StatusTracker {
   restore(status: StackStatus): void {
     const { rollout: _, children: __, parent: ___, removed: ____, ...storedFields } = status;
     const { setup, state } = this.#parts;
-    this.#lastSeenAt =
+    this.#lastComparedAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
     // `refusals` is the public name for API errors, and `problems` for validation errors.
-    this.#current = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
+    this.#own = { ...storedFields, inSync: false, writes: 0, refusals: [], problems: [] };
   }
 
   /** Masks the known secrets in the drift that was restored. */
   maskDrift(): void {
     const { secrets } = this.#parts.source.inputs;
-    const drift = this.#current.drift.map((each) => secrets.maskEntry(each));
-    this.#current = reuseIfEqual(this.#current, { ...this.#current, drift });
+    const drift = this.#own.drift.map((each) => secrets.maskEntry(each));
+    this.#own = reuseIfEqual(this.#own, { ...this.#own, drift });
   }
 
   /** Records a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
-    const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#current;
+    const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#own;
     const { state } = this.#parts;
-    const isKept = suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
-    const known = this.#withPins({ ...lastKnown, ...(isKept && { suspended }) });
-    const next = { ...known, ...details, inSync: false };
-    this.#current = reuseIfEqual(
-      this.#current,
+    const keepsSuspension =
+      suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
+    const lastKnownWithPins = this.#withPins({
+      ...lastKnown,
+      ...(keepsSuspension && { suspended }),
+    });
+    const next = { ...lastKnownWithPins, ...details, inSync: false };
+    this.#own = reuseIfEqual(
+      this.#own,
       state.current === undefined
         ? next
         : withHotfixes(withSuspension(next, state.suspension), this.#parts.hotfixes.status),
@@ -138,8 +142,8 @@ export class StatusTracker {
    * were last compared.
    */
   markNotEnforcing(details: Partial<StackStatus> = {}): void {
-    const notEnforcing = { lastSeenAt: this.#lastSeenAt };
-    this.markUnknown(this.#current.revision === "" ? details : { ...details, notEnforcing });
+    const notEnforcing = { lastSeenAt: this.#lastComparedAt };
+    this.markUnknown(this.#own.revision === "" ? details : { ...details, notEnforcing });
   }
 
   summarize(
@@ -157,14 +161,14 @@ export class StatusTracker {
     } = this.#parts;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
-    this.#lastSeenAt = timeText(nowMs);
+    this.#lastComparedAt = timeText(nowMs);
     const cacheErrors = cache.findErrors();
     const staleWarnings = cache.kinds.findStaleWatchWarnings();
     const { status: summarized, ...summary } = this.#summarizer.summarize({
       ...execution,
       isPreview,
       // A preview shows what would be done, not what was reverted earlier.
-      previous: isPreview ? { ...this.#current, drift: [] } : this.#current,
+      previous: isPreview ? { ...this.#own, drift: [] } : this.#own,
       secrets: source.inputs.secrets,
       tip: source.tip,
       problems: source.problems,
@@ -191,10 +195,10 @@ export class StatusTracker {
         timeText,
       }),
       cycles: snapshot.desired.graph.cycles.map(({ ids }) => ids.map(objectKey)),
-      writes: this.#current.writes + execution.writes,
-      now: this.#lastSeenAt,
+      writes: this.#own.writes + execution.writes,
+      now: this.#lastComparedAt,
     });
-    const status = this.#withChecks(summarized, snapshot);
+    const status = this.#withOtherSyncConditions(summarized, snapshot);
     const { objects, lints } = status;
     const { suspendedInGit } = snapshot.rules;
     const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
@@ -204,11 +208,11 @@ export class StatusTracker {
       staleWarnings.length + cacheErrors.length === 0 &&
       !planning.hasSlowObjects &&
       !plan.active.some(({ isDriftUnknown }) => isDriftUnknown);
-    this.#current = reuseIfEqual(this.#current, {
+    this.#own = reuseIfEqual(this.#own, {
       ...status,
       ...source.inputs.secrets.maskMessages({ refusals, lints }),
       objects: source.inputs.secrets.maskEach(objects),
-      ...this.#progress(rollout, isFullyObserved),
+      ...this.#describeProgress(rollout, isFullyObserved),
       ...this.#otherAgent,
       ...(suspendedInGit !== undefined && { suspendedInGit }),
       ...source.pins.status,
@@ -216,14 +220,14 @@ export class StatusTracker {
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync: status.inSync && staleWarnings.length === 0 && this.#isUpToDate(plan.revision),
     });
-    this.#addFamily();
+    this.#updateWithFamily();
     return summary;
   }
 
   /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#parts;
-    // A new leader plans the recorded revision before its first fetch, and a window may hold a newer commit.
+    // Before its first fetch, a new leader cannot know whether a closed window is holding a newer commit.
     if (source.tip === "" && source.pins.areWindowsClosed) return false;
     return (
       !source.pins.isBehind &&
@@ -233,13 +237,13 @@ export class StatusTracker {
     );
   }
 
-  /** Adds what keeps a stack from being in sync although its objects are settled. */
-  #withChecks(summarized: StackStatus, snapshot: Snapshot): StackStatus {
+  /** Adds what else can keep a stack out of sync: unmet health checks, hot-fixes and manual repairs. */
+  #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
     const { healthChecks, hotfixes, rollouts, source } = this.#parts;
     const unmet = source.inputs.secrets.maskMessages(healthChecks.unmet);
-    const checked = withHealthChecks(withoutIdleManual(summarized), unmet);
+    const checked = withHealthChecks(withoutNeedlessManualSuspension(summarized), unmet);
     const status = withHotfixes(checked, hotfixes.status);
-    return rollouts.withManualRepairs(status, this.#current, snapshot);
+    return rollouts.withManualRepairs(status, this.#own, snapshot);
   }
 
   /**
@@ -252,7 +256,10 @@ export class StatusTracker {
     return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
   }
 
-  /** Children leave it to their top-level stack, so that a typo does not cause thousands of writes. */
+  /**
+   * The warning about a rejected configuration file. Only top-level stacks show it, so that a typo does not
+   * rewrite the status of thousands of children.
+   */
   get #configWarnings(): StackStatus["lints"] {
     const { registry, setup } = this.#parts;
     return registry.isConfigRejected && setup.config.parent === undefined ? [CONFIG_REJECTED] : [];
@@ -273,7 +280,7 @@ export class StatusTracker {
     return state.suspension ?? (isManual ? manualSuspension(setup.config) : undefined);
   }
 
-  #progress(
+  #describeProgress(
     rollout: ReturnType<typeof assessRollout>,
     isFullyObserved: boolean,
   ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "helmRevision"> {
@@ -297,7 +304,7 @@ export class StatusTracker {
  * Removes the "waiting for a manual sync" suspension from a stack that is in sync, because there is nothing
  * to sync.
  */
-function withoutIdleManual(status: StackStatus): StackStatus {
+function withoutNeedlessManualSuspension(status: StackStatus): StackStatus {
   const { suspended, ...otherFields } = status;
   return suspended?.manual === true && status.inSync ? otherFields : status;
 }

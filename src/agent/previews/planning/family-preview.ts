@@ -40,7 +40,7 @@ import type { Impact, RunningFamily } from "./running-family.ts";
 import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts";
 
 /** The maximum number of stacks that one preview renders. */
-const RENDERED_MAX = 200;
+const RENDERED_STACKS_MAX = 200;
 /**
  * The maximum length of the footprint (the paths that a preview read) in a comment. A longer one is
  * replaced with the whole repository.
@@ -48,16 +48,18 @@ const RENDERED_MAX = 200;
 const FOOTPRINT_LENGTH_MAX = 1_000;
 
 export interface FamilyResult extends Preview {
-  /** Set if a child is affected. `review` is then the total. */
+  /** The review of each stack. Set if a child is affected; `review` then combines them. */
   readonly stacks?: readonly StackReview[];
-  /** The paths that added and redeclared stacks read. They are known only after a render. */
+  /** The paths read by stacks with a new or changed declaration. They are known only after a render. */
   readonly footprint?: Footprint;
 }
 
 /** A stack that the pull request may affect. */
-interface Entry extends Pick<StackReview, "name" | "change"> {
-  readonly followsOtherSource: boolean;
+interface AffectedStack extends Pick<StackReview, "name" | "change"> {
+  /** Set if the stack or an ancestor follows another repository or ref, whose values must not be shown. */
+  readonly hidesValues: boolean;
   readonly notes: readonly string[];
+  /** The preview if it needs no plan, as after an error, or else the inputs of the plan. */
   readonly work:
     | Preview
     | { readonly planner: PreviewPlanner; readonly merge: Merge; readonly renders: Renders };
@@ -65,37 +67,37 @@ interface Entry extends Pick<StackReview, "name" | "change"> {
 
 /**
  * Previews one pull request for a top-level stack and its descendants. The pull request's declarations are
- * checked like merged ones, so they gain no extra rights.
+ * validated as if they were merged, so a preview grants a child no extra rights.
  */
 export class FamilyPreview {
   readonly #family: RunningFamily;
   readonly #merge: Merge;
   readonly #impact: Impact;
-  readonly #entries: Entry[] = [];
-  readonly #declarations = new Map<string, Declarations | undefined>();
+  readonly #affectedStacks: AffectedStack[] = [];
+  readonly #mergedDeclarations = new Map<string, Declarations | undefined>();
   /** What the rendered parents declare before the merge, with placeholders for secrets. */
   readonly #baseDeclarations = new Map<string, Declarations | undefined>();
-  readonly #checkouts = new Map<string, Checkout>();
+  readonly #mergedCheckouts = new Map<string, Checkout>();
   readonly #footprint = new Set<string>();
   /** The sources of other repositories, which are closed at the end. */
   readonly #openedSources: SourcePort[] = [];
   /** The stacks after the merge. */
-  #tree: StackTree;
-  /** The stacks before the merge. Unlike the running ones, they have the same placeholders as `#tree`. */
+  #mergedTree: StackTree;
+  /** The stacks before the merge. Unlike the running ones, they have the same placeholders as `#mergedTree`. */
   #baseTree: StackTree;
 
   constructor(family: RunningFamily, merge: Merge, impact: Impact) {
     this.#family = family;
     this.#merge = merge;
     this.#impact = impact;
-    this.#tree = family.tree;
+    this.#mergedTree = family.tree;
     this.#baseTree = family.tree;
   }
 
   /** Renders all affected stacks before it plans one, because objects may move between them. @throws {AgentError} */
   async run(signal: AbortSignal): Promise<FamilyResult> {
     try {
-      await this.#renderDeclared(signal);
+      await this.#renderAffected(signal);
       const paths = [...this.#footprint];
       const footprint =
         encodeURIComponent(paths.join()).length > FOOTPRINT_LENGTH_MAX ? ["."] : paths;
@@ -106,20 +108,20 @@ export class FamilyPreview {
   }
 
   /** Renders the affected stacks level by level, because each level declares the next. */
-  async #renderDeclared(signal: AbortSignal): Promise<void> {
+  async #renderAffected(signal: AbortSignal): Promise<void> {
     const { config } = this.#family.root.setup;
     const { tree } = this.#family;
     const visited = new Set<string>();
     for (let level = [config]; level.length > 0; level = this.#findNextLevel(visited)) {
-      const knownCount = this.#declarations.size;
+      const renderedParentCount = this.#mergedDeclarations.size;
       for (const stack of level) {
         visited.add(stack.name);
         if (signal.aborted) return;
         await this.#addIfAffected(stack, stack === config ? config : tree.byName.get(stack.name));
       }
       // Build twice, because name conflicts are checked against the previous tree.
-      if (this.#declarations.size === knownCount) continue;
-      this.#tree = this.#buildTree(this.#buildTree(tree));
+      if (this.#mergedDeclarations.size === renderedParentCount) continue;
+      this.#mergedTree = this.#buildTree(this.#buildTree(tree));
       if (this.#family.stacks.some(hasSecrets)) {
         this.#baseTree = this.#buildTree(tree, this.#baseDeclarations);
       }
@@ -128,21 +130,21 @@ export class FamilyPreview {
 
   /**
    * The next stacks to visit. A child that its parent no longer declares is visited last, because a deeper
-   * parent may still declare it or free its name. Until then, the name conflict keeps the child from
-   * counting as removed.
+   * stack that is not rendered yet may declare it or free its name. While its name is in conflict, such a
+   * child is marked `invalid` instead of `isRemoved`, so the parent's declarations are checked too.
    */
   #findNextLevel(visited: ReadonlySet<string>): StackConfig[] {
-    const next = this.#tree.stacks.filter(
+    const next = this.#mergedTree.stacks.filter(
       ({ name, parent }) => !visited.has(name) && visited.has(parent?.name ?? ""),
     );
-    const declared = next.filter(({ name, parent }) => {
+    const stillDeclared = next.filter(({ name, parent }) => {
       if (parent?.invalid === undefined) return parent?.isRemoved !== true;
       return this.#declarationsOf(parent.name)?.children.some((each) => each.name === name);
     });
-    return declared.length > 0 ? declared : next;
+    return stillDeclared.length > 0 ? stillDeclared : next;
   }
 
-  #declarationsOf(name: string, rendered = this.#declarations): Declarations | undefined {
+  #declarationsOf(name: string, rendered = this.#mergedDeclarations): Declarations | undefined {
     const { ports, tree } = this.#family;
     const { children } = ports.localStacks;
     return (
@@ -151,7 +153,7 @@ export class FamilyPreview {
     );
   }
 
-  #buildTree(previous: StackTree, rendered = this.#declarations): StackTree {
+  #buildTree(previous: StackTree, rendered = this.#mergedDeclarations): StackTree {
     const { memos, ports, root, tree } = this.#family;
     const { children } = ports.localStacks;
     return buildStackTree({
@@ -168,22 +170,32 @@ export class FamilyPreview {
     const { name } = stack;
     const change = findChange(running, stack);
     if (change === undefined) return;
-    const isTouched = this.#impact.touched.has(name);
-    if (hasErrors(stack)) return this.#addInvalid(stack, running, change);
-    const notes = describeDeclaration(change, this.#baseOf(running) ?? stack, stack, this.#tree);
+    const isTouched = this.#impact.touchedStacks.has(name);
+    if (hasInvalidDeclaration(stack)) return this.#addInvalid(stack, running, change);
+    const notes = describeDeclarationChange(
+      change,
+      this.#withPlaceholderSecrets(running) ?? stack,
+      stack,
+      this.#mergedTree,
+    );
     const isRedeclared = change !== "changed" || notes.length > 0;
     if (!isTouched && !isRedeclared) return;
     const work =
-      change === "removed" || this.#entries.length < RENDERED_MAX
+      change === "removed" || this.#affectedStacks.length < RENDERED_STACKS_MAX
         ? await this.#render(stack, running, isRedeclared)
-        : { review: { ...reviewOf([]), summary: `not previewed: over ${RENDERED_MAX} stacks` } };
+        : {
+            review: {
+              ...reviewOf([]),
+              summary: `not previewed: over ${RENDERED_STACKS_MAX} stacks`,
+            },
+          };
     if (isRedeclared && change !== "removed") this.#addFootprint(stack);
-    const isHidden =
-      followsOtherSource(stack, this.#tree) || followsOtherSource(running, this.#family.tree);
-    this.#entries.push({ name, change, followsOtherSource: isHidden, notes, work });
+    const hidesValues =
+      followsOtherSource(stack, this.#mergedTree) || followsOtherSource(running, this.#family.tree);
+    this.#affectedStacks.push({ name, change, hidesValues, notes, work });
   }
 
-  #baseOf(running: StackConfig | undefined): StackConfig | undefined {
+  #withPlaceholderSecrets(running: StackConfig | undefined): StackConfig | undefined {
     if (running === undefined || !hasSecrets(running)) return running;
     return this.#baseTree.byName.get(running.name) ?? running;
   }
@@ -195,7 +207,7 @@ export class FamilyPreview {
   #addFootprint(stack: StackConfig): void {
     if (!this.#family.isOnBranch(stack)) return;
     const hasFolders = (stack.children?.folders.length ?? 0) > 0;
-    const footprint = hasFolders ? undefined : this.#checkouts.get(stack.name)?.footprint;
+    const footprint = hasFolders ? undefined : this.#mergedCheckouts.get(stack.name)?.footprint;
     for (const path of footprint ?? ["."]) this.#footprint.add(path);
   }
 
@@ -206,21 +218,24 @@ export class FamilyPreview {
   #addInvalid(
     { name, parent }: StackConfig,
     running: StackConfig | undefined,
-    change: Entry["change"],
+    change: AffectedStack["change"],
   ): void {
     const { problems = [] } = parent?.invalid ?? {};
     const isNew = findNewProblems(problems, running?.parent?.invalid?.problems).length > 0;
-    if (!isNew && !this.#impact.touched.has(name)) return;
-    const isHidden = followsOtherSource(this.#tree.byName.get(parent?.name ?? ""), this.#tree);
+    if (!isNew && !this.#impact.touchedStacks.has(name)) return;
+    const hidesValues = followsOtherSource(
+      this.#mergedTree.byName.get(parent?.name ?? ""),
+      this.#mergedTree,
+    );
     const work = { review: reviewOf(problems) };
-    this.#entries.push({ name, change, followsOtherSource: isHidden, notes: [], work });
+    this.#affectedStacks.push({ name, change, hidesValues, notes: [], work });
   }
 
   async #render(
     stack: StackConfig,
     running: StackConfig | undefined,
     isRedeclared: boolean,
-  ): Promise<Entry["work"]> {
+  ): Promise<AffectedStack["work"]> {
     const family = this.#family;
     try {
       const source = await this.#openSource(stack);
@@ -237,8 +252,8 @@ export class FamilyPreview {
           this.#baseDeclarations.set(stack.name, renders.active.value.declarations);
         }
         const { declarations } = renders.merged.value;
-        this.#checkouts.set(stack.name, renders.merged.value);
-        if (declaresChildren(stack)) this.#declarations.set(stack.name, declarations);
+        this.#mergedCheckouts.set(stack.name, renders.merged.value);
+        if (declaresChildren(stack)) this.#mergedDeclarations.set(stack.name, declarations);
       }
       return { planner, merge, renders };
     } catch (error) {
@@ -263,21 +278,25 @@ export class FamilyPreview {
     const ancestors = (stack.parent?.lineage ?? []).map((name) => family.get(name));
     // A renamed child continues with the inputs that it had under its former name.
     const formerName = stack.parent?.formerName;
-    const former =
+    const formerStack =
       baseline?.stack ?? (formerName === undefined ? undefined : family.get(formerName));
-    const trusted = former ?? ancestors.findLast((each) => each !== undefined);
-    const inputs = await readDeclaredInputs(setup, trusted ?? family.root);
-    const before = baseline && (await this.#readBase(baseline));
-    const release = former?.source.inputs.release;
-    return new PreviewPlanner({ setup, baseline, inputs, before, release }, family.ports, source);
+    const nearestRunningStack = formerStack ?? ancestors.findLast((each) => each !== undefined);
+    const inputs = await readDeclaredInputs(setup, nearestRunningStack ?? family.root);
+    const placeholderBase = baseline && (await this.#readPlaceholderBase(baseline));
+    const release = formerStack?.source.inputs.release;
+    return new PreviewPlanner(
+      { setup, baseline, inputs, placeholderBase, release },
+      family.ports,
+      source,
+    );
   }
 
   /**
    * The running stack's setup and inputs, with placeholders for secrets. `undefined` if it has no secrets,
    * so that its real inputs can be compared.
    */
-  async #readBase({ stack, source }: Baseline): Promise<DeclaredBase | undefined> {
-    const base = this.#baseOf(stack.setup.config);
+  async #readPlaceholderBase({ stack, source }: Baseline): Promise<DeclaredBase | undefined> {
+    const base = this.#withPlaceholderSecrets(stack.setup.config);
     if (base === undefined || !hasSecrets(base)) return undefined;
     const setup = this.#family.setupOf(base, source);
     return { setup, inputs: await readDeclaredInputs(setup, stack) };
@@ -290,43 +309,51 @@ export class FamilyPreview {
     return source;
   }
 
-  /** Plans each stack, and plans those that prune again if together they exceed the prune limit. */
-  async #planAll(signal: AbortSignal): Promise<ReadonlyMap<Entry, Preview>> {
+  /**
+   * Plans each stack. If their prunes together exceed the prune limit, the stacks that prune are planned a
+   * second time with the combined count.
+   */
+  async #planAll(signal: AbortSignal): Promise<ReadonlyMap<AffectedStack, Preview>> {
     const { prune } = this.#family.root.setup.config;
-    const members = this.#family.stacks.reduce(
+    const memberCount = this.#family.stacks.reduce(
       (sum, { name }) => sum + this.#countMembers(name),
       0,
     );
-    const previews = new Map<Entry, Preview>();
-    const origins = this.#entries.flatMap(({ name, followsOtherSource: isHidden, work }) =>
-      isHidden || !("planner" in work)
+    const previews = new Map<AffectedStack, Preview>();
+    const origins = this.#affectedStacks.flatMap(({ name, hidesValues, work }) =>
+      hidesValues || !("planner" in work)
         ? []
-        : { planner: work.planner, running: this.#family.get(name)?.source.desired, name },
+        : { planner: work.planner, activeState: this.#family.get(name)?.source.desired, name },
     );
     const moved = await findMovedObjects(origins, this.#findOwners(), signal);
-    const others = { ...this.#describeOthers(), moved };
-    const plan = async (entry: Entry, otherOrphans: number): Promise<void> => {
-      const { name, work } = entry;
+    const others = { ...this.#describeOtherStacks(), moved };
+    const plan = async (affected: AffectedStack, otherOrphans: number): Promise<void> => {
+      const { name, work } = affected;
       if (signal.aborted) return;
       const previewedPrunes = others.stacks && {
         confirmingStack: this.#family.root.setup.config.name,
         otherOrphans,
-        otherMembers: members - this.#countMembers(name),
+        otherMembers: memberCount - this.#countMembers(name),
         unplanned: undefined,
-        removal: entry.change === "removed" ? { hold: undefined } : undefined,
+        removal: affected.change === "removed" ? { hold: undefined } : undefined,
       };
       previews.set(
-        entry,
+        affected,
         "planner" in work
           ? await work.planner.plan(work.merge, work.renders, { ...others, previewedPrunes })
           : work,
       );
     };
-    for (const entry of this.#entries) await plan(entry, 0);
-    const total = [...previews.values()].reduce((sum, { pruneCount = 0 }) => sum + pruneCount, 0);
-    if (!exceedsLimit(total, members, prune)) return previews;
-    for (const [entry, { pruneCount = 0 }] of previews) {
-      if (pruneCount > 0 && pruneCount < total) await plan(entry, total - pruneCount);
+    for (const affected of this.#affectedStacks) await plan(affected, 0);
+    const pruneTotal = [...previews.values()].reduce(
+      (sum, { pruneCount = 0 }) => sum + pruneCount,
+      0,
+    );
+    if (!exceedsLimit(pruneTotal, memberCount, prune)) return previews;
+    for (const [affected, { pruneCount = 0 }] of previews) {
+      if (pruneCount > 0 && pruneCount < pruneTotal) {
+        await plan(affected, pruneTotal - pruneCount);
+      }
     }
     return previews;
   }
@@ -339,42 +366,45 @@ export class FamilyPreview {
   /** Maps each object key to the rendered stack that has the object after the merge. */
   #findOwners(): ReadonlyMap<string, string> {
     return new Map(
-      [...this.#checkouts].flatMap(([name, { desired }]) =>
+      [...this.#mergedCheckouts].flatMap(([name, { desired }]) =>
         desired.manifests.map(({ id }): [string, string] => [objectKey(id), name]),
       ),
     );
   }
 
-  #combinePreviews(previews: ReadonlyMap<Entry, Preview>): FamilyResult {
+  #combinePreviews(previews: ReadonlyMap<AffectedStack, Preview>): FamilyResult {
     const owners = this.#findOwners();
-    const failing = new Set(
+    const failingStacks = new Set(
       [...previews].flatMap(([{ name }, { review }]) => (review?.failures.length ? [name] : [])),
     );
     const merged = {
-      tree: this.#tree,
+      tree: this.#mergedTree,
       isInvalid: (name: string): boolean =>
-        !this.#checkouts.has(name) && (failing.has(name) || this.#isRejecting(name)),
+        !this.#mergedCheckouts.has(name) && (failingStacks.has(name) || this.#rejectsTip(name)),
     };
-    const stacks = [...previews].flatMap(([entry, preview]): readonly StackReview[] => {
-      const { name, change } = entry;
-      const stack = this.#tree.byName.get(name) ?? this.#family.root.setup.config;
-      const notes = [...entry.notes, ...this.#describeRepair(entry)];
-      const dangling = findDanglingDependencies(stack, this.#tree);
-      const rejected = reviewOf([...this.#findRejected(name), ...dangling]).failures;
-      const isAffected = change !== "changed" || notes.length + rejected.length > 0;
-      const own = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
-      if (own === undefined) return [];
-      const errors = [...rejected, ...reviewOf(this.#checkDependsOn(stack)).failures];
-      const { summary, ...counted } = withoutMoved(own, (id) => owners.get(id));
+    const stacks = [...previews].flatMap(([affected, preview]): readonly StackReview[] => {
+      const { name, change } = affected;
+      const stack = this.#mergedTree.byName.get(name) ?? this.#family.root.setup.config;
+      const notes = [...affected.notes, ...this.#describeRepair(affected)];
+      const danglingDependencies = findDanglingDependencies(stack, this.#mergedTree);
+      const declarationErrors = reviewOf([
+        ...this.#findNewlyRejectedDeclarations(name),
+        ...danglingDependencies,
+      ]).failures;
+      const isAffected = change !== "changed" || notes.length + declarationErrors.length > 0;
+      const ownReview = preview.review ?? (isAffected ? emptyReviewOf(change) : undefined);
+      if (ownReview === undefined) return [];
+      const errors = [...declarationErrors, ...reviewOf(this.#checkDependsOn(stack)).failures];
+      const { summary, ...reviewWithoutMoved } = withoutMoved(ownReview, (id) => owners.get(id));
       const review: Review = {
-        ...counted,
+        ...reviewWithoutMoved,
         ...(summary !== undefined && errors.length === 0 && { summary }),
-        failures: [...errors, ...own.failures],
-        notes: [...notes, ...counted.notes],
+        failures: [...errors, ...ownReview.failures],
+        notes: [...notes, ...reviewWithoutMoved.notes],
       };
       const hold = explainHold(stack, merged);
       return [
-        { name, change, hold, review: entry.followsOtherSource ? withoutValues(review) : review },
+        { name, change, hold, review: affected.hidesValues ? withoutValues(review) : review },
       ];
     });
     const isTransient = [...previews.values()].some((each) => each.isTransient === true);
@@ -389,29 +419,29 @@ export class FamilyPreview {
    */
   #checkDependsOn(stack: StackConfig): readonly Problem[] {
     if (stack.dependsOn === undefined || stack.parent?.isRemoved === true) return [];
-    const { stacks, children } = this.#tree;
+    const { stacks, children } = this.#mergedTree;
     // A child that this pull request removes reports its dependents itself.
-    const known = stacks.filter(
+    const existingStacks = stacks.filter(
       (each) => findChange(this.#family.tree.byName.get(each.name), each) !== undefined,
     );
-    return buildDependsOnCheck(known, children)(stack);
+    return buildDependsOnCheck(existingStacks, children)(stack);
   }
 
-  #isRejecting(name: string): boolean {
+  #rejectsTip(name: string): boolean {
     return this.#family.get(name)?.source.isTipRejected === true;
   }
 
   /** A note for a child that rejects the tip and would accept the merge, even if no object changes. */
-  #describeRepair({ name, change, notes }: Entry): readonly string[] {
-    const isChild = this.#tree.byName.get(name)?.parent !== undefined;
+  #describeRepair({ name, change, notes }: AffectedStack): readonly string[] {
+    const isChild = this.#mergedTree.byName.get(name)?.parent !== undefined;
     const isRepaired =
-      isChild && change === "changed" && this.#isRejecting(name) && this.#checkouts.has(name);
+      isChild && change === "changed" && this.#rejectsTip(name) && this.#mergedCheckouts.has(name);
     return isRepaired && notes.length === 0 ? ["It becomes valid again."] : [];
   }
 
-  /** The declarations of a parent that the pull request makes unusable. */
-  #findRejected(parent: string): readonly Problem[] {
-    const [after = [], before] = [this.#tree, this.#family.tree].map(
+  /** The errors in a parent's declarations that only appear after the merge. */
+  #findNewlyRejectedDeclarations(parent: string): readonly Problem[] {
+    const [after = [], before] = [this.#mergedTree, this.#family.tree].map(
       ({ children }) => children.get(parent)?.rejected,
     );
     return findNewProblems(after, before);
@@ -421,19 +451,19 @@ export class FamilyPreview {
    * The other stacks as each plan sees them: as this preview rendered them, or at their active
    * revision if they are unaffected.
    */
-  #describeOthers(): Omit<OtherStacks, "moved"> {
+  #describeOtherStacks(): Omit<OtherStacks, "moved"> {
     const family = this.#family;
-    const { changes, touched } = this.#impact;
+    const { changes, touchedStacks } = this.#impact;
     const { config } = family.root.setup;
-    const affected = new Set(this.#entries.map(({ name }) => name));
+    const affectedNames = new Set(this.#affectedStacks.map(({ name }) => name));
     return {
-      stacks: declaresChildren(config) ? new ConfiguredStacks(this.#tree.stacks) : undefined,
+      stacks: declaresChildren(config) ? new ConfiguredStacks(this.#mergedTree.stacks) : undefined,
       checkoutOf: (stack) => {
         const { name, parent } = stack;
-        if (affected.has(name)) return this.#checkouts.get(name);
+        if (affectedNames.has(name)) return this.#mergedCheckouts.get(name);
         const isUnchanged =
           rootNameOf(stack) === config.name
-            ? !touched.has(name)
+            ? !touchedStacks.has(name)
             : parent !== undefined && !family.mayTouch(stack, changes);
         return isUnchanged ? family.get(name)?.source.active : undefined;
       },
@@ -445,23 +475,23 @@ export class FamilyPreview {
 function findChange(
   before: StackConfig | undefined,
   after: StackConfig,
-): Entry["change"] | undefined {
+): AffectedStack["change"] | undefined {
   const wasDeclared = before !== undefined && before.parent?.isRemoved !== true;
   if (after.parent?.isRemoved === true) return wasDeclared ? "removed" : undefined;
   return wasDeclared ? "changed" : "added";
 }
 
-function emptyReviewOf(change: Entry["change"]): Review {
+function emptyReviewOf(change: AffectedStack["change"]): Review {
   return { ...reviewOf([]), ...(change === "added" && { summary: "no objects" }) };
 }
 
-function hasErrors(stack: StackConfig | undefined): boolean {
+function hasInvalidDeclaration(stack: StackConfig | undefined): boolean {
   return stack?.parent?.invalid !== undefined;
 }
 
 /** A note on a new child, or on the settings that differ. */
-function describeDeclaration(
-  change: Entry["change"],
+function describeDeclarationChange(
+  change: AffectedStack["change"],
   before: StackConfig,
   after: StackConfig,
   tree: StackTree,
@@ -471,7 +501,7 @@ function describeDeclaration(
   // Settings that are restored from the state may be partial.
   const isComparable = before.parent?.invalid?.hasLastGood !== false;
   return [
-    ...(hasErrors(before) ? ["Its declaration becomes valid."] : []),
+    ...(hasInvalidDeclaration(before) ? ["Its declaration becomes valid."] : []),
     ...(isComparable ? describeChangedSettings(before, after, showsValues) : []),
   ];
 }
@@ -479,9 +509,9 @@ function describeDeclaration(
 /** The errors that the base does not have. Lines move, so locations are not compared. */
 function findNewProblems(
   problems: readonly Problem[],
-  known: readonly Problem[] = [],
+  baseProblems: readonly Problem[] = [],
 ): readonly Problem[] {
-  const texts = new Set(known.map(({ what }) => what));
+  const texts = new Set(baseProblems.map(({ what }) => what));
   return problems.filter(({ what }) => !texts.has(what));
 }
 

@@ -10,7 +10,7 @@ const ORIGINS_MAX = 200;
 interface Origin {
   readonly name: string;
   readonly planner: PreviewPlanner;
-  readonly running: DesiredState | undefined;
+  readonly activeState: DesiredState | undefined;
 }
 
 /**
@@ -26,12 +26,12 @@ export async function findMovedObjects(
   function findMoved(name: string, manifests: readonly Manifest[] = []): readonly Manifest[] {
     return manifests.filter(({ id }) => (owners.get(objectKey(id)) ?? name) !== name);
   }
-  const losing = origins.filter(
-    ({ name, running }) => findMoved(name, running?.manifests).length > 0,
+  const originsLosingObjects = origins.filter(
+    ({ name, activeState }) => findMoved(name, activeState?.manifests).length > 0,
   );
   const manifests = new Map<string, Manifest>();
   const placeholders: string[] = [];
-  for (const { name, planner } of losing.slice(0, ORIGINS_MAX)) {
+  for (const { name, planner } of originsLosingObjects.slice(0, ORIGINS_MAX)) {
     if (signal.aborted) break;
     const render = await planner.renderActive();
     if (render?.ok !== true) continue;

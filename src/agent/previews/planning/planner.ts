@@ -69,6 +69,7 @@ export interface Preview {
   readonly pruneCount?: number;
 }
 
+/** `placeholders` are the strings that stand in for secret values in the render. */
 type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] };
 
 /** What the preview planner reads of a running stack. */
@@ -87,29 +88,31 @@ export interface Baseline {
   readonly commit: string | undefined;
 }
 
-interface Subject {
+interface StackToPlan {
   /** The stack after the merge. */
   readonly setup: StackSetup;
   /** `undefined` for a stack that does not run. */
   readonly baseline: Baseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: DeclaredInputs;
-  readonly before?: DeclaredBase | undefined;
+  /** Set with `inputs` if the running stack has secrets. The active revision is then rendered from it. */
+  readonly placeholderBase?: DeclaredBase | undefined;
   /** The Helm release to continue, if there is no baseline. */
   readonly release?: ReleaseRevision | undefined;
   /** The commit that input keys are compared with. */
   readonly tip?: string;
-  /** The paths that declarations give to children. */
-  readonly declaredPaths?: readonly string[];
+  /** The source paths of the stack's children, whose files are not this stack's inputs. */
+  readonly declaredChildPaths?: readonly string[];
 }
 
 export interface Renders {
   readonly active: RenderResult | undefined;
   readonly merged: RenderResult;
+  /** Whether the charts were rendered as a first install, because an upgrade failed without `lookup`. */
   readonly isInstall: boolean;
 }
 
-/** The objects that change stacks, as they were rendered before the merge. */
+/** The objects that move from one stack to another, as they were rendered before the merge. */
 export interface MovedObjects {
   readonly manifests: ReadonlyMap<string, Manifest>;
   readonly placeholders: readonly string[];
@@ -119,42 +122,42 @@ export interface MovedObjects {
 export interface OtherStacks
   extends Required<Pick<StackSetup, "checkoutOf">>,
     Pick<StackSetup, "previewedPrunes"> {
-  /** `undefined` if they are the running ones. */
+  /** `undefined` if the merge cannot change the set of stacks. */
   readonly stacks: StackSetup["stacks"] | undefined;
   readonly moved: MovedObjects;
 }
 
 /** Plans pull requests against one state of one stack. The plans share a render cache. */
 export class PreviewPlanner {
-  readonly #subject: Subject;
+  readonly #stack: StackToPlan;
   readonly #ports: PreviewPorts;
-  readonly #options: CheckOutOptions;
+  readonly #mergedOptions: CheckOutOptions;
   readonly #activeOptions: CheckOutOptions;
   readonly #activeState: DesiredState | undefined;
   readonly #release: PreviewRelease;
   readonly #activeRenders = new Map<CheckOutOptions["release"], RenderResult | undefined>();
   #tipInputKey: string | undefined;
 
-  constructor(subject: Subject, ports: PreviewPorts, source: SourcePort) {
-    const { setup, baseline, inputs, before, release } = subject;
+  constructor(stack: StackToPlan, ports: PreviewPorts, source: SourcePort) {
+    const { setup, baseline, inputs, placeholderBase, release } = stack;
     const running = baseline?.stack.source;
-    this.#subject = subject;
+    this.#stack = stack;
     this.#ports = ports;
     this.#activeState = running && baseStateOf(running);
     this.#release = new PreviewRelease(running?.inputs.release ?? release, setup.ports.digest);
-    const base = before ?? {
+    const base = placeholderBase ?? {
       setup: baseline?.stack.setup ?? setup,
       inputs: running?.inputs.current ?? inputs,
     };
-    this.#activeOptions = this.#optionsOf(base.setup, baseline?.source ?? source, base.inputs);
-    this.#options = inputs ? this.#optionsOf(setup, source, inputs) : this.#activeOptions;
+    this.#activeOptions = this.#buildOptions(base.setup, baseline?.source ?? source, base.inputs);
+    this.#mergedOptions = inputs ? this.#buildOptions(setup, source, inputs) : this.#activeOptions;
   }
 
   get #isRemoved(): boolean {
-    return this.#subject.setup.config.parent?.isRemoved === true;
+    return this.#stack.setup.config.parent?.isRemoved === true;
   }
 
-  #optionsOf(
+  #buildOptions(
     setup: StackSetup,
     source: SourcePort,
     inputs?: Partial<InputOptions>,
@@ -186,7 +189,7 @@ export class PreviewPlanner {
 
   /** A key for the render inputs at the tip, computed without rendering. */
   async readTipKey(): Promise<string> {
-    this.#tipInputKey ??= await this.#inputKeyOf(this.#subject.tip ?? "", this.#options.source);
+    this.#tipInputKey ??= await this.#inputKeyOf(this.#stack.tip ?? "", this.#mergedOptions.source);
     return this.#tipInputKey;
   }
 
@@ -195,7 +198,7 @@ export class PreviewPlanner {
    * if the merge changes none of them.
    */
   async computeInputKey({ head, sourceAt }: Merge): Promise<string | undefined> {
-    const { path, variables } = this.#options;
+    const { path, variables } = this.#mergedOptions;
     const tipInputKey = await this.readTipKey();
     const mergedInputKey = await this.#inputKeyOf(head, sourceAt(path));
     return mergedInputKey === tipInputKey
@@ -205,9 +208,9 @@ export class PreviewPlanner {
 
   /** Renders the active revision, if there is one, and the merge. @throws {AgentError} */
   async render(merge: Merge): Promise<Renders> {
-    const { setup, baseline } = this.#subject;
+    const { setup, baseline } = this.#stack;
     if (this.#isRemoved) {
-      const merged = await this.#render(merge.head, this.#options);
+      const merged = await this.#render(merge.head, this.#mergedOptions);
       return { active: undefined, merged, isInstall: false };
     }
     const { log } = (baseline?.stack.setup ?? setup).ports;
@@ -223,7 +226,7 @@ export class PreviewPlanner {
 
   /** @throws {SourceError} @throws {ClusterError} */
   async plan(merge: Merge, renders: Renders, others: OtherStacks): Promise<Preview> {
-    const preview = await this.#compare(merge, renders, others);
+    const preview = await this.#compareAndPlan(merge, renders, others);
     if (!this.#release.hasLookups || this.#isRemoved) return preview;
     const review = preview.review ?? {
       ...reviewOf([]),
@@ -241,7 +244,7 @@ export class PreviewPlanner {
   }
 
   async #renderActive(release: CheckOutOptions["release"]): Promise<RenderResult | undefined> {
-    const { commit, stack } = this.#subject.baseline ?? {};
+    const { commit, stack } = this.#stack.baseline ?? {};
     // Render with the chart version that was applied. The active revision may fail with a newer version,
     // which the pull request may fix.
     const { inputs, pins } = stack?.source ?? {};
@@ -262,14 +265,14 @@ export class PreviewPlanner {
   ): Promise<Omit<Renders, "isInstall">> {
     const active = await this.#renderActive(release);
     if (active?.ok === false) return { active, merged: active };
-    const source = merge.sourceAt(this.#options.path);
+    const source = merge.sourceAt(this.#mergedOptions.path);
     return {
       active,
-      merged: await this.#render(merge.head, { ...this.#options, source, release }),
+      merged: await this.#render(merge.head, { ...this.#mergedOptions, source, release }),
     };
   }
 
-  async #compare(
+  async #compareAndPlan(
     merge: Merge,
     { active: activeRender, merged: mergedRender }: Renders,
     { moved, ...others }: OtherStacks,
@@ -300,7 +303,7 @@ export class PreviewPlanner {
     const activePlaceholders = activeRender?.placeholders ?? [];
     if (comparison.changed.size > 0 || this.#isRemoved) {
       const placeholders = [activePlaceholders, mergedRender.placeholders, moved.placeholders];
-      return this.#plan(this.#setupFor(merge, others), mergedRender.value, {
+      return this.#planAgainstCluster(this.#readOnlySetup(merge, others), mergedRender.value, {
         comparison,
         placeholders: new SecretValues(placeholders.flat()),
       });
@@ -317,13 +320,13 @@ export class PreviewPlanner {
   }
 
   async #inputKeyOf(commit: string, source: SourcePort): Promise<string> {
-    const options = { ...this.#options, source };
+    const options = { ...this.#mergedOptions, source };
     try {
       const markers = options.renderers.flatMap((each) => each.markers);
-      const { declaredPaths = [], setup } = this.#subject;
+      const { declaredChildPaths = [], setup } = this.#stack;
       const folders = await findChildFolders(commit, options);
       const childPaths = new Set(
-        [...folders, ...declaredPaths].filter((each) => !isWithin(options.path, each)),
+        [...folders, ...declaredChildPaths].filter((each) => !isWithin(options.path, each)),
       );
       const { plain, builds, problems } = await selectSource(commit, {
         ...options,
@@ -357,23 +360,23 @@ export class PreviewPlanner {
     }
   }
 
-  async #plan(
+  async #planAgainstCluster(
     setup: StackSetup,
     mergedRender: Checkout,
     changes: { readonly comparison: Comparison; readonly placeholders: SecretValues },
   ): Promise<Preview> {
-    const { baseline } = this.#subject;
+    const { baseline } = this.#stack;
     const inputs = baseline?.stack.source.inputs;
     const currentStatus = baseline?.stack.status ?? emptyStatus(setup.config.name);
     const desired = changes.comparison.desiredStateToPlan(mergedRender.desired);
     const previewStack = new Reconciler(setup, new StackRegistry(), {
       checkOut: async (_, { digests }) => {
-        // Load the digest key. It authenticates the stored receipts (digests of earlier checks),
-        // which save a dry run for each unchanged object.
+        // Load the key that authenticates the stored receipts, which save a dry run for each unchanged
+        // object.
         await digests?.(inputs?.receiptSecret !== undefined);
         return { ok: true, value: { ...mergedRender, desired } };
       },
-      readManifests: async (commit) => this.#readApplied(commit, currentStatus),
+      readManifests: async (commit) => this.#readAppliedManifests(commit, currentStatus),
     });
     try {
       await previewStack.source.fetch();
@@ -418,32 +421,35 @@ export class PreviewPlanner {
    * Returns the manifests of an applied commit. If none of its objects has a pending change, the
    * active manifests are used, which saves a render.
    */
-  async #readApplied(
+  async #readAppliedManifests(
     commit: string,
     { objects, revision }: StackStatus,
   ): Promise<readonly Manifest[]> {
     const appliedObjects = objects.filter(({ appliedRevision }) => appliedRevision === commit);
-    const isCurrent =
+    const hasNoPendingChange =
       appliedObjects.length > 0 &&
       appliedObjects.every(
         ({ action, mode }) => action === "keep" && (mode ?? "enforce") === "enforce",
       );
-    return isCurrent && revision === this.#activeState?.revision
+    return hasNoPendingChange && revision === this.#activeState?.revision
       ? this.#activeState.manifests
       : readManifests(commit, this.#activeOptions);
   }
 
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
-  #setupFor({ sourceAt }: Merge, { stacks, ...known }: Omit<OtherStacks, "moved">): StackSetup {
+  #readOnlySetup(
+    { sourceAt }: Merge,
+    { stacks, ...otherStackFields }: Omit<OtherStacks, "moved">,
+  ): StackSetup {
     const { openRenderers } = this.#ports;
-    const own = this.#subject.setup;
+    const ownSetup = this.#stack.setup;
     const setup =
       stacks === undefined
-        ? own
-        : own.readOnlySetupOf(own.config, {
+        ? ownSetup
+        : ownSetup.readOnlySetupOf(ownSetup.config, {
             stacks,
             openRenderers,
-            openOtherSource: () => this.#options.source,
+            openOtherSource: () => this.#mergedOptions.source,
           });
     const { cluster, agentCluster, clock, log, digest, contentKeys } = setup.ports;
     const stackSource = setup.config.source;
@@ -451,17 +457,17 @@ export class PreviewPlanner {
     return {
       ...setup,
       isUnmerged: true,
-      ...known,
+      ...otherStackFields,
       rules: { ...setup.rules, isPreflighted: true },
       concurrency: Math.min(setup.concurrency, CONCURRENCY),
       config: {
         ...setup.config,
-        helm: { ...this.#options.helm, valuesFrom: undefined },
+        helm: { ...this.#mergedOptions.helm, valuesFrom: undefined },
         substitute: undefined,
         dependsOn: undefined,
         promote: undefined,
       },
-      renderers: this.#options.renderers,
+      renderers: this.#mergedOptions.renderers,
       openRenderers,
       openOtherSource: (otherStack) =>
         otherStack.source.url === stackSource.url &&

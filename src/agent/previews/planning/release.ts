@@ -29,7 +29,7 @@ export class PreviewRelease {
     return this.#hasLookups;
   }
 
-  /** The revision that a sync would give to these charts. */
+  /** The release that a sync would render: the active Helm revision, or the next if the charts changed. */
   readonly next = async (chartsKey: string): Promise<Release> => {
     const active = this.#active;
     const counter = active?.counter;

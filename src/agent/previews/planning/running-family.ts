@@ -32,7 +32,7 @@ export interface FamilyPorts extends PreviewPorts {
 export interface Impact {
   readonly changes: TreeChanges;
   /** The stacks whose files change. */
-  readonly touched: ReadonlySet<string>;
+  readonly touchedStacks: ReadonlySet<string>;
   /** Identifies the inputs of the preview. `undefined` if no stack is affected. */
   readonly inputKey: string | undefined;
 }
@@ -41,7 +41,7 @@ export interface Impact {
  * Whether a descendant of `root` is still starting or rendering, so that a preview would have nothing to
  * compare it with.
  */
-export function isCatchingUp(root: StackConfig, localStacks: LocalStacks): boolean {
+export function hasDescendantBehindTip(root: StackConfig, localStacks: LocalStacks): boolean {
   return (
     declaresChildren(root) &&
     localStacks.children.tree.stacks.some(
@@ -53,12 +53,12 @@ export function isCatchingUp(root: StackConfig, localStacks: LocalStacks): boole
   );
 }
 
-/** A top-level stack and its descendants at one tip. All previews of a round are compared with them. */
+/** A top-level stack and its descendants at one tip. The open pull requests are compared with them. */
 export class RunningFamily {
   readonly root: PreviewedStack;
   readonly ports: FamilyPorts;
   readonly tree: StackTree;
-  /** The configured stack, and then all stacks below it. */
+  /** The top-level stack, and then its descendants. */
   readonly stacks: readonly StackConfig[];
   readonly memos = new Memos();
   readonly #source: SourcePort;
@@ -101,47 +101,51 @@ export class RunningFamily {
       await this.#source.readRepositoryTree(this.#tip),
       await merge.sourceAt(".").readRepositoryTree(merge.head),
     );
-    const touched = new Set<string>();
+    const touchedStacks = new Set<string>();
     const keys: unknown[] = [];
-    for (const stack of this.stacks.filter((each) => this.#isRendered(each))) {
-      const key = await this.#computeKey(stack, merge, changes);
-      if (key !== undefined) touched.add(stack.name);
+    for (const stack of this.stacks.filter((each) => this.#isPreviewable(each))) {
+      const key = await this.#computeChangedInputKey(stack, merge, changes);
+      if (key !== undefined) touchedStacks.add(stack.name);
       if (stack.parent === undefined) keys.push(key);
       else if (key !== undefined || changes.touches([stack.parent.file])) {
-        keys.push(key, await this.#describeChild(stack));
+        keys.push(key, await this.#readChildKeyParts(stack));
       }
     }
     // Whether a declaration is accepted depends on the names that are in use, and on their order.
-    const hasChecks = this.stacks.some(
+    const mayChangeDeclarations = this.stacks.some(
       (each) =>
-        touched.has(each.name) &&
+        touchedStacks.has(each.name) &&
         (declaresChildren(each) || (each.parent !== undefined && each.dependsOn !== undefined)),
     );
-    if (hasChecks) {
+    if (mayChangeDeclarations) {
       keys.push(
         this.tree.stacks.map((each) => [each.name, each.parent?.isRemoved, each.dependsOn]),
       );
     }
-    return { changes, touched, inputKey: touched.size === 0 ? undefined : JSON.stringify(keys) };
+    return {
+      changes,
+      touchedStacks,
+      inputKey: touchedStacks.size === 0 ? undefined : JSON.stringify(keys),
+    };
   }
 
-  /** The object ids and paths of the tip's files within a footprint. */
+  /** The Git blob ids and paths of the files that a footprint (a list of paths) covers at the tip. */
   async readFootprintKey(footprint: Footprint): Promise<readonly string[]> {
     if (footprint.length === 0) return [];
     const tree = await this.#source.readRepositoryTree(this.#tip);
     return entriesOf(footprint, tree).map(({ path, oid }) => `${oid} ${path}`);
   }
 
-  #isRendered(stack: StackConfig): boolean {
+  #isPreviewable(stack: StackConfig): boolean {
     const { invalid, isRemoved } = stack.parent ?? {};
     return this.isOnBranch(stack) && isRemoved !== true && invalid?.hasLastGood !== false;
   }
 
   /**
    * The key of a stack's render inputs, or `undefined` if the merge does not change them. A stack with
-   * child folders is always checked, because its footprint omits those folders.
+   * child folders is always checked, because its footprint (the paths that it reads) omits those folders.
    */
-  async #computeKey(
+  async #computeChangedInputKey(
     stack: StackConfig,
     merge: Merge,
     changes: TreeChanges,
@@ -153,7 +157,7 @@ export class RunningFamily {
   }
 
   /** What the preview of a child depends on, whether its files or its declaration change. */
-  async #describeChild(stack: StackConfig): Promise<unknown> {
+  async #readChildKeyParts(stack: StackConfig): Promise<unknown> {
     const { suspended, chart } = this.get(stack.name)?.status ?? {};
     return [
       await (await this.plannerOf(stack)).readTipKey(),
@@ -165,11 +169,11 @@ export class RunningFamily {
 
   /** The planner of a stack on the branch, with its running settings. */
   async plannerOf(stack: StackConfig): Promise<PreviewPlanner> {
-    const known = this.#planners.get(stack.name);
-    if (known !== undefined) return known;
+    const cached = this.#planners.get(stack.name);
+    if (cached !== undefined) return cached;
     const source = await this.sourceOf(stack);
     const setup = this.get(stack.name)?.setup ?? this.setupOf(stack, source);
-    const declaredPaths = (this.tree.children.get(stack.name)?.stacks ?? []).flatMap((child) => {
+    const childPaths = (this.tree.children.get(stack.name)?.stacks ?? []).flatMap((child) => {
       const path = normalizeFolder(child.source.path);
       return child.parent.sharesCommit &&
         child.parent.isRemoved !== true &&
@@ -178,7 +182,12 @@ export class RunningFamily {
         : [];
     });
     const planner = new PreviewPlanner(
-      { setup, baseline: this.baselineOf(stack, source), tip: this.#tip, declaredPaths },
+      {
+        setup,
+        baseline: this.baselineOf(stack, source),
+        tip: this.#tip,
+        declaredChildPaths: childPaths,
+      },
       this.ports,
       source,
     );
@@ -186,7 +195,7 @@ export class RunningFamily {
     return planner;
   }
 
-  /** `undefined` unless the stack runs. */
+  /** What a pull request is compared with. `undefined` if the stack is not running in this process. */
   baselineOf(config: StackConfig, source: SourcePort): Baseline | undefined {
     const stack = this.get(config.name);
     if (stack === undefined) return undefined;
@@ -198,21 +207,22 @@ export class RunningFamily {
       findTipState(config.name, this.ports.localStacks) === "current";
     // Compare a pinned stack with the tip, so that changes held by a rollback or window are not attributed
     // to the pull request.
-    const isHeld =
+    const isPinnedWithValidTip =
       [stack, this.root].some((each) => each.source.pins.isPinned) &&
       this.isOnBranch(config) &&
       ![stack, this.root].some((each) => each.source.isTipRejected);
     return {
       stack,
       source,
-      commit: isAtTip || isHeld ? this.#tip : stack.source.desired?.revision,
+      commit: isAtTip || isPinnedWithValidTip ? this.#tip : stack.source.desired?.revision,
     };
   }
 
-  /** The branch, as a stack on it reads it. */
+  /** A source for the stack's path at the tip. A child shares the clone of the top-level stack. */
   async sourceOf({ parent, source }: StackConfig): Promise<SourcePort> {
     if (parent === undefined) return this.#source;
     const tip = this.#tip;
+    // An empty merge gives a view of the tip for any path.
     this.#sourceAt ??= mergeSource(this.#source, { tip, mergeBase: tip, head: tip }, new Map());
     return (await this.#sourceAt)(source.path);
   }

@@ -37,28 +37,28 @@ export async function readDeclaredInputs(
   },
 ): Promise<DeclaredInputs> {
   const { config, ports } = setup;
-  const trusted = running.source.inputs.current;
+  const runningInputs = running.source.inputs.current;
   try {
     const inputs = await new InputSources(config, ports.cluster).readUnmerged(
-      await pinChart(setup, trusted.helm),
+      await resolveChartVersion(setup, runningInputs.helm),
       inputSourcesOf({ ...running.setup.config, substitute: undefined }),
     );
-    return { ...inputs, variables: markUntrustedAsSecret(inputs.variables, config, trusted) };
+    return { ...inputs, variables: markUntrustedAsSecret(inputs.variables, config, runningInputs) };
   } catch (error) {
     if (!(error instanceof RenderError)) throw error;
     return { helm: config.helm, variables: { ok: false, problems: [error.problem] } };
   }
 }
 
-async function pinChart(
+async function resolveChartVersion(
   { config: { helm }, renderers }: StackSetup,
-  trusted: HelmSettings,
+  runningHelm: HelmSettings,
 ): Promise<HelmSettings> {
   const { chart } = helm;
   if (chart === undefined || !hasVersionRange(chart)) return helm;
   const renderer = renderers.find((each) => each.resolveVersion !== undefined);
   const version =
-    findVersionToKeep(chart, trusted.chart) ?? (await renderer?.resolveVersion?.(chart));
+    findVersionToKeep(chart, runningHelm.chart) ?? (await renderer?.resolveVersion?.(chart));
   return version === undefined ? helm : { ...helm, chart: { ...chart, version } };
 }
 
@@ -69,14 +69,16 @@ async function pinChart(
 function markUntrustedAsSecret(
   variables: Parsed<Variables | undefined>,
   { substitute, parent }: StackConfig,
-  { variables: trusted }: InputOptions,
+  { variables: runningResult }: InputOptions,
 ): Parsed<Variables | undefined> {
   if (!variables.ok || variables.value === undefined) return variables;
-  const known = trusted?.ok === true ? trusted.value : undefined;
+  const runningVariables = runningResult?.ok === true ? runningResult.value : undefined;
   const secretNames = Object.entries(variables.value.values).flatMap(([name, value]) => {
-    const isKnown = known?.values[name] === value && !known.secretNames.includes(name);
+    const isPublicInRunningStack =
+      runningVariables?.values[name] === value && !runningVariables.secretNames.includes(name);
     const isInGit = parent?.dataObjects?.some(({ data }) => data[name] === value) === true;
-    const isPublic = isKnown || isInGit || Object.hasOwn(substitute?.vars ?? {}, name);
+    const isPublic =
+      isPublicInRunningStack || isInGit || Object.hasOwn(substitute?.vars ?? {}, name);
     return isPublic && variables.value?.secretNames.includes(name) !== true ? [] : [name];
   });
   return { ok: true, value: { ...variables.value, secretNames } };
@@ -88,16 +90,16 @@ function markUntrustedAsSecret(
  */
 export function withoutSecrets(stack: StackConfig): unknown {
   const { secrets, dataObjects = [], ...parent } = stack.parent ?? {};
-  const contents = dataObjects.flatMap(({ kind, data, secrets: contained }) =>
-    kind === "Secret" || contained !== undefined ? [] : [data],
+  const publicData = dataObjects.flatMap(({ kind, data, secrets: secretValues }) =>
+    kind === "Secret" || secretValues !== undefined ? [] : [data],
   );
   if (secrets === undefined) {
-    return dataObjects.length === 0 ? stack : [{ ...stack, parent }, contents];
+    return dataObjects.length === 0 ? stack : [{ ...stack, parent }, publicData];
   }
   // Leave out the settings that may hold secrets. The render's input key already covers them, with
   // placeholders.
   const { helm, kustomize: _, substitute: __, commonMetadata: ___, ...settings } = stack;
-  return [{ ...settings, parent }, helm.chart, contents];
+  return [{ ...settings, parent }, helm.chart, publicData];
 }
 
 /** Whether a child's settings, or the values that it reads, may hold secrets. */

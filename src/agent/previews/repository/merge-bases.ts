@@ -36,24 +36,26 @@ export class MergeBases {
   /** The newest commit that a pull request shares with `tip`. @throws {ForgeError} */
   async find({ headCommit: head, mergeBase }: OpenPullRequest, tip: string): Promise<string> {
     if (mergeBase !== undefined) return mergeBase;
-    const known = this.#byHead.get(head);
+    const cached = this.#byHead.get(head);
     const comparison =
-      known !== undefined && (await this.#isValidAt(tip, known))
-        ? known
+      cached !== undefined && (await this.#isValidAt(tip, cached))
+        ? cached
         : await this.#compare(tip, head);
     this.#byHead.set(head, { ...comparison, tip });
     return comparison.mergeBase;
   }
 
-  async #isValidAt(tip: string, known: CachedComparison): Promise<boolean> {
-    if (known.tip === tip) return true;
-    if (known.commits === undefined) return false;
+  async #isValidAt(tip: string, cached: CachedComparison): Promise<boolean> {
+    if (cached.tip === tip) return true;
+    if (cached.commits === undefined) return false;
     // Ignore errors: the forge may no longer have the old tip, and any other error recurs when the caller
     // compares the commits.
-    const move = await this.#compare(known.tip, tip).catch(() => undefined);
-    if (move?.mergeBase !== known.tip || move.commits === undefined) return false;
-    const gained = new Set(move.commits);
-    return !known.commits.some((commit) => gained.has(commit));
+    const tipComparison = await this.#compare(cached.tip, tip).catch(() => undefined);
+    if (tipComparison?.mergeBase !== cached.tip || tipComparison.commits === undefined) {
+      return false;
+    }
+    const newBaseCommits = new Set(tipComparison.commits);
+    return !cached.commits.some((commit) => newBaseCommits.has(commit));
   }
 
   async #compare(base: string, head: string): Promise<CommitComparison> {

@@ -62,7 +62,7 @@ export async function mergeSource(
   const { tip, mergeBase, head } = commits;
   const entries = applyChanges(await source.readRepositoryTree(tip), changes);
   const changedBlobs = new Set([...changes.values()].map(([, after]) => after?.oid));
-  /** Reading a commit fetches it again if the clone was replaced since `changes` were read. */
+  /** Fetches the commits that hold a blob, in case the clone was replaced since `changes` were read. */
   async function ensureFetched(blobId: string): Promise<void> {
     const isMerged = blobId.startsWith(MERGED_ID_PREFIX);
     if (isMerged) await source.readCommit(mergeBase);

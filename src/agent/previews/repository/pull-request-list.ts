@@ -20,8 +20,8 @@ export class PullRequestList {
   readonly #clock: ClockPort;
   readonly #onExpired: () => void;
   readonly #timer: Timer;
-  /** For each recent tip of the branch, the listing that had begun before the tip was seen. */
-  readonly #tips = new LRUCache<string, { readonly olderListingAtMs?: number | undefined }>({
+  /** For each recent tip of the branch, the start time of the last listing before that tip was seen. */
+  readonly #seenTips = new LRUCache<string, { readonly olderListingAtMs?: number | undefined }>({
     max: TIPS_MAX,
   });
   #listing: Listing | undefined;
@@ -46,13 +46,13 @@ export class PullRequestList {
    * @throws {ForgeError}
    */
   async read(tip: string): Promise<readonly OpenPullRequest[] | undefined> {
-    if (!this.#tips.has(tip)) {
-      this.#tips.set(tip, { olderListingAtMs: this.#listing?.startedAtMs });
+    if (!this.#seenTips.has(tip)) {
+      this.#seenTips.set(tip, { olderListingAtMs: this.#listing?.startedAtMs });
       this.refresh();
     }
     this.#listing ??= { startedAtMs: this.#clock.now(), pulls: this.#list() };
     const listing = this.#listing;
-    if (this.#tips.get(tip)?.olderListingAtMs === listing.startedAtMs) return undefined;
+    if (this.#seenTips.get(tip)?.olderListingAtMs === listing.startedAtMs) return undefined;
     try {
       return await listing.pulls;
     } catch (error) {

@@ -12,8 +12,8 @@ export class SharedReads<Value> {
   }
 
   async get(key: string, read: () => Promise<Value>): Promise<Value> {
-    const known = this.#reads.get(key);
-    if (known !== undefined) return known.result;
+    const cached = this.#reads.get(key);
+    if (cached !== undefined) return cached.result;
     const entry = { result: read() };
     this.#reads.set(key, entry, { size: 1 });
     try {

@@ -41,29 +41,29 @@ export class PreviewRepository {
 
 /** Opens a repository for its first stack, and closes it after its last. */
 export class PreviewRepositories {
-  readonly #open = new Map<
+  readonly #openByKey = new Map<
     string,
     { readonly repository: PreviewRepository; readonly listeners: Set<() => void> }
   >();
 
-  /** @param onListExpired Called when the pull requests should be read again. Each caller needs its own. */
+  /** @param onListExpired Called when the pull requests should be read again. Must differ per stack. */
   join(
     access: RepositoryAccess,
     onListExpired: () => void,
   ): { readonly repository: PreviewRepository; readonly leave: () => Promise<void> } {
-    const known = this.#open.get(access.key);
-    const listeners = known?.listeners ?? new Set();
+    const existing = this.#openByKey.get(access.key);
+    const listeners = existing?.listeners ?? new Set();
     const repository =
-      known?.repository ??
+      existing?.repository ??
       new PreviewRepository(access, () => {
         for (const listener of listeners) listener();
       });
-    this.#open.set(access.key, { repository, listeners: listeners.add(onListExpired) });
+    this.#openByKey.set(access.key, { repository, listeners: listeners.add(onListExpired) });
     return {
       repository,
       leave: async () => {
         if (!listeners.delete(onListExpired) || listeners.size > 0) return;
-        this.#open.delete(access.key);
+        this.#openByKey.delete(access.key);
         repository.pulls.stop();
         await repository.forge.close();
       },

@@ -21,18 +21,18 @@ interface Entry {
 }
 
 /**
- * Batches the notifications of all children, and sends them in the name of the configured stack.
+ * Batches the notifications of all children, and sends them in the name of the top-level stack.
  */
 export class ChildNotifications {
-  readonly #root: string;
+  readonly #rootName: string;
   readonly #clock: ClockPort;
   readonly #timer: Timer;
   readonly #receivers: () => readonly NotificationPort[];
   readonly #pending: Entry[] = [];
-  #sinceMs = 0;
+  #oldestPendingAtMs = 0;
 
-  constructor(root: string, clock: ClockPort, receivers: () => readonly NotificationPort[]) {
-    this.#root = root;
+  constructor(rootName: string, clock: ClockPort, receivers: () => readonly NotificationPort[]) {
+    this.#rootName = rootName;
     this.#clock = clock;
     this.#timer = new Timer(clock);
     this.#receivers = receivers;
@@ -40,26 +40,29 @@ export class ChildNotifications {
 
   async send(notification: Notification, isObsolete?: () => boolean): Promise<boolean> {
     const nowMs = this.#clock.now();
-    if (this.#pending.length === 0) this.#sinceMs = nowMs;
+    if (this.#pending.length === 0) this.#oldestPendingAtMs = nowMs;
     return new Promise((resolve) => {
       this.#pending.push({ notification, isObsolete, resolve });
       if (this.#pending.length >= PENDING_MAX) return this.flush();
-      this.#timer.set(Math.min(QUIET_MS, this.#sinceMs + WAIT_MS_MAX - nowMs), () => this.flush());
+      this.#timer.set(Math.min(QUIET_MS, this.#oldestPendingAtMs + WAIT_MS_MAX - nowMs), () =>
+        this.flush(),
+      );
     });
   }
 
   flush(): void {
     this.#timer.stop();
-    const current: Entry[] = [];
+    const entriesToSend: Entry[] = [];
     for (const entry of this.#pending.splice(0)) {
       if (entry.isObsolete?.() === true) entry.resolve(false);
-      else current.push(entry);
+      else entriesToSend.push(entry);
     }
-    for (const group of groupNotifications(current)) {
-      const all = group.map(({ notification }) => notification);
-      const last = all.at(-1);
+    for (const group of groupNotifications(entriesToSend)) {
+      const notifications = group.map(({ notification }) => notification);
+      const last = notifications.at(-1);
       const result =
-        last && sendToAll(this.#receivers(), mergeNotifications(this.#root, last, all));
+        last &&
+        sendToAll(this.#receivers(), mergeNotifications(this.#rootName, last, notifications));
       for (const { resolve } of group) resolve(result ?? false);
     }
   }

@@ -16,15 +16,16 @@ export interface Outputs {
 }
 
 interface SharedOutputs {
-  /** The configured stack's settings, which the outputs were opened with. */
-  settings: string;
+  /** The top-level stack's settings that the outputs were opened with, as JSON. */
+  settingsKey: string;
   receivers: readonly NotificationPort[];
   readonly branch: SharedReportBranch;
   readonly notifications: ChildNotifications;
-  readonly users: Set<Outputs>;
+  /** What `join` returned to each stack. The shared outputs are closed when none is left. */
+  readonly stackOutputs: Set<Outputs>;
 }
 
-/** Gives a configured stack and all stacks below it one report branch and one set of receivers. */
+/** Gives a top-level stack and its descendants one report branch and one set of receivers. */
 export class OutputPool {
   readonly #clock: ClockPort;
   readonly #byRoot = new Map<string, SharedOutputs>();
@@ -39,8 +40,8 @@ export class OutputPool {
    * @throws {SourceError}
    */
   join(stack: StackConfig, root: StackConfig, open: () => Outputs): Outputs {
-    const shared = this.#open(root, open);
-    const { branch, notifications, users } = shared;
+    const shared = this.#openOrReuse(root, open);
+    const { branch, notifications, stackOutputs } = shared;
     const isChild = stack.parent !== undefined;
     const waitMs = isChild ? BATCH_WAIT_MS : 0;
     const receiver: NotificationPort = {
@@ -56,7 +57,7 @@ export class OutputPool {
         readFiles: async (paths) => branch.readFiles(paths, waitMs),
         commit: async (change) => branch.commit(change, waitMs),
         close: async () => {
-          if (!users.delete(outputs) || users.size > 0) return;
+          if (!stackOutputs.delete(outputs) || stackOutputs.size > 0) return;
           this.#byRoot.delete(root.name);
           notifications.flush();
           await Promise.all([branch, ...shared.receivers].map(async (each) => each.close()));
@@ -64,26 +65,26 @@ export class OutputPool {
       },
       receivers: shared.receivers.length === 0 ? [] : [receiver],
     };
-    users.add(outputs);
+    stackOutputs.add(outputs);
     return outputs;
   }
 
-  #open(root: StackConfig, open: () => Outputs): SharedOutputs {
-    const settings = JSON.stringify([root.source, root.reports, root.notifications]);
-    const known = this.#byRoot.get(root.name);
-    if (known?.settings === settings) return known;
+  #openOrReuse(root: StackConfig, open: () => Outputs): SharedOutputs {
+    const settingsKey = JSON.stringify([root.source, root.reports, root.notifications]);
+    const existing = this.#byRoot.get(root.name);
+    if (existing?.settingsKey === settingsKey) return existing;
     const { reportBranch, receivers } = open();
-    if (known !== undefined) {
-      for (const each of known.receivers) void each.close();
-      known.branch.replace(reportBranch);
-      return Object.assign(known, { settings, receivers });
+    if (existing !== undefined) {
+      for (const each of existing.receivers) void each.close();
+      existing.branch.replace(reportBranch);
+      return Object.assign(existing, { settingsKey, receivers });
     }
     const shared: SharedOutputs = {
-      settings,
+      settingsKey,
       receivers,
       branch: new SharedReportBranch(reportBranch, this.#clock),
       notifications: new ChildNotifications(root.name, this.#clock, () => shared.receivers),
-      users: new Set(),
+      stackOutputs: new Set(),
     };
     this.#byRoot.set(root.name, shared);
     return shared;

@@ -12,13 +12,13 @@ interface Batch<Item, Result> {
   readonly result: Promise<Result>;
 }
 
-/** The clone that a configured stack and all its children report through, one request at a time. */
+/** The clone of the report branch that a family of stacks shares. It runs one request at a time. */
 export class SharedReportBranch implements ReportBranchPort {
   readonly #clock: ClockPort;
   readonly #queue = pLimit(1);
   #branch: ReportBranchPort;
-  readonly #reads: Batch<readonly string[], ReadonlyMap<string, string>>[] = [];
-  readonly #commits: Batch<ReportBranchChange, string | undefined>[] = [];
+  readonly #readBatches: Batch<readonly string[], ReadonlyMap<string, string>>[] = [];
+  readonly #commitBatches: Batch<ReportBranchChange, string | undefined>[] = [];
 
   constructor(branch: ReportBranchPort, clock: ClockPort) {
     this.#branch = branch;
@@ -39,7 +39,7 @@ export class SharedReportBranch implements ReportBranchPort {
 
   /** @param waitMs How long to wait for the requests of other stacks. */
   async readFiles(paths: readonly string[], waitMs = 0): Promise<ReadonlyMap<string, string>> {
-    const files = await this.#join(this.#reads, { item: paths, waitMs }, async (all) =>
+    const files = await this.#addToBatch(this.#readBatches, { item: paths, waitMs }, async (all) =>
       this.#branch.readFiles(all.flat()),
     );
     return new Map([...files].filter(([path]) => paths.includes(path)));
@@ -47,7 +47,7 @@ export class SharedReportBranch implements ReportBranchPort {
 
   /** Each stack has its own files, so a commit that loses a race is simply made again on the new tip. */
   async commit(change: ReportBranchChange, waitMs = 0): Promise<string | undefined> {
-    return this.#join(this.#commits, { item: change, waitMs }, async (all) =>
+    return this.#addToBatch(this.#commitBatches, { item: change, waitMs }, async (all) =>
       this.#branch.commit({
         files: new Map(all.flatMap(({ files }) => [...files])),
         message: joinReportMessages(all.map(({ message }) => message)),
@@ -60,7 +60,7 @@ export class SharedReportBranch implements ReportBranchPort {
   }
 
   /** Adds an item to a batch that has not begun, or starts one. */
-  async #join<Item, Result>(
+  async #addToBatch<Item, Result>(
     batches: Batch<Item, Result>[],
     { item, waitMs }: { readonly item: Item; readonly waitMs: number },
     send: (items: readonly Item[]) => Promise<Result>,

@@ -67,7 +67,7 @@ export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
   readonly reports: Pick<ReportPublisher, "files">;
   readonly pullRequestState: PullRequestState;
-  readonly exchange: Pick<ProposalExchange, "findEditable">;
+  readonly exchange: Pick<ProposalExchange, "findEditableChildren">;
 }
 
 /** What the edits of one stack are planned with: its own settings, renderers and secrets. */
@@ -76,6 +76,7 @@ interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "ele
   readonly desired: DesiredState;
   /** The commit to edit. A child's own revision may be older, but has the same files. */
   readonly revision: string;
+  /** How many more characters may be parsed. All stacks of one pull request share it. */
   readonly budget: { remaining: number };
 }
 
@@ -90,7 +91,7 @@ export interface PlannedEdits extends NewestAdoption {
  * The maximum number of characters parsed for one pull request, including those parsed to verify
  * edits. That many take up to half a minute.
  */
-const READ_CHARACTERS_MAX = 32 * 1024 * 1024;
+const PARSED_CHARACTERS_MAX = 32 * 1024 * 1024;
 
 /**
  * The reasons for not adopting a drift that mean a later commit resolved it: Git already has the
@@ -109,11 +110,11 @@ export async function planEdits(context: PullRequestContext): Promise<PlannedEdi
   const { pullRequestState } = context;
   const { desired, pins, tip } = context.source;
   if (desired === undefined || desired.revision !== tip || pins.isPinned) return undefined;
-  const activeProposals = activeOf(pullRequestState.proposals);
-  const children = context.exchange.findEditable(activeProposals);
+  const activeProposals = withoutDeclinedOrResolved(pullRequestState.proposals);
+  const children = context.exchange.findEditableChildren(activeProposals);
   if (children === undefined) return undefined;
   const { adoption, deferredCount } = await planStacks(
-    { ...context, desired, revision: tip, budget: { remaining: READ_CHARACTERS_MAX } },
+    { ...context, desired, revision: tip, budget: { remaining: PARSED_CHARACTERS_MAX } },
     children,
     activeProposals,
   );
@@ -141,9 +142,9 @@ export async function planOwnEdits(
   drifts: readonly ProposedDrift[],
 ): Promise<Adoption<ProposedDrift>> {
   const pullRequestState = { proposals: [], renderedEditsCache: new WeakMap() };
-  const budget = { remaining: READ_CHARACTERS_MAX };
-  const edits = { ...context, pullRequestState, desired, revision: desired.revision, budget };
-  return (await planFiles(edits, drifts, findProposalBudget([]))).adoption;
+  const budget = { remaining: PARSED_CHARACTERS_MAX };
+  const editContext = { ...context, pullRequestState, desired, revision: desired.revision, budget };
+  return (await planFiles(editContext, drifts, findProposalBudget([]))).adoption;
 }
 
 /** Plans the stack's own edits and then each child's, within the limits of one pull request. */
@@ -267,7 +268,8 @@ async function planRenderedEdits(
         compareText(sortingPathOf(a), sortingPathOf(b)),
     );
   const cache = pullRequestState.renderedEditsCache.get(desired);
-  // A HelmRelease or Application is in its parent's files, which change while `desired` does not.
+  // The edits for a child of Flux or Argo CD may be in its parent's files, which can change while the child's
+  // `desired` stays the same.
   const hasSameFiles = setup.config.parent?.tool === undefined || cache?.revision === revision;
   if (cache !== undefined && hasSameFiles && isDeepStrictEqual(cache.drifts, drifts)) {
     // Callers look drifts up by identity, and a pass may have replaced them with equal objects.
@@ -324,10 +326,10 @@ function openManifestFiles({
 /** The inputs from which a pull request is built. */
 export interface PullRequestInputs {
   /**
-   * The active revision, and the children that can be edited there. Empty if one of them is not at
+   * The tip, followed by the names of the children whose files can be edited. Empty while a stack is not at
    * the tip, in which case nothing can be proposed.
    */
-  readonly revision: string;
+  readonly revisionKey: string;
   /** The files on the report branch. */
   readonly reportFiles: ReadonlyMap<string, string>;
   readonly proposalsKey: string;
@@ -347,7 +349,7 @@ export function isUpToDate(context: PullRequestContext): boolean {
   if (publishedInputs === undefined) return false;
   const latestInputs = currentInputs(context, publishedInputs.resolvedIds);
   return (
-    publishedInputs.revision === latestInputs.revision &&
+    publishedInputs.revisionKey === latestInputs.revisionKey &&
     publishedInputs.reportFiles === latestInputs.reportFiles &&
     publishedInputs.proposalsKey === latestInputs.proposalsKey
   );
@@ -355,28 +357,28 @@ export function isUpToDate(context: PullRequestContext): boolean {
 
 export function currentInputs(
   { source: { desired, pins, tip }, reports, pullRequestState, exchange }: PullRequestContext,
-  resolved: ReadonlySet<string> = new Set(),
+  resolvedIds: ReadonlySet<string> = new Set(),
 ): PullRequestInputs {
-  const proposals = activeOf(pullRequestState.proposals);
-  const children = exchange.findEditable(
-    proposals.filter(({ drift }) => !resolved.has(driftIdentity(drift))),
+  const proposals = withoutDeclinedOrResolved(pullRequestState.proposals);
+  const children = exchange.findEditableChildren(
+    proposals.filter(({ drift }) => !resolvedIds.has(driftIdentity(drift))),
   );
   const isAtTip = desired?.revision === tip && !pins.isPinned && children !== undefined;
   return {
-    revision: isAtTip ? [tip, ...children.keys()].join(" ") : "",
+    revisionKey: isAtTip ? [tip, ...children.keys()].join(" ") : "",
     reportFiles: reports.files,
-    proposalsKey: proposalsKey(proposals, resolved),
-    resolvedIds: resolved,
+    proposalsKey: proposalsKey(proposals, resolvedIds),
+    resolvedIds,
   };
 }
 
-function activeOf(proposals: ProposalList): readonly ProposedChange[] {
+function withoutDeclinedOrResolved(proposals: ProposalList): readonly ProposedChange[] {
   return proposals.filter(({ isDeclined, isResolved }) => !isDeclined && isResolved !== true);
 }
 
-function proposalsKey(proposals: ProposalList, resolved: ReadonlySet<string>): string {
+function proposalsKey(proposals: ProposalList, resolvedIds: ReadonlySet<string>): string {
   return proposals
-    .filter(({ drift }) => !resolved.has(driftIdentity(drift)))
+    .filter(({ drift }) => !resolvedIds.has(driftIdentity(drift)))
     .map(({ drift, state }) => `${state} ${driftIdentity(drift)}`)
     .join("\n");
 }

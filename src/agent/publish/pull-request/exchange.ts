@@ -12,14 +12,14 @@ import type { RegisteredStack } from "../../stacks/registry.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 
 /**
- * Passes proposals between a configured stack and its children, through their state ConfigMaps.
- * Every replica watches all of them, so it does not matter which one leads which stack.
+ * Passes proposals between a top-level stack and its descendants, through their state ConfigMaps.
+ * Every replica watches all these ConfigMaps, so it does not matter which one leads which stack.
  */
 export class ProposalExchange {
   readonly #setup: StackSetup;
   #registry: LocalStacks | undefined;
   #proposalsByText = new Map<string, ProposalList>();
-  #announcedText = "";
+  #lastSeenText = "";
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
@@ -35,31 +35,32 @@ export class ProposalExchange {
     return this.#registry;
   }
 
-  /** For a configured stack: its proposals, with the current ones of its children. */
+  /** For a top-level stack: its proposals, with copies of the current ones of its descendants. */
   collect(proposals: ProposalList): ProposalList {
     const family = this.#family;
-    const parsed = new Map<string, ProposalList>();
-    const found = new Map<string, ProposalList>();
+    const proposalsByText = new Map<string, ProposalList>();
+    const proposalsByChild = new Map<string, ProposalList>();
     for (const { name, reports } of family.slice(1)) {
       const text = reports.pullRequest === undefined ? "" : this.#storedTextOf(name);
       if (text === undefined) continue;
-      parsed.set(text, parsed.get(text) ?? this.#parse(text));
-      found.set(name, parsed.get(text) ?? []);
+      proposalsByText.set(text, proposalsByText.get(text) ?? this.#parse(text));
+      proposalsByChild.set(name, proposalsByText.get(text) ?? []);
     }
-    this.#proposalsByText = parsed;
+    this.#proposalsByText = proposalsByText;
     const { tree, states } = this.#localStacks.children;
-    const isComplete = family.every(
+    const areAllChildrenKnown = family.every(
       (each) => !declaresChildren(each) || tree.children.get(each.name)?.isComplete === true,
     );
     const { current } = this.#setup.stacks;
     const areStatesListed = states?.has(this.#setup.config.name) === true;
-    // Keep the proposals of a child that may still exist. A broken parent may declare any child, but a
-    // child without a state ConfigMap has no proposals.
+    // Keep the proposals of a child that may still exist. While a parent's declarations are not all known,
+    // that is any child, unless it is known to have no state ConfigMap.
     return copyChildProposals(
       proposals,
-      found,
+      proposalsByChild,
       (name) =>
-        current.get(name) !== undefined || (!isComplete && (!areStatesListed || states.has(name))),
+        current.get(name) !== undefined ||
+        (!areAllChildrenKnown && (!areStatesListed || states.has(name))),
     );
   }
 
@@ -68,17 +69,17 @@ export class ProposalExchange {
     if (proposals.length === 0) return proposals;
     const { config } = this.#setup;
     const text = this.#storedTextOf(rootNameOf(config)) ?? "";
-    const copies = this.#parse(text).filter(({ stack }) => stack === config.name);
-    this.#proposalsByText = new Map([[text, copies]]);
-    return applyPullRequestOutcomes(proposals, copies);
+    const rootCopies = this.#parse(text).filter(({ stack }) => stack === config.name);
+    this.#proposalsByText = new Map([[text, rootCopies]]);
+    return applyPullRequestOutcomes(proposals, rootCopies);
   }
 
   /** Requeues the stacks that read this one's proposals, if any replica has changed the stored ones. */
   onPassEnded(): void {
     const { config } = this.#setup;
     const text = this.#storedTextOf(config.name);
-    if (text === undefined || text === this.#announcedText) return;
-    this.#announcedText = text;
+    if (text === undefined || text === this.#lastSeenText) return;
+    this.#lastSeenText = text;
     const readers =
       config.parent === undefined
         ? parseProposals(text).proposals.flatMap(({ stack }) => stack ?? [])
@@ -87,11 +88,11 @@ export class ProposalExchange {
   }
 
   /**
-   * The children with proposals whose files at the tip are those of their active revision. A broken
-   * child is left out, so that it does not block the others. `undefined` while one is still
-   * catching up.
+   * The children with proposals whose files at the tip are those of their active revision. A child that
+   * is pinned or has an error is left out, so that it does not block the others. `undefined` while one is
+   * still catching up.
    */
-  findEditable(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
+  findEditableChildren(proposals: ProposalList): ReadonlyMap<string, RegisteredStack> | undefined {
     const editable = new Map<string, RegisteredStack>();
     for (const name of new Set(proposals.flatMap(({ stack }) => stack ?? []))) {
       const child = this.#localStacks.get(name);
@@ -118,6 +119,7 @@ export class ProposalExchange {
     ];
   }
 
+  /** A stack's proposals as its state ConfigMap stores them, under the key `offers`. */
   #storedTextOf(name: string): string | undefined {
     return this.#localStacks.get(name)?.state.current?.content.offers;
   }

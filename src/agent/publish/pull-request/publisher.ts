@@ -31,7 +31,7 @@ type Context = Omit<PublisherContext, "currentStatus">;
 
 /**
  * Keeps the stack's drift pull request up to date, one update at a time. While the forge is down,
- * changes are queued. A child only tracks its proposals, which its configured stack publishes.
+ * changes are queued. A child only tracks its proposals, which its top-level stack publishes.
  */
 export class PullRequestPublisher {
   readonly exchange: ProposalExchange;
@@ -50,8 +50,8 @@ export class PullRequestPublisher {
   #delivery: Promise<void> | undefined;
   #needsDelivery = false;
   /** Whether to read the forge even though no change is due yet. */
-  #needsRead = false;
-  #isRestored = false;
+  #needsForgeRead = false;
+  #mustWithholdRestoredValues = false;
   #lostRaces = 0;
   #retryAtMs = 0;
   #timerAtMs = Infinity;
@@ -88,20 +88,20 @@ export class PullRequestPublisher {
     const { proposals, notes } = parseProposals(text);
     this.#pullRequestState.proposals = proposals;
     this.#pullRequestState.notes = notes;
-    this.#isRestored = proposals.length > 0;
+    this.#mustWithholdRestoredValues = proposals.length > 0;
     // `ownCloses` counts the pull requests that Lockstep closed in a row; `closed` is the last one.
     if (notes.ownCloses === 0) return;
     this.#pullRequestState.lastSeenKey = `${notes.closed} closed`;
     // Cap the stored time at the present, because a wrong clock may have put it in the future.
     scheduleNextUpdate(this.#updateContext, Math.min(notes.closedAtMs, this.#now()));
-    this.#needsRead = true;
+    this.#needsForgeRead = true;
   }
 
   publish({ proposalCandidates, checkedKeys }: Omit<DriftScan, "nowMs">): void {
     const { config, proposalRules, ports } = this.#context.setup;
     const isChild = config.parent !== undefined;
     if ((isChild ? config.reports.pullRequest : ports.proposals) === undefined) return;
-    if (this.#isRestored) this.#withholdRestored();
+    if (this.#mustWithholdRestoredValues) this.#withholdRestoredValues();
     const redactedDrifts = proposalCandidates.map((each) =>
       withholdValues(each, findWithholdReason(this.#context, each.drift)),
     );
@@ -112,14 +112,14 @@ export class PullRequestPublisher {
     );
     if (isChild) {
       this.#pullRequestState.proposals = this.exchange.withOutcomes(proposals);
-      // The next pass puts them into the status.
+      // The next pass shows the changed proposals in the status.
       if (this.#pullRequestState.proposals !== proposals) this.#context.queue.requestPass();
       return;
     }
     this.#pullRequestState.proposals = this.exchange.collect(proposals);
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
-    this.#start();
+    this.#startIfDue();
   }
 
   /**
@@ -129,7 +129,7 @@ export class PullRequestPublisher {
   refresh(): void {
     if (this.#context.setup.ports.proposals === undefined) return;
     this.#pullRequestState.publishedInputs = undefined;
-    this.#needsRead = true;
+    this.#needsForgeRead = true;
     this.#context.queue.requestPass();
   }
 
@@ -147,8 +147,8 @@ export class PullRequestPublisher {
    * Withholds private values in the restored proposals. An earlier version, or a run with other
    * settings, may have stored them.
    */
-  #withholdRestored(): void {
-    this.#isRestored = false;
+  #withholdRestoredValues(): void {
+    this.#mustWithholdRestoredValues = false;
     this.#pullRequestState.proposals = this.#pullRequestState.proposals.map((entry) => {
       if (entry.stack !== undefined) return entry;
       const reason = entry.drift.withheld ?? findWithholdReason(this.#context, entry.drift);
@@ -156,20 +156,21 @@ export class PullRequestPublisher {
     });
   }
 
-  #start(): void {
+  #startIfDue(): void {
     if (this.#delivery !== undefined) return;
     if (!this.#context.elector.isLeader) return this.#retry(BACKOFF.firstMs);
     const dueInMs =
-      Math.max(this.#needsRead ? 0 : this.#pullRequestState.dueAtMs, this.#retryAtMs) - this.#now();
+      Math.max(this.#needsForgeRead ? 0 : this.#pullRequestState.dueAtMs, this.#retryAtMs) -
+      this.#now();
     if (dueInMs > 0) return this.#schedule(dueInMs);
     this.stop();
     this.#needsDelivery = false;
-    this.#needsRead = false;
+    this.#needsForgeRead = false;
     this.#delivery = this.#deliver()
       .catch((error: unknown) => this.#handleError(error))
       .finally(() => {
         this.#delivery = undefined;
-        if (this.#needsDelivery) this.#start();
+        if (this.#needsDelivery) this.#startIfDue();
       });
   }
 
@@ -242,8 +243,8 @@ export class PullRequestPublisher {
       // them.
       if (this.#pullRequestState.dueAtMs <= atMs) this.#pullRequestState.dueAtMs = 0;
       if (this.#retryAtMs <= atMs) this.#retryAtMs = 0;
-      this.#needsRead = true;
-      this.#start();
+      this.#needsForgeRead = true;
+      this.#startIfDue();
     });
   }
 

@@ -68,7 +68,7 @@ export async function updatePullRequest(context: PullRequestContext): Promise<Up
 async function rebuildPullRequest(update: Update): Promise<UpdateOutcome> {
   const { context, latest, branches } = update;
   const { pullRequestState } = context;
-  // `notes.newest` is the highest number from before Lockstep tried to open a pull request.
+  // `notes.newest` is the number of the newest pull request before Lockstep last tried to open one.
   const wasJustOpened = latest !== undefined && latest.number > pullRequestState.notes.newest;
   const currentProposals = wasJustOpened
     ? setOpenedNumber(pullRequestState.proposals, latest.number)
@@ -130,14 +130,14 @@ function setPullRequestStatus(pullRequestState: PullRequestState, status: PullRe
 
 async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promise<UpdateOutcome> {
   const { context, ports, latest } = update;
-  const reportedIds = findUneditedDrifts(plannedEdits);
+  const uneditedIds = findUneditedIds(plannedEdits);
   const openNumber = latest?.state === "open" ? latest.number : undefined;
-  const hasReport = context.pullRequestState.proposals.some(
+  const hasDriftToReport = context.pullRequestState.proposals.some(
     ({ drift, reportedIn }) =>
       (reportedIn === undefined || reportedIn === openNumber) &&
-      reportedIds.has(driftIdentity(drift)),
+      uneditedIds.has(driftIdentity(drift)),
   );
-  if (plannedEdits.adoption.edited.length > 0 || hasReport) {
+  if (plannedEdits.adoption.edited.length > 0 || hasDriftToReport) {
     return await publishEdits(update, plannedEdits);
   }
   return await closePullRequest(context, ports.forge, latest);
@@ -147,7 +147,7 @@ async function publishOrClose(update: Update, plannedEdits: PlannedEdits): Promi
  * The ids of the drifts that have no edit and are only reported. It excludes removed fields that
  * Git does not set either.
  */
-function findUneditedDrifts({ adoption }: PlannedEdits): ReadonlySet<string> {
+function findUneditedIds({ adoption }: PlannedEdits): ReadonlySet<string> {
   return new Set(
     adoption.unadopted
       .filter(({ reason }) => reason !== "not-in-file")
@@ -168,7 +168,7 @@ async function closePullRequest(
     latest.number,
     new Set(),
   );
-  recordClose(context, latest.number);
+  recordOwnClose(context, latest.number);
   await storeProposals(context);
   await forge.closePullRequest(latest.number);
   pullRequestState.lastSeenKey = `${latest.number} closed`;
@@ -178,8 +178,8 @@ async function closePullRequest(
   return "changed";
 }
 
-/** Counts a close by Lockstep in `ownCloses`, and stores the number in `closed`. */
-function recordClose({ pullRequestState, setup }: PullRequestContext, number: number): void {
+/** Counts a close by Lockstep in `ownCloses`, and stores the pull request's number in `closed`. */
+function recordOwnClose({ pullRequestState, setup }: PullRequestContext, number: number): void {
   const { notes } = pullRequestState;
   const nowMs = setup.ports.clock.now();
   const isConsecutive = Math.abs(nowMs - notes.closedAtMs) < CONSECUTIVE_CLOSE_MS;
@@ -209,37 +209,41 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   if (childChanges !== undefined) {
     files.set(`${config.reports.path}/${clusterName}/${config.name}/children.md`, childChanges);
   }
-  const pushResult = await pushEdit(update, {
+  const pushResult = await pushBranch(update, {
     base: revision,
     files,
     message: content.message,
   });
   if (pushResult === "lost-race") return pushResult;
   if (pushResult === "empty") return await closePullRequest(context, ports.forge, latest);
-  const proposed = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
+  const proposedIds = new Set(adoption.edited.map(({ drift }) => driftIdentity(drift)));
   if (latest?.state !== "open") {
     pullRequestState.notes = {
       ...pullRequestState.notes,
       newest: latest?.number ?? 0,
       isUnlabelled: true,
     };
-    pullRequestState.proposals = assignPullRequest(pullRequestState.proposals, OPENING, proposed);
+    pullRequestState.proposals = assignPullRequest(
+      pullRequestState.proposals,
+      OPENING,
+      proposedIds,
+    );
     await storeProposals(context);
   }
   const { pullRequest, isChanged } = await createOrUpdate(update, content);
   pullRequestState.proposals = assignPullRequest(
     pullRequestState.proposals,
     pullRequest.number,
-    proposed,
+    proposedIds,
   );
   pullRequestState.proposals = markReported(
     pullRequestState.proposals,
     pullRequest.number,
-    findUneditedDrifts(plannedEdits),
+    findUneditedIds(plannedEdits),
   );
   const { number, url } = pullRequest;
   pullRequestState.lastSeenKey = `${number} open`;
-  setPullRequestStatus(pullRequestState, { number, url, offered: proposed.size });
+  setPullRequestStatus(pullRequestState, { number, url, offered: proposedIds.size });
   return pushResult === "pushed" || isChanged ? "changed" : "unchanged";
 }
 
@@ -252,7 +256,7 @@ async function storeProposals(context: PullRequestContext): Promise<void> {
   await context.state.write(() => ({ offers: serializeProposals(context.pullRequestState) }));
 }
 
-async function pushEdit(
+async function pushBranch(
   { context, ports, latest, branches }: Update,
   edit: Omit<ProposalChange, "expected">,
 ): Promise<RebuildResult["kind"]> {
@@ -286,7 +290,7 @@ async function createOrUpdate(
   return { pullRequest: latest, isChanged: await updateContent(forge, latest, { title, body }) };
 }
 
-/** Passes replace the proposals while edits are rendered, so they are matched by id. */
+/** Finds the proposal of each drift by id, because a pass may replace the objects while edits are planned. */
 function matchProposals(
   { proposals }: PullRequestState,
   { edited, unadopted }: PlannedEdits["adoption"],

@@ -66,7 +66,7 @@ export type ClusterQuery = QueryOf<
 
 type Ports = Pick<StackPorts, "cluster" | "clock">;
 
-/** The inputs for finding the other objects that belong to a rollout. */
+/** The inputs for finding the pods, Events and other objects that an object's health depends on. */
 interface RolloutScope {
   readonly paths: VersionPaths;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;

@@ -35,14 +35,14 @@ interface Search {
    * If set, a forbidden cluster-wide list does not hold the downgrade. The stack's namespaces and
    * these are searched instead, where permitted.
    */
-  readonly wherePermitted?: readonly string[];
+  readonly fallbackNamespaces?: readonly string[];
 }
 
 type StackState = Pick<StateStore, "applySetIds" | "current">;
 
 /**
- * Finds the objects that may depend on targets whose version is about to go down: kinds that can refer to a target, and members of
- * other stacks, which may have a `lockstep.dev/after` annotation.
+ * Finds the objects that may depend on targets whose version is about to go down: objects of the kinds that
+ * can refer to a target, and members of other stacks, which may have a `lockstep.dev/after` annotation.
  */
 export async function searchDependents(
   setup: StackSetup,
@@ -83,9 +83,9 @@ interface MemberSearches {
 
 /**
  * Plans the searches for members of other stacks, whose kinds are recorded in their state
- * ConfigMaps. Generated roles cannot list ConfigMaps cluster-wide, so those of this configuration
- * are read by name. For other installations, the fallback is the kinds that this stack may list
- * anyway.
+ * ConfigMaps. Generated roles cannot list ConfigMaps cluster-wide, so the ConfigMaps of this agent's
+ * stacks are read by name. If those of other Lockstep installations cannot be listed, the workload kinds and
+ * this stack's own kinds are searched instead.
  */
 async function findMemberSearches(
   setup: StackSetup,
@@ -94,7 +94,7 @@ async function findMemberSearches(
 ): Promise<MemberSearches> {
   const { cluster } = setup.ports;
   const labelSelector = CONTROL_KEYS.partOf;
-  function canDepend(kind: string): boolean {
+  function mayHaveVersion(kind: string): boolean {
     return mayDeclareVersion(kind) || setup.rules.versionPaths.has(kind);
   }
   try {
@@ -111,20 +111,22 @@ async function findMemberSearches(
       ...visibleStacks.map((other) => setup.idsOf(other).applySetId),
     ]);
     // Only Lockstep reads `lockstep.dev/after`, so the ApplySets of other tools are ignored.
-    const foreignKinds = stateConfigMaps
+    const otherInstallationKinds = stateConfigMaps
       .filter((each) => toolOf(each) === "lockstep")
       .filter((each) => !configuredSetIds.has(labelOf(each, APPLY_SET_KEYS.id) ?? ""))
       .flatMap((each) => readStoredState(each).scope.kinds);
     const fallbackKinds = [...WORKLOAD_KINDS, ...(state.current?.content.scope.kinds ?? [])];
     const searches: Search[] = [
-      ...new Set(isComplete ? foreignKinds : [...foreignKinds, ...fallbackKinds]),
+      ...new Set(
+        isComplete ? otherInstallationKinds : [...otherInstallationKinds, ...fallbackKinds],
+      ),
     ]
-      .filter(canDepend)
+      .filter(mayHaveVersion)
       .map((kind) => ({
         cluster,
         kind,
         labelSelector,
-        ...(!isComplete && { wherePermitted: [] }),
+        ...(!isComplete && { fallbackNamespaces: [] }),
       }));
     const otherStackSearches = await pLimit(setup.concurrency).map(visibleStacks, async (other) => {
       const { stateId, applySetId, earlierApplySetIds } = setup.idsOf(other);
@@ -133,12 +135,14 @@ async function findMemberSearches(
         findDependentKinds(each, other.associations).filter((kind) => scope.kinds.includes(kind)),
       );
       const otherCluster = setup.clusterFor(other);
-      return [...new Set([...scope.kinds.filter(canDepend), ...referringKinds])].map((kind) => ({
-        cluster: otherCluster,
-        kind,
-        labelSelector: memberLabelSelector(applySetId, ...earlierApplySetIds),
-        wherePermitted: scope.namespaces,
-      }));
+      return [...new Set([...scope.kinds.filter(mayHaveVersion), ...referringKinds])].map(
+        (kind) => ({
+          cluster: otherCluster,
+          kind,
+          labelSelector: memberLabelSelector(applySetId, ...earlierApplySetIds),
+          fallbackNamespaces: scope.namespaces,
+        }),
+      );
     });
     return { searches: [...searches, ...otherStackSearches.flat()], listFailures: [] };
   } catch (error) {
@@ -157,7 +161,7 @@ async function readScope(stateId: ObjectId, { ports }: StackSetup): Promise<Appl
 
 /** Lists the objects of one search. A kind that is not served has none. */
 async function runSearch(search: Search): Promise<FoundDependents> {
-  const { cluster, labelSelector, wherePermitted } = search;
+  const { cluster, labelSelector, fallbackNamespaces } = search;
   const groupKind = parseKind(search.kind);
   try {
     const servedKind = await cluster.findKind(groupKind);
@@ -165,9 +169,9 @@ async function runSearch(search: Search): Promise<FoundDependents> {
     const apiVersion = apiVersionOf(servedKind);
     const selection = { apiVersion, kind: groupKind.kind, namespace: "", name: "", labelSelector };
     const objects =
-      wherePermitted === undefined
+      fallbackNamespaces === undefined
         ? await cluster.list(selection)
-        : (await cluster.listPermitted(selection, wherePermitted)).objects;
+        : (await cluster.listPermitted(selection, fallbackNamespaces)).objects;
     if (objects.length <= OBJECTS_MAX) return { objects, listFailed: [] };
     const reason = `there are more than ${OBJECTS_MAX}`;
     return { objects: [], listFailed: [{ ...groupKind, reason, isForbidden: false }] };

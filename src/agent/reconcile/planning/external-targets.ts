@@ -116,13 +116,13 @@ export class ExternalTargets {
       this.#targets.set(key, { target, polledAtMs, lastPoll: UNPOLLED });
       this.#targetAdded.fire();
     }
-    const result = await this.#request(target, signal);
+    const result = await this.#readSecretAndQuery(target, signal);
     this.#targets.set(key, { target, polledAtMs, lastPoll: result });
     return result;
   }
 
   /** Queries one target. Its Secret is read each time, so that a change takes effect at once. */
-  async #request(
+  async #readSecretAndQuery(
     { ref, kind }: ExternalTarget,
     signal: AbortSignal | undefined,
   ): Promise<PollResult> {

@@ -42,10 +42,10 @@ import {
 export class GeneratedValues {
   readonly #cryptography: Cryptography;
   /**
-   * The last live version of each object that had all its generated fields, so that a deleted
+   * Each object as it was last seen live with all its generated fields, so that a deleted
    * Secret is recreated with the same password.
    */
-  #lastCompleteVersions = new Map<ObjectKey, JsonObject>();
+  #lastCompleteLiveObjects = new Map<ObjectKey, JsonObject>();
   /** Each manifest's copy with live values. It is reused because the planner caches by identity. */
   readonly #copiesWithLiveValues = new WeakMap<Manifest, Manifest>();
   readonly #findWithGeneratedFields = memoizeScan((manifests: readonly Manifest[]) =>
@@ -92,35 +92,40 @@ export class GeneratedValues {
     const [earlier = [], current = []] = [
       [...this.#earlierManifests.values()],
       active.manifestsWithGeneratedFields,
-    ].map((manifests) => manifests.map((each) => this.#observe(each, snapshot)));
-    this.#rememberCompleteVersions([...earlier, ...current]);
+    ].map((manifests) => manifests.map((each) => this.#toRenderedObject(each, snapshot)));
+    this.#rememberCompleteLiveObjects([...earlier, ...current]);
     if (earlier.length + current.length === 0) return snapshot;
     const { objects, held } = await this.#keepValues(current, snapshot);
     const copies = new Map([
       ...earlier.map((each) => [each.manifest, toEarlierCopy(each)] as const),
       ...[...objects].map(
-        ([object, kept]) => [object.manifest, toCopy(object, kept, snapshot)] as const,
+        ([object, kept]) => [object.manifest, toDesiredCopy(object, kept, snapshot)] as const,
       ),
     ]);
-    let isSame = active.desiredWithLiveValues !== desired;
+    let areCopiesUnchanged = active.desiredWithLiveValues !== desired;
     for (const [manifest, copy] of copies) {
       if (isSameCopy(this.#copiesWithLiveValues.get(manifest), copy)) continue;
       this.#copiesWithLiveValues.set(manifest, copy);
       changedKeys.add(objectKey(manifest.id));
-      isSame = false;
+      areCopiesUnchanged = false;
     }
+    // `held` objects have a generated field whose correct value is unknown. Adding them to `graph.refused`
+    // keeps them from being written.
     const refused = new Map([...desired.graph.refused, ...held]);
-    if (!isSame || !isDeepStrictEqual(refused, active.desiredWithLiveValues.graph.refused)) {
+    if (
+      !areCopiesUnchanged ||
+      !isDeepStrictEqual(refused, active.desiredWithLiveValues.graph.refused)
+    ) {
       active.desiredWithLiveValues = {
         ...desired,
         graph: held.size === 0 ? desired.graph : { ...desired.graph, refused },
         manifests: desired.manifests.map((each) => this.#copiesWithLiveValues.get(each) ?? each),
       };
     }
-    const withLiveValues = this.#copiesWithLiveValues;
+    const copiesByManifest = this.#copiesWithLiveValues;
     function get(key: string): EarlierManifest | undefined {
       const each = snapshot.earlierManifests.get(key);
-      return typeof each === "object" ? (withLiveValues.get(each) ?? each) : each;
+      return typeof each === "object" ? (copiesByManifest.get(each) ?? each) : each;
     }
     return {
       ...snapshot,
@@ -140,7 +145,7 @@ export class GeneratedValues {
         .filter(({ rendering }) => rendering?.isBuilt === true)
         .map((manifest) => ({
           ...memos.call(findFixedTexts, manifest),
-          object: byManifest.get(manifest) ?? this.#observe(manifest, snapshot),
+          object: byManifest.get(manifest) ?? this.#toRenderedObject(manifest, snapshot),
         })),
     );
     return keepValues(objects, {
@@ -152,25 +157,25 @@ export class GeneratedValues {
     });
   }
 
-  #observe(manifest: Manifest, snapshot: Snapshot): RenderedObject {
+  #toRenderedObject(manifest: Manifest, snapshot: Snapshot): RenderedObject {
     const key = objectKey(manifest.id);
-    const versions = [findLive(key, snapshot), this.#lastCompleteVersions.get(key)];
-    const live = versions.filter((each) => each !== undefined);
+    const liveObjects = [findLive(key, snapshot), this.#lastCompleteLiveObjects.get(key)];
+    const live = liveObjects.filter((each) => each !== undefined);
     return { manifest, live, access: findAccess(manifest, snapshot) };
   }
 
-  #rememberCompleteVersions(objects: readonly RenderedObject[]): void {
-    this.#lastCompleteVersions = new Map();
+  #rememberCompleteLiveObjects(objects: readonly RenderedObject[]): void {
+    this.#lastCompleteLiveObjects = new Map();
     for (const each of objects) {
       const object = toGenerated(each);
-      const completeVersion = object.live.find((live) =>
+      const completeLiveObject = object.live.find((live) =>
         object.fields.every(
           (field) => findLiveField({ ...object, live: [live] }, field) !== undefined,
         ),
       );
-      const version = completeVersion ?? object.live[0];
-      if (version !== undefined) {
-        this.#lastCompleteVersions.set(objectKey(each.manifest.id), version);
+      const liveObject = completeLiveObject ?? object.live[0];
+      if (liveObject !== undefined) {
+        this.#lastCompleteLiveObjects.set(objectKey(each.manifest.id), liveObject);
       }
     }
   }
@@ -208,17 +213,22 @@ function toEarlierCopy(object: RenderedObject): Manifest {
  * The manifest with the values to apply. Replacing a value that Lockstep wrote is a pending change.
  * A wrong value that another client wrote is drift, so the rules for drift and fights apply to it.
  */
-function toCopy(
+function toDesiredCopy(
   object: RenderedObject,
   { body, outdated }: KeptObject,
   snapshot: Snapshot,
 ): Manifest {
   const { manifest } = object;
-  const ours = outdated.filter(({ path }) => findWriter(object, path, snapshot) !== "other");
-  if (ours.length === 0 || findLive(objectKey(manifest.id), snapshot) === undefined) {
+  const outdatedOwnFields = outdated.filter(
+    ({ path }) => findWriter(object, path, snapshot) !== "other",
+  );
+  if (outdatedOwnFields.length === 0 || findLive(objectKey(manifest.id), snapshot) === undefined) {
     return { ...manifest, body };
   }
-  const appliedBody = ours.reduce((result, { path, live }) => setField(result, path, live), body);
+  const appliedBody = outdatedOwnFields.reduce(
+    (result, { path, live }) => setField(result, path, live),
+    body,
+  );
   return { ...manifest, body, asApplied: { ...manifest, body: appliedBody } };
 }
 

@@ -16,8 +16,8 @@ export class HistoryStore {
   readonly #onChange: (key: ObjectKey) => void;
   readonly #entries = new Map<ObjectKey, ObjectHistory>();
   /**
-   * The few entries with a fight or restarts (`whole` counts them per object), a finished Job
-   * (`ended`) or a rejected write (`refused`).
+   * The few entries with a fight, restarts, a finished Job (`ended`) or a rejected write (`refused`).
+   * `fights.whole` and `restarts.whole` are the counters for the object as a whole.
    */
   readonly #nonTrivialEntries = new Map<ObjectKey, ObjectHistory>();
   #lastStored: StoredFights = EMPTY_STORED_STATE;
@@ -32,30 +32,30 @@ export class HistoryStore {
   }
 
   get fights(): ReadonlyMap<ObjectKey, ObjectFights> {
-    return this.#select(({ fights }) => fights.whole && fights);
+    return this.#collect(({ fights }) => fights.whole && fights);
   }
 
   get endedJobs(): StoredState["endedJobs"] {
-    return this.#select(({ ended }) => ended);
+    return this.#collect(({ ended }) => ended);
   }
 
   get retryTimesMs(): Iterable<number> {
-    return this.#select(({ refused }) => refused?.retryAtMs).values();
+    return this.#collect(({ refused }) => refused?.retryAtMs).values();
   }
 
   /** The fights and restarts to store. A workload that restarted only once is left out. */
   get storedFights(): StoredFights {
-    const repeatedRestarts = this.#select(({ restarts }) =>
+    const repeatedRestarts = this.#collect(({ restarts }) =>
       (restarts.whole?.count ?? 0) > 1 ? restarts : undefined,
     );
     return { fights: renderFights(this.fights), restarts: renderFights(repeatedRestarts) };
   }
 
   /**
-   * Whether a rejected write gets an early retry, because a prune may have freed its port, name or
-   * quota, or a webhook may have been repaired.
+   * Whether a rejected write still waits for an early retry. It gets one (`attempts` is reset to 0) when a
+   * prune may have freed its port, name or quota, or a webhook may have been repaired.
    */
-  get isRetrying(): boolean {
+  get hasPendingEarlyRetry(): boolean {
     return [...this.#nonTrivialEntries.values()].some(
       ({ refused }) => refused?.attempts === 0 && refused.retryAtMs > this.#plannedAtMs,
     );
@@ -68,9 +68,9 @@ export class HistoryStore {
 
   set(key: ObjectKey, entry: ObjectHistory | undefined): void {
     if (!setOrDelete(this.#entries, key, entry)) return;
-    const hasState =
+    const nonTrivialPart =
       entry && (entry.fights.whole ?? entry.restarts.whole ?? entry.ended ?? entry.refused);
-    setOrDelete(this.#nonTrivialEntries, key, hasState && entry);
+    setOrDelete(this.#nonTrivialEntries, key, nonTrivialPart && entry);
     this.#onChange(key);
   }
 
@@ -124,7 +124,7 @@ export class HistoryStore {
     this.set(key, { ...current, ...change(current) });
   }
 
-  #select<Value>(
+  #collect<Value>(
     valueOf: (entry: ObjectHistory) => Value | undefined,
   ): ReadonlyMap<ObjectKey, Value> {
     const values = new Map<ObjectKey, Value>();

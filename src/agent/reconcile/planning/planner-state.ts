@@ -50,8 +50,8 @@ const ROUNDS_MAX = 12;
 const OBJECTS_PER_YIELD = 200;
 
 /**
- * An empty object. Its keyed digest is the secret that authenticates receipts. It has no kind, so
- * no restart annotation on a workload ever has the same digest.
+ * The keyed digest of this empty object is the secret that authenticates receipts. The object has no kind,
+ * so no restart mark on a workload can reveal the same digest.
  */
 const NO_CONTENT = {};
 
@@ -108,7 +108,7 @@ export class PlannerState {
    * Finds the Namespace that `createNamespace` adds. It never gets the ApplySet label, so watching it by
    * name from the start saves a read.
    */
-  readonly #findImplicitRefs = memoizeScan((manifests: readonly Manifest[]) =>
+  readonly #findImplicitNamespaces = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.flatMap(({ id, apiVersion, isImplicit }) => (isImplicit ? [{ id, apiVersion }] : [])),
   );
   /** Objects outside the stack that hold one of its writes. */
@@ -117,8 +117,8 @@ export class PlannerState {
   readonly #changedKeys = new Set<ObjectKey>();
   #needsFullPlan = true;
   #isQuerying = false;
-  #revision = "";
-  #stacks: StackSet | undefined;
+  #lastRevision = "";
+  #lastStackSet: StackSet | undefined;
   #lastConfirmedCommit = "";
 
   constructor(setup: StackSetup, parts: Parts) {
@@ -207,14 +207,14 @@ export class PlannerState {
     this.external.retain(plan.externalTargets);
     this.#podUsers.update(plan, snapshot.nowMs);
     this.history.markPlanned(snapshot.nowMs);
-    const implicitKeys = this.#findImplicitRefs(snapshot.desired.manifests).map(({ id }) =>
-      objectKey(id),
+    const implicitNamespaceKeys = this.#findImplicitNamespaces(snapshot.desired.manifests).map(
+      ({ id }) => objectKey(id),
     );
     for (const [key, entry] of findHistoryUpdates(plan, results, snapshot)) {
       this.history.set(key, entry);
-      // Store no receipt for the Namespace that `createNamespace` adds. It is never compared, so a restart
-      // would only drop the receipt.
-      this.receipts.update(key, implicitKeys.includes(key) ? undefined : entry);
+      // Store no receipt for the Namespace that `createNamespace` adds. It is never checked for drift, so a
+      // receipt would save no dry run.
+      this.receipts.update(key, implicitNamespaceKeys.includes(key) ? undefined : entry);
     }
     for (const { ref, step, drifts } of plan.active) {
       if (step === undefined && drifts.length > 0) {
@@ -242,8 +242,10 @@ export class PlannerState {
   }
 
   #watchedByName(): readonly ObjectRef[] {
-    const implicitRefs = this.#findImplicitRefs(this.#parts.source.desired?.manifests ?? []);
-    return [...implicitRefs, ...this.#unmanagedRefs.values(), ...this.#blockerRefs];
+    const implicitNamespaces = this.#findImplicitNamespaces(
+      this.#parts.source.desired?.manifests ?? [],
+    );
+    return [...implicitNamespaces, ...this.#unmanagedRefs.values(), ...this.#blockerRefs];
   }
 
   async #observe(
@@ -264,10 +266,10 @@ export class PlannerState {
     const { slowWriteKeys = [] } = options;
     this.#builder.beginPass(observed, nowMs);
     this.#addResults(this.#queries.takeLateResults(), [...requests.heldKeys, ...slowWriteKeys]);
-    if (desired.revision !== this.#revision || stacks.current !== this.#stacks) {
-      this.#revision = desired.revision;
-      this.#stacks = stacks.current;
-      this.#builder.forgetOtherStacks();
+    if (desired.revision !== this.#lastRevision || stacks.current !== this.#lastStackSet) {
+      this.#lastRevision = desired.revision;
+      this.#lastStackSet = stacks.current;
+      this.#builder.forgetStackChecks();
       otherStacks.invalidate();
       await otherStacks.closeOutdated();
     }
@@ -306,7 +308,7 @@ export class PlannerState {
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
         family.isConfirmed(desired.revision)
           ? desired.revision
-          : await this.#checkConfirmation(content.confirmedPrune),
+          : await this.#fetchIfNewConfirmation(content.confirmedPrune),
       hooks: {
         state: content.hooks || (content.revision === "" ? family.findEarlierHooks(desired) : ""),
         retry: live && annotationOf(live, RETRY_KEY),
@@ -322,8 +324,8 @@ export class PlannerState {
    * Fetches the source if a new prune confirmation names another commit, which may be a newer tip.
    * @returns `commit`.
    */
-  async #checkConfirmation(commit: string): Promise<string> {
-    const isNew = !["", this.#revision, this.#lastConfirmedCommit].includes(commit);
+  async #fetchIfNewConfirmation(commit: string): Promise<string> {
+    const isNew = !["", this.#lastRevision, this.#lastConfirmedCommit].includes(commit);
     this.#lastConfirmedCommit = commit;
     if (isNew) await this.#parts.source.fetch();
     return commit;

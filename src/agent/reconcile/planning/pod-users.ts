@@ -61,11 +61,11 @@ export class PodUsers {
     for (const [key, { user, listedAtMs }] of this.#blockers) {
       const { kind, namespace } = scopeOfKey(user.key);
       const watch = kind === "Pod" ? watches.stateOf(podSelection(kind, namespace)) : undefined;
-      const isCurrent =
+      const stillBlocks =
         watch?.kind === "synced"
           ? isRunning(watch.objects.get(user.key), user.uid)
           : !hasStackChanged && nowMs - listedAtMs < POD_USE_RECHECK_MS;
-      if (!isCurrent) this.#blockers.delete(key);
+      if (!stillBlocks) this.#blockers.delete(key);
     }
     return new Map([...this.#blockers].map(([key, { user }]) => [key, user]));
   }

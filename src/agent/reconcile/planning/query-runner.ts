@@ -83,23 +83,25 @@ export class QueryRunner {
       ),
     ];
     const slowKeys: ObjectKey[] = [];
-    const heldKeys = new Set(this.#parts.requests.heldKeys);
+    const keysWithSlowRequest = new Set(this.#parts.requests.heldKeys);
     const manifestQueries = ofType(queries, "manifest-at");
     const unreachableResults = manifestQueries
-      .filter(({ ref }) => heldKeys.has(objectKey(ref.id)))
+      .filter(({ ref }) => keysWithSlowRequest.has(objectKey(ref.id)))
       .map(asUnreachable);
     const lists = new OwnedLists(this.#setup.ports.cluster);
     const runOne = async (query: ClusterQuery): Promise<QueryResult | undefined> => {
       const key = objectKey(query.ref.id);
-      const result = heldKeys.has(key) ? undefined : await this.#queryCluster(query, lists);
+      const result = keysWithSlowRequest.has(key)
+        ? undefined
+        : await this.#queryCluster(query, lists);
       if (result === undefined) slowKeys.push(key);
       return result;
     };
     const results = await Promise.all([
       this.#readMany(isBatch ? reads : [], runOne),
       mapConcurrently(singleQueries, this.#setup.concurrency, runOne),
-      this.#queryGitBatch(
-        manifestQueries.filter(({ ref }) => !heldKeys.has(objectKey(ref.id))),
+      this.#queryEarlierManifests(
+        manifestQueries.filter(({ ref }) => !keysWithSlowRequest.has(objectKey(ref.id))),
         slowKeys,
       ),
       this.#queryOtherStacks(ofType(queries, "other-stacks"), slowKeys),
@@ -145,18 +147,20 @@ export class QueryRunner {
     return [...observations].map(([object, value]) => ({ type: "object", object, value }));
   }
 
-  async #queryGitBatch(
+  async #queryEarlierManifests(
     queries: readonly QueryOf<"manifest-at">[],
     slowKeys: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
     return this.#runBatch(queries, slowKeys, {
       waitMs: GIT_WAIT_MS,
-      send: async () => this.#queryGit(queries),
+      send: async () => this.#readEarlierManifests(queries),
       keepsLateResult: () => true,
     });
   }
 
-  async #queryGit(queries: readonly QueryOf<"manifest-at">[]): Promise<readonly QueryResult[]> {
+  async #readEarlierManifests(
+    queries: readonly QueryOf<"manifest-at">[],
+  ): Promise<readonly QueryResult[]> {
     const { source } = this.#parts;
     // Fetch first: another process may have applied a newer commit. If the tip has moved, this pass
     // writes nothing.
@@ -164,11 +168,13 @@ export class QueryRunner {
     const results: QueryResult[] = [];
     for (const [commit, group] of groupBy(queries, (each) => each.commit)) {
       const wantedDigests = new Map(group.map(({ ref, digest }) => [objectKey(ref.id), digest]));
-      const lookupResult = await source.readEarlierManifests(commit, wantedDigests);
+      const manifestsOrError = await source.readEarlierManifests(commit, wantedDigests);
       for (const [object, digest] of wantedDigests) {
         // `lost`: the manifest can no longer be found or rendered.
         const value =
-          typeof lookupResult === "string" ? lookupResult : (lookupResult.get(object) ?? "lost");
+          typeof manifestsOrError === "string"
+            ? manifestsOrError
+            : (manifestsOrError.get(object) ?? "lost");
         results.push({
           type: "manifest-at",
           object,
@@ -203,14 +209,19 @@ export class QueryRunner {
   ): Promise<readonly QueryResult[]> {
     return this.#runBatch(queries, slowKeys, {
       send: async () => {
-        const lookupResult = await searchDependents(
+        const dependentsByTarget = await searchDependents(
           this.#setup,
           this.#parts.state,
           queries.map(({ ref }) => ref.id),
         );
-        return [...lookupResult].map(([object, value]) => ({ type: "dependents", object, value }));
+        return [...dependentsByTarget].map(([object, value]) => ({
+          type: "dependents",
+          object,
+          value,
+        }));
       },
-      // A late result may close the gate, but not open it.
+      // Keep a late result only if a list failed, which closes the gate. Only a result of the current pass may
+      // open it.
       keepsLateResult: (result) =>
         result.type === "dependents" && result.value.listFailed.length > 0,
     });

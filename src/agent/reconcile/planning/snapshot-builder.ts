@@ -59,13 +59,13 @@ export class SnapshotBuilder {
   readonly #earlierManifests = new QueryResults<EarlierManifest>(this.#markChanged);
   readonly #dryRuns = new QueryResults<DryRunResult>(this.#markChanged);
   readonly #dryRunCreates = new QueryResults<DryRunCreateResult>(this.#markChanged);
-  readonly #versions = new QueryResults<Observation>(this.#markChanged);
+  readonly #readsAtVersion = new QueryResults<Observation>(this.#markChanged);
   readonly #warnings = new QueryResults<string>(this.#markChanged);
   readonly #allResults = [
     this.#earlierManifests,
     this.#dryRuns,
     this.#dryRunCreates,
-    this.#versions,
+    this.#readsAtVersion,
     this.#warnings,
   ];
   readonly #dependents = new Map<ObjectKey, FoundDependents>();
@@ -89,7 +89,7 @@ export class SnapshotBuilder {
       earlierManifests: this.#earlierManifests.values,
       dryRuns: this.#dryRuns.values,
       dryRunCreates: this.#dryRunCreates.values,
-      versions: this.#versions.values,
+      versions: this.#readsAtVersion.values,
       pods: this.#pods,
       warnings: this.#warnings.values,
       history: this.history.entries,
@@ -162,7 +162,7 @@ export class SnapshotBuilder {
       case "warning":
         return this.#warnings.set(result, nowMs + WARNING_TTL_MS);
       case "at-version":
-        return this.#versions.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
+        return this.#readsAtVersion.set(result, result.value.kind === "unreadable" ? 0 : Infinity);
       case "dry-run":
         return this.#dryRuns.set(
           result,
@@ -192,8 +192,8 @@ export class SnapshotBuilder {
     this.#dryRuns.keep(object, (key, { kind }) => kind === "accepted" && !isPreflightKey(key));
   }
 
-  /** Discards the checks of other stacks, which must be repeated after each commit. */
-  forgetOtherStacks(): void {
+  /** Forgets that other stacks' repositories were checked for objects. Each commit needs a new check. */
+  forgetStackChecks(): void {
     for (const key of this.#stackChecks.keys()) this.#changedKeys.add(key);
     this.#stackChecks.clear();
   }
@@ -240,7 +240,7 @@ const PER_OBJECT_MAX = 4;
 class QueryResults<Value> {
   readonly #onChange: (object: ObjectKey) => void;
   readonly #values = new Map<string, Value>();
-  readonly #byObject = new Map<ObjectKey, readonly string[]>();
+  readonly #keysByObject = new Map<ObjectKey, readonly string[]>();
   readonly #expiring = new Map<string, { readonly object: ObjectKey; readonly untilMs: number }>();
 
   constructor(onChange: (object: ObjectKey) => void) {
@@ -253,8 +253,8 @@ class QueryResults<Value> {
 
   /** Stores a result. @param untilMs When it expires; 0 keeps it for this pass only. */
   set({ object, key, value }: KeyedResult<Value>, untilMs: number): void {
-    const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
-    this.#byObject.set(object, otherKeys.concat(key));
+    const otherKeys = (this.#keysByObject.get(object) ?? []).filter((each) => each !== key);
+    this.#keysByObject.set(object, otherKeys.concat(key));
     this.#values.set(key, value);
     setOrDelete(this.#expiring, key, untilMs === Infinity ? undefined : { object, untilMs });
     // The running pass may still need the results above the limit, so they expire only after it.
@@ -267,25 +267,25 @@ class QueryResults<Value> {
 
   /** Removes the expiry of an object's matching results. */
   keep(object: ObjectKey, matches: (key: string, value: Value) => boolean): void {
-    for (const key of (this.#byObject.get(object) ?? []).slice(-PER_OBJECT_MAX)) {
+    for (const key of (this.#keysByObject.get(object) ?? []).slice(-PER_OBJECT_MAX)) {
       const value = this.#values.get(key);
       if (value !== undefined && matches(key, value)) this.#expiring.delete(key);
     }
   }
 
-  expire(nowMs: number, exemptKeys: ReadonlySet<ObjectKey>): void {
+  expire(nowMs: number, exemptObjects: ReadonlySet<ObjectKey>): void {
     for (const [key, { object, untilMs }] of this.#expiring) {
-      if (untilMs <= nowMs && !exemptKeys.has(object)) this.#delete(object, key);
+      if (untilMs <= nowMs && !exemptObjects.has(object)) this.#delete(object, key);
     }
   }
 
   forget(object: ObjectKey): void {
-    for (const key of this.#byObject.get(object) ?? []) this.#delete(object, key);
+    for (const key of this.#keysByObject.get(object) ?? []) this.#delete(object, key);
   }
 
   #delete(object: ObjectKey, key: string): void {
-    const otherKeys = (this.#byObject.get(object) ?? []).filter((each) => each !== key);
-    setOrDelete(this.#byObject, object, otherKeys.length === 0 ? undefined : otherKeys);
+    const otherKeys = (this.#keysByObject.get(object) ?? []).filter((each) => each !== key);
+    setOrDelete(this.#keysByObject, object, otherKeys.length === 0 ? undefined : otherKeys);
     this.#values.delete(key);
     this.#expiring.delete(key);
     this.#onChange(object);

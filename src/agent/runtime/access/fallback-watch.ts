@@ -38,15 +38,15 @@ export class FallbackWatch implements ResourceWatch {
   readonly #options: FallbackOptions;
   #clusterWideWatch: ResourceWatch | undefined;
   /** The fallback watches, keyed by namespace or object name. */
-  readonly #parts = new Map<string, ResourceWatch>();
-  readonly #skippedParts = new Map<string, WatchState>();
+  readonly #partWatches = new Map<string, ResourceWatch>();
+  readonly #forbiddenOptionalParts = new Map<string, WatchState>();
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
   readonly #edits = new Map<ObjectKey, Edits>();
   /**
    * The least healthy state among the parts. `undefined` while the cluster-wide watch is in use.
    */
-  #worstState: WatchState | undefined;
+  #worstPartState: WatchState | undefined;
   #version = 0;
 
   constructor(selection: Selection, options: FallbackOptions) {
@@ -56,21 +56,21 @@ export class FallbackWatch implements ResourceWatch {
     this.#update();
   }
 
-  /** Whether it is synced without covering the whole cluster. */
+  /** Whether the fallback watches are synced and in use, so that only part of the cluster is covered. */
   get isPartial(): boolean {
-    return this.#worstState?.kind === "synced";
+    return this.#worstPartState?.kind === "synced";
   }
 
   state(): WatchState {
     const version = this.#version;
-    if (this.#worstState === undefined && this.#clusterWideWatch !== undefined) {
+    if (this.#worstPartState === undefined && this.#clusterWideWatch !== undefined) {
       return { ...this.#clusterWideWatch.state(), version };
     }
     return {
       kind: "synced",
       reason: "",
       changedAtMs: 0,
-      ...this.#worstState,
+      ...this.#worstPartState,
       objects: this.#objects,
       deletedJobs: this.#deletedJobs,
       edits: this.#edits,
@@ -86,7 +86,7 @@ export class FallbackWatch implements ResourceWatch {
    */
   rescope(): void {
     if (
-      this.#worstState !== undefined ||
+      this.#worstPartState !== undefined ||
       this.#clusterWideWatch === undefined ||
       isForbidden(this.#clusterWideWatch.state())
     ) {
@@ -95,20 +95,22 @@ export class FallbackWatch implements ResourceWatch {
   }
 
   relist(): void {
-    this.#skippedParts.clear();
-    for (const watch of [this.#clusterWideWatch, ...this.#parts.values()]) watch?.relist();
+    this.#forbiddenOptionalParts.clear();
+    for (const watch of [this.#clusterWideWatch, ...this.#partWatches.values()]) watch?.relist();
   }
 
   stop(): void {
-    for (const watch of [this.#clusterWideWatch, ...this.#parts.values()]) watch?.stop();
+    for (const watch of [this.#clusterWideWatch, ...this.#partWatches.values()]) watch?.stop();
   }
 
   readonly #resourceVersionAt = (id: ObjectId): string =>
-    this.#parts.get(partKey(id))?.state().resourceVersion ?? "";
+    this.#partWatches.get(partKey(id))?.state().resourceVersion ?? "";
 
   #watch(selection: Selection): ResourceWatch {
     const watch = this.#options.cluster.watch(selection, (key) => {
-      if (key !== undefined && watch !== this.#clusterWideWatch) this.#copy(key, watch.state());
+      if (key !== undefined && watch !== this.#clusterWideWatch) {
+        this.#copyFromPart(key, watch.state());
+      }
       this.#handleChange(key);
     });
     return watch;
@@ -124,21 +126,21 @@ export class FallbackWatch implements ResourceWatch {
     const needsFallback =
       this.#clusterWideWatch === undefined || isForbidden(this.#clusterWideWatch.state());
     this.#watchParts(needsFallback ? this.#options.findParts() : []);
-    if (this.#parts.size === 0 && this.#options.mayWatchAll) {
+    if (this.#partWatches.size === 0 && this.#options.mayWatchAll) {
       this.#clusterWideWatch ??= this.#watch(this.selection);
     }
-    const states = [...this.#parts.values()].map((watch) => watch.state());
-    this.#worstState =
+    const states = [...this.#partWatches.values()].map((watch) => watch.state());
+    this.#worstPartState =
       states.find(({ kind }) => kind === "syncing") ??
       states.find(({ kind }) => kind !== "synced") ??
       states[0];
     if (this.#clusterWideWatch === undefined) {
-      this.#worstState ??= [...this.#skippedParts.values()][0];
+      this.#worstPartState ??= [...this.#forbiddenOptionalParts.values()][0];
     }
     for (const map of [this.#objects, this.#deletedJobs, this.#edits]) map.clear();
     for (const state of states) {
       for (const key of [...state.objects.keys(), ...state.deletedJobs.keys()]) {
-        this.#copy(key, state);
+        this.#copyFromPart(key, state);
       }
     }
     if (!this.isPartial) return;
@@ -148,35 +150,35 @@ export class FallbackWatch implements ResourceWatch {
   }
 
   #watchParts(parts: readonly WatchPart[]): void {
-    const keysToStop = new Set(this.#parts.keys());
+    const keysToStop = new Set(this.#partWatches.keys());
     for (const { selection, isRequired } of parts) {
       const key = partKey(selection);
-      if (!isRequired && this.#skippedParts.has(key)) continue;
-      const watch = this.#parts.get(key) ?? this.#watch(selection);
-      this.#parts.set(key, watch);
+      if (!isRequired && this.#forbiddenOptionalParts.has(key)) continue;
+      const watch = this.#partWatches.get(key) ?? this.#watch(selection);
+      this.#partWatches.set(key, watch);
       const state = watch.state();
       if (isRequired || !isForbidden(state) || state.objects.size > 0) {
         keysToStop.delete(key);
-        this.#skippedParts.delete(key);
+        this.#forbiddenOptionalParts.delete(key);
       } else {
         keysToStop.add(key);
-        this.#skippedParts.set(key, state);
+        this.#forbiddenOptionalParts.set(key, state);
       }
     }
     for (const key of keysToStop) {
-      this.#parts.get(key)?.stop();
-      this.#parts.delete(key);
+      this.#partWatches.get(key)?.stop();
+      this.#partWatches.delete(key);
     }
   }
 
-  #copy(key: ObjectKey, partState: WatchState): void {
+  #copyFromPart(key: ObjectKey, partState: WatchState): void {
     setOrDelete(this.#objects, key, partState.objects.get(key));
     setOrDelete(this.#edits, key, partState.edits?.get(key));
     setOrDelete(this.#deletedJobs, key, partState.deletedJobs.get(key));
     const [oldest] = this.#deletedJobs.keys();
     if (
       oldest !== undefined &&
-      this.#deletedJobs.size > DELETED_JOBS_PER_PART_MAX * this.#parts.size
+      this.#deletedJobs.size > DELETED_JOBS_PER_PART_MAX * this.#partWatches.size
     ) {
       this.#deletedJobs.delete(oldest);
     }

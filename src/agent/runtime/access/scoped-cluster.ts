@@ -29,8 +29,8 @@ import { FallbackWatch, isForbidden, type WatchPart } from "./fallback-watch.ts"
 const NAMES_MAX = 500;
 
 /**
- * The cluster as one stack may use it. Enforces the stack's policy, and where RBAC forbids a cluster-wide list, uses the
- * stack's own namespaces instead.
+ * One stack's view of the cluster. It enforces the stack's access policy. Where RBAC forbids a cluster-wide
+ * list, it lists the stack's own namespaces instead.
  */
 export class ScopedCluster implements ClusterPort {
   readonly policy: AccessPolicy;
@@ -45,7 +45,7 @@ export class ScopedCluster implements ClusterPort {
    * others stay here so that they can be pruned.
    */
   readonly #clusterScopedNames = new Map<string, Map<string, boolean>>();
-  readonly #isNamespaced = new Map<string, boolean>();
+  readonly #isNamespacedByKind = new Map<string, boolean>();
   readonly #watches = new Set<ResourceWatch>();
 
   constructor(cluster: ClusterPort, policy: AccessPolicy, likelyNamespaces: readonly string[]) {
@@ -184,7 +184,7 @@ export class ScopedCluster implements ClusterPort {
   };
 
   async findKindsOf(labelSelector: string, group?: string): Promise<KindSearchResult> {
-    return this.#cluster.findKindsOf(labelSelector, group, this.#namespaces());
+    return this.#cluster.findKindsOf(labelSelector, group, this.#namespacesToSearch());
   }
 
   async read(ref: ObjectRef): Promise<Observation> {
@@ -211,26 +211,34 @@ export class ScopedCluster implements ClusterPort {
 
   findKind: ClusterPort["findKind"] = async (kind) => {
     const servedKind = await this.#cluster.findKind(kind);
-    if (servedKind !== undefined) this.#isNamespaced.set(kindKey(kind), servedKind.isNamespaced);
+    if (servedKind !== undefined) {
+      this.#isNamespacedByKind.set(kindKey(kind), servedKind.isNamespaced);
+    }
     return servedKind;
   };
 
-  apply = this.#guard(async (request: RequestOf<"apply">) => this.#cluster.apply(request));
-  create = this.#guard(async (request: RequestOf<"create">) => this.#cluster.create(request));
-  dryRunCreate = this.#guard(async (request: RequestOf<"dryRunCreate">) =>
+  apply = this.#withWritePolicy(async (request: RequestOf<"apply">) =>
+    this.#cluster.apply(request),
+  );
+  create = this.#withWritePolicy(async (request: RequestOf<"create">) =>
+    this.#cluster.create(request),
+  );
+  dryRunCreate = this.#withWritePolicy(async (request: RequestOf<"dryRunCreate">) =>
     this.#cluster.dryRunCreate(request),
   );
-  patchMetadata = this.#guard(async (request: RequestOf<"patchMetadata">) =>
+  patchMetadata = this.#withWritePolicy(async (request: RequestOf<"patchMetadata">) =>
     this.#cluster.patchMetadata(request),
   );
-  delete = this.#guard(async (request: RequestOf<"delete">) => this.#cluster.delete(request));
+  delete = this.#withWritePolicy(async (request: RequestOf<"delete">) =>
+    this.#cluster.delete(request),
+  );
   recordEvent: ClusterPort["recordEvent"] = async (event) => this.#cluster.recordEvent(event);
   readCapabilities: ClusterPort["readCapabilities"] = async (isFresh) =>
     this.#cluster.readCapabilities(isFresh);
   requestCounts: ClusterPort["requestCounts"] = () => this.#cluster.requestCounts();
   close: ClusterPort["close"] = async () => this.#cluster.close();
 
-  #guard<Request extends { readonly ref: ObjectRef }, Result>(
+  #withWritePolicy<Request extends { readonly ref: ObjectRef }, Result>(
     send: (request: Request) => Promise<Result>,
   ): (request: Request) => Promise<Result> {
     return async (request) => {
@@ -261,7 +269,7 @@ export class ScopedCluster implements ClusterPort {
       id.namespace === "" &&
       id.name !== "" &&
       this.policy.namespaces.length > 0 &&
-      this.#isNamespaced.get(kindKey(id)) === true;
+      this.#isNamespacedByKind.get(kindKey(id)) === true;
     const reason = lacksNamespace ? "it names no namespace" : this.policy.denyRead(id);
     return reason === undefined ? undefined : describeDenial(id, reason);
   }
@@ -294,7 +302,7 @@ export class ScopedCluster implements ClusterPort {
   }
 
   #isClusterScoped(kind: string): boolean {
-    return !(this.#isNamespaced.get(kind) ?? !this.#clusterScopedNames.has(kind));
+    return !(this.#isNamespacedByKind.get(kind) ?? !this.#clusterScopedNames.has(kind));
   }
 
   #partsOf(selection: Selection, extraNamespaces: readonly string[] = []): readonly WatchPart[] {
@@ -305,7 +313,7 @@ export class ScopedCluster implements ClusterPort {
         ? []
         : names.map(([name, isRequired]) => ({ selection: { ...selection, name }, isRequired }));
     }
-    return this.#namespaces(extraNamespaces).map((namespace) => ({
+    return this.#namespacesToSearch(extraNamespaces).map((namespace) => ({
       selection: { ...selection, namespace },
       isRequired: this.#gitNamespacesByKind.get(kind)?.has(namespace) === true,
     }));
@@ -318,7 +326,7 @@ export class ScopedCluster implements ClusterPort {
     ]);
   }
 
-  #namespaces(extraNamespaces: readonly string[] = []): readonly string[] {
+  #namespacesToSearch(extraNamespaces: readonly string[] = []): readonly string[] {
     return [
       ...new Set([...this.#knownNamespaces(), ...this.#likelyNamespaces, ...extraNamespaces]),
     ].filter((each) => each !== "" && this.policy.allowsNamespace(each));
@@ -329,6 +337,7 @@ export class ScopedCluster implements ClusterPort {
   }
 }
 
+/** The result of a cluster-wide list, or of one list for each namespace or cluster-scoped object. */
 interface PartLists {
   readonly lists: readonly (readonly JsonObject[])[];
   readonly denials: readonly { readonly part: Selection; readonly error: ClusterError }[];
