@@ -76,31 +76,37 @@ export class HotfixTracker {
    * remove it before the next pass.
    */
   #onWatched(live: JsonObject): void {
-    if (annotationOf(live, CONTROL_KEYS.hotfix) === undefined) return;
-    const { ports, rules } = this.#parts.setup;
-    // A ReplicaSet has a copy of its Deployment's annotations.
-    if (labelOf(live, CONTROL_KEYS.partOf) !== rules.applySetId) return;
-    const { request } = findHotfixRequest(live, {
-      digest: ports.digest,
-      nowMs: this.#now(),
-      rules,
-    });
+    const request = this.#findRequest(live);
     if (request === undefined) return;
     const stored = this.#read();
     if (!isNewRequest(request, stored.requests)) {
       if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
       const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: it was used before, or the stack has ${HOTFIXES_MAX}; run lockstep hotfix`;
-      ports.log.warn(message, { id: request.id });
+      this.#parts.setup.ports.log.warn(message, { id: request.id });
     } else if (!this.#isPending(request) && this.#addPending(request)) {
       this.#hasNewRequest = true;
       this.#parts.queue.requestPass();
     }
   }
 
-  /** Returns the hot-fixes that the planner must respect. Call it after the cache has been read. */
-  beginPlan(): HotfixView {
+  #findRequest(live: JsonObject): AnnotatedRequest | undefined {
+    if (annotationOf(live, CONTROL_KEYS.hotfix) === undefined) return undefined;
+    const { ports, rules } = this.#parts.setup;
+    // A ReplicaSet has a copy of its Deployment's annotations.
+    if (labelOf(live, CONTROL_KEYS.partOf) !== rules.applySetId) return undefined;
+    return findHotfixRequest(live, { digest: ports.digest, nowMs: this.#now(), rules }).request;
+  }
+
+  /**
+   * Returns the hot-fixes that the planner must respect. Call it after the cache has been read.
+   * @param orphans The planner reads the annotations only of objects in Git, so those of orphans are read here.
+   */
+  beginPlan(orphans: readonly JsonObject[]): HotfixView {
     this.#hasNewRequest = false;
     const stored = this.#read();
+    for (const request of orphans.flatMap((each) => this.#findRequest(each) ?? [])) {
+      if (isNewRequest(request, stored.requests)) this.#addPending(request);
+    }
     const { records } = this.#withRequestsAndExpiry(stored);
     const objects = new Map<string, "active" | "ended">();
     for (const { id, end, edits } of records) {

@@ -280,6 +280,10 @@ export class PlannerState {
     const pendingCreates = slowWriteKeys.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
+    const liveOrphans = [...cache.orphans].flatMap((key) => {
+      const observation = observed.observations.get(key);
+      return observation?.kind === "present" ? [observation.object] : [];
+    });
     return {
       ...clusterState,
       ...this.#builder.parts,
@@ -299,7 +303,7 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
-      hotfixes: this.#parts.hotfixes.beginPlan(),
+      hotfixes: this.#parts.hotfixes.beginPlan(liveOrphans),
       isRollback,
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.beginPass(desired, isRollback),

@@ -155,6 +155,18 @@ describe("a hot-fix", () => {
     expect(shop.data()).toBeUndefined();
   });
 
+  test("delays the prune of an object that was annotated and left Git while the agent was down", async () => {
+    const shop = await openShop();
+    const { source } = shop.fake();
+    await shop.restart(() => {
+      shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
+      source.commit({ "b.yaml": manifest("b", { x: "git" }) });
+    });
+    expect(shop.data()).toEqual({ x: "fix", w: "git" });
+    await shop.wait(HOUR_MS);
+    expect(shop.data()).toBeUndefined();
+  });
+
   test("holds the object if its last applied commit is gone", async () => {
     const shop = await openHotfixed();
     const { source } = shop.fake();
