@@ -5,6 +5,7 @@ import type { StoredRollback } from "../../../../src/core/plan/inventory/stored-
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { editConfig } from "../commit.ts";
 import { isMember } from "../delete-check.ts";
+import { readSpec } from "../desired-spec.ts";
 import {
   addCommit,
   matchesGit,
@@ -13,6 +14,7 @@ import {
   type SimEnvironment,
 } from "../environment.ts";
 import type { SimClock } from "../sim-clock.ts";
+import type { SimObject } from "../sim-object.ts";
 import type { IncidentChecker } from "./incident-checker.ts";
 import type { Policy } from "./policy.ts";
 import { readRecords, readRollback, writeRollback } from "./stored-state.ts";
@@ -90,11 +92,14 @@ export class OnCall {
     if (readRollback(server) === undefined) return;
     if (random.chance(0.5)) this.#commitUnrelatedChange();
     // A rollback may be blocked for good reason: a range gate may exclude the newer running versions,
-    // and an orphan that is not pruned may still need them.
+    // and an orphan that is not pruned may still need them. It also never scales down a database.
     const specs = goodCommits[0]?.specs ?? [];
     const mayBeBlocked =
       specs.some((spec) => spec?.edges.some(({ gate }) => gate === "range")) ||
-      server.objects.some((each) => isMember(each) && specs[each.identity.index] === undefined);
+      server.objects.some((each) => {
+        const spec = specs[each.identity.index];
+        return spec === undefined ? isMember(each) : scalesDownDatabase(each, spec.replicas);
+      });
     const isRolledBack = await runUntil(
       () =>
         server.objects.every((each) => matchesGit({ ...environment, commits: goodCommits }, each)),
@@ -163,4 +168,10 @@ export class OnCall {
     });
     trace(() => `a user hot-fixes o${identity.index} until ${until}`);
   }
+}
+
+function scalesDownDatabase({ identity, live }: SimObject, replicas: number): boolean {
+  return (
+    identity.kind === "Elasticsearch" && live !== undefined && readSpec(live).replicas > replicas
+  );
 }
