@@ -332,7 +332,7 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
   return adHoc === "working-tree" && source.artifact === undefined
     ? openFolderRevision(source.url, source.path, workingTreeCache)
-    : openPinned(stack, preview, (own) => sources.openPreviewed(source, options, own));
+    : openPinned(stack, preview, (own) => sources.openForPreview(source, options, own));
 }
 
 /**

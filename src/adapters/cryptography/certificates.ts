@@ -3,6 +3,7 @@ import type { Certificate, CertificateRequest } from "../../core/model/base/cryp
 import { childrenOf, contentOf, encode, SEQUENCE } from "./der.ts";
 
 // Node reads certificates but cannot write them. Their structure is in RFC 5280, section 4.1.
+// These are the DER tags that it uses.
 const INTEGER = 0x02;
 const BIT_STRING = 0x03;
 const OCTET_STRING = 0x04;
@@ -12,10 +13,11 @@ const KEY_IDENTIFIER = 0x80;
 const VERSION = 0xa0;
 const EXTENSIONS = 0xa3;
 
+// Complete DER values: the version field, and the object identifiers (OIDs) of three extensions.
 const VERSION_3 = Buffer.from("a003020102", "hex");
-const SUBJECT_KEY_ID = Buffer.from("0603551d0e", "hex");
-const ALTERNATIVE_NAMES = Buffer.from("0603551d11", "hex");
-const AUTHORITY_KEY_ID = Buffer.from("0603551d23", "hex");
+const SUBJECT_KEY_ID_OID = Buffer.from("0603551d0e", "hex");
+const ALTERNATIVE_NAMES_OID = Buffer.from("0603551d11", "hex");
+const AUTHORITY_KEY_ID_OID = Buffer.from("0603551d23", "hex");
 
 /** The signature's AlgorithmIdentifier and digest, by the type of the issuer's key. */
 const ALGORITHMS = new Map([
@@ -35,25 +37,26 @@ function parse(pem: string): ParsedCertificate {
   const x509 = new X509Certificate(pem);
   const fields = childrenOf(childrenOf(x509.raw)[0]).filter(([tag]) => tag !== VERSION);
   const [extensions] = childrenOf(fields.find(([tag]) => tag === EXTENSIONS));
+  // The subject follows the serial number, signature algorithm, issuer and validity.
   return { x509, subject: fields[4] ?? encode(SEQUENCE), extensions: childrenOf(extensions) };
 }
 
-function hasId(extension: Buffer, id: Buffer): boolean {
+function hasOid(extension: Buffer, id: Buffer): boolean {
   return childrenOf(extension)[0]?.equals(id) === true;
 }
 
 function extensionValue({ extensions }: ParsedCertificate, id: Buffer): Buffer | undefined {
-  const value = childrenOf(extensions.find((each) => hasId(each, id))).at(-1);
+  const value = childrenOf(extensions.find((each) => hasOid(each, id))).at(-1);
   return value && contentOf(value);
 }
 
 function subjectKeyId(certificate: ParsedCertificate): Buffer | undefined {
-  const value = extensionValue(certificate, SUBJECT_KEY_ID);
+  const value = extensionValue(certificate, SUBJECT_KEY_ID_OID);
   return value && contentOf(value);
 }
 
 function authorityKeyId(certificate: ParsedCertificate): Buffer | undefined {
-  const parts = childrenOf(extensionValue(certificate, AUTHORITY_KEY_ID));
+  const parts = childrenOf(extensionValue(certificate, AUTHORITY_KEY_ID_OID));
   const value = parts.find(([tag]) => tag === KEY_IDENTIFIER);
   return value && contentOf(value);
 }
@@ -64,7 +67,7 @@ const SPKI = { type: "spki", format: "der" } as const;
 export function readCertificate(pem: string): Certificate {
   const parsed = parse(pem);
   const { x509 } = parsed;
-  const alternativeNames = childrenOf(extensionValue(parsed, ALTERNATIVE_NAMES));
+  const alternativeNames = childrenOf(extensionValue(parsed, ALTERNATIVE_NAMES_OID));
   return {
     names: [
       `subject ${x509.subject}`,
@@ -90,10 +93,10 @@ export function publicKeyOf(privateKey: string): string {
 /** Unlike Node's `checkIssued`, this accepts a self-signed certificate that is not a CA. */
 export function isIssuedBy(pem: string, issuerPem: string): boolean {
   const [certificate, issuer] = [parse(pem), parse(issuerPem)];
-  const [wantedId, id] = [authorityKeyId(certificate), subjectKeyId(issuer)];
+  const [wantedKeyId, issuerKeyId] = [authorityKeyId(certificate), subjectKeyId(issuer)];
   return (
     certificate.x509.issuer === issuer.x509.subject &&
-    (wantedId === undefined || id === undefined || wantedId.equals(id)) &&
+    (wantedKeyId === undefined || issuerKeyId === undefined || wantedKeyId.equals(issuerKeyId)) &&
     certificate.x509.verify(issuer.x509.publicKey)
   );
 }
@@ -112,10 +115,10 @@ export function issue(request: CertificateRequest): string | undefined {
   const key = request.key === undefined ? template.x509.publicKey : createPublicKey(request.key);
   const serial = createHash("sha256").update(JSON.stringify(request)).digest().subarray(0, 16);
   const extensions = [
-    ...template.extensions.filter((each) => !hasId(each, AUTHORITY_KEY_ID)),
-    ...encodeAuthority(issuer),
+    ...template.extensions.filter((each) => !hasOid(each, AUTHORITY_KEY_ID_OID)),
+    ...encodeAuthorityKeyId(issuer),
   ];
-  const content = encode(
+  const signedContent = encode(
     SEQUENCE,
     VERSION_3,
     // The first byte makes the serial number positive.
@@ -127,17 +130,24 @@ export function issue(request: CertificateRequest): string | undefined {
     key.export(SPKI),
     encode(EXTENSIONS, encode(SEQUENCE, ...extensions)),
   );
-  const signature = encode(BIT_STRING, Buffer.of(0), sign(algorithm.digest, content, issuerKey));
-  return new X509Certificate(encode(SEQUENCE, content, algorithmId, signature)).toString().trim();
+  const signature = encode(
+    BIT_STRING,
+    Buffer.of(0),
+    sign(algorithm.digest, signedContent, issuerKey),
+  );
+  return new X509Certificate(encode(SEQUENCE, signedContent, algorithmId, signature))
+    .toString()
+    .trim();
 }
 
-function encodeAuthority(issuer: ParsedCertificate): readonly Buffer[] {
+function encodeAuthorityKeyId(issuer: ParsedCertificate): readonly Buffer[] {
   const id = subjectKeyId(issuer);
   if (id === undefined) return [];
   const value = encode(OCTET_STRING, encode(SEQUENCE, encode(KEY_IDENTIFIER, id)));
-  return [encode(SEQUENCE, AUTHORITY_KEY_ID, value)];
+  return [encode(SEQUENCE, AUTHORITY_KEY_ID_OID, value)];
 }
 
+/** RFC 5280 requires UTCTime, with a two-digit year, before 2050, and GeneralizedTime from then on. */
 function encodeTime(timeMs: number): Buffer {
   const text = new Date(timeMs).toISOString().replace(/[-:T]|\.\d+/g, "");
   return text < "2050"

@@ -19,16 +19,18 @@ const BCRYPT_COST_MAX = 12;
  * functions with the same arguments.
  */
 export function createCryptography(): Cryptography {
-  const verify = cached(isIssuedBy);
-  const matches = cached(matchesHash);
-  const hash = cached(hashWithSaltOf);
+  const cachedIsIssuedBy = cached(isIssuedBy);
+  const cachedMatchesHash = cached(matchesHash);
+  const cachedHashWithSaltOf = cached(hashWithSaltOf);
   return {
     readCertificate: cached(readCertificate),
     publicKeyOf: cached(publicKeyOf),
-    isIssuedBy: (certificate, issuer) => verify(certificate, issuer) === true,
+    isIssuedBy: (certificate, issuer) => cachedIsIssuedBy(certificate, issuer) === true,
     issue: cached(issue),
-    matchesHash: async (password, other) => (await matches(password, other)) === true,
-    hashWithSaltOf: async (password, other) => (await hash(password, other)) ?? other,
+    matchesHash: async (password, existingHash) =>
+      (await cachedMatchesHash(password, existingHash)) === true,
+    hashWithSaltOf: async (password, existingHash) =>
+      (await cachedHashWithSaltOf(password, existingHash)) ?? existingHash,
   };
 }
 
@@ -46,7 +48,7 @@ async function hashWithSaltOf(password: string, hash: string): Promise<string> {
     : hashWithSalt(password, getSalt(hash)).catch(() => hash);
 }
 
-/** Caches a function by a digest of its arguments. Input that it cannot parse gives `undefined`. */
+/** Caches a function by a digest of its arguments. If it throws, the result is `undefined`. */
 function cached<Args extends readonly unknown[], Result>(
   compute: (...args: Args) => Result,
 ): (...args: Args) => Result | undefined {

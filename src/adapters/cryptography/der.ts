@@ -7,9 +7,10 @@ export const SEQUENCE = 0x30;
 
 /** The offsets at which the content of the first value starts and ends. */
 function boundsOf(der: Buffer): readonly [number, number] {
-  const first = der.readUInt8(1);
-  if (first < 0x80) return [2, 2 + first];
-  const start = 2 + (first - 0x80);
+  const lengthByte = der.readUInt8(1);
+  // A byte below 0x80 is the length itself. Otherwise it counts the bytes that hold the length.
+  if (lengthByte < 0x80) return [2, 2 + lengthByte];
+  const start = 2 + (lengthByte - 0x80);
   return [start, start + der.readUIntBE(2, start - 2)];
 }
 

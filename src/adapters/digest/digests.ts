@@ -12,6 +12,7 @@ const KEYS_MAX = 16;
 /** Digests are truncated to this size, which still rules out accidental collisions. */
 const DIGEST_BYTES = 16;
 
+/** An HMAC key from the Secret `lockstep-digest-keys`. */
 interface Key {
   /**
    * The key's name and fingerprint. The fingerprint differs when a lost Secret is recreated with
@@ -61,24 +62,24 @@ function fingerprint(bytes: Buffer): string {
 }
 
 class KeyRing implements ContentKeys {
-  readonly #newest: Key;
-  readonly #older: readonly Key[];
+  readonly #newestKey: Key;
+  readonly #olderKeys: readonly Key[];
   /** Caches each object's digest under the newest key, since contents rarely change. */
-  readonly #digest = memoize((object: JsonObject) => digestWithKey(this.#newest, object));
+  readonly #cachedDigest = memoize((object: JsonObject) => digestWithKey(this.#newestKey, object));
 
   constructor(newest: Key, older: readonly Key[]) {
-    this.#newest = newest;
-    this.#older = older;
+    this.#newestKey = newest;
+    this.#olderKeys = older;
   }
 
   digest(object: JsonObject): string {
-    return this.#digest(object);
+    return this.#cachedDigest(object);
   }
 
   isSame(object: JsonObject, digest: string): boolean | undefined {
-    const [id] = digest.split(".", 1);
-    if (id === this.#newest.id) return isEqualConstantTime(this.digest(object), digest);
-    const key = this.#older.find((each) => each.id === id);
+    const [keyId] = digest.split(".", 1);
+    if (keyId === this.#newestKey.id) return isEqualConstantTime(this.digest(object), digest);
+    const key = this.#olderKeys.find((each) => each.id === keyId);
     return key === undefined ? undefined : isEqualConstantTime(digestWithKey(key, object), digest);
   }
 }

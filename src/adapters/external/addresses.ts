@@ -3,8 +3,8 @@ import type { ExternalHost } from "../../core/config/agent-config.ts";
 
 /**
  * Addresses that a host name must not resolve to: unspecified, loopback, link-local (cloud metadata
- * services), multicast and reserved, and their IPv6 wrappings (compatible, NAT64, 6to4).
- * `BlockList` handles IPv4-mapped addresses itself.
+ * services), multicast and reserved, and the IPv6 addresses that embed them (IPv4-compatible, NAT64,
+ * 6to4). `BlockList` handles IPv4-mapped addresses itself.
  *
  * @see https://www.iana.org/assignments/iana-ipv4-special-registry
  * @see https://www.iana.org/assignments/iana-ipv6-special-registry
@@ -28,7 +28,7 @@ const FORBIDDEN_ADDRESSES = blockListOf([
   "ff00::/8",
 ]);
 
-/** The ranges of private networks and carriers, and the IPv6 ranges that can wrap them. */
+/** The ranges of private networks and carrier-grade NAT, and the IPv6 ranges that can embed them. */
 const PRIVATE_ADDRESSES = blockListOf([
   "10.0.0.0/8",
   "100.64.0.0/10",

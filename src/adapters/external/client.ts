@@ -34,7 +34,8 @@ const TIMEOUT_MS = 5_000;
 const ADDRESSES_MAX = 8;
 
 /**
- * Queries the versions of targets outside the cluster over HTTPS. Results hold only a version or an
+ * Queries the versions of external targets over HTTPS: dependencies outside the cluster, such as a
+ * hosted Elasticsearch, whose URL and credentials are in a Secret. Results hold only a version or an
  * error code, never text from the Secret or the response.
  */
 export function createExternalClient(options: ExternalOptions): ExternalPort {
@@ -85,13 +86,13 @@ async function findAddresses(
   if (family !== 0) return [{ address: host, family }];
   const { resolve = async (name) => lookup(name, { all: true }) } = options;
   const resolvedAddresses = await resolve(host);
-  const serverHost = hostOf(new URL(await options.findServer()));
-  const serverAddresses =
-    isIP(serverHost) === 0
-      ? (await resolve(serverHost)).map(({ address }) => address)
-      : [serverHost];
+  const apiServerHost = hostOf(new URL(await options.findServer()));
+  const apiServerAddresses =
+    isIP(apiServerHost) === 0
+      ? (await resolve(apiServerHost)).map(({ address }) => address)
+      : [apiServerHost];
   const isForbidden = resolvedAddresses.some(
-    ({ address }) => isForbiddenAddress(address) || includesAddress(address, serverAddresses),
+    ({ address }) => isForbiddenAddress(address) || includesAddress(address, apiServerAddresses),
   );
   return isForbidden ? undefined : resolvedAddresses.slice(0, ADDRESSES_MAX);
 }

@@ -3,7 +3,10 @@ import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import type { ExternalErrorCode } from "../../core/rollout/versions/external.ts";
 import { errorCode } from "../files/errors.ts";
 
-/** The URL and credentials of an external target. Never log it or put it in a result. */
+/**
+ * The URL and credentials of a dependency outside the cluster, such as a hosted Elasticsearch. Never
+ * log them or put them in a result.
+ */
 export interface TargetAccess {
   readonly url: URL;
   readonly authorization: string;

@@ -41,8 +41,8 @@ export async function readConfigFile(path: string): Promise<Parsed<string | unde
 const POLL_MS = 2_000;
 
 /**
- * Calls `reload` on the first poll and whenever the file may have changed, and again on each poll
- * until it succeeds. Calls never overlap.
+ * Calls `reload` on the first poll and whenever the file may have changed. A failed reload is
+ * repeated on each poll until it succeeds. Calls never overlap.
  *
  * @param reload Returns whether the file was loaded.
  * @returns a function that stops polling.

@@ -1,7 +1,7 @@
 import { SourceError } from "../../core/model/base/errors.ts";
 
 /** File system errors that come from the environment, not from a bug. */
-const REASONS: ReadonlyMap<string, string> = new Map([
+const REASON_BY_CODE: ReadonlyMap<string, string> = new Map([
   ["EACCES", "permission denied"],
   ["EPERM", "permission denied"],
   ["EROFS", "it is read-only"],
@@ -30,7 +30,8 @@ export function translateFileError(error: unknown, folder: string): unknown {
   if (!(error instanceof Error) || !("code" in error)) return error;
   const code = String(error.code);
   const reason =
-    REASONS.get(code) ?? (isVirtualFileSystem(error) ? "it cannot be created" : undefined);
+    REASON_BY_CODE.get(code) ??
+    (isMkdirInVirtualFileSystem(error) ? "it cannot be created" : undefined);
   if (reason === undefined) return error;
   return new SourceError("no-work-folder", `the work folder ${folder}: ${reason} (${code})`, error);
 }
@@ -39,6 +40,6 @@ export function translateFileError(error: unknown, folder: string): unknown {
  * Whether the error is a `mkdir` that failed with ENOENT, as it does in a virtual file system such
  * as `/proc`.
  */
-function isVirtualFileSystem(error: Error & { readonly code: unknown }): boolean {
+function isMkdirInVirtualFileSystem(error: Error & { readonly code: unknown }): boolean {
   return error.code === "ENOENT" && "syscall" in error && error.syscall === "mkdir";
 }

@@ -27,9 +27,12 @@ type IgnoreFiles = ReadonlyMap<string, string>;
  */
 export class WorkingTreeCache {
   readonly listings = new Map<string, Promise<readonly TreeEntry[]>>();
-  /** The location on disk of each file that was listed, by blob id. */
-  readonly files = new Map<string, { readonly file: string; readonly isSymlink: boolean }>();
-  readonly limit = pLimit(CONCURRENT_READS_MAX);
+  /** The location on disk of each file that was listed. */
+  readonly filesByBlobId = new Map<
+    string,
+    { readonly file: string; readonly isSymlink: boolean }
+  >();
+  readonly limitConcurrency = pLimit(CONCURRENT_READS_MAX);
 }
 
 /**
@@ -39,11 +42,11 @@ export class WorkingTreeCache {
 export class FolderSource implements SourcePort {
   readonly #root: string;
   readonly #stackPath: string;
-  readonly #reads: WorkingTreeCache;
+  readonly #cache: WorkingTreeCache;
 
   /** `root` is the repository's root folder, and `stackPath` is the stack's path relative to it. */
-  constructor(root: string, stackPath = ".", reads = new WorkingTreeCache()) {
-    this.#reads = reads;
+  constructor(root: string, stackPath = ".", cache = new WorkingTreeCache()) {
+    this.#cache = cache;
     this.#root = root;
     this.#stackPath = normalizeFolder(stackPath);
   }
@@ -75,7 +78,7 @@ export class FolderSource implements SourcePort {
   }
 
   async readBytes(blob: string): Promise<Uint8Array> {
-    const entry = this.#reads.files.get(blob);
+    const entry = this.#cache.filesByBlobId.get(blob);
     if (entry === undefined) {
       throw new SourceError("not-found", `${this.#root} has no blob ${blob}`);
     }
@@ -108,26 +111,29 @@ export class FolderSource implements SourcePort {
   }
 
   async #list(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
-    const isInside = isWithin(path, this.#stackPath);
+    const isInsideStack = isWithin(path, this.#stackPath);
     // Listings are cached across stacks. The listing of an ancestor of the stack's folder depends
     // on the stack's path, so that path is part of the cache key. For any other folder, it only
     // matters whether the folder is inside the stack's.
-    const cacheScope = !isInside && isWithin(this.#stackPath, path) ? this.#stackPath : isInside;
+    const cacheScope =
+      !isInsideStack && isWithin(this.#stackPath, path) ? this.#stackPath : isInsideStack;
     const key = JSON.stringify([this.#root, path, cacheScope]);
-    const listing = this.#reads.listings.get(key) ?? this.#read(path, ignoreFiles);
-    this.#reads.listings.set(key, listing);
+    const listing = this.#cache.listings.get(key) ?? this.#listUncached(path, ignoreFiles);
+    this.#cache.listings.set(key, listing);
     return listing;
   }
 
-  async #read(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
+  async #listUncached(path: string, ignoreFiles: IgnoreFiles): Promise<readonly TreeEntry[]> {
     const file = join(this.#root, path);
     return await withFileErrors(file, async () => {
       const stats = await lstat(file);
       if (path === "." || stats.isDirectory()) return await this.#listFolder(path, ignoreFiles);
       if (!stats.isFile() && !stats.isSymbolicLink()) return [];
-      const oid = await this.#reads.limit(async () => sha256Hex(await hashInputOf(file, stats)));
+      const oid = await this.#cache.limitConcurrency(async () =>
+        sha256Hex(await hashInputOf(file, stats)),
+      );
       const entry: TreeEntry = { path, kind: stats.isFile() ? "file" : "symlink", oid };
-      this.#reads.files.set(oid, { file, isSymlink: !stats.isFile() });
+      this.#cache.filesByBlobId.set(oid, { file, isSymlink: !stats.isFile() });
       return [entry];
     });
   }
@@ -213,19 +219,19 @@ export async function openFolder(argument: string): Promise<Parsed<LocalPath>> {
   const resolved = await realpath(argument);
   const folder = isFile ? dirname(resolved) : resolved;
   const root = findWorkTree(folder) ?? folder;
-  const path = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
-  const reads = new WorkingTreeCache();
+  const argumentPath = normalizeFolder(relative(root, resolved).replaceAll(sep, "/"));
+  const cache = new WorkingTreeCache();
   function open(stackPath: string | undefined): ReturnType<LocalPath["open"]> {
     // The argument is either the stack's own folder or file, or the repository root that contains
     // the configured `stackPath`.
     const [sourceRoot, pathInSource] =
-      isFile || stackPath === undefined || normalizeFolder(stackPath) === path
-        ? [root, path]
+      isFile || stackPath === undefined || normalizeFolder(stackPath) === argumentPath
+        ? [root, argumentPath]
         : [resolved, stackPath];
     return {
-      source: new FolderSource(sourceRoot, pathInSource, reads),
+      source: new FolderSource(sourceRoot, pathInSource, cache),
       path: pathInSource,
-      openChild: (childPath) => new FolderSource(sourceRoot, childPath, reads),
+      openChild: (childPath) => new FolderSource(sourceRoot, childPath, cache),
     };
   }
   return { ok: true, value: { isFile, open } };
@@ -250,6 +256,7 @@ const GIT_ID_LENGTH = 40;
  * `source`.
  */
 export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePort {
+  /** `id` names a commit or a blob. Only Git's own ids belong to the repository. */
   function sourceFor(id: string): SourcePort {
     return /^[0-9a-f]+$/.test(id) && id.length === GIT_ID_LENGTH ? source : folder;
   }
@@ -272,8 +279,8 @@ export function overlayFolder(source: SourcePort, folder: SourcePort): SourcePor
   };
 }
 
-/** Matches kustomizations and Helm charts, which may refer to files outside the stack's folder. */
-const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/;
+/** Kustomizations and Helm charts may refer to files outside the stack's folder. */
+const KUSTOMIZATION_OR_CHART = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/;
 
 /**
  * Opens a working tree as a repository with one commit, whose id is a hash of the content. Applied
@@ -283,12 +290,12 @@ const BUILD_FILE = /(?:^|\/)(?:kustomization\.ya?ml|Kustomization|Chart\.yaml)$/
 export function openFolderRevision(
   root: string,
   path: string,
-  reads?: WorkingTreeCache,
+  cache?: WorkingTreeCache,
 ): SourcePort {
-  const folder = new FolderSource(root, path, reads);
+  const folder = new FolderSource(root, path, cache);
   let tip: Promise<string> | undefined;
   async function findTip(): Promise<string> {
-    tip ??= hashOf(folder);
+    tip ??= contentHashOf(folder);
     return tip;
   }
   async function folderAt(commit: string): Promise<FolderSource> {
@@ -312,13 +319,13 @@ export function openFolderRevision(
   };
 }
 
-async function hashOf(folder: FolderSource): Promise<string> {
+async function contentHashOf(folder: FolderSource): Promise<string> {
   const stackEntries = await folder.readTree();
   const mayReadOutsideFolder = stackEntries.some(
-    ({ kind, path }) => kind === "symlink" || BUILD_FILE.test(path),
+    ({ kind, path }) => kind === "symlink" || KUSTOMIZATION_OR_CHART.test(path),
   );
   const entries = mayReadOutsideFolder ? await folder.readRepositoryTree() : stackEntries;
-  return sha256Hex(JSON.stringify(entries)).slice(0, 40);
+  return sha256Hex(JSON.stringify(entries)).slice(0, GIT_ID_LENGTH);
 }
 
 /**

@@ -44,9 +44,9 @@ const FILE_BYTES_MAX = 4 * 1024 * 1024;
  * Opens a working tree for reading and editing. Paths through a symlink are treated as missing,
  * since they may lead outside the folder.
  */
-function openWorkTree(root: string, folder: string): WorkTreePort {
+function openWorkTree(root: string, displayName: string): WorkTreePort {
   return {
-    folder,
+    folder: displayName,
     read: async (path) => readText(root, path).catch(ignoreMissing),
     openSource: (stackPath) => new FolderSource(root, stackPath),
     write: async (path, text) => {
@@ -63,8 +63,8 @@ async function readText(root: string, path: string): Promise<string | undefined>
   const target = join(root, path);
   const realRoot = await realpath(root);
   if ((await realpath(target)) !== join(realRoot, path.split("/").join(sep))) return undefined;
-  const found = await stat(target);
-  if (!found.isFile() || found.size > FILE_BYTES_MAX) return undefined;
+  const stats = await stat(target);
+  if (!stats.isFile() || stats.size > FILE_BYTES_MAX) return undefined;
   const bytes = await readFile(target);
   const text = bytes.toString("utf8");
   // A file that is not valid UTF-8 could not be written back unchanged.

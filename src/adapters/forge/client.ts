@@ -22,7 +22,7 @@ export interface ForgeAccess extends NetworkSettings {
   readonly api: string;
   /** The repository's name, for messages. */
   readonly repository: string;
-  /** The configuration section that error messages name. */
+  /** The configuration key of these settings, for error messages: `reports.pullRequest`. */
   readonly section: string;
   /** Returns the current token. It is called before each request. */
   readonly readToken: () => Promise<string>;
@@ -72,7 +72,7 @@ const CACHED_LENGTH_MAX = 16 * 1024 * 1024;
 const REDIRECTS_MAX = 3;
 
 /** Printable ASCII, which is safe in a header. */
-const TOKEN = /^[\x21-\x7e]{1,4096}$/;
+const VALID_TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
 /**
  * A client for the JSON API of one forge. Its methods throw `ForgeError`, with the code
@@ -162,7 +162,7 @@ export class ForgeClient {
         detail: forgeErrorText(json, [token]),
       };
     } catch (error) {
-      throw this.#translate(error);
+      throw this.#translateError(error);
     }
   }
 
@@ -172,7 +172,7 @@ export class ForgeClient {
 
   async #readToken(): Promise<string> {
     const token = await this.#access.readToken();
-    if (TOKEN.test(token)) return token;
+    if (VALID_TOKEN.test(token)) return token;
     throw new ForgeError(
       "unauthorized",
       `${this.#access.api}: the token contains invalid characters: check ${this.#access.section}.tokenFile or tokenEnv`,
@@ -197,7 +197,7 @@ export class ForgeClient {
    * Turns errors of the network, the CA file and the token file into `ForgeError`. Internal errors
    * pass through.
    */
-  #translate(error: unknown): unknown {
+  #translateError(error: unknown): unknown {
     if (error instanceof ForgeError) return error;
     if (error instanceof CaFileError) {
       const message = `${error.message}: check ${this.#access.section}.caFile`;

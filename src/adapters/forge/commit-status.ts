@@ -2,8 +2,8 @@ import { type Json, textAt } from "../../core/model/object/json.ts";
 import type { PostedStatus } from "../../ports/forge-port.ts";
 
 /**
- * Lockstep's state for each forge state. `superseded` (replaced by a newer commit) is posted as
- * `error`, or as `canceled` at GitLab.
+ * Lockstep's state for each state of a forge's commit status. `superseded` (replaced by a newer
+ * commit) is posted as `error`, or as `canceled` at GitLab.
  */
 const STATES: ReadonlyMap<string | undefined, PostedStatus["state"]> = new Map([
   ["pending", "pending"],

@@ -11,7 +11,7 @@ const COMMITS_MAX = 100;
 const ACTION = "compare two commits";
 
 /**
- * Compares two commits at GitHub. The first page of the comparison includes the diffs of `head`, so
+ * Compares two commits on GitHub. The first page of the comparison includes the diffs of `head`, so
  * it may exceed the size limit. The merge base is then taken from the reverse comparison, which has
  * the diffs of `base` instead. The last resort is the second page, which has no diffs, but which
  * GitHub does not document for a comparison with a single commit.
@@ -20,11 +20,15 @@ const ACTION = "compare two commits";
  */
 export async function compareAtGitHub(
   http: ForgeClient,
-  root: string,
+  repositoryPath: string,
   { base, head }: CommitPair,
 ): Promise<CommitComparison> {
   async function read(range: string): Promise<Json> {
-    return await http.request({ method: "GET", path: `${root}/compare/${range}`, action: ACTION });
+    return await http.request({
+      method: "GET",
+      path: `${repositoryPath}/compare/${range}`,
+      action: ACTION,
+    });
   }
   const forwardComparison = await read(`${base}...${head}?per_page=${COMMITS_MAX}`).catch(
     ignoreTooLarge,
@@ -44,7 +48,7 @@ export async function compareAtGitHub(
 }
 
 /**
- * Compares two commits at GitLab. It avoids GitLab's compare endpoint, whose response always
+ * Compares two commits on GitLab. It avoids GitLab's compare endpoint, whose response always
  * includes the diffs.
  *
  * @see https://docs.gitlab.com/api/repositories/#get-merge-base
@@ -52,20 +56,24 @@ export async function compareAtGitHub(
  */
 export async function compareAtGitLab(
   http: ForgeClient,
-  root: string,
+  repositoryPath: string,
   { base, head }: CommitPair,
 ): Promise<CommitComparison> {
   async function read(path: string): Promise<Json> {
-    const request = { method: "GET", path: `${root}/repository/${path}`, action: ACTION } as const;
+    const request = {
+      method: "GET",
+      path: `${repositoryPath}/repository/${path}`,
+      action: ACTION,
+    } as const;
     return await http.request(request);
   }
   const mergeBase = textAt(await read(`merge_base?refs[]=${base}&refs[]=${head}`), "id");
-  const range = `commits?ref_name=${base}..${head}&per_page=${COMMITS_MAX}`;
-  const list = await read(range).catch(ignoreTooLarge);
-  const commits = listAt(list).flatMap((each) => textAt(each, "id") ?? []);
+  const listPath = `commits?ref_name=${base}..${head}&per_page=${COMMITS_MAX}`;
+  const commitList = await read(listPath).catch(ignoreTooLarge);
+  const commits = listAt(commitList).flatMap((each) => textAt(each, "id") ?? []);
   return {
     mergeBase: checkMergeBase(mergeBase, head),
-    commits: list !== undefined && commits.length < COMMITS_MAX ? commits : undefined,
+    commits: commitList !== undefined && commits.length < COMMITS_MAX ? commits : undefined,
   };
 }
 

@@ -27,7 +27,7 @@ export interface ForgeConnectionOptions extends NetworkSettings {
   readonly configFolder: string;
   /** The value of the variable that `tokenEnv` names. */
   readonly token: string | undefined;
-  /** The configuration section that error messages name. Defaults to `reports.pullRequest`. */
+  /** The configuration key of these settings, for error messages. Defaults to `reports.pullRequest`. */
   readonly section?: string;
   readonly limits?: Partial<ForgeClientLimits>;
   /** Returns the time in epoch milliseconds. */
@@ -40,8 +40,8 @@ const LIMITS: ForgeClientLimits = {
   connectTimeoutMs: 10_000,
   idleTimeoutMs: 20_000,
   timeoutMs: 30_000,
-  // One merge request always fits. Its description has up to 1,048,576 characters, and JSON takes
-  // six bytes for an escaped one. See https://docs.gitlab.com/api/merge_requests/
+  // Large enough for any one GitLab merge request: its description has up to 1,048,576 characters,
+  // and JSON takes six bytes for an escaped character. See https://docs.gitlab.com/api/merge_requests/
   responseBytesMax: 8 * 1024 * 1024,
 };
 
@@ -51,7 +51,7 @@ const FORGES = {
   gitlab: { create: createGitLabForge, headersOf: gitLabHeaders },
 } as const;
 
-/** Opens the forge of a stack's pull request. Sends no request. */
+/** Opens the API of a stack's forge. Sends no request. */
 export function openForge(
   config: PullRequestConfig,
   options: ForgeConnectionOptions,

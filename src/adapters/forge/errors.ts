@@ -1,5 +1,5 @@
 import { ForgeError, type ForgeErrorCode } from "../../core/model/base/errors.ts";
-import { maskCredentials as maskShapes } from "../../core/model/base/masking.ts";
+import { maskCredentials as maskCredentialPatterns } from "../../core/model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../core/model/base/text.ts";
 import { type Json, listAt, objectAt, textAt, textsAt } from "../../core/model/object/json.ts";
 import { maskCredentials } from "../http/credential-mask.ts";
@@ -14,7 +14,7 @@ export interface ResponseSummary {
 interface FailedRequest {
   readonly api: string;
   readonly repository: string;
-  /** The configuration section that the advice names. */
+  /** The configuration key of the forge's settings, for the advice: `reports.pullRequest`. */
   readonly section: string;
   /** Completes "cannot …" in error messages. */
   readonly action: string;
@@ -108,7 +108,8 @@ const MINUTE_MS = 60_000;
 const DAY_MS = 86_400_000;
 
 /**
- * A rate limit's reset value is a Unix time from this number up, and a delay in seconds below it.
+ * The header `RateLimit-Reset` holds either a Unix time or a delay in seconds. A value of at least
+ * this is taken as a Unix time.
  */
 const EPOCH_SECONDS_MIN = 1_000_000_000;
 
@@ -140,34 +141,37 @@ function isRateLimited({ status, headers, detail }: ResponseSummary): boolean {
 }
 
 function retryDelayMs({ headers }: ResponseSummary, nowMs: number): number {
-  const serverMs = Date.parse(headers["date"] ?? "") || nowMs;
-  return retryAfterDelayMs(headers, serverMs) ?? resetDelayMs(headers, serverMs) ?? MINUTE_MS;
+  const serverNowMs = Date.parse(headers["date"] ?? "") || nowMs;
+  return retryAfterDelayMs(headers, serverNowMs) ?? resetDelayMs(headers, serverNowMs) ?? MINUTE_MS;
 }
 
 /** The delay from the `Retry-After` header, which holds seconds or a date. */
 function retryAfterDelayMs(
   headers: ResponseSummary["headers"],
-  serverMs: number,
+  serverNowMs: number,
 ): number | undefined {
   const retryAfter = headers["retry-after"] ?? "";
   if (/^\d{1,9}$/.test(retryAfter)) return Number(retryAfter) * 1_000;
-  const afterMs = Date.parse(retryAfter);
-  return Number.isNaN(afterMs) ? undefined : afterMs - serverMs;
+  const retryAtMs = Date.parse(retryAfter);
+  return Number.isNaN(retryAtMs) ? undefined : retryAtMs - serverNowMs;
 }
 
 /**
- * The delay until the rate limit resets, if no requests remain. GitHub sends the reset time in
- * every response.
+ * The delay until the rate limit resets, if no requests remain. That condition is needed
+ * because GitHub sends the reset time in every response.
  */
-function resetDelayMs(headers: ResponseSummary["headers"], serverMs: number): number | undefined {
+function resetDelayMs(
+  headers: ResponseSummary["headers"],
+  serverNowMs: number,
+): number | undefined {
   const remaining = headers["x-ratelimit-remaining"] ?? headers["ratelimit-remaining"];
   const reset = headers["x-ratelimit-reset"] ?? headers["ratelimit-reset"] ?? "";
   if (remaining !== "0" || !/^\d{1,12}$/.test(reset)) return undefined;
   const seconds = Number(reset);
-  return seconds < EPOCH_SECONDS_MIN ? seconds * 1_000 : seconds * 1_000 - serverMs;
+  return seconds < EPOCH_SECONDS_MIN ? seconds * 1_000 : seconds * 1_000 - serverNowMs;
 }
 
-const LENGTH_MAX = 200;
+const ERROR_TEXT_LENGTH_MAX = 200;
 
 /**
  * The forge's error message as one short line without credentials. It reads GitHub's `message` and
@@ -176,8 +180,10 @@ const LENGTH_MAX = 200;
  */
 export function forgeErrorText(json: Json | undefined, secrets: readonly string[]): string {
   const detail = [...messagesOf(json), ...errorsOf(json)].join("; ");
-  const masked = escapeInvisibleCharacters(maskShapes(maskCredentials(detail, secrets)));
-  return truncate(masked, LENGTH_MAX);
+  const masked = escapeInvisibleCharacters(
+    maskCredentialPatterns(maskCredentials(detail, secrets)),
+  );
+  return truncate(masked, ERROR_TEXT_LENGTH_MAX);
 }
 
 function messagesOf(json: Json | undefined): readonly string[] {

@@ -24,12 +24,13 @@ export function createGiteaForge(
     http,
     api: target.api,
     root,
-    // In characters. The body limit is Lockstep's own, because Gitea accepts longer bodies.
+    // In characters. Gitea accepts longer bodies, so that limit is Lockstep's own. `description` is
+    // the text of a commit status.
     limits: { title: 255, body: 262_144, description: 255 },
     filePathPrefix: "src/branch",
-    find: async (criteria, read) => await findPullRequest({ http, root, read }, criteria),
+    find: async (criteria, parse) => await findPullRequest({ http, root, parse }, criteria),
     chooseLabels: async (names, action) => {
-      const labelIds = await readLabels(http, root, action);
+      const labelIds = await readLabelIdsByName(http, root, action);
       const ids: number[] = [];
       for (const name of names) {
         ids.push(labelIds.get(name) ?? (await createLabel(http, { root, name, action })));
@@ -41,8 +42,9 @@ export function createGiteaForge(
 
 interface SearchContext {
   readonly http: ForgeClient;
+  /** The repository's path in the API: `/repos/owner/name`. */
   readonly root: string;
-  readonly read: (json: Json) => PullRequest;
+  readonly parse: (json: Json) => PullRequest;
 }
 
 const LIST_REQUEST = { method: "GET", action: "list pull requests" } as const;
@@ -73,7 +75,7 @@ async function findPullRequest(
 
 async function searchList(
   filter: Readonly<Record<string, string>>,
-  { http, root, read }: SearchContext,
+  { http, root, parse }: SearchContext,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
   const query = new URLSearchParams({ ...filter, limit: String(PULL_REQUESTS_PER_PAGE) });
@@ -81,7 +83,7 @@ async function searchList(
   return await searchPullRequests(http, request, criteria, (page) =>
     page
       .filter((each) => isFromBranch(each, criteria.head))
-      .map(read)
+      .map(parse)
       .toSorted((a, b) => b.number - a.number),
   );
 }
@@ -89,14 +91,14 @@ async function searchList(
 /** @param numberOrBranches A pull request's number, or `base/head`. */
 async function getPullRequest(
   numberOrBranches: string,
-  { http, root, read }: SearchContext,
+  { http, root, parse }: SearchContext,
   head: string,
 ): Promise<PullRequest | undefined> {
   const request = { ...LIST_REQUEST, path: `${root}/pulls/${numberOrBranches}` };
   const response = await http.send(request);
   if (response.status === 404) return undefined;
   const json = http.jsonOrThrow(response, request);
-  return isFromBranch(json, head) ? read(json) : undefined;
+  return isFromBranch(json, head) ? parse(json) : undefined;
 }
 
 /**
@@ -110,7 +112,7 @@ function isFromBranch(json: Json, head: string): boolean {
   );
 }
 
-async function readLabels(
+async function readLabelIdsByName(
   http: ForgeClient,
   root: string,
   action: string,

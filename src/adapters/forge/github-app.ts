@@ -9,8 +9,9 @@ import { gitHubHeaders } from "./github.ts";
  * How long a token is reused. It is valid for an hour, but renewing it early replaces a token that
  * was revoked or lacks a newly granted permission.
  */
-const REUSE_MS = 600_000;
+const TOKEN_REUSE_MS = 600_000;
 
+/** How long a failed request for a token is cached, unless GitHub names a time to retry. */
 const RETRY_MS = 5_000;
 
 const ADVICE_BY_STATUS: ReadonlyMap<number, string> = new Map([
@@ -41,7 +42,7 @@ export class GitHubApp {
   async readToken(): Promise<string> {
     const nowMs = this.#access.now();
     if (this.#token === undefined || nowMs >= this.#renewAtMs) {
-      this.#renewAtMs = nowMs + REUSE_MS;
+      this.#renewAtMs = nowMs + TOKEN_REUSE_MS;
       this.#token = this.#requestToken();
     }
     return await this.#token;

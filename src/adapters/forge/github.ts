@@ -28,8 +28,9 @@ export function createGitHubForge(
     api: target.api,
     root,
     filePathPrefix: "blob",
+    // In characters. `description` is the text of a commit status.
     limits: { title: 256, body: 65_536, description: 140 },
-    async find(criteria, read) {
+    async find(criteria, parse) {
       const query = new URLSearchParams({
         state: "all",
         head: `${owner}:${criteria.head}`,
@@ -37,10 +38,13 @@ export function createGitHubForge(
         direction: "desc",
         per_page: String(PULL_REQUESTS_PER_PAGE),
       });
-      const list = { path: `${root}/pulls?${query.toString()}`, action: "list pull requests" };
+      const listRequest = {
+        path: `${root}/pulls?${query.toString()}`,
+        action: "list pull requests",
+      };
       // GitHub ignores a `head` filter that it cannot resolve, and then lists everything.
-      return await searchPullRequests(http, list, criteria, (page) =>
-        page.filter((each) => isFromBranch(each, criteria.head)).map(read),
+      return await searchPullRequests(http, listRequest, criteria, (page) =>
+        page.filter((each) => isFromBranch(each, criteria.head)).map(parse),
       );
     },
     // GitHub takes label names, and creates missing labels.

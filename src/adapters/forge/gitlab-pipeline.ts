@@ -18,20 +18,20 @@ export interface Pipeline {
  */
 export async function findHeadPipeline(
   http: ForgeClient,
-  root: string,
+  projectPath: string,
   { number, headCommit }: OpenPullRequest,
 ): Promise<Pipeline | undefined> {
   const action = `find the pipeline of merge request ${number}`;
   const request = { method: "GET", action, isConditional: true } as const;
   const json = objectAt(
-    await http.request({ ...request, path: `${root}/merge_requests/${number}` }),
+    await http.request({ ...request, path: `${projectPath}/merge_requests/${number}` }),
     "head_pipeline",
   );
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
   if (id === undefined || commit === undefined || ref === undefined) return undefined;
   if (commit === headCommit) return { id, commit, ref };
   if (ref !== `refs/merge-requests/${number}/merge`) return undefined;
-  const path = `${root}/repository/commits/${encodeURIComponent(commit)}`;
+  const path = `${projectPath}/repository/commits/${encodeURIComponent(commit)}`;
   const parents = textsAt(await http.request({ ...request, path }), "parent_ids");
   return parents.includes(headCommit) ? { id, commit, ref } : undefined;
 }

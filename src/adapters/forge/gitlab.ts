@@ -24,7 +24,7 @@ interface Project {
   readonly root: string;
 }
 
-/** The longest texts that GitLab accepts, in characters. */
+/** The longest texts that GitLab accepts, in characters. `description` is the text of a commit status. */
 const LIMITS = { title: 255, body: 1_048_576, description: 255 };
 
 /** GitLab's HTTP status for a second open merge request between the same branches. */
@@ -123,11 +123,11 @@ async function createMergeRequest(
     action: "open a merge request",
   } as const;
   const response = await http.send(request);
-  const found =
+  const existing =
     response.status === DUPLICATE_STATUS
       ? await findMergeRequest(project, { head, base })
       : undefined;
-  if (found?.state === "open") return found;
+  if (existing?.state === "open") return existing;
   return readPullRequest(http.jsonOrThrow(response, request), parseMergeRequest, api);
 }
 
@@ -205,13 +205,13 @@ async function findStatus(
   const query = new URLSearchParams({ name: context, per_page: "100" });
   if (pipelineId !== undefined) query.set("pipeline_id", String(pipelineId));
   const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
-  const found: Json[] = [];
+  const statuses: Json[] = [];
   const action = `read the status of commit ${commit}`;
   for await (const page of readPages(http, { path, action })) {
-    found.push(...page.filter((each) => textAt(each, "name") === context));
+    statuses.push(...page.filter((each) => textAt(each, "name") === context));
   }
   // Each pipeline of the commit may have its own status.
-  const [newest] = found
+  const [newest] = statuses
     // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.
     .filter(
       (each) =>

@@ -15,7 +15,10 @@ interface PagedRequest {
   readonly field?: string;
 }
 
-/** The most full-size pages that are read. Real lists of open pull requests or labels are far shorter. */
+/**
+ * A list is read up to this many pages of the preferred size. Real lists of open pull requests or
+ * labels are far shorter.
+ */
 const PAGES_MAX = 20;
 
 export const PULL_REQUESTS_PER_PAGE = 30;
@@ -28,17 +31,17 @@ export async function* readPages(
   http: ForgeClient,
   { path, action, field }: PagedRequest,
 ): AsyncGenerator<readonly Json[]> {
-  let fullSize = Number(path.match(PAGE_SIZE)?.[0] ?? PULL_REQUESTS_PER_PAGE);
-  let size = fullSize;
+  let preferredSize = Number(path.match(PAGE_SIZE)?.[0] ?? PULL_REQUESTS_PER_PAGE);
+  let size = preferredSize;
   let offset = 0;
-  while (offset < fullSize * PAGES_MAX) {
+  while (offset < preferredSize * PAGES_MAX) {
     const page = offset / size + 1;
     const pagePath = `${path.replaceAll(PAGE_SIZE, String(size))}&page=${page}`;
     const request = { method: "GET", path: pagePath, action, isConditional: true } as const;
     const response =
       size === 1 ? await http.send(request) : await sendUnlessTooLarge(http, request);
     if (response === undefined) {
-      size = largestDivisor(size);
+      size = nextSmallerDivisor(size);
       continue;
     }
     const json = http.jsonOrThrow(response, request);
@@ -47,11 +50,13 @@ export async function* readPages(
     if (items.length === 0 || !hasMore(response, { offset, size, count: items.length })) return;
     // Gitea lowers the page size to its `MAX_RESPONSE_ITEMS` setting, so continue with that size.
     // Only Gitea sends `x-total-count`.
-    if (items.length < size && "x-total-count" in response.headers) fullSize = size = items.length;
+    if (items.length < size && "x-total-count" in response.headers) {
+      preferredSize = size = items.length;
+    }
     offset = page * size;
-    size = fullSize;
+    size = preferredSize;
     // Pages are addressed by number, so the page size must divide the offset.
-    while (offset % size !== 0) size = largestDivisor(size);
+    while (offset % size !== 0) size = nextSmallerDivisor(size);
   }
 }
 
@@ -71,7 +76,7 @@ async function sendUnlessTooLarge(
 }
 
 /** The next smaller page size. It divides `size`, so that the pages of both sizes line up. */
-function largestDivisor(size: number): number {
+function nextSmallerDivisor(size: number): number {
   let divisor = size - 1;
   while (size % divisor !== 0) divisor -= 1;
   return divisor;
@@ -80,7 +85,7 @@ function largestDivisor(size: number): number {
 /**
  * Whether another page may follow. Most lists have a `Link` header, but Gitea's label list only has
  * a total count. A full page keeps its ETag when the list grows beyond it, so its cached headers
- * may be outdated, and the next page is always requested.
+ * may be outdated. After a full page from the cache, the next page is therefore always requested.
  */
 function hasMore(
   { headers, isUnchanged }: ForgeResponse,

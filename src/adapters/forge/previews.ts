@@ -35,30 +35,30 @@ type StatusPort = Pick<ForgePort, "findCommitStatus" | "setCommitStatus">;
 export class PreviewApi implements PreviewForge {
   readonly #http: ForgeClient;
   readonly #forge: PullRequestConfig["forge"];
-  readonly #root: string;
-  readonly #statuses: StatusPort;
+  readonly #repositoryPath: string;
+  readonly #statusPort: StatusPort;
   /** The user that our token belongs to, once requested. `id` is unset if the token may not read it. */
-  #user: { readonly id: number | undefined } | undefined;
+  #tokenUser: { readonly id: number | undefined } | undefined;
 
   constructor(
     http: ForgeClient,
     { forge, repository }: Pick<PullRequestConfig, "forge" | "repository">,
-    statuses: StatusPort,
+    statusPort: StatusPort,
   ) {
-    this.#statuses = statuses;
+    this.#statusPort = statusPort;
     this.#http = http;
     this.#forge = forge;
-    this.#root =
+    this.#repositoryPath =
       forge === "gitlab" ? `/projects/${encodeURIComponent(repository)}` : `/repos/${repository}`;
   }
 
   async listOpen(base: string): Promise<readonly OpenPullRequest[]> {
-    const filter = {
+    const listPathPrefix = {
       gitea: "pulls?state=open&base_branch",
       github: "pulls?state=open&base",
       gitlab: "merge_requests?state=opened&target_branch",
     }[this.#forge];
-    const path = `${this.#root}/${filter}=${encodeURIComponent(base)}&${PAGE_SIZE_QUERY}`;
+    const path = `${this.#repositoryPath}/${listPathPrefix}=${encodeURIComponent(base)}&${PAGE_SIZE_QUERY}`;
     const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
     const pulls: OpenPullRequest[] = [];
     let listedCount = 0;
@@ -78,10 +78,13 @@ export class PreviewApi implements PreviewForge {
   async compare(commits: CommitPair): Promise<CommitComparison> {
     if (this.#forge === "gitea") throw missingMergeBaseError(commits.head);
     const compare = this.#forge === "github" ? compareAtGitHub : compareAtGitLab;
-    return await compare(this.#http, this.#root, commits);
+    return await compare(this.#http, this.#repositoryPath, commits);
   }
 
   /**
+   * Sets a commit status unless it is already set. Returns whether the caller should repeat the call
+   * later, because GitLab may start a pipeline that lacks the status.
+   *
    * GitLab adds a status to the pipeline that matches its commit, ref and `pipeline_id`, and
    * otherwise creates a pipeline. A success is therefore not posted until a pipeline exists: a new
    * pipeline with only our status would pass, and allow the merge before CI has run.
@@ -96,13 +99,15 @@ export class PreviewApi implements PreviewForge {
   ): Promise<boolean> {
     const isGitLab = this.#forge === "gitlab";
     const isSuccess = status.state === "success";
-    const pipeline = isGitLab ? await findHeadPipeline(this.#http, this.#root, pull) : undefined;
+    const pipeline = isGitLab
+      ? await findHeadPipeline(this.#http, this.#repositoryPath, pull)
+      : undefined;
     if (isGitLab && isSuccess && pipeline === undefined) return true;
     const { id: pipelineId, commit = pull.headCommit, ref: branch = pull.branch } = pipeline ?? {};
-    const posted = await this.#statuses.findCommitStatus(commit, context, pipelineId);
+    const posted = await this.#statusPort.findCommitStatus(commit, context, pipelineId);
     if (posted?.state !== status.state || posted.description !== status.description) {
-      const target = { context, branch, pipelineId, url: pull.url };
-      await this.#statuses.setCommitStatus(commit, { ...status, ...target });
+      const otherFields = { context, branch, pipelineId, url: pull.url };
+      await this.#statusPort.setCommitStatus(commit, { ...status, ...otherFields });
     }
     return isGitLab && !isSuccess;
   }
@@ -113,7 +118,7 @@ export class PreviewApi implements PreviewForge {
         ? `merge_requests/${number}/notes?sort=asc&`
         : `issues/${number}/comments?`;
     const request = {
-      path: `${this.#root}/${listPath}${PAGE_SIZE_QUERY}`,
+      path: `${this.#repositoryPath}/${listPath}${PAGE_SIZE_QUERY}`,
       action: `read the comments of pull request ${number}`,
     };
     const found: ForgeComment[] = [];
@@ -134,31 +139,38 @@ export class PreviewApi implements PreviewForge {
       this.#forge === "gitlab"
         ? {
             method: "PUT",
-            path: `${this.#root}/merge_requests/${number}/notes/${id}`,
+            path: `${this.#repositoryPath}/merge_requests/${number}/notes/${id}`,
             body: { body: escapeQuickActions(body) },
             action,
           }
-        : { method: "PATCH", path: `${this.#root}/issues/comments/${id}`, body: { body }, action },
+        : {
+            method: "PATCH",
+            path: `${this.#repositoryPath}/issues/comments/${id}`,
+            body: { body },
+            action,
+          },
     );
   }
 
   /**
    * Whether a comment may have been written with our token. A GitHub App, and a Gitea token without
-   * `read:user`, cannot read their own user id. Then any bot's comment matches on GitHub, and any
-   * comment elsewhere.
+   * `read:user`, cannot read their own user id. In that case, any bot's comment may be ours on GitHub,
+   * and any comment at all on the other forges.
    */
   async #mayBeOurs(comment: Json): Promise<boolean> {
     try {
       const request = { method: "GET", path: "/user", action: "read its own user" } as const;
-      this.#user ??= { id: numberAt(await this.#http.request(request), "id") };
+      this.#tokenUser ??= { id: numberAt(await this.#http.request(request), "id") };
     } catch (error) {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
-      this.#user = { id: undefined };
+      this.#tokenUser = { id: undefined };
     }
-    if (this.#user.id === undefined) {
+    if (this.#tokenUser.id === undefined) {
       return this.#forge !== "github" || textAt(comment, "user", "type") === "Bot";
     }
-    return this.#user.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id");
+    return (
+      this.#tokenUser.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id")
+    );
   }
 }
 

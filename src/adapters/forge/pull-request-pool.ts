@@ -16,7 +16,8 @@ interface SharedPorts {
   /** The settings that the ports were opened with, as JSON. Changed settings need new ports. */
   readonly settings: string;
   readonly ports: PullRequestPorts;
-  userCount: number;
+  /** How many results of `join` have not been closed yet. */
+  openCount: number;
 }
 
 /**
@@ -28,43 +29,43 @@ export class PullRequestPool {
 
   /**
    * Returns the shared ports of the top-level stack `root`, or `undefined` if it has no forge.
-   * Sends no request. The client and clone are closed when their last user closes the returned
-   * ports.
+   * Sends no request. The client and clone are closed once every caller has closed the
+   * returned ports.
    */
   join(root: StackConfig, readSettings: ReadSettings): PullRequestPorts | undefined {
-    const forge = forgeOf(root);
-    if (forge === undefined) return undefined;
-    const settings = JSON.stringify([root.source, root.reports, forge]);
+    const forgeConfig = forgeOf(root);
+    if (forgeConfig === undefined) return undefined;
+    const settings = JSON.stringify([root.source, root.reports, forgeConfig]);
     let shared = this.#portsByRootName.get(root.name);
     if (shared?.settings !== settings) {
       const { authorship, options } = readSettings();
-      const api = openForge(forge, { ...options, token: options.forgeToken });
+      const forge = openForge(forgeConfig, { ...options, token: options.forgeToken });
       const branches = openProposalBranches(root.source, authorship, options);
       const ports: PullRequestPorts = {
-        forge: api,
+        forge,
         base: root.source,
-        labels: forge.labels,
+        labels: forgeConfig.labels,
         branchOf: branches.branchOf,
         async close() {
-          await Promise.all([api.close(), branches.close()]);
+          await Promise.all([forge.close(), branches.close()]);
         },
       };
-      shared = { settings, ports, userCount: 0 };
+      shared = { settings, ports, openCount: 0 };
       this.#portsByRootName.set(root.name, shared);
     }
-    return this.#addUser(root.name, shared);
+    return this.#openHandle(root.name, shared);
   }
 
-  #addUser(rootName: string, shared: SharedPorts): PullRequestPorts {
+  #openHandle(rootName: string, shared: SharedPorts): PullRequestPorts {
     let isClosed = false;
-    shared.userCount += 1;
+    shared.openCount += 1;
     return {
       ...shared.ports,
       close: async () => {
         if (isClosed) return;
         isClosed = true;
-        shared.userCount -= 1;
-        if (shared.userCount > 0) return;
+        shared.openCount -= 1;
+        if (shared.openCount > 0) return;
         if (this.#portsByRootName.get(rootName) === shared) this.#portsByRootName.delete(rootName);
         await shared.ports.close();
       },

@@ -37,43 +37,44 @@ export function readPullRequest(
 }
 
 /**
- * Chooses among a branch's pull requests, given newest first: an open one into `base`, else any
- * open one, else the newest that has `base` or the number recorded earlier (`knownNumber`).
+ * Chooses among a branch's pull requests, which are given newest first. It prefers an open one into
+ * `base`, then any open one. If none is open, it takes the newest that targets `base` or has the
+ * number that Lockstep recorded earlier (`knownNumber`).
  */
 export function choosePullRequest(
-  found: readonly PullRequest[],
+  candidates: readonly PullRequest[],
   { base, knownNumber }: Pick<PullRequestQuery, "base" | "knownNumber">,
 ): PullRequest | undefined {
-  const open = found.filter(({ state }) => state === "open");
+  const open = candidates.filter(({ state }) => state === "open");
   return (
     open.find((each) => each.base === base) ??
     open[0] ??
-    found.find((each) => each.base === base || each.number === knownNumber)
+    candidates.find((each) => each.base === base || each.number === knownNumber)
   );
 }
 
 /**
  * Lists pull requests until a page has the wanted one.
  *
- * @param readPage The pull requests of a page that come from the wanted branch, newest first.
+ * @param selectFromPage Returns the pull requests of a page that come from the wanted branch, newest first.
  */
 export async function searchPullRequests(
   http: ForgeClient,
-  list: { readonly path: string; readonly action: string },
+  listRequest: { readonly path: string; readonly action: string },
   criteria: PullRequestQuery,
-  readPage: (page: readonly Json[]) => readonly PullRequest[],
+  selectFromPage: (page: readonly Json[]) => readonly PullRequest[],
 ): Promise<PullRequest | undefined> {
-  for await (const page of readPages(http, list)) {
-    const found = choosePullRequest(readPage(page), criteria);
+  for await (const page of readPages(http, listRequest)) {
+    const found = choosePullRequest(selectFromPage(page), criteria);
     if (found !== undefined) return found;
   }
   return undefined;
 }
 
-type LimitedFields = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
+type TextsToCheck = Partial<Readonly<Record<keyof ForgeLimits, string>>>;
 
 /** Throws `too-large` for a text over the forge's limit. */
-export function checkTextLimits(texts: LimitedFields, limits: ForgeLimits, api: string): void {
+export function checkTextLimits(texts: TextsToCheck, limits: ForgeLimits, api: string): void {
   for (const name of ["title", "body", "description"] as const) {
     const { length } = texts[name] ?? "";
     if (length > limits[name]) {

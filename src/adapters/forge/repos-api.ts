@@ -23,11 +23,11 @@ export interface ReposDialect {
   readonly filePathPrefix: string;
   /**
    * Finds the pull request of a branch.
-   * @param read Parses one pull request.
+   * @param parse Parses one pull request.
    */
   readonly find: (
     criteria: PullRequestQuery,
-    read: (json: Json) => PullRequest,
+    parse: (json: Json) => PullRequest,
   ) => Promise<PullRequest | undefined>;
   /** The value of a request's `labels` field: names for GitHub, ids for Gitea. */
   readonly chooseLabels: (names: readonly string[], action: string) => Promise<Json>;
@@ -54,7 +54,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
   const { http, api, root, limits } = dialect;
   return {
     limits,
-    findPullRequest: async (criteria) => await find(dialect, criteria),
+    findPullRequest: async (criteria) => await findPullRequest(dialect, criteria),
     createPullRequest: async (request) => await createPullRequest(dialect, request),
     async updatePullRequest(number, { title, body }) {
       checkTextLimits({ title, body }, limits, api);
@@ -100,11 +100,11 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
   };
 }
 
-async function find(
-  { find: findInForge, api }: ReposDialect,
+async function findPullRequest(
+  { find, api }: ReposDialect,
   criteria: PullRequestQuery,
 ): Promise<PullRequest | undefined> {
-  return await findInForge(criteria, (json) => readPullRequest(json, parsePullRequest, api));
+  return await find(criteria, (json) => readPullRequest(json, parsePullRequest, api));
 }
 
 /** The commit's newest status for a context, from the forge's combined status. */
@@ -137,8 +137,10 @@ async function createPullRequest(
     action: "open a pull request",
   } as const;
   const response = await http.send(forgeRequest);
-  const found = DUPLICATE_STATUSES.has(response.status) ? await find(dialect, request) : undefined;
-  if (found?.state === "open") return found;
+  const existing = DUPLICATE_STATUSES.has(response.status)
+    ? await findPullRequest(dialect, request)
+    : undefined;
+  if (existing?.state === "open") return existing;
   return readPullRequest(http.jsonOrThrow(response, forgeRequest), parsePullRequest, api);
 }
 

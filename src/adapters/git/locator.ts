@@ -21,6 +21,9 @@ import { isomorphicGitUrl } from "./transport/transport.ts";
 /**
  * Resolves a repository named on the command line to its URL, path and ref. Paths are relative to
  * `configFolder`.
+ *
+ * @param folderMode With `working-tree`, a local checkout named without a ref gets no ref, so that
+ * its uncommitted files are read. With `committed`, it gets its current branch.
  */
 export async function locateSource(
   argument: SourceArgument,
@@ -44,9 +47,9 @@ export async function locateSource(
     tokenFile: undefined,
     caFile: undefined,
   };
-  const refs = await advertisedRefs(source, options, "fetch");
+  const refs = await listAdvertisedRefs(source, options, "fetch");
   const defaultBranch = refs.find(({ ref }) => ref === "HEAD")?.target?.slice(HEADS.length);
-  const ref = await classifyRef(url, argument.ref ?? defaultBranch ?? "main", async (prefix) =>
+  const ref = await toRefSetting(url, argument.ref ?? defaultBranch ?? "main", async (prefix) =>
     refs.filter((each) => each.ref.startsWith(prefix)),
   );
   return { url, path, ref };
@@ -63,7 +66,7 @@ export async function checkPushAccess(
 ): Promise<void> {
   const location = locateRepository(source.url, options.configFolder);
   if (location.kind === "remote") {
-    await advertisedRefs({ ...source, url: location.url }, options, "push");
+    await listAdvertisedRefs({ ...source, url: location.url }, options, "push");
   }
 }
 
@@ -90,11 +93,12 @@ async function locateLocal(
   return {
     url,
     path,
-    ref: await classifyRef(url, name, async (prefix) => listLocalRefs(gitdir, prefix)),
+    ref: await toRefSetting(url, name, async (prefix) => listLocalRefs(gitdir, prefix)),
   };
 }
 
-async function classifyRef(
+/** The `source` setting that selects a name: `{ commit }`, `{ tag }` or `{ branch }`. */
+async function toRefSetting(
   url: string,
   name: string,
   listRefs: (prefix: string) => Promise<readonly GitRef[]>,
@@ -105,7 +109,7 @@ async function classifyRef(
   return found.ref.startsWith(TAGS) ? { tag: name } : { branch: name };
 }
 
-async function advertisedRefs(
+async function listAdvertisedRefs(
   source: SourceConfig,
   options: RepositoryOptions,
   purpose: "fetch" | "push",

@@ -16,8 +16,8 @@ export interface Repository extends SourcePort {
 type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => Repository;
 
 /**
- * The settings that must be equal for stacks to share a clone. Only settings that do not affect the
- * clone are cleared, so a stack never reads with another stack's credentials.
+ * The settings that must be equal for stacks to share a clone. Every setting counts, except those
+ * listed here as not affecting the clone, so a stack never fetches with another stack's credentials.
  */
 export function sharedSettingsOf(config: SourceConfig): object {
   return {
@@ -50,7 +50,7 @@ export class SourcePool {
     ]);
     const shared = this.#repositories.get(key) ?? this.#openShared(key, config, options);
     this.#repositories.set(key, shared);
-    return shared.view(config.path);
+    return shared.openForStack(config.path);
   }
 
   /**
@@ -95,7 +95,7 @@ export class SourcePool {
    *
    * @throws {SourceError} `unsupported` for an unsupported URL.
    */
-  openPreviewed(
+  openForPreview(
     config: SourceConfig,
     options: SourceOptions,
     preview: { readonly ref?: string; readonly folder?: string },
@@ -106,8 +106,13 @@ export class SourcePool {
     }
     if (ref === undefined) return this.open(config, options);
     if (COMMIT.test(ref)) return this.open({ ...config, commit: ref }, options);
-    const unpinned = { tag: undefined, semver: undefined, commit: undefined, revision: undefined };
-    return this.open({ ...config, ...unpinned, branch: ref, mayBeTag: true }, options);
+    const clearedRefSettings = {
+      tag: undefined,
+      semver: undefined,
+      commit: undefined,
+      revision: undefined,
+    };
+    return this.open({ ...config, ...clearedRefSettings, branch: ref, mayBeTag: true }, options);
   }
 }
 
@@ -115,9 +120,9 @@ class SharedRepository {
   readonly #repository: Repository;
   readonly #onClose: () => void;
   /** The change callbacks of each stack that has this repository open. */
-  readonly #watcherSets = new Set<Set<() => void>>();
+  readonly #callbacksPerStack = new Set<Set<() => void>>();
   readonly #tipQueue = pLimit(1);
-  #queuedTip: Promise<string> | undefined;
+  #queuedTipRequest: Promise<string> | undefined;
   #stopWatch: (() => void) | undefined;
 
   constructor(repository: Repository, onClose: () => void) {
@@ -125,10 +130,11 @@ class SharedRepository {
     this.#onClose = onClose;
   }
 
-  view(path: string): SourcePort {
+  /** One stack's source, which lists `path`. The repository closes when the last of these does. */
+  openForStack(path: string): SourcePort {
     const repository = this.#repository;
-    const watchers = new Set<() => void>();
-    this.#watcherSets.add(watchers);
+    const callbacks = new Set<() => void>();
+    this.#callbacksPerStack.add(callbacks);
     return {
       findTip: async () => this.#findTip(),
       readTree: async (commit) => repository.readTree(commit, path),
@@ -139,14 +145,14 @@ class SharedRepository {
       readCommit: async (commit) => repository.readCommit(commit),
       relate: async (commit, other) => repository.relate(commit, other),
       watch: (onChange) => {
-        watchers.add(onChange);
+        callbacks.add(onChange);
         this.#stopWatch ??= repository.watch(() => {
-          for (const view of this.#watcherSets) for (const watcher of view) watcher();
+          for (const each of this.#callbacksPerStack) for (const callback of each) callback();
         });
-        return () => void watchers.delete(onChange);
+        return () => void callbacks.delete(onChange);
       },
       close: async () => {
-        if (!this.#watcherSets.delete(watchers) || this.#watcherSets.size > 0) return;
+        if (!this.#callbacksPerStack.delete(callbacks) || this.#callbacksPerStack.size > 0) return;
         this.#onClose();
         this.#stopWatch?.();
         await repository.close();
@@ -159,10 +165,10 @@ class SharedRepository {
    * may have started before the push that triggered them.
    */
   async #findTip(): Promise<string> {
-    this.#queuedTip ??= this.#tipQueue(async () => {
-      this.#queuedTip = undefined;
+    this.#queuedTipRequest ??= this.#tipQueue(async () => {
+      this.#queuedTipRequest = undefined;
       return this.#repository.findTip();
     });
-    return this.#queuedTip;
+    return this.#queuedTipRequest;
   }
 }

@@ -73,7 +73,7 @@ type ExampleState = "created" | "existing" | "not-example";
 
 /**
  * Creates the example repository from `manifests-example` beside the configuration, if the stack's
- * source is a missing folder inside the work folder.
+ * `source.url` names a folder directly inside the work folder, and that folder does not exist yet.
  */
 export async function seedExample(
   config: AgentConfig,

@@ -48,7 +48,10 @@ export class ClientClosedError extends Error {
  */
 export class HttpClient {
   readonly #settings: ConnectionSettings;
-  /** The checked addresses of each origin. Connections use them instead of a second DNS lookup. */
+  /**
+   * The addresses that `checkAddresses` has allowed for each origin. Connections use them instead of
+   * a second DNS lookup.
+   */
   readonly #addressesByOrigin = new Map<string, readonly PinnedAddress[]>();
   #dispatcher: Promise<Dispatcher> | undefined;
   #isClosed = false;
@@ -85,7 +88,7 @@ export class HttpClient {
   ): Promise<HttpResponse> {
     const addresses = await findPinnedAddresses(this.#settings, url);
     if (addresses !== undefined) this.#addressesByOrigin.set(url.origin, addresses);
-    const dispatcher = await this.#connect();
+    const dispatcher = await this.#openDispatcher();
     const response = await dispatcher.request({
       origin: url.origin,
       path,
@@ -102,7 +105,7 @@ export class HttpClient {
     return new HttpResponse(url, response);
   }
 
-  async #connect(): Promise<Dispatcher> {
+  async #openDispatcher(): Promise<Dispatcher> {
     if (this.#isClosed) throw new ClientClosedError();
     this.#dispatcher ??= createDispatcher(this.#settings, this.#addressesByOrigin).catch(
       (error: unknown) => {

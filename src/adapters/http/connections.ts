@@ -48,6 +48,7 @@ interface PinnedConnection {
   readonly ca: string | undefined;
 }
 
+/** An IP address that has been checked, and that a connection uses in place of a DNS lookup. */
 export interface PinnedAddress {
   readonly address: string;
   readonly family: number;
@@ -75,12 +76,12 @@ export async function findPinnedAddresses(
 }
 
 /**
- * @param pinned The checked addresses by origin, filled in before each request.
+ * @param addressesByOrigin The results of `checkAddresses`. The caller adds them before each request.
  * @throws {CaFileError}
  */
 export async function createDispatcher(
   settings: ConnectionSettings,
-  pinned: ReadonlyMap<string, readonly PinnedAddress[]>,
+  addressesByOrigin: ReadonlyMap<string, readonly PinnedAddress[]>,
 ): Promise<Dispatcher> {
   if ("addresses" in settings) return createPinnedDispatcher(settings);
   const { caFile, extraCaFile, certificates, httpsProxy, noProxy, connectTimeoutMs } = settings;
@@ -96,8 +97,8 @@ export async function createDispatcher(
   return new Agent({
     factory(origin) {
       const url = new URL(origin);
-      const lookupOptions = pinned.has(url.origin)
-        ? { lookup: fixedLookup(() => pinned.get(url.origin) ?? []) }
+      const lookupOptions = addressesByOrigin.has(url.origin)
+        ? { lookup: fixedLookup(() => addressesByOrigin.get(url.origin) ?? []) }
         : {};
       return openPool(url, url.protocol === "https:" ? { proxy: httpsProxy, noProxy } : {}, {
         connections: 2,
@@ -149,8 +150,8 @@ async function readCa(path: string): Promise<string> {
 }
 
 /**
- * The certificates in `NODE_EXTRA_CA_CERTS`. Passing `ca` replaces everything that Node trusts, and
- * `rootCertificates` omits them.
+ * The certificates in `NODE_EXTRA_CA_CERTS`. They must be added explicitly, because passing `ca`
+ * replaces everything that Node trusts, and `rootCertificates` does not include them.
  */
 function extraCertificates(path: string | undefined): readonly string[] {
   try {

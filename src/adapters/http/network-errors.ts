@@ -2,7 +2,7 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import { ClientClosedError } from "./client.ts";
 import { InvalidProxyError, parseProxy } from "./proxy.ts";
 
-const UNREACHABLE = new Set([
+const UNREACHABLE_CODES = new Set([
   "ECONNREFUSED",
   "ECONNRESET",
   "EPIPE",
@@ -20,7 +20,7 @@ const UNREACHABLE = new Set([
   "UND_ERR_HEADERS_OVERFLOW",
 ]);
 
-const TIMED_OUT = new Set([
+const TIMEOUT_CODES = new Set([
   "ETIMEDOUT",
   "UND_ERR_CONNECT_TIMEOUT",
   "UND_ERR_HEADERS_TIMEOUT",
@@ -28,7 +28,7 @@ const TIMED_OUT = new Set([
 ]);
 
 /** OpenSSL's codes for a certificate or TLS failure. */
-const CERTIFICATE = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL/;
+const TLS_ERROR_CODE = /CERT|^UNABLE_TO_|^ERR_TLS|^EPROTO$|^ERR_SSL/;
 
 /**
  * Translates a network error of undici or Node. Returns `undefined` for an internal error.
@@ -45,14 +45,14 @@ export function translateNetworkError(
   }
   const code = errorCodeOf(error);
   if (code === undefined) return undefined;
-  const proxyError = describeProxyError(error, httpsProxy);
-  if (proxyError !== undefined) {
-    return new SourceError("unreachable", `${where}: ${proxyError}`, error);
+  const proxyMessage = describeProxyError(error, httpsProxy);
+  if (proxyMessage !== undefined) {
+    return new SourceError("unreachable", `${where}: ${proxyMessage}`, error);
   }
-  if (TIMED_OUT.has(code) || code === "TimeoutError") {
+  if (TIMEOUT_CODES.has(code) || code === "TimeoutError") {
     return new SourceError("timed-out", `${where}: the request timed out (${code})`, error);
   }
-  if (CERTIFICATE.test(code)) {
+  if (TLS_ERROR_CODE.test(code)) {
     return new SourceError(
       "unreachable",
       `${where}: the server's certificate is not trusted (${code}); set caFile to its CA certificate`,
@@ -60,7 +60,7 @@ export function translateNetworkError(
     );
   }
   // `HPE_` codes come from the HTTP parser.
-  if (UNREACHABLE.has(code) || code.startsWith("HPE_")) {
+  if (UNREACHABLE_CODES.has(code) || code.startsWith("HPE_")) {
     return new SourceError("unreachable", `${where}: cannot be reached (${code})`, error);
   }
   return undefined;
@@ -90,7 +90,7 @@ function describeProxyError(error: unknown, httpsProxy: string): string | undefi
     : undefined;
 }
 
-/** The code of the innermost cause, or the name of an abort. */
+/** The code of the error, or else of its cause. An abort by a timeout gives `TimeoutError`. */
 function errorCodeOf(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   if (error.name === "TimeoutError") return error.name;

@@ -29,13 +29,13 @@ export class ServerSecrets {
    * must not be sent to the server.
    */
   readonly credentialsSecret: SecretUse | undefined;
-  readonly #secretUses: readonly SecretUse[];
+  readonly #referencedSecrets: readonly SecretUse[];
   readonly #options: SecretOptions;
 
   /** @param section The configuration key that holds `refs`. */
   constructor(section: string, url: string, refs: SecretRefs, options: SecretOptions) {
-    this.#secretUses = usesOf(section, url, refs);
-    this.credentialsSecret = this.#secretUses.find(({ ref }) => ref === refs.secretRef);
+    this.#referencedSecrets = usesOf(section, url, refs);
+    this.credentialsSecret = this.#referencedSecrets.find(({ ref }) => ref === refs.secretRef);
     this.#options = options;
   }
 
@@ -46,15 +46,16 @@ export class ServerSecrets {
     if (credentialsSecret === undefined || data === undefined) return undefined;
     const token = data.get("bearerToken")?.trim();
     if (token !== undefined) {
-      if (!/^[!-~]+$/.test(token))
+      if (!/^[!-~]+$/.test(token)) {
         throw invalidError(credentialsSecret, "has an invalid bearerToken");
+      }
       this.#options.maskSecrets?.([token]);
       return `Bearer ${token}`;
     }
-    const pair = findUserAndPassword(credentialsSecret, data);
-    if (pair === undefined) return undefined;
-    const encoded = Buffer.from(pair).toString("base64");
-    this.#options.maskSecrets?.([pair.slice(pair.indexOf(":") + 1), encoded]);
+    const userAndPassword = findUserAndPassword(credentialsSecret, data);
+    if (userAndPassword === undefined) return undefined;
+    const encoded = Buffer.from(userAndPassword).toString("base64");
+    this.#options.maskSecrets?.([userAndPassword.slice(userAndPassword.indexOf(":") + 1), encoded]);
     return `Basic ${encoded}`;
   }
 
@@ -77,44 +78,47 @@ export class ServerSecrets {
 
   /** The certificates in the Secret `certSecretRef`, or in `secretRef` if that is not set. */
   async readCertificates(origin: string): Promise<Certificates | undefined> {
-    const use = this.#secretUses.at(-1);
-    const data = use && (await this.#options.readSecret?.(use));
-    if (use === undefined || data === undefined) return undefined;
+    const secret = this.#referencedSecrets.at(-1);
+    const data = secret && (await this.#options.readSecret?.(secret));
+    if (secret === undefined || data === undefined) return undefined;
     const ca = data.get("ca.crt") ?? data.get("caFile");
     const cert = data.get("tls.crt") ?? data.get("certFile");
     const key = data.get("tls.key") ?? data.get("keyFile");
     if ((ca ?? cert) === undefined) {
-      if (use === this.credentialsSecret) return undefined;
-      throw invalidError(use, "has neither ca.crt nor tls.crt");
+      if (secret === this.credentialsSecret) return undefined;
+      throw invalidError(secret, "has neither ca.crt nor tls.crt");
     }
     this.#options.maskSecrets?.(key === undefined ? [] : [key]);
     const certificates = { origin, ca, cert, key };
     if (areValid(certificates)) return certificates;
-    throw invalidError(use, "needs PEM text in ca.crt, or a matching pair in tls.crt and tls.key");
+    throw invalidError(
+      secret,
+      "needs PEM text in ca.crt, or a matching pair in tls.crt and tls.key",
+    );
   }
 }
 
-function findUserAndPassword(use: SecretUse, data: SecretData): string | undefined {
+function findUserAndPassword(secret: SecretUse, data: SecretData): string | undefined {
   const dockerConfig = data.get(".dockerconfigjson");
-  if (dockerConfig !== undefined) return findDockerLogin(use, dockerConfig);
+  if (dockerConfig !== undefined) return findDockerLogin(secret, dockerConfig);
   const [username, password] = [data.get("username"), data.get("password")];
   if (username !== undefined && password !== undefined) return `${username}:${password}`;
   const hasOnlyCertificates =
     (username ?? password) === undefined && CERTIFICATE_KEYS.some((key) => data.has(key));
   if (hasOnlyCertificates) return undefined;
-  throw invalidError(use, "needs username and password, bearerToken or .dockerconfigjson");
+  throw invalidError(secret, "needs username and password, bearerToken or .dockerconfigjson");
 }
 
 /**
  * The `user:password` of the most specific entry that matches the registry. The entries of other
  * registries are never used.
  */
-function findDockerLogin(use: SecretUse, text: string): string | undefined {
+function findDockerLogin(secret: SecretUse, text: string): string | undefined {
   const auths = objectAt(parseJson(text), "auths");
-  if (auths === undefined) throw invalidError(use, "has no auths in .dockerconfigjson");
+  if (auths === undefined) throw invalidError(secret, "has no auths in .dockerconfigjson");
   const [name] = Object.keys(auths)
     .filter((each) =>
-      normalizeRegistryPrefix(use.url ?? "").startsWith(normalizeRegistryPrefix(each)),
+      normalizeRegistryPrefix(secret.url ?? "").startsWith(normalizeRegistryPrefix(each)),
     )
     .toSorted((a, b) => normalizeRegistryPrefix(b).length - normalizeRegistryPrefix(a).length);
   if (name === undefined) return undefined;
@@ -123,9 +127,10 @@ function findDockerLogin(use: SecretUse, text: string): string | undefined {
   );
   if (auth !== undefined && auth !== "") return String(Buffer.from(auth, "base64"));
   if (username !== undefined && password !== undefined) return `${username}:${password}`;
-  throw invalidError(use, "has no password for this registry in .dockerconfigjson");
+  throw invalidError(secret, "has no password for this registry in .dockerconfigjson");
 }
 
+/** Reduces a registry address to `host/path/`, without scheme, API version or Docker Hub's aliases. */
 function normalizeRegistryPrefix(address: string): string {
   return address
     .replace(/^\w+:\/\//, "")
@@ -137,13 +142,13 @@ function normalizeRegistryPrefix(address: string): string {
 function areValid({ ca, cert, key }: Certificates): boolean {
   try {
     if (cert !== undefined) createSecureContext({ cert, key });
-    const hasAuthority = ca === undefined || new X509Certificate(ca).raw.length > 0;
-    return hasAuthority && (cert === undefined) === (key === undefined);
+    const isCaValid = ca === undefined || new X509Certificate(ca).raw.length > 0;
+    return isCaValid && (cert === undefined) === (key === undefined);
   } catch {
     return false;
   }
 }
 
-function invalidError(use: SecretUse, reason: string): SourceError {
-  return new SourceError("not-found", `${describeUse(use)} ${reason}`);
+function invalidError(secret: SecretUse, reason: string): SourceError {
+  return new SourceError("not-found", `${describeUse(secret)} ${reason}`);
 }

@@ -50,8 +50,8 @@ import { InformerPool } from "./watch/informer-pool.ts";
  */
 const NAMES_TIMEOUT_MS = 3_000;
 
-const STRICT = "fieldValidation=Strict";
-const DRY_RUN = "&dryRun=All";
+const STRICT_VALIDATION_QUERY = "fieldValidation=Strict";
+const DRY_RUN_QUERY = "&dryRun=All";
 
 interface KubernetesClusterOptions {
   readonly client: ApiClient;
@@ -75,16 +75,17 @@ export class KubernetesCluster implements ClusterPort {
   readonly #options: KubernetesClusterOptions;
   readonly #managerQuery: string;
   readonly #discovery: Discovery;
+  /** Reads each kind's status fields and replicas field from its CRD. */
   readonly #kindFacts: KindFactsReader;
   readonly #kindSearch = new KindSearch();
-  readonly #events: EventRecorder;
+  readonly #eventRecorder: EventRecorder;
   readonly #informers: InformerPool;
   /** The informer pools of the agent and of every user that it impersonates. */
-  readonly #pools: Set<InformerPool>;
+  readonly #allInformerPools: Set<InformerPool>;
   readonly #clustersByUser = new Map<string, KubernetesCluster>();
   /**
-   * The last apply result of each kind. The next result shares its equal parts with this one, which
-   * saves memory because callers keep the results.
+   * The last apply result of each kind. The next result reuses the subtrees that are equal in both,
+   * which saves memory because callers keep the results.
    */
   readonly #lastApplyResults = new Map<string, JsonObject>();
 
@@ -97,17 +98,18 @@ export class KubernetesCluster implements ClusterPort {
     this.#discovery = agentCluster === undefined ? new Discovery(client) : agentCluster.#discovery;
     this.#kindFacts =
       agentCluster === undefined ? new KindFactsReader(client) : agentCluster.#kindFacts;
-    this.#events = new EventRecorder(client, manager);
+    this.#eventRecorder = new EventRecorder(client, manager);
     this.#informers = new InformerPool({
       client,
       log,
-      // The count covers all stacks. An impersonated service account usually runs only a few of
-      // them, so the count does not apply to it.
+      // The namespaces are counted over all stacks. An impersonated service account usually runs
+      // only a few stacks, so its informers ignore the count.
       countNamespaces: agentCluster === undefined ? options.countNamespaces : undefined,
       findKind: async (selection) => this.#discovery.find(kindQueryOfSelection(selection)),
     });
-    this.#pools = agentCluster === undefined ? new Set() : agentCluster.#pools;
-    this.#pools.add(this.#informers);
+    this.#allInformerPools =
+      agentCluster === undefined ? new Set() : agentCluster.#allInformerPools;
+    this.#allInformerPools.add(this.#informers);
   }
 
   /** The same cluster as another user. Connections and discovery are shared; watches and cached objects are not. */
@@ -191,7 +193,7 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyResult> {
-    const query = `${this.#managerQuery}&force=true&${STRICT}${isDryRun ? DRY_RUN : ""}`;
+    const query = `${this.#managerQuery}&force=true&${STRICT_VALIDATION_QUERY}${isDryRun ? DRY_RUN_QUERY : ""}`;
     const response = await this.#write(ref, {
       method: "PATCH",
       path: `${pathOf(await this.#kindOf(ref), ref)}?${query}`,
@@ -218,7 +220,7 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async dryRunCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create(ref, body, DRY_RUN);
+    return this.#create(ref, body, DRY_RUN_QUERY);
   }
 
   async patchMetadata(request: {
@@ -263,14 +265,14 @@ export class KubernetesCluster implements ClusterPort {
     return this.#informers.watch(selection, (key) => {
       if (affectsDiscovery) this.#invalidateDiscovery();
       // A call without a key reports a new list or a change of the watch's state. Permissions may
-      // have changed, so read the kind's CRD again if it was forbidden.
+      // have changed, so retry reading the kind's CRD if an earlier read was forbidden.
       if (key === undefined) this.#kindFacts.retryForbidden(watchedKind);
       onChange(key);
     });
   }
 
   async recordEvent(event: ClusterEvent): Promise<void> {
-    await this.#events.record(event);
+    await this.#eventRecorder.record(event);
   }
 
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number } {
@@ -278,10 +280,11 @@ export class KubernetesCluster implements ClusterPort {
   }
 
   async close(): Promise<void> {
-    for (const pool of this.#pools) pool.stop();
+    for (const pool of this.#allInformerPools) pool.stop();
     await this.#client.close();
   }
 
+  /** The names of all objects with the kind and namespace of `sample`. */
   async #listNames(sample: ObjectRef): Promise<ReadonlySet<string>> {
     const { items } = await listPages(this.#client, {
       path: resourcePath(await this.#kindOf(sample), { namespace: sample.id.namespace }),
@@ -296,7 +299,7 @@ export class KubernetesCluster implements ClusterPort {
 
   async #create(ref: ObjectRef, body: JsonObject, extraQuery: string): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
-    const query = `${this.#managerQuery}&${STRICT}${extraQuery}`;
+    const query = `${this.#managerQuery}&${STRICT_VALIDATION_QUERY}${extraQuery}`;
     const response = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
     return response.body;
   }
@@ -329,7 +332,7 @@ export class KubernetesCluster implements ClusterPort {
   #invalidateDiscovery(): void {
     this.#discovery.invalidate();
     this.#kindFacts.invalidate();
-    for (const pool of this.#pools) pool.retryUnservedKinds();
+    for (const pool of this.#allInformerPools) pool.retryUnservedKinds();
   }
 }
 

@@ -34,7 +34,7 @@ export interface ConnectOptions {
   /** `lockstep/<version>`. */
   readonly userAgent: string;
   readonly concurrency: number;
-  /** The number of namespaces that the stacks use. It decides when watches are shared. */
+  /** The number of namespaces that the stacks use. With many, watches are cluster-wide and shared. */
   readonly countNamespaces?: () => number;
   readonly host?: HostProcess;
   readonly log: LogPort;
@@ -78,11 +78,11 @@ export function connectKubernetes(options: ConnectOptions): {
         ? cluster
         : cluster.impersonating(`system:serviceaccount:${account.namespace}:${account.name}`),
     async findTarget() {
-      const target = await credentials.get();
+      const current = await credentials.get();
       return {
-        server: maskCredentials(target.server),
-        context: target.context,
-        namespace: target.namespace,
+        server: maskCredentials(current.server),
+        context: current.context,
+        namespace: current.namespace,
       };
     },
   };

@@ -57,7 +57,9 @@ function createContext(
     openSource(config, stack, preview = {}) {
       onOpenSource?.(stack.name);
       const options = resolveSourceOptions({ config, stack, configFolder }, base);
-      return openPinned(stack, preview, (own) => sources.openPreviewed(stack.source, options, own));
+      return openPinned(stack, preview, (own) =>
+        sources.openForPreview(stack.source, options, own),
+      );
     },
     readConfig: readConfigFile,
     openFolder,

@@ -22,16 +22,17 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
     { url: location.url, ref: config },
     { ...options, workDir: join(options.workDir, "promote") },
   );
-  const history: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
+  const repository: SourcePort = new RemoteRepository({ clone, verifier: undefined, path: "." });
 
   /** The branch's tip, and how it relates to `commit`. Both are unset if the branch is missing. */
   async function compare(
     branch: string,
     commit: string,
   ): Promise<{ readonly tip?: string; readonly relation?: CommitRelation }> {
-    await history.findTip();
-    const tip = await clone.findTipOf(branch);
-    return tip === undefined ? {} : { tip, relation: await history.relate(tip, commit) };
+    // Fetches the source's ref, so that the clone has the history to compare in.
+    await repository.findTip();
+    const tip = await clone.findTipOfBranch(branch);
+    return tip === undefined ? {} : { tip, relation: await repository.relate(tip, commit) };
   }
 
   return {
@@ -59,6 +60,6 @@ export function openPromotion(config: SourceConfig, options: RepositoryOptions):
         })) === "pushed"
       );
     },
-    close: async () => history.close(),
+    close: async () => repository.close(),
   };
 }

@@ -31,7 +31,7 @@ export function openProposalBranch(
   proposal: Authorship & { readonly branch: string },
   options: Options,
 ): ProposalBranchPort {
-  // `offer` is the folder's name on disk for the pull request's clone.
+  // The clone is kept in the subfolder `offer` of the stack's work folder.
   const clone = openClone(config, "offer", options);
   return new RemoteProposalBranch({
     ...proposal,
@@ -59,10 +59,11 @@ export function openProposalBranches(
   return {
     branchOf(branch) {
       const { clock } = options;
-      const port = new RemoteProposalBranch({ ...authorship, branch, clone, clock });
+      const proposalBranch = new RemoteProposalBranch({ ...authorship, branch, clone, clock });
       return {
-        findTip: async () => await runExclusively(async () => await port.findTip()),
-        rebuild: async (change) => await runExclusively(async () => await port.rebuild(change)),
+        findTip: async () => await runExclusively(async () => await proposalBranch.findTip()),
+        rebuild: async (change) =>
+          await runExclusively(async () => await proposalBranch.rebuild(change)),
       };
     },
     close: async () => await clone.close(),
@@ -99,9 +100,9 @@ class RemoteProposalBranch implements ProposalBranchPort {
 
   async findTip(): Promise<ProposalTip | undefined> {
     const { clone, branch } = this.#options;
-    const commit = await clone.findTipOf(branch);
+    const commit = await clone.findTipOfBranch(branch);
     if (commit === undefined) return undefined;
-    // Creates the clone that the commit is fetched into.
+    // Called for its side effect: it creates the clone that `#readCommit` fetches into.
     await clone.findTip();
     return { commit, isOurs: (await this.#readCommit(commit))?.isOurs ?? false };
   }
@@ -115,16 +116,16 @@ class RemoteProposalBranch implements ProposalBranchPort {
     const { clone, branch, clock, committer, mustBeOnSourceTip, sign } = this.#options;
     const { base, files, expected } = change;
     if ((await clone.findTip()) !== base && mustBeOnSourceTip) return { kind: "lost-race" };
-    const copySourceCommits = [...files.values()].flatMap((each) =>
+    const commitsToCopyFrom = [...files.values()].flatMap((each) =>
       typeof each === "string" ? [] : (each?.from ?? []),
     );
     const staged = await clone.withRepair(async () => {
-      for (const commit of new Set([base, ...copySourceCommits])) await clone.fetchCommit(commit);
+      for (const commit of new Set([base, ...commitsToCopyFrom])) await clone.fetchCommit(commit);
       return await stageFiles(clone.store, base, files);
     });
     if (staged.isUnchanged) return { kind: "empty" };
-    const current = expected === undefined ? undefined : await this.#readCommit(expected);
-    const isUpToDate = current?.tree === staged.tree && current.parents.join() === base;
+    const currentTip = expected === undefined ? undefined : await this.#readCommit(expected);
+    const isUpToDate = currentTip?.tree === staged.tree && currentTip.parents.join() === base;
     if (expected !== undefined && isUpToDate) return { kind: "same", commit: expected };
     const request = {
       store: clone.store,
@@ -161,5 +162,6 @@ class RemoteProposalBranch implements ProposalBranchPort {
 interface BranchCommit {
   readonly tree: string;
   readonly parents: readonly string[];
+  /** Whether the committer is the one that Lockstep commits as. */
   readonly isOurs: boolean;
 }

@@ -17,8 +17,8 @@ import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 /**
  * Opens the report branch in the source's repository. Sends no request.
  *
- * @throws {SourceError} `unsupported` for an unsupported URL, and if it is the source branch
- * itself.
+ * @throws {SourceError} `unsupported` for an unsupported URL, or if the report branch is the
+ * source branch.
  */
 export function openReportBranch(
   config: SourceConfig,

@@ -29,7 +29,7 @@ interface SeedOptions {
  */
 export async function seedRepository(seed: SeedOptions): Promise<boolean> {
   const { repository, manifests } = seed;
-  const files = needsSeeding(seed) ? await readWorkTree(manifests) : undefined;
+  const files = needsSeeding(seed) ? await readAllTextFiles(manifests) : undefined;
   const staging = `${repository}.new`;
   try {
     const isCreated = files !== undefined && (await createAtomically(seed, { staging, files }));
@@ -53,7 +53,7 @@ async function createAtomically(
     attemptFolder = await mkdtemp(join(staging, "try-"));
     const dir = join(attemptFolder, "repository");
     await mkdir(dir);
-    await createRepository(dir, { branch, files });
+    await initWithHistory(dir, { branch, files });
     await rename(dir, repository);
     return true;
   } catch (error) {
@@ -78,7 +78,7 @@ export function needsSeeding({
   return !existsSync(repository) && existsSync(manifests);
 }
 
-async function createRepository(
+async function initWithHistory(
   dir: string,
   { branch, files }: { readonly branch: string; readonly files: ReadonlyMap<string, string> },
 ): Promise<void> {
@@ -121,7 +121,7 @@ export async function commitEdit({
   message,
   edit,
 }: WorkTreeEdit): Promise<CommittedEdit> {
-  const files = await readWorkTree(repository);
+  const files = await readAllTextFiles(repository);
   const changes = [...files]
     .map(([path, before]) => ({ path, before, after: edit(path, before) }))
     .filter(({ before, after }) => before !== after)
@@ -152,7 +152,7 @@ async function commitFiles(
 }
 
 /** The texts of a small folder's files by relative POSIX path, without `.git`. */
-async function readWorkTree(folder: string): Promise<ReadonlyMap<string, string>> {
+async function readAllTextFiles(folder: string): Promise<ReadonlyMap<string, string>> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = entries
     .filter((entry) => entry.isFile())

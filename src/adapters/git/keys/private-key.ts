@@ -11,7 +11,7 @@ const ENCRYPTED = /-----BEGIN ENCRYPTED PRIVATE KEY-----|^Proc-Type: 4,ENCRYPTED
 const PUBLIC = /^(?:ssh-|ecdsa-|sk-)\S+ AAAA|-----BEGIN (?:[A-Z0-9]+ )*PUBLIC KEY-----/m;
 
 /** Reads a private key in OpenSSH's form, or in one of the PEM forms that Node reads (PKCS#8, PKCS#1, SEC1). */
-export function parseSigningKey(text: string): ParsedKeyFile {
+export function parsePrivateKey(text: string): ParsedKeyFile {
   const [, opensshBase64] = OPENSSH.exec(text) ?? [];
   if (opensshBase64 !== undefined) return parseOpensshKey(Buffer.from(opensshBase64, "base64"));
   if (PUBLIC.test(text)) return { kind: "public" };
@@ -27,7 +27,7 @@ export function parseSigningKey(text: string): ParsedKeyFile {
 
 const MAGIC = "openssh-key-v1\0";
 
-/** A private key, or the reason why it cannot be used for signing. */
+/** A private key, or the reason why it cannot be used. */
 type ParsedSshKey =
   | { readonly kind: "key"; readonly key: KeyObject }
   | { readonly kind: "encrypted" | "damaged" }
@@ -58,7 +58,7 @@ function parseOpensshKey(bytes: Buffer): ParsedSshKey {
 }
 
 function parsePrivatePart(reader: SshReader): ParsedSshKey {
-  // The two check integers must be equal.
+  // The private part starts with the same random integer twice, as an integrity check.
   if (reader.readUint32() !== reader.readUint32()) return { kind: "damaged" };
   const type = reader.readString();
   const jwk = readJwk(type, reader);
@@ -66,7 +66,7 @@ function parsePrivatePart(reader: SshReader): ParsedSshKey {
   return { kind: "key", key: createPrivateKey({ key: jwk, format: "jwk" }) };
 }
 
-/** The key's parameters as a JWK, or `undefined` for an unsupported type. */
+/** The key's parameters as a JSON Web Key (JWK), or `undefined` for an unsupported type. */
 function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
   switch (type) {
     case "ssh-ed25519": {
@@ -90,13 +90,13 @@ function readJwk(type: string, reader: SshReader): JsonWebKey | undefined {
 function readEcdsa(crv: string, size: number, reader: SshReader): JsonWebKey {
   reader.readString(); // The curve's name.
   const point = reader.readBytes();
-  const secret = reader.readBytes();
+  const privateScalar = reader.readBytes();
   return {
     kty: "EC",
     crv,
     x: toBase64Url(point.subarray(1, 1 + size)),
     y: toBase64Url(point.subarray(1 + size)),
-    d: toBase64Url(Buffer.concat([Buffer.alloc(size), secret]).subarray(-size)),
+    d: toBase64Url(Buffer.concat([Buffer.alloc(size), privateScalar]).subarray(-size)),
   };
 }
 
@@ -124,7 +124,10 @@ function toBigInt(bytes: Buffer): bigint {
   return BigInt(`0x${bytes.toString("hex") || "0"}`);
 }
 
-/** The CRT exponent for one prime. A JWK needs it, and OpenSSH does not store it. */
+/**
+ * The Chinese remainder theorem (CRT) exponent for one prime of an RSA key. A JWK needs it, and
+ * OpenSSH does not store it.
+ */
 function crtExponent(exponent: Buffer, prime: Buffer): Buffer {
   const hex = (toBigInt(exponent) % (toBigInt(prime) - 1n)).toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");

@@ -34,11 +34,11 @@ export async function withPrivateFiles<Result>(
   files: Readonly<Record<string, string | Uint8Array | undefined>>,
   work: (folder: string) => Promise<Result>,
 ): Promise<Result> {
-  const base = join(workDir, "keys");
+  const folderPrefix = join(workDir, "keys");
   let folder: string | undefined;
   try {
-    await removeAbandonedFolders(base);
-    folder = await mkdtemp(`${base}.new-`);
+    await removeAbandonedFolders(folderPrefix);
+    folder = await mkdtemp(`${folderPrefix}.new-`);
     for (const [name, content] of Object.entries(files)) {
       if (content !== undefined) await writeFile(join(folder, name), content, { mode: 0o600 });
     }

@@ -31,6 +31,10 @@ export async function findGitdir(folder: string): Promise<string> {
   return gitdir;
 }
 
+/**
+ * The Git folder of a work tree: `.git`, or the folder that a `.git` file points to. Without either,
+ * `folder` itself is returned, as for a bare repository.
+ */
 export async function resolveDotGit(folder: string): Promise<string> {
   const dotGitPath = join(folder, ".git");
   if (await isFolder(dotGitPath)) return dotGitPath;

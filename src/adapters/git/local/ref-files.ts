@@ -5,16 +5,17 @@ import { errorCode } from "../../files/errors.ts";
 import type { GitRef } from "../store/refs.ts";
 import { RefLock } from "./ref-lock.ts";
 
-const SYMBOLIC_STEPS_MAX = 5;
+const SYMBOLIC_REF_DEPTH_MAX = 5;
 
 /**
- * The commit that a ref of a Git folder names, loose or packed; `undefined` when there is none.
+ * The object id that a loose or packed ref points to, or `undefined` if the ref does not exist.
+ * Symbolic refs are followed.
  *
  * @see https://git-scm.com/docs/gitrepository-layout
  */
 export async function readRef(gitdir: string, ref: string): Promise<string | undefined> {
   let name = ref;
-  for (let step = 0; step < SYMBOLIC_STEPS_MAX; step += 1) {
+  for (let step = 0; step < SYMBOLIC_REF_DEPTH_MAX; step += 1) {
     const text = await readTextFile(join(gitdir, name));
     const target = /^ref: (refs\/\S+)/.exec(text)?.[1];
     if (target === undefined || target.split("/").includes("..")) {
@@ -34,7 +35,8 @@ export async function listLocalRefs(gitdir: string, prefix: string): Promise<rea
     const oid = await readRef(gitdir, name);
     if (oid !== undefined) refs.set(name, oid);
   }
-  // Read last: git pack-refs writes this file before it deletes the loose refs, so no ref is missed.
+  // Read `packed-refs` last, so that no ref is missed: `git pack-refs` writes that file before it
+  // deletes the loose refs.
   for (const [name, oid] of isNamespace ? await readPackedRefs(gitdir) : []) {
     if (name.startsWith(prefix) && !refs.has(name)) refs.set(name, oid);
   }

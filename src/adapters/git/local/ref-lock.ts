@@ -19,7 +19,7 @@ const VALUE_FILE_NAME = new RegExp(`^${VALUE_FILE_PREFIX}[0-9a-f-]{36}$`);
  * The ref's new value is written to a separate value file, and the lock file holds that file's
  * name. This tells Lockstep's locks apart from Git's. Breaking an abandoned lock also deletes its
  * value file, so a holder that was only paused can no longer move the ref. The lock file is handled
- * synchronously, so that the stacks of one process cannot interleave.
+ * synchronously, so that two stacks of one process cannot both break and take it.
  *
  * @see https://git-scm.com/docs/api-lockfile
  */
@@ -27,7 +27,7 @@ export class RefLock {
   readonly #gitdir: string;
   readonly #refPath: string;
   readonly #lockPath: string;
-  readonly #valueFile = VALUE_FILE_PREFIX + randomUUID();
+  readonly #valueFileName = VALUE_FILE_PREFIX + randomUUID();
 
   constructor(gitdir: string, ref: string) {
     this.#gitdir = gitdir;
@@ -37,14 +37,14 @@ export class RefLock {
 
   /** Stores the value and takes the lock. @returns false if the ref is locked. */
   async acquire(value: string): Promise<boolean> {
-    await writeFile(join(this.#gitdir, this.#valueFile), `${value}\n`, { flush: true });
+    await writeFile(join(this.#gitdir, this.#valueFileName), `${value}\n`, { flush: true });
     const holder = this.#readHolder();
-    if (holder !== undefined && Date.now() - holder.sinceMs > ABANDONED_AFTER_MS) {
-      this.#remove(holder.valueFile);
+    if (holder !== undefined && Date.now() - holder.lockedAtMs > ABANDONED_AFTER_MS) {
+      this.#removeValueFileAndLock(holder.valueFile);
     }
     try {
       mkdirSync(dirname(this.#lockPath), { recursive: true });
-      writeFileSync(this.#lockPath, this.#valueFile, { flag: "wx" });
+      writeFileSync(this.#lockPath, this.#valueFileName, { flag: "wx" });
       return true;
     } catch (error) {
       const code = errorCode(error);
@@ -62,7 +62,7 @@ export class RefLock {
   /** Moves the ref to the value. @returns false if another process has taken the lock over. */
   async commit(): Promise<boolean> {
     try {
-      await rename(join(this.#gitdir, this.#valueFile), this.#refPath);
+      await rename(join(this.#gitdir, this.#valueFileName), this.#refPath);
       return true;
     } catch (error) {
       if (errorCode(error) === "ENOENT") return false;
@@ -72,21 +72,21 @@ export class RefLock {
 
   /** Must follow every `acquire`, whatever its result. It leaves another holder's lock in place. */
   release(): void {
-    this.#remove(this.#valueFile);
+    this.#removeValueFileAndLock(this.#valueFileName);
   }
 
-  #remove(valueFile: string): void {
+  #removeValueFileAndLock(valueFile: string): void {
     // Remove the value file first, so that its owner cannot move the ref after losing the lock.
     rmSync(join(this.#gitdir, valueFile), { force: true });
     if (this.#readHolder()?.valueFile === valueFile) rmSync(this.#lockPath, { force: true });
   }
 
   /** Reads the lock file. Returns `undefined` if it is missing or unreadable, or if Git created it. */
-  #readHolder(): { readonly valueFile: string; readonly sinceMs: number } | undefined {
+  #readHolder(): { readonly valueFile: string; readonly lockedAtMs: number } | undefined {
     try {
       const valueFile = readFileSync(this.#lockPath, "utf8");
       if (!VALUE_FILE_NAME.test(valueFile)) return undefined;
-      return { valueFile, sinceMs: statSync(this.#lockPath).mtimeMs };
+      return { valueFile, lockedAtMs: statSync(this.#lockPath).mtimeMs };
     } catch (error) {
       if (errorCode(error) === undefined) throw error;
       return undefined;

@@ -26,18 +26,21 @@ interface WatchOptions {
 }
 
 /**
- * Calls back when the value of a local ref changes. File events and a poll only trigger a new read
- * of the ref. The first read also calls back: it runs in the background, so the ref may have moved
- * since the caller resolved it.
+ * Calls back when the value of a local ref changes. The ref is read after each file event and on a
+ * timer. The first read always calls back: it runs in the background, so the ref may have moved since
+ * the caller resolved it.
  */
 export class RefWatcher {
   readonly #options: WatchOptions;
-  /** The ref's last value, or `null` until the first read. */
-  #value: string | undefined | null = null;
+  /**
+   * The ref's object id, `undefined` if the ref is missing, or an error code if the repository cannot
+   * be read. It is `null` until the first read.
+   */
+  #lastValue: string | undefined | null = null;
   #watchers: FSWatcher[] = [];
   #watchedGitdir = "";
   #cancelCheck: (() => void) | undefined;
-  #isCheckPending = false;
+  #isEventCheckScheduled = false;
   #isStopped = false;
 
   constructor(options: WatchOptions) {
@@ -52,21 +55,21 @@ export class RefWatcher {
   }
 
   async #check(): Promise<void> {
-    this.#isCheckPending = false;
+    this.#isEventCheckScheduled = false;
     const value = await this.#readValue();
     if (this.#isStopped) return;
-    const isChanged = value !== this.#value;
-    this.#value = value;
+    const isChanged = value !== this.#lastValue;
+    this.#lastValue = value;
     // An event that arrived during the read has already scheduled the next check.
-    if (!this.#isCheckPending) this.#scheduleCheck(POLL_MS);
+    if (!this.#isEventCheckScheduled) this.#scheduleCheck(POLL_MS);
     if (isChanged) this.#options.onChange();
   }
 
   #onEvent(): void {
     // The folder may have been replaced, so the next check recreates the watchers.
     this.#watchedGitdir = "";
-    if (this.#isCheckPending || this.#isStopped) return;
-    this.#isCheckPending = true;
+    if (this.#isEventCheckScheduled || this.#isStopped) return;
+    this.#isEventCheckScheduled = true;
     this.#scheduleCheck(COALESCE_MS);
   }
 
@@ -79,7 +82,7 @@ export class RefWatcher {
     try {
       // Try the Git folder that is already watched. Finding the folder again takes most of a poll's
       // time, and is not needed while the ref is unchanged.
-      const [watchedGitdir, value] = [this.#watchedGitdir, this.#value];
+      const [watchedGitdir, value] = [this.#watchedGitdir, this.#lastValue];
       if (watchedGitdir !== "" && value && (await this.#readRef(watchedGitdir)) === value) {
         return value;
       }
@@ -102,7 +105,7 @@ export class RefWatcher {
   #watchFolders(gitdir: string): void {
     const { ref } = this.#options;
     const name = followsBranch(ref) ? HEADS + ref.branch : TAGS + (ref.tag ?? "*");
-    const folders = [gitdir, ...foldersOf(name).map((folder) => join(gitdir, folder))];
+    const folders = [gitdir, ...parentFoldersOf(name).map((folder) => join(gitdir, folder))];
     if (this.#isStopped) return;
     if (this.#watchedGitdir === gitdir && this.#watchers.length === folders.length) return;
     this.#closeWatchers();
@@ -127,7 +130,7 @@ export class RefWatcher {
   }
 }
 
-function foldersOf(ref: string): readonly string[] {
+function parentFoldersOf(ref: string): readonly string[] {
   const parent = dirname(ref);
-  return parent === "." ? [] : [...foldersOf(parent), parent];
+  return parent === "." ? [] : [...parentFoldersOf(parent), parent];
 }

@@ -52,6 +52,7 @@ export class LocalRepository implements SourcePort {
       if (found === undefined) throw await missingRefError(folder, ref, listRefs);
       tip = await this.#readWithRetry(undefined, async () => await peelRef(store, found));
     }
+    // Reading the commit checks that it exists, and verifies its signature if that is configured.
     if (ref.commit !== undefined || this.#options.verifier !== undefined) {
       await this.readCommit(tip);
     }
@@ -126,8 +127,8 @@ export class LocalRepository implements SourcePort {
   }
 
   /**
-   * Runs a read, after verifying the commit's signature. It retries once after a missing object,
-   * because a concurrent `git gc` moves objects between packs.
+   * Runs a read, after verifying the signature of `commit` if one is given. It retries once after a
+   * missing object, because a concurrent `git gc` moves objects between packs.
    */
   async #readWithRetry<Result>(
     commit: string | undefined,

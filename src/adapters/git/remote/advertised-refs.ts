@@ -37,6 +37,7 @@ export async function listRemoteRefs(
   return refs;
 }
 
+/** Each line of Git's protocol (a pkt-line) starts with its length in this many hex digits. */
 const LENGTH_DIGITS = 4;
 
 /**
@@ -54,14 +55,15 @@ export function advertiseHead(client: HttpClient, branch: string): HttpClient {
 }
 
 /**
- * Adds the capability `symref=HEAD:…` to the first ref of an advertisement that has none. The first pkt-line names the
- * service, a flush follows, the next line is the first ref with the capabilities.
+ * Adds the capability `symref=HEAD:…` to a ref advertisement that lacks it. The advertisement starts
+ * with a line that names the service, and a flush packet. The next line holds the first ref and the
+ * capabilities.
  *
  * @see https://git-scm.com/docs/protocol-common#_pkt_line_format and https://git-scm.com/docs/protocol-capabilities
  */
 function addHead(advertisement: Buffer, branch: string): Buffer {
-  const start = lengthAt(advertisement, 0) + LENGTH_DIGITS;
-  const end = start + lengthAt(advertisement, start);
+  const start = pktLineLengthAt(advertisement, 0) + LENGTH_DIGITS;
+  const end = start + pktLineLengthAt(advertisement, start);
   const line = advertisement.toString("latin1", start + LENGTH_DIGITS, end);
   if (!line.includes("\0") || line.includes(" symref=HEAD:")) return advertisement;
   const target = Buffer.from(`refs/heads/${branch}`, "utf8").toString("latin1");
@@ -74,7 +76,7 @@ function addHead(advertisement: Buffer, branch: string): Buffer {
   ]);
 }
 
-function lengthAt(buffer: Buffer, offset: number): number {
+function pktLineLengthAt(buffer: Buffer, offset: number): number {
   const length = Number.parseInt(buffer.toString("latin1", offset, offset + LENGTH_DIGITS), 16);
   return Number.isNaN(length) ? 0 : length;
 }

@@ -58,6 +58,7 @@ export function openRemoteClone(
   });
 }
 
+/** @param configuredUrl The URL as written in the configuration, before it was normalized. */
 export function openTransport(
   source: SourceConfig,
   options: RepositoryOptions,

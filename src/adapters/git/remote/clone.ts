@@ -32,10 +32,10 @@ const PACKS_MAX = 256;
  * After more pushes than this, the clone is replaced, because each push leaves a few loose objects.
  */
 const PUSHES_MAX = 500;
-/** The depths to try when the server does not serve a commit by its id. */
+/** The history depths at which to search for a commit that the server does not serve by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
-/** The lowest download limit for a fetch of history, however small the clone is. */
-const HISTORY_BYTES_MIN = 4 * 1024 * 1024;
+/** A fetch of history may download this much more than the size of the clone's largest pack. */
+const HISTORY_MARGIN_BYTES = 4 * 1024 * 1024;
 
 /** One branch, tag or commit of a remote repository, and where its clone lives. */
 interface CloneOptions {
@@ -61,8 +61,8 @@ export class RemoteClone {
   #fetchedDepth = 0;
   #pushCount = 0;
   /**
-   * The last fetched commit. A tag has no tracking ref, so a fetch of a tag tells the server that
-   * we already have this commit.
+   * The last fetched commit. A tag has no remote-tracking ref, so a fetch of a tag offers this
+   * commit to the server as the base for an incremental download.
    */
   #lastTip: string | undefined;
 
@@ -85,13 +85,14 @@ export class RemoteClone {
       const found = await this.#findRef();
       if (found === undefined) return undefined;
       const tip = await this.#localCommitOf(found);
+      // After too many pushes, `#fetchTip` runs even for a commit that we have, to replace the clone.
       this.#lastTip =
         tip !== undefined && this.#pushCount <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
       return this.#lastTip;
     });
   }
 
-  async describeMissingRef(): Promise<SourceError> {
+  async buildMissingRefError(): Promise<SourceError> {
     const { url, ref } = this.#options;
     // Protocol version 1, because a SHA-256 repository sends nothing at all in version 2.
     return await this.#exclusively(async () =>
@@ -134,12 +135,12 @@ export class RemoteClone {
    * either.
    */
   async fetchCommit(commit: string): Promise<void> {
-    await this.#exclusively(async () => await this.#fetchCommit(commit));
+    await this.#exclusively(async () => await this.#fetchCommitWithFallbacks(commit));
   }
 
   /**
-   * Fetches more history. Returns false if the clone was already deepened, or if the history is too
-   * large.
+   * Fetches history to the second of `FETCH_DEPTHS`. Returns false if the clone is already that deep,
+   * the ref is missing, or the history is too large.
    */
   async deepen(): Promise<boolean> {
     return await this.#exclusively(async () => {
@@ -157,7 +158,7 @@ export class RemoteClone {
   }
 
   /** The tip of another branch, without fetching it. */
-  async findTipOf(branch: string): Promise<string | undefined> {
+  async findTipOfBranch(branch: string): Promise<string | undefined> {
     return await this.#exclusively(
       async () => await findRemoteTip(this.#remoteForListingRefs(), branch),
     );
@@ -166,7 +167,7 @@ export class RemoteClone {
   /** Fetches a commit by its id. Returns false if the server does not serve it. */
   async tryFetch(commit: string): Promise<boolean> {
     return await this.#exclusively(async () => {
-      if (!(await this.#hasCommit(commit))) await this.#fetchById(commit);
+      if (!(await this.#hasCommit(commit))) await this.#tryFetchById(commit);
       return await this.#hasCommit(commit);
     });
   }
@@ -174,6 +175,7 @@ export class RemoteClone {
   /** Pushes a commit of this clone, whose parent the remote has, to the clone's branch or another one. */
   async push(push: {
     readonly commit: WrittenCommit;
+    /** The branch's expected tip, or `undefined` if it must not exist. */
     readonly expected: string | undefined;
     readonly branch?: string;
   }): Promise<PushOutcome> {
@@ -229,6 +231,7 @@ export class RemoteClone {
     );
   }
 
+  /** The commit that a ref points to, or `undefined` if the clone does not have it yet. */
   async #localCommitOf(ref: GitRef): Promise<string | undefined> {
     try {
       const commit = ref.peeled ?? (await peelRef(this.store, ref));
@@ -268,19 +271,19 @@ export class RemoteClone {
    */
   async #historyBytesMax(): Promise<number> {
     const { gitdir, limits } = this.#options;
-    return Math.min(limits.fetchBytesMax, HISTORY_BYTES_MIN + (await largestPackBytes(gitdir)));
+    return Math.min(limits.fetchBytesMax, HISTORY_MARGIN_BYTES + (await largestPackBytes(gitdir)));
   }
 
   /**
    * Fetches a commit by its SHA. Not every server allows that, so it then tries a tag that points
    * to the commit, and the history of our ref.
    */
-  async #fetchCommit(commit: string): Promise<void> {
+  async #fetchCommitWithFallbacks(commit: string): Promise<void> {
     const { url, gitdir, limits } = this.#options;
     const bytesMax = limits.cloneBytesMax;
     if (await this.#hasCommit(commit)) return;
     if (!(await isInitialized(gitdir))) await this.#initialize(gitdir);
-    await this.#fetchById(commit);
+    await this.#tryFetchById(commit);
     if (await this.#hasCommit(commit)) return;
     const tag = (await listRemoteRefs(this.#remoteForListingRefs(), TAGS)).find(
       ({ peeled }) => peeled === commit,
@@ -313,12 +316,12 @@ export class RemoteClone {
     }
     await rm(gitdir, { recursive: true, force: true });
     await this.#initialize(gitdir);
-    this.#reset();
+    this.#resetForNewClone();
     const tip = ref.commit ?? this.#lastTip;
-    if (tip !== undefined) await this.#fetchCommit(tip);
+    if (tip !== undefined) await this.#fetchCommitWithFallbacks(tip);
   }
 
-  #reset(): void {
+  #resetForNewClone(): void {
     this.store.dropCache();
     this.#generation += 1;
     this.#fetchedDepth = 1;
@@ -348,7 +351,7 @@ export class RemoteClone {
       }
       await rm(gitdir, { recursive: true, force: true });
       await rename(newGitdir, gitdir);
-      this.#reset();
+      this.#resetForNewClone();
       return tip;
     } finally {
       await rm(newGitdir, { recursive: true, force: true });
@@ -365,7 +368,7 @@ export class RemoteClone {
    * Tries to fetch a commit by its id, and ignores `unreachable`. Servers reject such a fetch in
    * many ways that look like an outage; a real outage also fails the caller's next fetch.
    */
-  async #fetchById(commit: string): Promise<void> {
+  async #tryFetchById(commit: string): Promise<void> {
     try {
       await this.#fetch({
         remoteRef: commit,

@@ -32,8 +32,8 @@ interface PushRequest extends Remote {
 
 /**
  * Pushes one commit whose parent the server has, if the branch is at the expected tip. After a
- * rejection it reads the tip again, to tell a lost race from a server rule without parsing the
- * message.
+ * rejection it reads the tip again. That shows, without parsing the server's message, whether another
+ * client pushed first or a rule such as branch protection applied.
  *
  * @throws {SourceError} `push-refused`, with the server's message.
  */
@@ -111,6 +111,7 @@ async function updateRemoteRef(
   const { pushStatus, serverText } = splitBands(lines);
   const status = parsePktLines(pushStatus)?.map(textOfPkt) ?? [];
   if (status.includes("unpack ok") && status.includes(`ok ${ref}`)) return undefined;
+  // `ng` ("not good") is Git's status for a rejected ref.
   const rejections = status.filter((line) => line.startsWith("ng ") || /^unpack (?!ok)/.test(line));
   return [...rejections, serverText].join(" ");
 }
@@ -142,8 +143,8 @@ function invalidResponseError(url: string): SourceError {
   );
 }
 
-/** Advice by the server's rejection message. The first match wins. */
-const ADVICE: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
+/** Advice for the user, chosen by the server's rejection message. The first match wins. */
+const ADVICE_BY_REJECTION: readonly { readonly pattern: RegExp; readonly advice: string }[] = [
   {
     // GitHub's messages: https://github.com/peter-evans/create-pull-request/issues/1234 and
     // https://github.com/oxyplot/oxyplot/pull/1430
@@ -169,5 +170,5 @@ const ADVICE: readonly { readonly pattern: RegExp; readonly advice: string }[] =
 const DEFAULT_ADVICE = "allow the account to push to that branch";
 
 function advisePush(reason: string): string {
-  return ADVICE.find((each) => each.pattern.test(reason))?.advice ?? DEFAULT_ADVICE;
+  return ADVICE_BY_REJECTION.find((each) => each.pattern.test(reason))?.advice ?? DEFAULT_ADVICE;
 }

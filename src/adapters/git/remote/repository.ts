@@ -30,7 +30,8 @@ export class RemoteRepository implements SourcePort {
 
   async findTip(): Promise<string> {
     const tip = await this.#clone.findTip();
-    if (tip === undefined) throw await this.#clone.describeMissingRef();
+    if (tip === undefined) throw await this.#clone.buildMissingRefError();
+    // Reading the commit verifies its signature.
     if (this.#verifier !== undefined) await this.readCommit(tip);
     return tip;
   }

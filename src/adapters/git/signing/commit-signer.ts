@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { errorCode } from "../../files/errors.ts";
-import { parseSigningKey } from "../keys/private-key.ts";
+import { parsePrivateKey } from "../keys/private-key.ts";
 import { sshMpint, sshString } from "../keys/ssh-wire.ts";
 import type { Committer, SignCommit } from "../store/commit-writer.ts";
 
@@ -12,7 +12,7 @@ const KEY_BYTES_MAX = 64 * 1024;
 
 const CREATE_KEY_ADVICE = `create a key with ssh-keygen -t ed25519 -N ""`;
 
-const REASONS: ReadonlyMap<unknown, string> = new Map([
+const REASON_BY_ERROR_CODE: ReadonlyMap<unknown, string> = new Map([
   ["ENOENT", "does not exist: check reports.signingKeyFile"],
   ["ENOTDIR", "does not exist: check reports.signingKeyFile"],
   ["EACCES", "is not readable: check its owner and permissions"],
@@ -24,8 +24,8 @@ const REASONS: ReadonlyMap<unknown, string> = new Map([
  * Signs commits with a private SSH key. The file is read for each commit, so a rotated key takes
  * effect at once.
  *
- * This does not run `ssh-keygen`: signing is documented to work without OpenSSH installed, and with
- * PKCS#8 Ed25519 keys, which OpenSSH 9.2 in the image cannot load.
+ * This does not run `ssh-keygen`, because OpenSSH may not be installed, and the version in Lockstep's
+ * container image (9.2) cannot load PKCS#8 Ed25519 keys.
  */
 export function openCommitSigner(path: string): SignCommit {
   return async (text) => {
@@ -38,7 +38,7 @@ export function openCommitSigner(path: string): SignCommit {
 }
 
 async function readKey(path: string): Promise<KeyObject> {
-  const parsed = parseSigningKey(await readText(path));
+  const parsed = parsePrivateKey(await readText(path));
   switch (parsed.kind) {
     case "key":
       return parsed.key;
@@ -71,7 +71,7 @@ async function readText(path: string): Promise<string> {
       await file.close();
     }
   } catch (error) {
-    const reason = REASONS.get(errorCode(error));
+    const reason = REASON_BY_ERROR_CODE.get(errorCode(error));
     if (reason === undefined) throw error;
     throw keyError(path, reason, error);
   }

@@ -6,9 +6,9 @@ import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import type { ObjectStore } from "../store/object-store.ts";
 
 const PROGRAM_TIMEOUT_MS = 30_000;
-/** How long a successful verification is cached. Keys can expire. */
+/** A successful verification is cached only this long, because keys can expire. */
 const VERIFICATION_TTL_MS = 600_000;
-const UNTRUSTED = "is not signed by a valid key in source.verify.keysFile";
+const UNTRUSTED_SIGNATURE = "is not signed by a valid key in source.verify.keysFile";
 const SIGNATURE_MISMATCH = "has a signature that does not match its content";
 
 interface VerifierOptions {
@@ -27,7 +27,10 @@ interface SignedCommit {
 export class CommitVerifier {
   readonly #options: VerifierOptions;
   /** The text of the keys file with which each commit was verified, by commit id. */
-  readonly #verifiedCommits = new LRUCache<string, string>({ max: 100, ttl: VERIFICATION_TTL_MS });
+  readonly #keysTextByVerifiedCommit = new LRUCache<string, string>({
+    max: 100,
+    ttl: VERIFICATION_TTL_MS,
+  });
 
   constructor(options: VerifierOptions) {
     this.#options = options;
@@ -41,18 +44,18 @@ export class CommitVerifier {
   async verify(store: ObjectStore, commit: string): Promise<void> {
     const { keysFile } = this.#options;
     const keys = await readKeyFile(keysFile, "source.verify.keysFile", "cannot-verify");
-    if (this.#verifiedCommits.get(commit) === keys) return;
-    const rejection = await this.#findRejection(
+    if (this.#keysTextByVerifiedCommit.get(commit) === keys) return;
+    const rejection = await this.#findRejectionReason(
       splitSignature(await store.read(commit, "commit")),
       keys,
     );
     if (rejection !== undefined) {
       throw new SourceError("unverified-commit", `commit ${commit} ${rejection}`);
     }
-    this.#verifiedCommits.set(commit, keys);
+    this.#keysTextByVerifiedCommit.set(commit, keys);
   }
 
-  async #findRejection(
+  async #findRejectionReason(
     commit: SignedCommit | undefined,
     keys: string,
   ): Promise<string | undefined> {
@@ -66,7 +69,7 @@ export class CommitVerifier {
     }
     const files = { signature, keys: isSsh ? trustedKeys.allowedSigners : trustedKeys.keyring };
     if (files.keys.length === 0) {
-      return `${UNTRUSTED}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
+      return `${UNTRUSTED_SIGNATURE}, which has no ${isSsh ? "SSH" : "OpenPGP"} key`;
     }
     const program = await requireProgram(isSsh ? "ssh-keygen" : "gpgv", searchPath);
     const findRejection = isSsh ? findSshRejection : findOpenPgpRejection;
@@ -90,18 +93,21 @@ function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
   };
 }
 
-type Run = (...args: string[]) => Promise<{ readonly isOk: boolean; readonly stdout: string }>;
+type RunVerifier = (
+  ...args: string[]
+) => Promise<{ readonly isOk: boolean; readonly stdout: string }>;
 
-async function findSshRejection(run: Run): Promise<string | undefined> {
+/** Why an SSH signature is rejected, if it is. */
+async function findSshRejection(run: RunVerifier): Promise<string | undefined> {
   // `keys` and `signature` are files in the working folder.
-  const found = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
-  const signature = ["-n", "git", "-s", "signature"];
-  for (const principal of found.isOk ? found.stdout.trim().split("\n") : []) {
-    if ((await run("-Y", "verify", "-f", "keys", "-I", principal, ...signature)).isOk) {
+  const principals = await run("-Y", "find-principals", "-f", "keys", "-s", "signature");
+  const signatureArgs = ["-n", "git", "-s", "signature"];
+  for (const principal of principals.isOk ? principals.stdout.trim().split("\n") : []) {
+    if ((await run("-Y", "verify", "-f", "keys", "-I", principal, ...signatureArgs)).isOk) {
       return undefined;
     }
   }
-  const integrityCheck = await run("-Y", "check-novalidate", ...signature);
+  const integrityCheck = await run("-Y", "check-novalidate", ...signatureArgs);
   return integrityCheck.isOk
     ? untrustedMessage(/SHA256:\S+/.exec(integrityCheck.stdout)?.[0])
     : SIGNATURE_MISMATCH;
@@ -111,7 +117,7 @@ async function findSshRejection(run: Run): Promise<string | undefined> {
  * Why an OpenPGP signature is rejected, if it is. This reads gpgv's status lines, because it can
  * exit with 0 for an expired or revoked key.
  */
-async function findOpenPgpRejection(run: Run): Promise<string | undefined> {
+async function findOpenPgpRejection(run: RunVerifier): Promise<string | undefined> {
   const { isOk, stdout } = await run(
     "--homedir=.",
     "--keyring=./keys",
@@ -131,7 +137,7 @@ async function findOpenPgpRejection(run: Run): Promise<string | undefined> {
 }
 
 function untrustedMessage(key: string | undefined): string {
-  return key === undefined ? UNTRUSTED : `${UNTRUSTED}: its key is ${key}`;
+  return key === undefined ? UNTRUSTED_SIGNATURE : `${UNTRUSTED_SIGNATURE}: its key is ${key}`;
 }
 
 async function runProgram(
@@ -139,16 +145,17 @@ async function runProgram(
   args: readonly string[],
   cwd: string,
   input: Buffer,
-): ReturnType<Run> {
+): ReturnType<RunVerifier> {
   return await new Promise((resolve, reject) => {
     const options = { cwd, env: {}, timeout: PROGRAM_TIMEOUT_MS, killSignal: "SIGKILL" } as const;
     const child = execFile(program, args, options, (error, stdout, stderr) => {
-      const hasNoUser = stderr.startsWith("No user exists for uid");
-      if (error === null || (typeof error.code === "number" && !hasNoUser)) {
+      // ssh-keygen fails under a uid without a passwd entry, which says nothing about the signature.
+      const isUidUnknown = stderr.startsWith("No user exists for uid");
+      if (error === null || (typeof error.code === "number" && !isUidUnknown)) {
         resolve({ isOk: error === null, stdout });
         return;
       }
-      const cause = hasNoUser ? stderr.trim() : (error.code ?? "it timed out or was killed");
+      const cause = isUidUnknown ? stderr.trim() : (error.code ?? "it timed out or was killed");
       reject(
         new SourceError("cannot-verify", `cannot verify signatures with ${program}: ${cause}`),
       );

@@ -18,28 +18,28 @@ export async function relateCommits(
 ): Promise<CommitRelation> {
   const { commit, other } = pair;
   if (commit === other) return "same";
-  const ancestorSearch = await search({ from: other, wanted: commit }, readParents);
+  const ancestorSearch = await searchAncestors({ from: other, wanted: commit }, readParents);
   if (ancestorSearch === "found") return "ancestor";
-  const descendantSearch = await search({ from: commit, wanted: other }, readParents);
+  const descendantSearch = await searchAncestors({ from: commit, wanted: other }, readParents);
   if (descendantSearch === "found") return "descendant";
   return ancestorSearch === "not-found" && descendantSearch === "not-found"
     ? "diverged"
     : "unknown";
 }
 
-async function search(
+async function searchAncestors(
   walk: { readonly from: string; readonly wanted: string },
   readParents: ReadParents,
 ): Promise<"found" | "not-found" | "incomplete"> {
   const visitedCommits = new Set([walk.from]);
-  let isCutOff = false;
+  let isHistoryIncomplete = false;
   // Iterating a Set also visits the items that are added meanwhile, so it serves as the queue.
   for (const commit of visitedCommits) {
     if (commit === walk.wanted) return "found";
     if (visitedCommits.size > COMMITS_MAX) return "incomplete";
     const parents = await readParents(commit);
-    if (parents === undefined) isCutOff = true;
+    if (parents === undefined) isHistoryIncomplete = true;
     for (const parent of parents ?? []) visitedCommits.add(parent);
   }
-  return isCutOff ? "incomplete" : "not-found";
+  return isHistoryIncomplete ? "incomplete" : "not-found";
 }

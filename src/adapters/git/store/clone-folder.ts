@@ -24,10 +24,10 @@ export async function largestPackBytes(gitdir: string): Promise<number> {
 export async function removeAbandonedFolders(basePath: string): Promise<void> {
   const parent = dirname(basePath);
   await mkdir(parent, { recursive: true });
-  const unfinished = (await readdir(parent)).filter((name) =>
+  const temporaryFolders = (await readdir(parent)).filter((name) =>
     name.startsWith(`${basename(basePath)}.new-`),
   );
-  for (const name of unfinished) {
+  for (const name of temporaryFolders) {
     const path = join(parent, name);
     if (await isAbandoned(path)) await rm(path, { recursive: true, force: true });
   }

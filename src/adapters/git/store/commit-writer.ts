@@ -20,7 +20,11 @@ export interface Committer {
   readonly trailers?: readonly string[];
 }
 
-/** Signs the text of a commit object that has no signature yet. @returns the signature, armored. @throws {SourceError} */
+/**
+ * Signs the text of a commit object that has no signature yet.
+ * @returns the ASCII-armored signature.
+ * @throws {SourceError}
+ */
 export type SignCommit = (text: string) => Promise<string>;
 
 type Files = ReadonlyMap<string, FileChange>;
@@ -99,7 +103,7 @@ export async function commitTree(
   const writer: ObjectWriter = { store: request.store, newObjectIds: new Set(newObjectIds) };
   const text = renderCommit(request, tree);
   const signed = request.sign === undefined ? text : addSignature(text, await request.sign(text));
-  const commit = await write(writer, "commit", Buffer.from(signed, "utf8"));
+  const commit = await storeObject(writer, "commit", Buffer.from(signed, "utf8"));
   return { commit, newObjectIds: writer.newObjectIds };
 }
 
@@ -126,7 +130,7 @@ function addSignature(text: string, signature: string): string {
   return `${text.slice(0, end)}\n${header}${text.slice(end)}`;
 }
 
-async function write(
+async function storeObject(
   { store, newObjectIds }: ObjectWriter,
   type: "commit" | "tree",
   object: Uint8Array,
@@ -140,10 +144,10 @@ async function write(
 /** The texts of these files in a commit. Missing, oversized and non-regular files are left out. */
 export async function readFilesAt(
   store: ObjectStore,
-  tip: string,
+  commit: string,
   paths: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
-  const root = await readRootTree(store, tip);
+  const root = await readRootTree(store, commit);
   const texts = await Promise.all(
     paths.map(async (path) => [path, await readFileIn(store, root, segmentsOf(path))] as const),
   );
@@ -152,9 +156,9 @@ export async function readFilesAt(
   );
 }
 
-async function readRootTree(store: ObjectStore, tip: string): Promise<string> {
-  const commit = parseGitCommit(await store.read(tip, "commit"));
-  if (commit === undefined) throw new DamagedStoreError(`commit ${tip} is corrupt`);
+async function readRootTree(store: ObjectStore, id: string): Promise<string> {
+  const commit = parseGitCommit(await store.read(id, "commit"));
+  if (commit === undefined) throw new DamagedStoreError(`commit ${id} is corrupt`);
   return commit.tree;
 }
 
@@ -191,7 +195,7 @@ async function writeFolder(
     if (entry === undefined || entry.oid === EMPTY_TREE) entries.delete(name);
     else entries.set(name, entry);
   }
-  return await write(writer, "tree", renderGitTree([...entries.values()]));
+  return await storeObject(writer, "tree", renderGitTree([...entries.values()]));
 }
 
 async function writeEntry(
@@ -240,36 +244,39 @@ interface PathChange {
 }
 
 async function toChangeTree(store: ObjectStore, files: Files): Promise<ChangeTree> {
-  const folders = new Map<string, ReadonlyMap<string, StoredEntry>>();
+  const entriesByFolder = new Map<string, ReadonlyMap<string, StoredEntry>>();
   /** The entries of a folder in a commit. Each folder is read once. */
-  async function list(
+  async function listFolder(
     commit: string,
     segments: readonly string[],
   ): Promise<ReadonlyMap<string, StoredEntry>> {
     const key = [commit, ...segments].join("/");
-    const cachedEntries = folders.get(key);
+    const cachedEntries = entriesByFolder.get(key);
     if (cachedEntries !== undefined) return cachedEntries;
     const folder =
       segments.length === 0
         ? { mode: TREE_MODE, name: "", oid: await readRootTree(store, commit) }
-        : await find(commit, segments);
+        : await findEntry(commit, segments);
     const entries = folder && isTree(folder) ? await readEntries(store, folder.oid) : [];
     const byName = new Map(entries.map((entry) => [entry.name, entry]));
-    folders.set(key, byName);
+    entriesByFolder.set(key, byName);
     return byName;
   }
-  async function find(
+  async function findEntry(
     commit: string,
     segments: readonly string[],
   ): Promise<StoredEntry | undefined> {
-    return (await list(commit, segments.slice(0, -1))).get(toStoredName(segments.at(-1) ?? ""));
+    return (await listFolder(commit, segments.slice(0, -1))).get(
+      toStoredName(segments.at(-1) ?? ""),
+    );
   }
   const changes: PathChange[] = [];
   for (const [path, change] of files) {
     const segments = segmentsOf(path);
     if (change === null || typeof change === "string") changes.push({ segments, leaf: change });
     else {
-      const entry = await find(change.from, segments);
+      // Copy the file from the commit `change.from`, or delete it if that commit has no such file.
+      const entry = await findEntry(change.from, segments);
       changes.push({ segments, leaf: entry === undefined || isTree(entry) ? null : entry });
     }
   }
@@ -305,7 +312,7 @@ function toStoredName(name: string): string {
   return Buffer.from(name, "utf8").toString("latin1");
 }
 
-const TRAILER = /^[A-Za-z0-9-]+: \S/;
+const TRAILER_LINE = /^[A-Za-z0-9-]+: \S/;
 
 /**
  * Appends trailers to a commit message, in the same paragraph as any existing trailers.
@@ -315,7 +322,8 @@ function withTrailers(message: string, trailers: readonly string[]): string {
   const trimmed = message.trimEnd();
   if (trailers.length === 0) return trimmed;
   const [, ...paragraphs] = trimmed.split(/\n{2,}/);
-  const last = paragraphs.at(-1)?.split("\n") ?? [];
-  const hasTrailers = last.length > 0 && last.every((line) => TRAILER.test(line));
+  const lastParagraphLines = paragraphs.at(-1)?.split("\n") ?? [];
+  const hasTrailers =
+    lastParagraphLines.length > 0 && lastParagraphLines.every((line) => TRAILER_LINE.test(line));
   return `${trimmed}${hasTrailers ? "\n" : "\n\n"}${trailers.join("\n")}`;
 }

@@ -11,7 +11,7 @@ interface GitObject {
   readonly bytes: Uint8Array;
 }
 
-/** A required object is missing or corrupt. The store's owner may rebuild the store. */
+/** A required object is missing or corrupt. A remote repository's clone is then replaced. */
 export class DamagedStoreError extends Error {
   override readonly name = "DamagedStoreError";
 }
@@ -49,7 +49,7 @@ export class ObjectStore {
    * repository reads the same commit and root tree.
    */
   readonly #pendingReads = new Map<string, Promise<GitObject | undefined>>();
-  #packs = new PackCache();
+  #packCache = new PackCache();
   #servedBytes = 0;
 
   constructor(gitdir: string) {
@@ -58,11 +58,11 @@ export class ObjectStore {
 
   /** The `cache` option for other isomorphic-git calls on the same folder. */
   get cache(): object {
-    return this.#packs.option;
+    return this.#packCache.option;
   }
 
   dropCache(): void {
-    this.#packs = new PackCache();
+    this.#packCache = new PackCache();
     this.#servedBytes = 0;
   }
 
@@ -85,7 +85,7 @@ export class ObjectStore {
     // starve timers.
     await setImmediate();
     if (this.#servedBytes > SERVED_BYTES_MAX) this.dropCache();
-    await this.#packs.reuseBases();
+    await this.#packCache.enableDeltaBaseCache();
     try {
       const found = await readObject({
         fs: lookupFs,

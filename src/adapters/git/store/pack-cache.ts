@@ -1,6 +1,6 @@
 import { LRUCache } from "lru-cache";
 
-const BASE_BYTES_MAX = 4 * 1024 * 1024;
+const UNPACKED_BYTES_MAX = 4 * 1024 * 1024;
 
 interface UnpackedObject {
   readonly object: Uint8Array;
@@ -17,17 +17,17 @@ export class PackCache {
    * a private symbol.
    */
   readonly option: Record<symbol, unknown> = {};
-  readonly #unpacked = new LRUCache<string, UnpackedObject>({
-    maxSize: BASE_BYTES_MAX,
+  readonly #unpackedObjects = new LRUCache<string, UnpackedObject>({
+    maxSize: UNPACKED_BYTES_MAX,
     sizeCalculation: ({ object }) => object.length + 1,
   });
   readonly #patchedPacks = new WeakSet<Promise<unknown>>();
 
   /**
-   * Makes the open packs reuse delta bases. This sets private fields of isomorphic-git, so a test
-   * checks its effect.
+   * Makes the open packs keep unpacked objects in this cache, for reuse as delta bases. This sets
+   * private fields of isomorphic-git, so a test checks its effect.
    */
-  async reuseBases(): Promise<void> {
+  async enableDeltaBaseCache(): Promise<void> {
     const packs = Object.getOwnPropertySymbols(this.option)
       .map((key) => this.option[key])
       .filter((each): each is Map<string, Promise<unknown>> => each instanceof Map)
@@ -37,13 +37,14 @@ export class PackCache {
       this.#patchedPacks.add(packPromise);
       // An error is ignored here, because the read that opened the pack throws it.
       const pack = await packPromise.catch(() => undefined);
-      Object.assign(pack ?? {}, { readDepth: Infinity, offsetCache: this.#byOffset(file) });
+      // isomorphic-git writes to `offsetCache` only while `readDepth` is above 3.
+      Object.assign(pack ?? {}, { readDepth: Infinity, offsetCache: this.#offsetCacheFor(file) });
     }
   }
 
   /** The shared cache as isomorphic-git expects it: one pack's objects, indexed by offset. */
-  #byOffset(file: string): object {
-    return new Proxy(this.#unpacked, {
+  #offsetCacheFor(file: string): object {
+    return new Proxy(this.#unpackedObjects, {
       get: (cache, offset: string) => cache.get(offset + file),
       set: (cache, offset: string, value: UnpackedObject) =>
         Boolean(cache.set(offset + file, value)),

@@ -22,7 +22,10 @@ export interface GitRef {
  */
 type ListRefs = (prefix: string) => Promise<readonly GitRef[]>;
 
-/** The branch or tag that a source selects, if it exists. `commit` is not a ref and is left to the caller. */
+/**
+ * The branch or tag that a source selects, if it exists. The caller must handle `sourceRef.commit`,
+ * which is not a ref.
+ */
 export async function findRef(
   sourceRef: SourceRef,
   listRefs: ListRefs,
@@ -97,7 +100,7 @@ export async function missingRefError(
   );
 }
 
-/** Follows annotated tags to their commit. An object that is not in the store is returned as it is. */
+/** Follows annotated tags to their commit. If an object is not in the store, its id is returned. */
 export async function peelRef(store: ObjectStore, { ref, oid }: GitRef): Promise<string> {
   if (!ref.startsWith(TAGS)) return oid;
   let target: string | undefined = oid;

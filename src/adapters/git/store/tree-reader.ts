@@ -13,7 +13,7 @@ const FOLDERS_MAX = 100_000;
 const DEPTH_MAX = 200;
 /** The most tree entries that are cached, over all folders. */
 const CACHED_ENTRIES_MAX = 400_000;
-const CACHED_LISTS_MAX = 4;
+const CACHED_LISTINGS_MAX = 4;
 
 interface FolderEntry {
   readonly name: string;
@@ -33,11 +33,13 @@ interface Folder {
 /** Lists the folders of Git trees; equal trees are read once. */
 export class TreeReader {
   readonly #store: ObjectStore;
-  readonly #folders = new LRUCache<string, readonly FolderEntry[]>({
+  readonly #entriesByTreeId = new LRUCache<string, readonly FolderEntry[]>({
     maxSize: CACHED_ENTRIES_MAX,
     sizeCalculation: (entries) => entries.length + 1,
   });
-  readonly #lists = new LRUCache<string, readonly TreeEntry[]>({ max: CACHED_LISTS_MAX });
+  readonly #recursiveListings = new LRUCache<string, readonly TreeEntry[]>({
+    max: CACHED_LISTINGS_MAX,
+  });
 
   /**
    * The id of the tree last read at each path. The next version of that tree reuses its unchanged
@@ -57,24 +59,25 @@ export class TreeReader {
     let found: FolderEntry | undefined = { name: "", kind: "folder", oid: root };
     for (const name of path.split("/").filter((part) => part !== "" && part !== ".")) {
       if (found?.kind !== "folder") return undefined;
-      const entries = await this.#read({ prefix: "", oid: found.oid, depth: 0 });
+      const entries = await this.#readFolder({ prefix: "", oid: found.oid, depth: 0 });
       found = entries.find((entry) => entry.name === name);
     }
     return found;
   }
 
   /**
-   * All files, symlinks and submodules below a tree, folder by folder. Never a partial list: missing files would be pruned.
+   * All files, symlinks and submodules below a tree. It throws instead of returning a partial list,
+   * because the objects of the omitted files would be pruned.
    *
    * @throws {SourceError} `too-large` for more than 500,000 files, 100,000 folders or a depth over 200; `unsupported` for names that are not UTF-8.
    */
   async list(tree: { readonly oid: string; readonly path: string }): Promise<readonly TreeEntry[]> {
     const prefix = tree.path === "." || tree.path === "" ? "" : `${tree.path}/`;
     const key = `${tree.oid} ${prefix}`;
-    const cached = this.#lists.get(key);
+    const cached = this.#recursiveListings.get(key);
     if (cached !== undefined) return cached;
     const entries = await this.#walk({ prefix, oid: tree.oid, depth: 0 });
-    this.#lists.set(key, entries);
+    this.#recursiveListings.set(key, entries);
     return entries;
   }
 
@@ -89,7 +92,7 @@ export class TreeReader {
           `the tree has more than ${FOLDERS_MAX} folders or is deeper than ${DEPTH_MAX}, at ${folder.prefix.slice(0, 200)}`,
         );
       }
-      const entries = await this.#read(folder);
+      const entries = await this.#readFolder(folder);
       for (const { kind, name, oid } of entries) {
         const path = `${folder.prefix}${name}`;
         if (kind === "folder") {
@@ -103,22 +106,25 @@ export class TreeReader {
     return found;
   }
 
-  async #read(folder: Folder): Promise<readonly FolderEntry[]> {
-    const cached = this.#folders.get(folder.oid);
+  async #readFolder(folder: Folder): Promise<readonly FolderEntry[]> {
+    const cached = this.#entriesByTreeId.get(folder.oid);
     if (cached !== undefined) return cached;
-    const stored = parseGitTree(await this.#store.read(folder.oid, "tree"));
-    if (stored === undefined) throw new DamagedStoreError(`tree ${folder.oid} does not parse`);
-    const previous = this.#folders.peek(this.#latestTreeByPath.get(folder.prefix) ?? "") ?? [];
-    const entries = stored.map(
+    const storedEntries = parseGitTree(await this.#store.read(folder.oid, "tree"));
+    if (storedEntries === undefined) {
+      throw new DamagedStoreError(`tree ${folder.oid} does not parse`);
+    }
+    const previousEntries =
+      this.#entriesByTreeId.peek(this.#latestTreeByPath.get(folder.prefix) ?? "") ?? [];
+    const entries = storedEntries.map(
       (entry, index) =>
         // An added or removed file shifts the later entries, so also try the same position counted
         // from the end.
-        reuseIfUnchanged(previous[index], entry) ??
-        reuseIfUnchanged(previous.at(index - stored.length), entry) ??
+        reuseIfUnchanged(previousEntries[index], entry) ??
+        reuseIfUnchanged(previousEntries.at(index - storedEntries.length), entry) ??
         toFolderEntry(entry, folder.prefix),
     );
     this.#latestTreeByPath.set(folder.prefix, folder.oid);
-    this.#folders.set(folder.oid, entries);
+    this.#entriesByTreeId.set(folder.oid, entries);
     return entries;
   }
 }

@@ -96,7 +96,7 @@ export class HttpTransport implements Transport {
         headers: async (target) => ({
           ...request.headers,
           "user-agent": "git/2.0 (lockstep)",
-          ...(target.origin === this.#origin ? await this.#authorization() : {}),
+          ...(target.origin === this.#origin ? await this.#authorizationHeader() : {}),
         }),
         body,
         signal: AbortSignal.timeout(requestLimits.timeoutMs),
@@ -104,7 +104,7 @@ export class HttpTransport implements Transport {
         followRedirect: async (redirect, redirectCount) =>
           await this.#followRedirect(redirect, redirectCount),
       });
-      return await this.#read(response, method, requestLimits);
+      return await this.#toGitResponse(response, method, requestLimits);
     } catch (error) {
       if (error instanceof CaFileError) {
         throw new SourceError("not-found", `${error.message}: check source.caFile`, error.cause);
@@ -119,7 +119,7 @@ export class HttpTransport implements Transport {
     return isMoved ? `${this.#redirectedUrl}${url.slice(base.length)}` : url;
   }
 
-  async #read(
+  async #toGitResponse(
     response: HttpResponse,
     method: "GET" | "POST",
     requestLimits: RequestLimits,
@@ -147,12 +147,13 @@ export class HttpTransport implements Transport {
     };
   }
 
-  async #authorization(): Promise<Record<string, string>> {
+  async #authorizationHeader(): Promise<Record<string, string>> {
     const { secrets } = this.#access;
     if (secrets?.credentialsSecret !== undefined) {
       const authorization = await secrets.readAuthorization();
       if (authorization === undefined) return {};
       const [, value = ""] = authorization.split(" ");
+      // Mask the header's value, and the password that a Basic value encodes.
       this.#valuesToMask = [value, String(Buffer.from(value, "base64")).replace(/^[^:]*:/, "")];
       return { authorization };
     }
@@ -196,9 +197,9 @@ export class HttpTransport implements Transport {
 
   /** Records the repository's new URL after a redirect of `/info/refs`. */
   #recordRedirect({ origin, pathname }: URL): void {
-    const tail = "/info/refs";
-    if (!pathname.endsWith(tail)) return;
-    const base = `${origin}${pathname.slice(0, -tail.length)}`;
+    const suffix = "/info/refs";
+    if (!pathname.endsWith(suffix)) return;
+    const base = `${origin}${pathname.slice(0, -suffix.length)}`;
     this.#redirectedUrl = base === this.#access.url ? undefined : base;
   }
 }
@@ -223,7 +224,7 @@ function statusError(status: number, serverText: string, access: HttpAccess): So
       ? `the environment variable ${access.tokenEnv} (source.tokenEnv) is unset or empty`
       : undefined;
   switch (status) {
-    // Status 203 is treated like 401, because it is a server's sign-in page and not Git data.
+    // Status 203 is treated like 401, because some servers send their sign-in page with it.
     case 401:
     case 203:
       return isAnonymous(access)

@@ -5,7 +5,10 @@ const QUOTE_LENGTH_MAX = 500;
 /** Only responses up to this size are searched for an error. Larger ones are packs. */
 const SCANNED_BYTES_MAX = 1024 * 1024;
 
-/** A server's text as one printable line. Mask it first: a credential that is cut in half is no longer recognized. */
+/**
+ * A server's text as one short, printable line. The caller must mask it first, because masking would
+ * miss a credential that the truncation has cut in half.
+ */
 export function formatServerMessage(maskedMessage: string): string {
   return maskedMessage
     .replace(/[\s\p{C}]+/gu, " ")

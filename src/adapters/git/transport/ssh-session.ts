@@ -7,7 +7,7 @@ import type { RequestLimits } from "./transport.ts";
 
 const STDERR_LENGTH_MAX = 16 * 1024;
 /** The exit code for ssh's own errors. Otherwise ssh exits with the code of the remote command. */
-const SSH_FAILED = 255;
+const SSH_ERROR_EXIT_CODE = 255;
 const EXIT_TIMEOUT_MS = 2_000;
 
 interface SshCommand {
@@ -19,11 +19,14 @@ interface SshCommand {
   readonly idleTimeoutMs: number;
 }
 
-/** One ssh process that runs a Git service: the server sends its advertisement, then answers one request. */
+/**
+ * One ssh process that runs `git-upload-pack` or `git-receive-pack`. The server first lists its refs
+ * (the advertisement), and then answers one request.
+ */
 export class SshSession {
   readonly #command: SshCommand;
   readonly #child: ChildProcessWithoutNullStreams;
-  readonly #output: AsyncIterator<Buffer>;
+  readonly #stdoutChunks: AsyncIterator<Buffer>;
   readonly #exitCode: Promise<number | null>;
   #stderr = "";
   #abortReason: SourceError | undefined;
@@ -33,7 +36,7 @@ export class SshSession {
     const child = spawn(command.program, command.args, { cwd: command.cwd });
     this.#child = child;
     child.on("error", (error) => this.abort("unreachable", `cannot run ssh: ${error.message}`));
-    this.#output = child.stdout[Symbol.asyncIterator]();
+    this.#stdoutChunks = child.stdout[Symbol.asyncIterator]();
     this.#exitCode = new Promise((resolve) => {
       child.on("close", resolve);
     });
@@ -52,6 +55,7 @@ export class SshSession {
       chunks.push(chunk);
       unparsedBytes = Buffer.concat([unparsedBytes, chunk]);
       while (unparsedBytes.length >= PKT_FLUSH.length) {
+        // Each packet starts with its length in four hex digits. A flush packet is just `0000`.
         const length = Number(`0x${unparsedBytes.toString("latin1", 0, PKT_FLUSH.length)}`);
         if (length === 0) return this.#throwOnErrorPacket(chunks, true);
         if (Number.isNaN(length)) {
@@ -66,7 +70,7 @@ export class SshSession {
       }
     }
     this.#throwOnErrorPacket(chunks, true);
-    throw await this.#failure(true);
+    throw await this.#errorAfterExit(true);
   }
 
   /** Sends the only request and reads the response until ssh exits. */
@@ -75,7 +79,7 @@ export class SshSession {
     const chunks: Buffer[] = [];
     for await (const chunk of this.#read(requestLimits)) chunks.push(chunk);
     this.#throwOnErrorPacket(chunks, false);
-    if ((await this.#exitCode) !== 0) throw await this.#failure(false);
+    if ((await this.#exitCode) !== 0) throw await this.#errorAfterExit(false);
     return chunks;
   }
 
@@ -105,9 +109,9 @@ export class SshSession {
     let size = 0;
     try {
       for (
-        let next = await this.#output.next();
+        let next = await this.#stdoutChunks.next();
         next.done !== true;
-        next = await this.#output.next()
+        next = await this.#stdoutChunks.next()
       ) {
         idleTimer.refresh();
         size += next.value.length;
@@ -137,12 +141,12 @@ export class SshSession {
     return chunks;
   }
 
-  async #failure(isFirstRequest: boolean): Promise<SourceError> {
+  async #errorAfterExit(isFirstRequest: boolean): Promise<SourceError> {
     const { url } = this.#command;
     const code = await this.#exitCode;
     if (this.#abortReason !== undefined) return this.#abortReason;
     const serverText = maskCredentials(this.#stderr).trim() || "the connection was closed";
-    return code === SSH_FAILED
+    return code === SSH_ERROR_EXIT_CODE
       ? sshError(url, serverText)
       : serverError(url, serverText, isFirstRequest);
   }

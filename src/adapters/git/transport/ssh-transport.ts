@@ -5,7 +5,7 @@ import { readKeyFile } from "../../files/secrets.ts";
 import type { AddressCheck } from "../../http/connections.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 import type { ServerSecrets } from "../../http/server-secrets.ts";
-import { parseSigningKey } from "../keys/private-key.ts";
+import { parsePrivateKey } from "../keys/private-key.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
@@ -55,11 +55,12 @@ const KNOWN_HOSTS_OPTIONS = ["UserKnownHostsFile=known_hosts", "GlobalKnownHosts
  * The advertisement of an empty repository. It replaces the lone flush packet of older servers,
  * which isomorphic-git mistakes for protocol version 2.
  */
-const NO_REFS = [renderPktLine(`${"0".repeat(40)} capabilities^{}\0\n`), PKT_FLUSH];
+const EMPTY_ADVERTISEMENT = [renderPktLine(`${"0".repeat(40)} capabilities^{}\0\n`), PKT_FLUSH];
 
 /**
- * Git over the ssh program, one operation at a time. SSH and smart HTTP carry the same packets: a GET starts a session and
- * returns its advertisement, and the POST that follows is written to that session.
+ * Git over the ssh program, one operation at a time. isomorphic-git only makes HTTP requests, but SSH
+ * carries the same packets. So a GET starts an ssh session and returns the server's list of refs (the
+ * advertisement), and the body of the POST that follows is written to that session.
  *
  * @see https://git-scm.com/docs/pack-protocol#_ssh_transport
  */
@@ -91,13 +92,13 @@ export class SshTransport implements Transport {
   }
 
   async #request(request: GitHttpRequest, requestLimits: RequestLimits): Promise<GitHttpResponse> {
-    const ok = { url: request.url, statusCode: 200, statusMessage: "" };
+    const responseFields = { url: request.url, statusCode: 200, statusMessage: "" };
     if (request.method === "POST") {
       if (this.#session === undefined) {
         throw new Error("a Git request came before the advertisement");
       }
       const chunks = await this.#session.request(await bytesOf(request.body), requestLimits);
-      return { ...ok, headers: {}, body: bodyFrom(chunks) };
+      return { ...responseFields, headers: {}, body: bodyFrom(chunks) };
     }
     const service = request.url.endsWith("git-receive-pack")
       ? "git-receive-pack"
@@ -108,22 +109,23 @@ export class SshTransport implements Transport {
       ...(files.known_hosts === undefined ? [] : KNOWN_HOSTS_OPTIONS),
     ];
     const args = [
-      ...(await pinningArguments(this.#access)),
+      ...(await checkedAddressArguments(this.#access)),
       ...options.flatMap((option) => ["-o", option]),
       ...sshArguments(this.#access, service, request.headers?.["Git-Protocol"]),
     ];
     const advertisement = await this.#connect(args, files, requestLimits);
-    const chunks = advertisement[0]?.equals(PKT_FLUSH) === true ? NO_REFS : advertisement;
+    const chunks =
+      advertisement[0]?.equals(PKT_FLUSH) === true ? EMPTY_ADVERTISEMENT : advertisement;
     return {
-      ...ok,
+      ...responseFields,
       headers: { "content-type": `application/x-${service}-advertisement` },
       body: bodyFrom([renderPktLine(`# service=${service}\n`), PKT_FLUSH, ...chunks]),
     };
   }
 
   /**
-   * Starts a session and returns its advertisement. ssh gets a private copy of the key until it has
-   * logged in, because it ignores a key that others can read, as in a Secret volume.
+   * Starts a session and returns its advertisement. The key is copied to a file with mode 0600 until
+   * ssh has logged in, because ssh ignores a key that others can read, as in a Secret volume.
    */
   async #connect(
     args: readonly string[],
@@ -141,8 +143,11 @@ export class SshTransport implements Transport {
   }
 }
 
-/** Makes ssh connect to a checked address, and still look up the host key by name. */
-async function pinningArguments({
+/**
+ * Makes ssh connect to an address that `checkAddresses` has allowed, without a second DNS lookup. The
+ * host key is still looked up by the host's name.
+ */
+async function checkedAddressArguments({
   address,
   checkAddresses,
 }: SshAccess): Promise<readonly string[]> {
@@ -150,10 +155,10 @@ async function pinningArguments({
   const server = `ssh://${host.includes(":") ? `[${host}]` : host}:${port}`;
   const addresses = await checkAddresses?.(new URL(server), "direct");
   // ssh takes a single address, and many clusters have no IPv6 route.
-  const pinned = addresses?.find(({ family }) => family === 4) ?? addresses?.[0];
-  if (pinned === undefined) return [];
+  const chosenAddress = addresses?.find(({ family }) => family === 4) ?? addresses?.[0];
+  if (chosenAddress === undefined) return [];
   const alias = port === 22 ? host : `[${host}]:${port}`;
-  return ["-o", `HostName=${pinned.address}`, "-o", `HostKeyAlias=${alias}`];
+  return ["-o", `HostName=${chosenAddress.address}`, "-o", `HostKeyAlias=${alias}`];
 }
 
 function sshArguments(
@@ -177,12 +182,13 @@ function sshArguments(
 async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promise<SshFiles> {
   const files = await secrets?.readSshFiles();
   if (files !== undefined) {
-    return { ...files, identity: checkIdentity(files.identity, "identity", "source.secretRef") };
+    return { ...files, identity: checkPrivateKey(files.identity, "identity", "source.secretRef") };
   }
-  const key = "source.sshKeyFile";
+  const setting = "source.sshKeyFile";
   return {
     identity:
-      keyFile && checkIdentity(await readKeyFile(keyFile, key, "unauthorized"), keyFile, key),
+      keyFile &&
+      checkPrivateKey(await readKeyFile(keyFile, setting, "unauthorized"), keyFile, setting),
     known_hosts:
       knownHostsFile &&
       (await readKeyFile(knownHostsFile, "source.knownHostsFile", "host-key-rejected")),
@@ -190,11 +196,11 @@ async function readFiles({ secrets, keyFile, knownHostsFile }: SshAccess): Promi
 }
 
 /** Rejects a public key or a passphrase, which ssh would only report as "Permission denied". */
-function checkIdentity(text: string, path: string, key: string): string {
-  const { kind } = parseSigningKey(text);
+function checkPrivateKey(text: string, path: string, setting: string): string {
+  const { kind } = parsePrivateKey(text);
   if (kind !== "encrypted" && kind !== "public") return text;
   throw new SourceError(
     "unauthorized",
-    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; ${key} must be a private key without a passphrase`,
+    `${path} ${kind === "public" ? "is a public key" : "has a passphrase"}; ${setting} must be a private key without a passphrase`,
   );
 }

@@ -7,7 +7,10 @@ export interface RequestLimits {
   readonly timeoutMs: number;
 }
 
-/** Carries Git's smart HTTP requests, the only kind isomorphic-git makes, to one repository. Throws `SourceError`. */
+/**
+ * The connection to one repository, over HTTP or SSH. Both look like an HTTP client, because
+ * isomorphic-git only makes HTTP requests. Methods throw `SourceError`.
+ */
 export interface Transport {
   client(requestLimits: RequestLimits): HttpClient;
   /** Removes the credentials in use from a text. */

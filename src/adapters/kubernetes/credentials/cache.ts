@@ -14,7 +14,10 @@ interface CacheEntry {
   credentials: Credentials | undefined;
 }
 
-/** Credentials that all requests share; loaded again when they expire, or after a minute. */
+/**
+ * Credentials that all requests share. They are loaded again when they expire, or after a minute if
+ * they have no `expiresAtMs`.
+ */
 export class CredentialCache {
   readonly #closeController = new AbortController();
   readonly #load: (signal: AbortSignal) => Promise<Credentials>;

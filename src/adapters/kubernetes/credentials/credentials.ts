@@ -255,7 +255,7 @@ export function chooseCredentials(
         kind: "kubeconfig",
         files:
           kubeconfig === undefined
-            ? standardFiles(locations)
+            ? defaultKubeconfigFiles(locations)
             : [resolve(locations.configFolder, kubeconfig)],
         context,
       };
@@ -263,30 +263,33 @@ export function chooseCredentials(
 }
 
 /** kubectl's default: `$KUBECONFIG`, else `~/.kube/config`. */
-function standardFiles({ environment, home }: KubeconfigLocations): readonly string[] {
+function defaultKubeconfigFiles({ environment, home }: KubeconfigLocations): readonly string[] {
   const paths = (environment ?? "").split(":").filter((each) => each !== "");
   return paths.length > 0 ? paths : [join(home, ".kube/config")];
 }
 
 /**
- * Pins the process to the context and API server that a kubeconfig first selected. The file is read
+ * Keeps the process on the context and API server that a kubeconfig first selected. The file is read
  * again to renew credentials, and `kubectl config use-context` may have rewritten it by then.
  */
 export class ClusterPins {
-  readonly #pins = new Map<string, Pick<Credentials, "context" | "server">>();
+  readonly #firstSelectionBySource = new Map<string, Pick<Credentials, "context" | "server">>();
 
   /** @throws {ClusterError} `no-cluster` when the context now names another server. */
   async load(source: CredentialSource, options?: PluginOptions): Promise<Credentials> {
     if (source.kind === "in-cluster") return await loadCredentials(source, options);
     const key = JSON.stringify([source.files, source.context]);
-    const context = this.#pins.get(key)?.context ?? source.context;
+    const context = this.#firstSelectionBySource.get(key)?.context ?? source.context;
     const loaded = await loadCredentials({ ...source, context }, options);
-    const pin = this.#pins.get(key) ?? { context: loaded.context, server: loaded.server };
-    this.#pins.set(key, pin);
-    if (loaded.server === pin.server) return loaded;
+    const first = this.#firstSelectionBySource.get(key) ?? {
+      context: loaded.context,
+      server: loaded.server,
+    };
+    this.#firstSelectionBySource.set(key, first);
+    if (loaded.server === first.server) return loaded;
     throw new ClusterError(
       "no-cluster",
-      `kubeconfig ${source.files.join(", ")}: context "${pin.context}" now points to ${loaded.server}, but Lockstep started on ${pin.server}; restore the kubeconfig, or restart Lockstep to switch clusters`,
+      `kubeconfig ${source.files.join(", ")}: context "${first.context}" now points to ${loaded.server}, but Lockstep started on ${first.server}; restore the kubeconfig, or restart Lockstep to switch clusters`,
     );
   }
 }

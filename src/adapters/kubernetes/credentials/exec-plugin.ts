@@ -39,7 +39,8 @@ const INTERACTIVE_TIMEOUT_MS = 300_000;
 const OUTPUT_BYTES_MAX = 1024 * 1024;
 
 /**
- * Runs the user's credential plugin. Errors never quote its stdout, which holds the credential.
+ * Runs the credential plugin of a kubeconfig's user. Errors never quote its stdout, which holds
+ * the credential.
  *
  * @see https://kubernetes.io/docs/reference/access-authn-authz/authentication/#client-go-credential-plugins
  */
@@ -57,7 +58,8 @@ export async function runExecPlugin(
   }
   const spec = {
     interactive: isInteractive,
-    cluster: exec["provideClusterInfo"] === true ? clusterInfo(cluster.fields, ca) : undefined,
+    cluster:
+      exec["provideClusterInfo"] === true ? clusterInfoForPlugin(cluster.fields, ca) : undefined,
   };
   const env = { ...options.host?.env };
   for (const entry of listAt(exec, "env")) {
@@ -81,7 +83,7 @@ export async function runExecPlugin(
   return parseCredential(output, command);
 }
 
-function clusterInfo(cluster: JsonObject, ca: string | undefined): object {
+function clusterInfoForPlugin(cluster: JsonObject, ca: string | undefined): object {
   const { extensions: _, "certificate-authority": __, ...settings } = cluster;
   const extension = listAt(cluster, "extensions").find(
     (each) => textAt(each, "name") === "client.authentication.k8s.io/exec",

@@ -13,7 +13,10 @@ import {
 } from "../../../core/model/object/json.ts";
 import { explainUnreadable } from "../../../core/report/messages/errors.ts";
 
-/** A cluster or user as written, with the folder against which its relative paths resolve. */
+/**
+ * The fields of a kubeconfig file, or of one cluster, context or user in it, with the folder against
+ * which their relative paths resolve.
+ */
 export interface KubeconfigEntry {
   readonly fields: JsonObject;
   readonly folder: string;
@@ -126,7 +129,7 @@ async function readKubeconfig(path: string): Promise<KubeconfigEntry | undefined
   try {
     fields = parse(text, { merge: true, uniqueKeys: false, logLevel: "error" });
   } catch (error) {
-    // The parser's message quotes the file, which holds credentials.
+    // Report only the line number: the parser's message quotes the file, which holds credentials.
     const line = error instanceof YAMLError ? error.linePos?.[0].line : undefined;
     throw invalidFileError(
       `kubeconfig ${path}`,

@@ -19,7 +19,7 @@ export interface KindQuery {
   readonly group: string;
   readonly kind: string;
   readonly version?: string | undefined;
-  /** The kind is usually not served, so a miss reloads discovery at most once a minute. */
+  /** Set for a kind that few clusters serve. Not finding it reloads discovery at most once a minute. */
   readonly isRare?: boolean;
 }
 
@@ -29,7 +29,7 @@ const AGGREGATED_DISCOVERY_ACCEPT =
 /** Lookups of a kind that is not in the cache (misses) reload discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
 const RARE_MISS_RETRY_MS = 60_000;
-const MISSES_MAX = 1_000;
+const TRACKED_MISSES_MAX = 1_000;
 
 interface DiscoveryResult {
   readonly index: KindIndex;
@@ -47,13 +47,16 @@ export interface AllKinds {
   readonly unavailableGroups: readonly string[];
 }
 
-/** Caches API discovery until `invalidate` or a miss. A load normally costs two requests. */
+/**
+ * Caches API discovery until `invalidate` is called, or a kind is not found in the cache. A load
+ * normally costs two requests.
+ */
 export class Discovery {
   readonly #client: ApiClient;
   #cachedResult: Promise<DiscoveryResult> | undefined;
-  #reload: Promise<DiscoveryResult> | undefined;
-  #version: string | undefined;
-  readonly #missedAtMs = new Map<string, number>();
+  #reloadInProgress: Promise<DiscoveryResult> | undefined;
+  #serverVersion: string | undefined;
+  readonly #lastReloadAtMsByKind = new Map<string, number>();
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -67,10 +70,10 @@ export class Discovery {
   async find(query: KindQuery): Promise<DiscoveredKind | undefined> {
     this.#cachedResult ??= this.#load();
     const discovered = await this.#cachedResult;
-    const known = findInIndex(discovered.index, query);
-    if (known !== undefined) return known;
-    if (!this.#mayReload(query)) return findInIndexOrThrow(discovered, query);
-    return findInIndexOrThrow(await this.#reloadOnce(), query);
+    const cachedKind = findInIndex(discovered.index, query);
+    if (cachedKind !== undefined) return cachedKind;
+    if (!this.#claimReloadForMiss(query)) return findInIndexOrThrow(discovered, query);
+    return findInIndexOrThrow(await this.#reloadShared(), query);
   }
 
   /**
@@ -81,22 +84,22 @@ export class Discovery {
   async all(): Promise<AllKinds> {
     this.#cachedResult ??= this.#load();
     let discovered = await this.#cachedResult;
-    if (unavailableGroupsOf(discovered).length > 0) discovered = await this.#reloadOnce();
+    if (unavailableGroupsOf(discovered).length > 0) discovered = await this.#reloadShared();
     const kinds = [...discovered.index.values()].flatMap(([preferred]) => preferred ?? []);
     return { kinds, unavailableGroups: unavailableGroupsOf(discovered) };
   }
 
   /** @throws {ClusterError} */
   async capabilities(bypassesCache: boolean): ReturnType<ClusterPort["readCapabilities"]> {
-    if (bypassesCache || this.#version === undefined) {
-      this.#version = textAt(await this.#get("/version"), "gitVersion") ?? "";
+    if (bypassesCache || this.#serverVersion === undefined) {
+      this.#serverVersion = textAt(await this.#get("/version"), "gitVersion") ?? "";
     }
     const discovered = await (bypassesCache || this.#cachedResult === undefined
-      ? this.#reloadOnce()
+      ? this.#reloadShared()
       : this.#cachedResult);
 
     return {
-      kubeVersion: this.#version,
+      kubeVersion: this.#serverVersion,
       apiVersions: discovered.apiVersions,
       unavailableGroups: unavailableGroupsOf(discovered),
     };
@@ -105,27 +108,28 @@ export class Discovery {
   /** Drops the cache, after a CRD or APIService has changed. */
   invalidate(): void {
     this.#cachedResult = undefined;
-    this.#missedAtMs.clear();
+    this.#lastReloadAtMsByKind.clear();
   }
 
-  #mayReload(query: KindQuery): boolean {
+  /** Whether a miss of this kind may reload discovery now. If so, it records the time. */
+  #claimReloadForMiss(query: KindQuery): boolean {
     const key = `${kindKey(query)} ${query.version ?? ""}`;
     const now = Date.now();
-    const missedAtMs = this.#missedAtMs.get(key);
+    const lastReloadAtMs = this.#lastReloadAtMsByKind.get(key);
     const retryMs = query.isRare === true ? RARE_MISS_RETRY_MS : MISS_RETRY_MS;
-    if (missedAtMs !== undefined && now - missedAtMs < retryMs) return false;
-    if (this.#missedAtMs.size >= MISSES_MAX) this.#missedAtMs.clear();
-    this.#missedAtMs.set(key, now);
+    if (lastReloadAtMs !== undefined && now - lastReloadAtMs < retryMs) return false;
+    if (this.#lastReloadAtMsByKind.size >= TRACKED_MISSES_MAX) this.#lastReloadAtMsByKind.clear();
+    this.#lastReloadAtMsByKind.set(key, now);
     return true;
   }
 
   /** Reloads discovery. Concurrent callers share one reload. */
-  async #reloadOnce(): Promise<DiscoveryResult> {
-    this.#reload ??= this.#load().finally(() => {
-      this.#reload = undefined;
+  async #reloadShared(): Promise<DiscoveryResult> {
+    this.#reloadInProgress ??= this.#load().finally(() => {
+      this.#reloadInProgress = undefined;
     });
-    this.#cachedResult = this.#reload;
-    return this.#reload;
+    this.#cachedResult = this.#reloadInProgress;
+    return this.#reloadInProgress;
   }
 
   async #load(): Promise<DiscoveryResult> {
