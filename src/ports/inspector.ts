@@ -17,7 +17,7 @@ export interface ClusterInspector {
   readonly clusterAs: (
     account: { readonly namespace: string; readonly name: string } | undefined,
   ) => ClusterPort;
-  readonly findTarget: () => Promise<ClusterTarget>;
+  readonly findServerAndContext: () => Promise<ClusterTarget>;
   listResources(): Promise<readonly ResourceNames[]>;
   /** Like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */
   isAllowed(permission: Permission, user: string | undefined): Promise<boolean>;

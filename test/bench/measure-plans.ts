@@ -1,9 +1,9 @@
 import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import { buildGraph } from "../../src/core/rollout/graph/graph.ts";
-import { decide } from "../support/plan/decide.ts";
 import { planPass } from "../support/plan/full-pass.ts";
 import { manifest } from "../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../support/plan/query-results.ts";
+import { appliedAt, NEW_COMMIT, OLD_COMMIT, snapshotOf } from "../support/plan/snapshot-builder.ts";
 import { median } from "./median.ts";
 
 /** The planning times for one stack size, in milliseconds. */
@@ -29,10 +29,10 @@ export function measurePlans(sizes: readonly number[]): readonly PlanTimings[] {
 function measurePlan(objects: number): PlanTimings {
   const before = stackOf(objects, "1");
   const after = stackOf(objects, "2");
-  const live = before.map((each) => appliedAt(each, OLD));
+  const live = before.map((each) => appliedAt(each, OLD_COMMIT));
   const changedSnapshot = snapshotOf({ git: after, before, live });
-  const { snapshot } = decide(
-    snapshotOf({ git: before, live: before.map((each) => appliedAt(each, NEW)) }),
+  const { snapshot } = planWithQueryResults(
+    snapshotOf({ git: before, live: before.map((each) => appliedAt(each, NEW_COMMIT)) }),
   );
   return {
     objects,

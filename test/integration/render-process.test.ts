@@ -35,9 +35,9 @@ async function openScriptedStack(
   return { ...stack, bin, starts: async () => (await readFile(join(bin, "starts"))).length };
 }
 
-async function fetchAndPass({ stack }: FakeStack): Promise<PassOutcome> {
-  await stack.source.fetch();
-  return stack.pass();
+async function fetchAndPass({ reconciler }: FakeStack): Promise<PassOutcome> {
+  await reconciler.source.fetch();
+  return reconciler.pass();
 }
 
 test("a program sees only its inputs, in a private folder that is then removed", async () => {
@@ -138,8 +138,8 @@ test("a hanging program keeps the last good revision active, and is retried with
     inSync: false,
     refusals,
   });
-  await fake.stack.source.fetch();
-  expect(fake.stack.errors.has("source")).toBe(true);
+  await fake.reconciler.source.fetch();
+  expect(fake.reconciler.errors.has("source")).toBe(true);
   await fake.clock.advance(1);
   expect((await fetchAndPass(fake)).status).toMatchObject({
     revision: goodCommit,

@@ -31,7 +31,7 @@ test("the server address that commands print has no password from the kubeconfig
     log: SILENT_LOG,
     clock: SYSTEM_CLOCK,
   });
-  const { server } = await inspector.findTarget();
+  const { server } = await inspector.findServerAndContext();
   await cluster.close();
   expect(server).toContain("127.0.0.1:1");
   expect(server).not.toContain("hunter2");

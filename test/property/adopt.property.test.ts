@@ -14,7 +14,7 @@ import { type Json, type Step, valueAt } from "../../src/core/model/object/json.
 import { changedLines, commentsAbove, linesOfEditedNode } from "../support/adopt/changed-lines.ts";
 import { drawLiveEdit, type LiveEdit } from "../support/adopt/live-edit-generator.ts";
 import { drawYaml } from "../support/adopt/yaml-generator.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const FILE = "stack/gadgets.yaml";
 
@@ -98,7 +98,7 @@ test("adopting writes exactly the live value, and changes no other line", () => 
       const remainingComments = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
       expect(remainingComments).toEqual(expect.arrayContaining([...originalComments]));
     }),
-    { ...runs(300, { sample: 60 }), endOnFailure: true },
+    { ...propertyRuns(300, { sample: 60 }), endOnFailure: true },
   );
   const all = [...outcomeCounts.values()].reduce((sum, count) => sum + count, 0);
   expect((outcomeCounts.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
@@ -127,7 +127,7 @@ test("with several edits of one file, exactly those reported as edited are appli
       expect(documentsOf(plan.files.get(FILE) ?? text)).toEqual(expected);
       expect(plan.edited.length + plan.unadopted.length).toBe(drifts.length);
     }),
-    { ...runs(150, { sample: 30 }), endOnFailure: true },
+    { ...propertyRuns(150, { sample: 30 }), endOnFailure: true },
   );
 });
 
@@ -170,6 +170,6 @@ test("a formatted path parses back to itself", () => {
       expect(parsedPath === undefined ? undefined : formatPath(parsedPath)).toBe(formatPath(path));
       expect(parsedPath?.map(({ kind }) => kind)).toEqual(path.map(({ kind }) => kind));
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });

@@ -10,7 +10,7 @@ import { buildGraph } from "../../src/core/rollout/graph/graph.ts";
 import type { Edge, Graph } from "../../src/core/rollout/graph/model/edge.ts";
 import { findComponents } from "../../src/core/rollout/graph/order/components.ts";
 import { graphOf, idFrom, manifest } from "../support/plan/graph-builders.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f", "g", "h"];
@@ -75,7 +75,7 @@ describe("buildGraph", () => {
         expect([...second.tiers]).toEqual([...first.tiers]);
         expect(renderGraph(second, "mermaid")).toBe(renderGraph(first, "mermaid"));
       }),
-      runs(50),
+      propertyRuns(50),
     );
   });
 
@@ -192,7 +192,7 @@ describe("unusual and large input", () => {
         const graph = graphOf(kinds.map((id) => manifest(id, { extraFields })));
         expect(graph.tiers.size).toBe(4);
       }),
-      runs(50),
+      propertyRuns(50),
     );
   });
 

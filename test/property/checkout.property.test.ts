@@ -8,7 +8,7 @@ import { openSourceCache } from "../../src/agent/source/render/source-cache.ts";
 import type { DesiredState } from "../../src/core/plan/model/snapshot.ts";
 import { FakeSource } from "../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../support/agent/plain-renderers.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 /**
  * The inputs that a commit or the cluster can change, with their possible values. The first value
@@ -194,7 +194,7 @@ it("a cached checkout equals an uncached one after any history, and reuses uncha
         [state, activeDesiredState] = [next, desired];
       }
     }),
-    runs(40, { sample: 8 }),
+    propertyRuns(40, { sample: 8 }),
   );
 });
 

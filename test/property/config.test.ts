@@ -5,7 +5,7 @@ import { parseConfig } from "../../src/core/config/parsing/parser.ts";
 import { checkManagerPattern } from "../../src/core/config/values/rules.ts";
 import { checkSchedule } from "../../src/core/config/values/schedule.ts";
 import { MINIMAL_CONFIG } from "../support/cli/config-text.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const KEYS = [
   "cluster",
@@ -41,7 +41,7 @@ describe("the config parser", () => {
           expect(locations.filter((where) => !/^f:\d+:\d+$/.test(where))).toEqual([]);
         },
       ),
-      runs(300),
+      propertyRuns(300),
     );
   });
 
@@ -63,7 +63,7 @@ describe("the config parser", () => {
         const parsed = parseConfig(JSON.stringify(json), "f");
         expect(JSON.stringify(parsed)).not.toContain("hunter2secret");
       }),
-      runs(200),
+      propertyRuns(200),
     );
   });
 
@@ -77,7 +77,7 @@ describe("the config parser", () => {
           expect(typeof parseConfig(changed, "f").ok).toBe("boolean");
         },
       ),
-      runs(150),
+      propertyRuns(150),
     );
   });
 });
@@ -119,7 +119,7 @@ describe("the adapters can use every value that the core accepts", () => {
           expect(checked.ok && !validate(checked.value) ? checked.value : "").toBe("");
         },
       ),
-      runs(2_000),
+      propertyRuns(2_000),
     );
   });
 
@@ -150,7 +150,7 @@ describe("the adapters can use every value that the core accepts", () => {
           expect(() => new RegExp(source)).not.toThrow();
         },
       ),
-      runs(1_000),
+      propertyRuns(1_000),
     );
   });
 });

@@ -5,12 +5,18 @@ import { type JsonObject, textAt } from "../../src/core/model/object/json.ts";
 import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { ObjectPlan } from "../../src/core/plan/model/plan.ts";
 import { withStatus } from "../support/agent/server-side-apply.ts";
-import { decide } from "../support/plan/decide.ts";
 import { manifest, withElasticGroup } from "../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, runningAt, snapshotOf } from "../support/plan/snapshot-builder.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { planWithQueryResults } from "../support/plan/query-results.ts";
+import {
+  appliedAt,
+  NEW_COMMIT,
+  OLD_COMMIT,
+  runningAt,
+  snapshotOf,
+} from "../support/plan/snapshot-builder.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
-const RUNS = runs(60, { sample: 20 });
+const RUNS = propertyRuns(60, { sample: 20 });
 
 /** The objects of the stack. Each may depend on those before it. */
 const NAMES = [
@@ -100,9 +106,9 @@ function liveAfterRollout(desired: Manifest, revision: string, version: string):
 
 /** The live object right after a write, still reporting its previous version, if any. */
 function liveDuringRollout(desired: Manifest, previous: JsonObject | undefined): JsonObject {
-  if (desired.id.kind === "ConfigMap") return appliedAt(desired, NEW);
+  if (desired.id.kind === "ConfigMap") return appliedAt(desired, NEW_COMMIT);
   const version = textAt(previous, "status", "version");
-  return withStatus(appliedAt(desired, NEW), {
+  return withStatus(appliedAt(desired, NEW_COMMIT), {
     observedGeneration: 1,
     health: "yellow",
     ...(version === undefined ? {} : { version }),
@@ -123,7 +129,7 @@ function openFixture(stackObjects: readonly ObjectVersions[]): {
   for (const [index, desired] of before.entries()) {
     const previous = stackObjects[index]?.before;
     if (previous !== undefined) {
-      live.set(objectKey(desired.id), liveAfterRollout(desired, OLD, previous.version));
+      live.set(objectKey(desired.id), liveAfterRollout(desired, OLD_COMMIT, previous.version));
     }
   }
   let rollingKeys = new Set<string>();
@@ -136,7 +142,10 @@ function openFixture(stackObjects: readonly ObjectVersions[]): {
       for (const [index, desired] of gitManifests.entries()) {
         const key = objectKey(desired.id);
         if (rollingKeys.has(key)) {
-          live.set(key, liveAfterRollout(desired, NEW, stackObjects[index]?.current.version ?? ""));
+          live.set(
+            key,
+            liveAfterRollout(desired, NEW_COMMIT, stackObjects[index]?.current.version ?? ""),
+          );
         }
         if (keys.includes(key)) live.set(key, liveDuringRollout(desired, live.get(key)));
       }
@@ -166,7 +175,7 @@ function runScenario(stackObjects: readonly ObjectVersions[]): {
   const deadlockedKeys = new Set<string>();
   const falseDeadlocks: string[] = [];
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
-    const { objects } = decide(cluster.snapshot()).plan;
+    const { objects } = planWithQueryResults(cluster.snapshot()).plan;
     const writtenKeys = objects.flatMap(({ ref, step }) => (step ? [objectKey(ref.id)] : []));
     falseDeadlocks.push(...writtenKeys.filter((key) => deadlockedKeys.has(key)));
     for (const { conditions, ref } of objects) {

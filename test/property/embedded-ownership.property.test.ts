@@ -23,7 +23,7 @@ import {
 } from "../../src/core/model/object/json.ts";
 import { ownersOf, WIDGET } from "../support/ownership/tracked-kinds.ts";
 import { runWrites, type Write } from "../support/ownership/write-history.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const { schema } = WIDGET;
 const TEXT = fc.constantFrom("1", "2");
@@ -69,9 +69,9 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
 
 /** An apply or an update by one of three field managers (`by`). */
 const WRITE: fc.Arbitrary<Write> = fc
-  .record({ by: fc.constantFrom("a", "b", "c"), isApply: fc.boolean(), spec: SPEC })
-  .map(({ by, isApply, spec }) =>
-    isApply ? { by, apply: { spec }, force: true } : { by, update: { spec } },
+  .record({ manager: fc.constantFrom("a", "b", "c"), isApply: fc.boolean(), spec: SPEC })
+  .map(({ manager, isApply, spec }) =>
+    isApply ? { manager, apply: { spec }, force: true } : { manager, update: { spec } },
   );
 
 const HISTORY = fc.array(WRITE, { minLength: 1, maxLength: 8 });
@@ -139,13 +139,13 @@ describe("sequences of writes", () => {
       fc.property(HISTORY, WRITE, (history, lastWrite) => {
         if (lastWrite.apply === undefined) return;
         const { object } = runWrites(WIDGET, [...history, lastWrite]);
-        const ownedFields = fieldsOf(object, `${lastWrite.by}/Apply`);
+        const ownedFields = fieldsOf(object, `${lastWrite.manager}/Apply`);
         expect(pathStrings(ownedFields)).toEqual(
           pathStrings(toFieldSet({ spec: lastWrite.apply["spec"] ?? {} }, schema)),
         );
         expect(isEmptySet(differenceSets(ownedFields, allPaths(object, schema)))).toBe(true);
       }),
-      runs(60),
+      propertyRuns(60),
     );
   });
 
@@ -160,7 +160,7 @@ describe("sequences of writes", () => {
         const afterTwoApplies = runWrites(WIDGET, [...history, lastWrite, lastWrite]).object;
         expect(afterTwoApplies).toEqual(afterOneApply);
       }),
-      runs(60),
+      propertyRuns(60),
     );
   });
 
@@ -173,17 +173,17 @@ describe("sequences of writes", () => {
         expect(object["spec"]).toEqual(lastWrite.update["spec"]);
         const changes = compareValues(specOf(before), specOf(object), schema);
         const changed = unionSets(changes.added, changes.modified);
-        const ownedFields = fieldsOf(object, `${lastWrite.by}/Update`);
+        const ownedFields = fieldsOf(object, `${lastWrite.manager}/Update`);
         expect(pathStrings(differenceSets(changed, ownedFields))).toEqual([]);
         for (const entry of listAt(object, "metadata", "managedFields")) {
-          if (managerKey(entry) === `${lastWrite.by}/Update`) continue;
+          if (managerKey(entry) === `${lastWrite.manager}/Update`) continue;
           const liveOnlyTags = fieldsIn(entry);
           expect(
             pathStrings(differenceSets(liveOnlyTags, differenceSets(liveOnlyTags, changed))),
           ).toEqual([]);
         }
       }),
-      runs(60),
+      propertyRuns(60),
     );
   });
 
@@ -201,7 +201,7 @@ describe("sequences of writes", () => {
         expect(keys).toEqual(keys.toSorted());
         expect(ownersOf(object)).toHaveLength(entries.length);
       }),
-      runs(60),
+      propertyRuns(60),
     );
   });
 });

@@ -7,7 +7,7 @@ import {
 } from "../../simulator/src/requests/patch/json-patch.ts";
 import { mergePatch } from "../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonEqual, isJsonObject, type Json } from "../../src/core/model/object/json.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const TOKENS = '{ } [ ] " : , 0 1 - + . e \\ u a t r l s n'.split(" ");
 
@@ -86,7 +86,7 @@ test("the JSON scanner rejects a string exactly when it is not JSON", () => {
       const { error } = scanJson(input, { withOffsets: false });
       return (error === undefined) === isJson(input);
     }),
-    runs(150),
+    propertyRuns(150),
   );
 });
 

@@ -9,7 +9,7 @@ import {
   put,
   summarizeList,
 } from "../support/embedded/embedded-store.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const KEYS = ["a/x", "a/y", "b/x", "a-b/x", "c"];
 
@@ -71,7 +71,7 @@ test("a reopened store has the same state after any sequence of writes", () => {
       expect(stateOf(reopened)).toBe(stateOf(inMemory));
       reopened.close();
     }),
-    runs(50),
+    propertyRuns(50),
   );
 });
 

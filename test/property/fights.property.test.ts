@@ -8,7 +8,7 @@ import {
   simulateFight,
   type TimedChange,
 } from "../support/drift/fight-simulation.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const WINDOW_MS = FIGHT_RULES.windowMs;
 
@@ -55,7 +55,7 @@ test("the number of reverts per window never exceeds the budget plus what slow m
       // more reverts start within a ten-minute window.
       expect(maxPerWindow(revertTimesMs, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });
 
@@ -68,7 +68,7 @@ test("in slow mode, every foreign change is still reverted within half a window"
         expect(isReverted).toBe(true);
       }
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });
 
@@ -84,6 +84,6 @@ test("an object is no longer contested after one window without foreign changes"
         lastMs + WINDOW_MS,
       );
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });

@@ -8,7 +8,7 @@ import type { Json, JsonObject } from "../../src/core/model/object/json.ts";
 import { assessHealth } from "../../src/core/rollout/health/health.ts";
 import { fingerprintProgress } from "../../src/core/rollout/health/progress.ts";
 import { readVersions } from "../../src/core/rollout/versions/running.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const KINDS = [
   ["v1", "Pod"],
@@ -127,7 +127,7 @@ describe("health", () => {
         readVersions(generated, options);
         expect(verdict.kind === "ok" || verdict.message.length > 0).toBe(true);
       }),
-      runs(2000, { sample: 1000 }),
+      propertyRuns(2000, { sample: 1000 }),
     );
   });
 
@@ -155,7 +155,7 @@ describe("health", () => {
         const result = parsed.ok ? evaluateExpression(parsed.value, emptyObject) : "unknown";
         expect(result).toBe("unknown");
       }),
-      runs(500),
+      propertyRuns(500),
     );
   });
 
@@ -183,7 +183,7 @@ describe("health", () => {
         expect(description.length).toBeGreaterThan(0);
         expect(description.length).toBeLessThan(5000);
       }),
-      runs(2000, { sample: 1000 }),
+      propertyRuns(2000, { sample: 1000 }),
     );
   });
 });

@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { findHistoryUpdates } from "../../src/core/plan/history.ts";
 import { emptyStatus } from "../../src/core/report/status/empty-status.ts";
 import { StatusSummarizer } from "../../src/core/report/status/summary.ts";
-import { checkedPlanner, decide } from "../support/plan/decide.ts";
 import { summarizePass } from "../support/plan/full-pass.ts";
 import { passResultOf } from "../support/plan/plan-builder.ts";
+import { checkedPlanner, planWithQueryResults } from "../support/plan/query-results.ts";
 import { RandomStack } from "../support/plan/random-stack.ts";
 import { suiteSize } from "../support/runner/soak.ts";
 import { seededRandom } from "./simulation/random.ts";
@@ -21,7 +21,11 @@ test.each(SEEDS)(
     let previousStatus = emptyStatus("shop");
     for (let pass = 0; pass < PASSES; pass += 1) {
       stack.changeSomething();
-      const { plan, snapshot } = decide(stack.observe(), { live: stack.live }, replan);
+      const { plan, snapshot } = planWithQueryResults(
+        stack.observe(),
+        { live: stack.live },
+        replan,
+      );
       if (plan.queries.length > 0) continue;
       const results = stack.execute(plan, snapshot);
       // Only `active` objects are processed again, so listing all forces a full computation.

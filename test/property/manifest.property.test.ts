@@ -7,7 +7,7 @@ import { assembleManifests } from "../../src/core/manifests/parsing/assembly.ts"
 import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
 import { base64Of } from "../../src/core/model/base/encoding.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 /** Fragments that combine at random into YAML with many kinds of errors. */
 const piece = fc.constantFrom(
@@ -27,7 +27,7 @@ describe("nothing throws on arbitrary YAML text", () => {
         const locations = parsed.ok ? [] : parsed.problems.map(({ where }) => where);
         expect(locations.filter((where) => !/^f\.yaml:[1-9]\d*:[1-9]\d*$/.test(where))).toEqual([]);
       }),
-      runs(400),
+      propertyRuns(400),
     );
   });
 
@@ -45,7 +45,7 @@ describe("nothing throws on arbitrary YAML text", () => {
           miscasedKeys.map((key) => `did you mean "${key}"?`),
         );
       }),
-      runs(100),
+      propertyRuns(100),
     );
   });
 
@@ -58,7 +58,7 @@ describe("nothing throws on arbitrary YAML text", () => {
           : parsed.problems;
         expect(outputs).not.toEqual([]);
       }),
-      runs(400),
+      propertyRuns(400),
     );
   });
 
@@ -69,7 +69,7 @@ describe("nothing throws on arbitrary YAML text", () => {
           expect(JSON.parse(JSON.stringify(value))).toEqual(value);
         }
       }),
-      runs(300),
+      propertyRuns(300),
     );
   });
 
@@ -109,7 +109,7 @@ describe("nothing throws on arbitrary YAML text", () => {
           expect(unexpectedFiles).toEqual([]);
         },
       ),
-      runs(200),
+      propertyRuns(200),
     );
   });
 });
@@ -124,7 +124,7 @@ test("JSON text has the same value when parsed as YAML", () => {
       expect(document?.problems).toEqual([]);
       expect(document?.value).toEqual(JSON.parse(text));
     }),
-    runs(100),
+    propertyRuns(100),
   );
 });
 

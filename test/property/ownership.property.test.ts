@@ -20,7 +20,7 @@ import {
   textAt,
 } from "../../src/core/model/object/json.ts";
 import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/server-model.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 /** A tree whose field names determine their types, as a schema would. */
 const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject }>((tie) => ({
@@ -193,7 +193,7 @@ describe("drift and its revert, on a model of the API server", () => {
         expect(sortLists(bodyOf(reverted))).toEqual(sortLists(desired));
         expect(valueDrifts(detectDrift(reverted, desired))).toEqual([]);
       }),
-      runs(80),
+      propertyRuns(80),
     );
   });
 });

@@ -5,22 +5,22 @@ import type { JsonObject } from "../../src/core/model/object/json.ts";
 import { objectKey } from "../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../src/core/plan/model/plan.ts";
 import { applyJsonPatch, applyObject, editObject } from "../support/agent/server-side-apply.ts";
-import { decide } from "../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../support/plan/full-pass.ts";
 import { manifest, yaml } from "../support/plan/graph-builders.ts";
 import { planLines } from "../support/plan/plan-lines.ts";
+import { planWithQueryResults } from "../support/plan/query-results.ts";
 import {
   appliedAt,
   keyFrom,
   keyOf,
-  NEW,
+  NEW_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../support/plan/snapshot-builder.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 /** Few runs, because each plans a whole pass, often twice. */
-const RUNS = runs(50, { sample: 25 });
+const RUNS = propertyRuns(50, { sample: 25 });
 
 const NAMES = ["a", "b", "c", "d", "e"];
 
@@ -64,11 +64,11 @@ function liveOf(each: ObjectCase): readonly JsonObject[] {
     case "absent":
       return [];
     case "applied":
-      return [appliedAt(desired, NEW)];
+      return [appliedAt(desired, NEW_COMMIT)];
     case "field-edited":
-      return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {x: '9'}"))];
+      return [editObject(appliedAt(desired, NEW_COMMIT), "kubectl-edit", yaml("data: {x: '9'}"))];
     case "field-added":
-      return [editObject(appliedAt(desired, NEW), "kubectl-edit", yaml("data: {y: '9'}"))];
+      return [editObject(appliedAt(desired, NEW_COMMIT), "kubectl-edit", yaml("data: {y: '9'}"))];
     case "unowned":
       return [applyObject(undefined, desired.body, "kubectl")];
   }
@@ -97,8 +97,8 @@ describe("planPass", () => {
           ...options.git.slice(0, pivot),
         ].toReversed();
         const [originalResult, reorderedResult] = [
-          decide(snapshotOf(options)),
-          decide(snapshotOf({ ...options, git: reordered })),
+          planWithQueryResults(snapshotOf(options)),
+          planWithQueryResults(snapshotOf({ ...options, git: reordered })),
         ];
         expect(reorderedResult.lines).toEqual(originalResult.lines);
         expect(reorderedResult.queries).toEqual(originalResult.queries);
@@ -110,7 +110,7 @@ describe("planPass", () => {
   test("no query is sent twice in one pass", () => {
     fc.assert(
       fc.property(objectCases, (cases) => {
-        const { queries } = decide(snapshotOf(snapshotOptionsOf(cases)));
+        const { queries } = planWithQueryResults(snapshotOf(snapshotOptionsOf(cases)));
         expect(queries).toEqual([...new Set(queries)]);
       }),
       RUNS,
@@ -121,7 +121,7 @@ describe("planPass", () => {
     fc.assert(
       fc.property(objectCases, (cases) => {
         const options = snapshotOptionsOf(cases);
-        const first = decide(snapshotOf(options));
+        const first = planWithQueryResults(snapshotOf(options));
         const results = new Map(
           first.plan.objects.flatMap(({ ref, step }) =>
             step === undefined ? [] : [[objectKey(ref.id), writeResult(step)] as const],

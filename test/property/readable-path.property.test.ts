@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { type FieldPath, formatPath } from "../../src/core/drift/ownership/fields/path.ts";
 import { readablePath } from "../../src/core/model/object/pointer.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const name = fc.oneof(fc.string(), fc.constantFrom("a", "a.b", "a/b", "~1", "[", "=x", "0", ""));
 const step = fc.oneof(
@@ -18,6 +18,6 @@ test("different field paths have different readable forms", () => {
       const [left, right] = [formatPath(a), formatPath(b)];
       expect(readablePath(left) === readablePath(right)).toBe(left === right);
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });

@@ -7,7 +7,7 @@ import { parseReport } from "../../src/core/report/json-report.ts";
 import { planReport, type ReportDecision } from "../../src/core/report/plan.ts";
 import { EMPTY_QUEUE } from "../../src/core/report/queue.ts";
 import { graphOf } from "../support/documents/report-builder.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const SECRET = "hunter2-0123456789";
 
@@ -76,7 +76,7 @@ test("no output contains a Secret's value", () => {
         );
       },
     ),
-    runs(200),
+    propertyRuns(200),
   );
 });
 
@@ -96,7 +96,7 @@ test("no output contains a URL's credentials", () => {
       };
       expect(renderAllOutput(drift)).not.toContain(SECRET);
     }),
-    runs(200),
+    propertyRuns(200),
   );
 });
 
@@ -126,6 +126,6 @@ test("a report matches its schema, does not depend on the order of detection, an
         "keep",
       );
     }),
-    runs(100),
+    propertyRuns(100),
   );
 });

@@ -12,7 +12,7 @@ import {
   runPass,
   stepController,
 } from "../support/rollout/model.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 /**
  * One event in a scenario. In a `rollout`, the controllers of some objects take `times` steps each.
@@ -178,7 +178,7 @@ describe("the version skew rule in a small model", () => {
         }
         expect(skewViolations).toEqual([]);
       }),
-      { seed: 1, ...runs(350, { sample: 100 }) },
+      { seed: 1, ...propertyRuns(350, { sample: 100 }) },
     );
   });
 
@@ -204,7 +204,7 @@ describe("the version skew rule in a small model", () => {
           expect(model.filter((each) => !isConverged(each)).map((each) => each.index)).toEqual([]);
         },
       ),
-      { seed: 2, ...runs(80) },
+      { seed: 2, ...propertyRuns(80) },
     );
   });
 });

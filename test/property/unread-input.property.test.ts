@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import type { FakeEntry } from "../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../support/agent/fake-stack.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 type Tree = Readonly<Record<string, FakeEntry>>;
 
@@ -88,14 +88,14 @@ const UNRELATED_FILES: Tree = {
 async function replaceManifest(
   tree: Tree,
 ): Promise<{ isLive: boolean; isDesired: boolean; reasons: string }> {
-  const { stack, source, cluster } = openFakeStack();
+  const { reconciler, source, cluster } = openFakeStack();
   cluster.namespaces.add("shop");
   for (const files of [{ "data.yaml": YAML }, tree, tree]) {
     source.commit({ ...UNRELATED_FILES, ".lockstepignore": "store/", ...files });
-    await stack.source.fetch();
-    await stack.pass();
+    await reconciler.source.fetch();
+    await reconciler.pass();
   }
-  const { orphans, problems } = stack.status;
+  const { orphans, problems } = reconciler.status;
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "data" };
   return {
     isLive: (await cluster.read({ id, apiVersion: "v1" })).kind === "present",
@@ -111,7 +111,7 @@ test("a moved manifest is either read or named in a problem or orphan reason, an
       expect(isLive).toBe(true);
       expect(isDesired || reasons.includes("moved")).toBe(true);
     }),
-    { ...runs(250, { sample: 60 }), seed: 1 },
+    { ...propertyRuns(250, { sample: 60 }), seed: 1 },
   );
 });
 
@@ -121,6 +121,6 @@ test("a moved manifest's object is pruned once .lockstepignore lists its new loc
       const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
       expect(outcome.isLive).toBe(false);
     }),
-    { ...runs(30), seed: 1 },
+    { ...propertyRuns(30), seed: 1 },
   );
 });

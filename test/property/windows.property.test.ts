@@ -2,7 +2,7 @@ import * as fc from "fast-check";
 import { expect, test } from "vitest";
 import { WindowCalendar } from "../../src/core/config/windows/calendar.ts";
 import type { DeploymentWindow } from "../../src/core/config/windows/window.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const calendar = new WindowCalendar();
 
@@ -148,6 +148,6 @@ test("the calendar's verdict and next opening time match a brute-force search in
         }
       },
     ),
-    runs(3000, { sample: 200 }),
+    propertyRuns(3000, { sample: 200 }),
   );
 });

@@ -4,7 +4,7 @@ import { stringify } from "yaml";
 import { parseManifestYaml } from "../../src/core/manifests/yaml/common-subset.ts";
 import type { YamlDocument } from "../../src/core/manifests/yaml/document.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
-import { runs } from "../support/runner/property-runs.ts";
+import { propertyRuns } from "../support/runner/property-runs.ts";
 
 const WORDS = "a b web on No ~ null 1 010 0x1f 1e3 1.50 -1 --x=1 web:1.0 a/b.c __proto__".split(
   " ",
@@ -85,6 +85,6 @@ it("the fast YAML parser agrees with the full parser on values, positions and va
         expect(summarize(parseManifestYaml(text))).toEqual(summarize(parseYaml(text)));
       },
     ),
-    runs(2_000, { sample: 250 }),
+    propertyRuns(2_000, { sample: 250 }),
   );
 });

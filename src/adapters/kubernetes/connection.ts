@@ -52,7 +52,7 @@ export function connectKubernetes(options: ConnectOptions): {
   readonly lease: LeasePort;
   readonly inspector: ClusterInspector;
   /** The server and context that the credentials select. @throws {ClusterError} */
-  readonly findTarget: ClusterInspector["findTarget"];
+  readonly findServerAndContext: ClusterInspector["findServerAndContext"];
   /** URL of the API server. @throws {ClusterError} */
   readonly findServer: () => Promise<string>;
 } {
@@ -71,13 +71,13 @@ export function connectKubernetes(options: ConnectOptions): {
   });
   const client = new ApiClient({ credentials, userAgent, concurrency });
   const cluster = new KubernetesCluster({ client, manager, concurrency, log, countNamespaces });
-  const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget"> = {
+  const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext"> = {
     cluster,
     clusterAs: (account) =>
       account === undefined
         ? cluster
         : cluster.impersonating(`system:serviceaccount:${account.namespace}:${account.name}`),
-    async findTarget() {
+    async findServerAndContext() {
       const current = await credentials.get();
       return {
         server: maskCredentials(current.server),
@@ -98,7 +98,7 @@ const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessrevi
 
 function createInspector(
   client: ApiClient,
-  connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findTarget">,
+  connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext">,
 ): ClusterInspector {
   const discovery = new Discovery(client);
   return {

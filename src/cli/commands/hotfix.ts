@@ -108,7 +108,7 @@ async function findOwner(
       "an ID such as deploy/web or ConfigMap/shop/settings",
     );
   }
-  const { namespace: kubeconfigNamespace } = await inspector.findTarget();
+  const { namespace: kubeconfigNamespace } = await inspector.findServerAndContext();
   const knownNamespaces = [
     ...new Set([kubeconfigNamespace, ...stacks.map(({ namespace }) => namespace)]),
   ];

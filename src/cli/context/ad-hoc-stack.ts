@@ -96,7 +96,9 @@ export async function printAdHocCluster(
   loaded: LoadedConfig,
   commandContext: CommandContext,
 ): Promise<void> {
-  const { server, context = "" } = await (await commandContext.inspect(loaded.config)).findTarget();
+  const { server, context = "" } = await (
+    await commandContext.inspect(loaded.config)
+  ).findServerAndContext();
   const lines = loaded.stacks.map(({ name, namespace }) => [
     `stack ${name} on context ${context} (${server}), default namespace ${namespace}, pruning off`,
   ]);
@@ -125,7 +127,7 @@ async function readAdHocStack(
   if (!initialConfig.ok) return initialConfig;
   const target = options.hasNoCluster
     ? undefined
-    : await (await commandContext.inspect(initialConfig.value)).findTarget();
+    : await (await commandContext.inspect(initialConfig.value)).findServerAndContext();
   const located = await commandContext.locateSource(options.source, folderMode);
   const { url, path, ref } = located;
   const settings = {

@@ -86,7 +86,7 @@ async function findInstallations(
   local: AgentConfig,
 ): Promise<Search> {
   const [chosenNamespace, chosenName] = choice?.split("/") ?? [];
-  const target = await inspector.findTarget();
+  const target = await inspector.findServerAndContext();
   const context = `in the context ${target.context ?? ""}`;
   if (chosenNamespace === undefined) {
     const found = await listInstallations(inspector, "");

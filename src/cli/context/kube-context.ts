@@ -8,7 +8,7 @@ export async function printContext(
   { inspect, stderr }: Pick<CommandContext, "inspect" | "stderr">,
 ): Promise<void> {
   if (config.cluster.connect !== "kubeconfig") return;
-  const { server, context = "" } = await (await inspect(config)).findTarget();
+  const { server, context = "" } = await (await inspect(config)).findServerAndContext();
   const agent = config.installed === undefined ? "" : ` and the agent ${config.installed}`;
   const text = `using context ${context} (${server})${agent}`;
   if (stderr.log === undefined) stderr.write(paintLines([[text]], stderr.palette));

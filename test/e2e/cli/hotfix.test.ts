@@ -55,7 +55,7 @@ async function openShop(forge: GiteaFixture) {
     );
     await stack.sync();
   }
-  Object.assign(stack.stack.setup.ports, {
+  Object.assign(stack.reconciler.setup.ports, {
     receivers: [{ send: ({ event }) => messages.push(event), close: async () => undefined }],
   });
   stack.start();
@@ -89,7 +89,7 @@ async function openShop(forge: GiteaFixture) {
         (status) => status.inSync && status.endedHotfixes?.at(-1)?.why === why,
       ),
     async fetchUntilActive(commit: string) {
-      stack.stack.source.fetchTrigger.fire();
+      stack.reconciler.source.fetchTrigger.fire();
       await stack.until("the commit is active", ({ revision }) => revision === commit);
     },
   };
@@ -121,7 +121,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
       async () => (await shop.diffOf(mergedPullNumber))[0] === "web.yaml +2 -2",
     );
     await shop.fetchUntilActive(await shop.commit({ "README.md": "unrelated" }));
-    expect(stack.stack.status.inSync).toBe(false);
+    expect(stack.reconciler.status.inSync).toBe(false);
     expect(await running("web")).toBe("web:1#4");
     await run('patch secret web -p {"stringData":{"A":"2"}}');
     await eventually(
@@ -154,7 +154,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     expect((await hotfix("deploy/worker --for 2s")).stdout).toContain("extended");
     await shop.untilHotfixEnded("expired");
     expect(await running("worker")).toBe("worker:2#4");
-    await stack.stack.hotfixes.pullRequests.settle();
+    await stack.reconciler.hotfixes.pullRequests.settle();
     expect(await fixture().commentsOf(repository, expiredPullNumber)).toEqual([
       expect.stringContaining("expired"),
     ]);
@@ -168,6 +168,6 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     await run(`annotate rs -l app=api --overwrite ${HOTFIX_ANNOTATION}=3h`);
     await run("rollout undo deploy/api");
     await eventually("the undo is reverted", async () => (await running("api")) === "api:2#6");
-    expect(stack.stack.status.hotfixes).toBeUndefined();
+    expect(stack.reconciler.status.hotfixes).toBeUndefined();
   }, 120_000);
 });

@@ -3,7 +3,7 @@ import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince } from "../../support/cluster/audit-log.ts";
-import type { Target } from "../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -137,11 +137,11 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
   });
 });
 
-function stateConfigMapOf({ agentNamespace: namespace }: Workspace): Target {
+function stateConfigMapOf({ agentNamespace: namespace }: Workspace): ObjectAddress {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }
 
-function stateAndLeaseOf(workspace: Workspace): readonly Target[] {
+function stateAndLeaseOf(workspace: Workspace): readonly ObjectAddress[] {
   const lease = {
     ...stateConfigMapOf(workspace),
     apiVersion: "coordination.k8s.io/v1",

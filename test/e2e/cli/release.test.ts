@@ -5,7 +5,7 @@ import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
-import type { Target } from "../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import type { Files } from "../../support/git/git-repository.ts";
@@ -211,6 +211,6 @@ function lockstepMetadataKeys(object: JsonObject): readonly string[] {
   return keys.filter((key) => key.includes("lockstep.dev") || key.includes("applyset"));
 }
 
-function stateConfigMapOf({ agentNamespace: namespace }: Workspace): Target {
+function stateConfigMapOf({ agentNamespace: namespace }: Workspace): ObjectAddress {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "lockstep-shop" };
 }

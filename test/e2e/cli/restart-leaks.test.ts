@@ -12,7 +12,7 @@ import {
 import { digestNeedles, findLeaks, needlesOf } from "../../support/cli/leaks.ts";
 import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
-import type { Target } from "../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { git } from "../../support/git/git-repository.ts";
@@ -87,7 +87,7 @@ describeReal("Secrets that restart workloads", () => {
       more: base64(canaries.randomValue("added")),
     });
     await until(workspace, (status) => JSON.stringify(status).includes('"reverted"'));
-    const keysSecret: Target = {
+    const keysSecret: ObjectAddress = {
       apiVersion: "v1",
       kind: "Secret",
       namespace: workspace.agentNamespace,
@@ -161,7 +161,7 @@ async function applySecret({ namespace }: Workspace, object: JsonObject): Promis
 }
 
 async function editManagedSecret({ namespace }: Workspace, data: JsonObject): Promise<void> {
-  const target: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "managed" };
+  const target: ObjectAddress = { apiVersion: "v1", kind: "Secret", namespace, name: "managed" };
   await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
 }
 

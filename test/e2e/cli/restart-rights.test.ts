@@ -9,7 +9,7 @@ import {
 import { type LockstepResult, lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../support/cluster/audit-log.ts";
-import type { Target } from "../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
@@ -165,7 +165,7 @@ function watchedConfigMap(value: string): JsonObject {
   return withMetadata(map, { labels: WATCH_LABEL });
 }
 
-function secretIn({ namespace }: Workspace): Target {
+function secretIn({ namespace }: Workspace): ObjectAddress {
   return { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
 }
 
@@ -173,7 +173,7 @@ function secretIn({ namespace }: Workspace): Target {
  * A Role from rbac.yaml, under its name in tests. `lockstep-own` covers the agent's namespace, and
  * `lockstep-sources` lets it read the Secrets and ConfigMaps that pods use.
  */
-function roleIn(workspace: Workspace, name: "own" | "sources"): Target {
+function roleIn(workspace: Workspace, name: "own" | "sources"): ObjectAddress {
   const namespace = name === "own" ? workspace.agentNamespace : workspace.namespace;
   return {
     apiVersion: "rbac.authorization.k8s.io/v1",
@@ -183,7 +183,7 @@ function roleIn(workspace: Workspace, name: "own" | "sources"): Target {
   };
 }
 
-async function revokeSecretAccess(role: Target): Promise<void> {
+async function revokeSecretAccess(role: ObjectAddress): Promise<void> {
   const live = await admin().get(role);
   const rules = listAt(live, "rules").filter(
     (rule) => !listAt(rule, "resources").includes("secrets"),

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { openSwitchOver } from "../../support/cli/switch-over.ts";
-import { targetOf } from "../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -36,7 +36,7 @@ async function createLive(object: JsonObject): Promise<void> {
 }
 
 async function metadataOf(object: JsonObject): Promise<JsonObject | undefined> {
-  return objectAt(await admin().get(targetOf(object)), "metadata");
+  return objectAt(await admin().get(objectAddressOf(object)), "metadata");
 }
 
 function expectOnlyObserved(status: StackStatus): void {
@@ -133,7 +133,7 @@ describeReal("switching over to Lockstep", () => {
       "apps/releases.yaml": documents(release("main", "new"), release("added", "new")),
     });
     await switchOver.untilAll(4, expectEnforced);
-    expect(await admin().get(targetOf(map))).toMatchObject({
+    expect(await admin().get(objectAddressOf(map))).toMatchObject({
       metadata: mapTracking,
       data: { value: "new" },
     });
@@ -146,7 +146,7 @@ describeReal("switching over to Lockstep", () => {
     // Removing a HelmRelease deletes its objects, but not Helm's release Secret.
     await workspace.commit({ "apps/releases.yaml": documents(release("added", "new")) });
     await switchOver.untilAll(3, expectEnforced);
-    expect(await admin().find(targetOf(map))).toBeUndefined();
+    expect(await admin().find(objectAddressOf(map))).toBeUndefined();
     expect(await switchOver.readUids("Secret")).toHaveProperty([releaseSecret.name]);
 
     await switchOver.scale(1);
@@ -184,7 +184,7 @@ describeReal("switching over to Lockstep", () => {
     // The metadata that Argo CD's client-side apply leaves on an object, with both its tracking label and
     // its tracking annotation.
     function argoTrackingMetadata(name: string, object: JsonObject) {
-      const { kind, name: objectName } = targetOf(object);
+      const { kind, name: objectName } = objectAddressOf(object);
       const group = kind === "Deployment" ? "apps" : "";
       return {
         labels: { "app.kubernetes.io/instance": name },
@@ -209,11 +209,11 @@ describeReal("switching over to Lockstep", () => {
     const before = await switchOver.readUids("Pod", "ConfigMap");
     async function untilValueIs(value: string): Promise<void> {
       await eventually(`the value is ${value}`, async () => {
-        return textAt(await admin().get(targetOf(map)), "data", "value") === value;
+        return textAt(await admin().get(objectAddressOf(map)), "data", "value") === value;
       });
     }
     const edit = { merge: { data: { value: "edited" } } };
-    await admin().patch(targetOf(map), edit, { as: "kubectl-edit" });
+    await admin().patch(objectAddressOf(map), edit, { as: "kubectl-edit" });
     await switchOver.untilAll(3, ({ drift, name }) => {
       const expected = { path: "/data/value", manager: "kubectl-edit", action: "observed" };
       expect(drift).toMatchObject(name === "words" ? [expected] : []);

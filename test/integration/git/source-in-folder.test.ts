@@ -5,7 +5,7 @@ import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import { type GitFixture, makeFolderFixture } from "../../support/git/git-fixture.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { errorOf, readFileAt, summarizeTree } from "../../support/git/source-helpers.ts";
-import { realClock } from "../../support/time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../../support/time/system-ports.ts";
 
 describe("a source in a folder", () => {
   let fixture: GitFixture;
@@ -116,7 +116,7 @@ describe("a source in a folder", () => {
   });
 
   test("notifies when the repository is created, and not after stop", async () => {
-    const notifications = await countNotifications("later.git", realClock);
+    const notifications = await countNotifications("later.git", SYSTEM_CLOCK);
     const folder = await makeRepository(join(fixture.root, "later.git"));
     await commitFiles(folder, { files: { a: "1" } });
     await expect.poll(() => notifications.count).toBeGreaterThan(0);
@@ -175,9 +175,9 @@ describe("a source in a folder", () => {
  * notify.
  */
 const clockWithoutPolling: ClockPort = {
-  ...realClock,
+  ...SYSTEM_CLOCK,
   after: (delayMs, callback) =>
-    delayMs < 1_000 ? realClock.after(delayMs, callback) : () => undefined,
+    delayMs < 1_000 ? SYSTEM_CLOCK.after(delayMs, callback) : () => undefined,
 };
 
 /** Waits longer than the interval in which events are coalesced. */

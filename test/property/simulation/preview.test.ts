@@ -6,7 +6,7 @@ import { configMapText, type FakeStack, openFakeStack } from "../../support/agen
 import { editObject } from "../../support/agent/server-side-apply.ts";
 import { withoutElasticGroups } from "../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../support/plan/snapshot-builder.ts";
-import { runs } from "../../support/runner/property-runs.ts";
+import { propertyRuns } from "../../support/runner/property-runs.ts";
 
 const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
 /**
@@ -78,8 +78,8 @@ function edit(fake: FakeStack, userEdits: readonly Edit[]): void {
 /** Runs passes until one does not requeue. */
 async function passUntilSettled(fake: FakeStack): Promise<void> {
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
-    await fake.stack.source.fetch();
-    const { needsRequeue } = await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    const { needsRequeue } = await fake.reconciler.pass();
     if (!needsRequeue) return;
   }
   throw new Error("the stack never settles");
@@ -144,13 +144,13 @@ test("a preview lists exactly the objects that the following passes write, and w
         const requestOffset = fake.cluster.requests.length;
         // A second stack on the same cluster and repository.
         const planned = plannedWriteIds(
-          await previewStack(openFakeStack({ reuseFrom: fake }).stack),
+          await previewStack(openFakeStack({ reuseFrom: fake }).reconciler),
         );
         expect(writtenSince(fake, requestOffset)).toEqual([]);
         await passUntilSettled(fake);
         expect(writtenSince(fake, requestOffset)).toEqual(planned);
       },
     ),
-    runs(200, { sample: 40 }),
+    propertyRuns(200, { sample: 40 }),
   );
 });

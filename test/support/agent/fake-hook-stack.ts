@@ -36,7 +36,7 @@ export class FakeHookStack {
   }
 
   get reconciler(): Reconciler {
-    return this.#fake.stack;
+    return this.#fake.reconciler;
   }
 
   get cluster(): FakeStack["cluster"] {
@@ -59,11 +59,11 @@ export class FakeHookStack {
   }
 
   async passes(count: number): Promise<void> {
-    const { stack, cluster, clock } = this.#fake;
+    const { reconciler, cluster, clock } = this.#fake;
     for (let pass = 0; pass < count; pass += 1) {
       await clock.advance(1_000);
-      await stack.source.fetch();
-      await stack.pass();
+      await reconciler.source.fetch();
+      await reconciler.pass();
       for (const job of cluster.objects.values()) {
         const isRunning = job["kind"] === "Job" && job["status"] === undefined;
         if (!isRunning || valueAt(job, "spec", "suspend") === true) continue;

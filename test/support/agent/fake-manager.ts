@@ -97,7 +97,7 @@ export function runFakeManager(
     digest,
     lease,
     registry,
-    log: ports.stack.setup.ports.log,
+    log: ports.reconciler.setup.ports.log,
     schedule: {
       repeat(_, callback) {
         schedules.add(callback);
@@ -109,7 +109,7 @@ export function runFakeManager(
     signal: abortController.signal,
     async open(config, stacks) {
       await hooks.onOpen?.(config.name);
-      const { stack } = openFakeStack({
+      const { reconciler } = openFakeStack({
         reuseFrom: ports,
         registry,
         ...(hooks.promotion && { promotion: hooks.promotion }),
@@ -121,9 +121,9 @@ export function runFakeManager(
           sourceOf: ({ source }) => repository(source.url.replace(/.*\//, "")),
         },
       });
-      reconcilers.set(config.name, stack);
+      reconcilers.set(config.name, reconciler);
       events.push(`start ${config.name}`);
-      return { stack };
+      return { stack: reconciler };
     },
     refresh: async () => hooks.onRefresh?.(),
     onStatus: (_, { name }) => void passes.push(name),

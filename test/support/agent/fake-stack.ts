@@ -22,7 +22,7 @@ import { PLAIN_RENDERERS } from "./plain-renderers.ts";
 
 /** The real reconciler for the stack `shop`, with in-memory ports. */
 export interface FakeStack {
-  readonly stack: Reconciler;
+  readonly reconciler: Reconciler;
   readonly cluster: FakeCluster;
   readonly source: FakeSource;
   readonly reportBranch: FakeReportBranch;
@@ -97,8 +97,8 @@ export function openFakeStack(
     openRenderers: () => options.renderers ?? PLAIN_RENDERERS,
     openOtherSource: (other) => managed?.sourceOf(other) ?? options.sibling?.source ?? source,
   });
-  const stack = new Reconciler(setup, options.registry ?? new StackRegistry());
-  return { stack, cluster, source, reportBranch, external, forge, clock, warnings, infos };
+  const reconciler = new Reconciler(setup, options.registry ?? new StackRegistry());
+  return { reconciler, cluster, source, reportBranch, external, forge, clock, warnings, infos };
 }
 
 function openFakePorts(): Pick<

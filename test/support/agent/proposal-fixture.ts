@@ -28,15 +28,15 @@ export async function openProposalStack(...configLines: readonly string[]): Prom
   });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
-  await fake.stack.pullRequests.settle();
+  await fake.reconciler.pullRequests.settle();
   fake.forge.writes.splice(0);
   return fake;
 }
 
 /** Fetches, then runs exactly one pass. */
-export async function pass({ stack }: FakeStack): Promise<void> {
-  await stack.source.fetch();
-  await stack.pass();
+export async function pass({ reconciler }: FakeStack): Promise<void> {
+  await reconciler.source.fetch();
+  await reconciler.pass();
 }
 
 /**
@@ -49,35 +49,40 @@ export async function publishReverted(fake: FakeStack, live: string): Promise<vo
 
 /** Publishes these drifts as reverted, and waits for the pull request. */
 export async function publishAllReverted(
-  { stack }: FakeStack,
+  { reconciler }: FakeStack,
   drifts: readonly ProposedDrift[],
 ): Promise<void> {
   const candidates = drifts.map((drift) => proposalCandidate(drift, "reverted"));
-  stack.pullRequests.publish({ proposalCandidates: candidates, checkedKeys: new Set() });
-  await stack.pullRequests.settle();
+  reconciler.pullRequests.publish({ proposalCandidates: candidates, checkedKeys: new Set() });
+  await reconciler.pullRequests.settle();
 }
 
 /** Restarts the agent on the same cluster, repository and forge. */
 export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
-  const { stack } = fake;
-  for (const part of [stack.pullRequests, stack.reports, stack.commitStatuses, stack.recorder]) {
+  const { reconciler } = fake;
+  for (const part of [
+    reconciler.pullRequests,
+    reconciler.reports,
+    reconciler.commitStatuses,
+    reconciler.recorder,
+  ]) {
     part.stop();
   }
   fake.forge.onRequest = () => undefined;
   const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
   await pass(restartedStack);
-  await restartedStack.stack.pullRequests.settle();
+  await restartedStack.reconciler.pullRequests.settle();
   return restartedStack;
 }
 
 /** Publishes these drifts as observed, and waits for the pull request. */
 export async function publishObserved(
-  { stack }: FakeStack,
+  { reconciler }: FakeStack,
   ...drifts: readonly ProposedDrift[]
 ): Promise<void> {
-  stack.pullRequests.publish({
+  reconciler.pullRequests.publish({
     proposalCandidates: drifts.map((drift) => proposalCandidate(drift, "observed")),
     checkedKeys: new Set<string>([objectKey(proposedDrift("x").id)]),
   });
-  await stack.pullRequests.settle();
+  await reconciler.pullRequests.settle();
 }

@@ -19,12 +19,12 @@ export interface RunningStack {
 }
 
 /** Runs the stack until the test ends. */
-export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): RunningStack {
+export function runFakeStack({ reconciler, clock }: FakeStack, lease?: LeasePort): RunningStack {
   const abortController = new AbortController();
   const statuses: StackStatus[] = [];
   const holders: string[] = [];
   const scheduleCallbacks: (() => void)[] = [];
-  const loop = runStack(stack, {
+  const loop = runStack(reconciler, {
     signal: abortController.signal,
     schedule: {
       repeat(_expression, callback) {
@@ -37,7 +37,7 @@ export function runFakeStack({ stack, clock }: FakeStack, lease?: LeasePort): Ru
     lease,
     onStatus: (status) => {
       statuses.push(status);
-      const holder = stack.elector.otherHolder ?? "none";
+      const holder = reconciler.elector.otherHolder ?? "none";
       if (holder !== (holders.at(-1) ?? "none")) holders.push(holder);
     },
   });

@@ -5,7 +5,7 @@ import type { TestStack } from "../stack/test-stack.ts";
 
 /** Describes a test stack for `lockstep release`. `cluster` replaces its connection. */
 export function stackToRelease(
-  { stack: { setup }, lease }: Pick<TestStack, "stack" | "lease">,
+  { reconciler: { setup }, lease }: Pick<TestStack, "reconciler" | "lease">,
   cluster: ClusterPort = setup.ports.agentCluster,
 ): StackToRelease {
   const { config, stateId, rules } = setup;

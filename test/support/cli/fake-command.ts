@@ -69,7 +69,7 @@ export async function runFakeCommand(
     readConfig: async (path) => ({ ok: true, value: files[path] ?? configText }),
     // The command uses the fake's cluster and repository, and holds the Lease.
     openStack: async () => ({
-      stack: openFakeStack({ reuseFrom: fake, config }).stack,
+      stack: openFakeStack({ reuseFrom: fake, config }).reconciler,
       lease: fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }),
     }),
     openSource(_config, _stack, preview) {
@@ -84,7 +84,7 @@ export async function runFakeCommand(
     inspect: async () => ({
       cluster,
       clusterAs: () => cluster,
-      findTarget: async () => ({ server: "https://cluster.example", context: "staging" }),
+      findServerAndContext: async () => ({ server: "https://cluster.example", context: "staging" }),
       listResources: async () => RESOURCES,
       isAllowed: async () => true,
     }),

@@ -45,8 +45,8 @@ export async function startAgent(
   });
   // A test stack grants the agent the roles for each commit that it renders, so render the newest
   // commit here. The separate process gets no new roles for later commits.
-  await stack.stack.source.fetch();
-  await stack.stack.source.activate();
+  await stack.reconciler.source.fetch();
+  await stack.reconciler.source.activate();
   const folder = await mkdtemp(join(tmpdir(), "lockstep-agent-"));
   const config = join(folder, "agent.config.yaml");
   async function configure(stackLines: readonly string[]): Promise<void> {

@@ -6,7 +6,7 @@ import {
   type StackStatus,
   statusDocumentSchema,
 } from "../../../src/core/report/documents/status-document.ts";
-import { targetOf } from "../cluster/kube-client.ts";
+import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { startGitServer } from "../git/git-server.ts";
 import { kubectl } from "../kubectl/kubectl.ts";
@@ -31,7 +31,7 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   const controllers: JsonObject[] = [];
   onTestFinished(async () => {
     // Other tests share the cluster, and must not find a running controller.
-    await Promise.all(controllers.map(async (each) => admin().delete(targetOf(each))));
+    await Promise.all(controllers.map(async (each) => admin().delete(objectAddressOf(each))));
     await server.close();
     await workspace.close();
   });
@@ -46,7 +46,7 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
   /** Scales the Deployments that `addControllers` created. */
   async function scaleControllers(replicas: number): Promise<void> {
     for (const each of controllers) {
-      await admin().patch(targetOf(each), { merge: { spec: { replicas } } });
+      await admin().patch(objectAddressOf(each), { merge: { spec: { replicas } } });
     }
   }
 

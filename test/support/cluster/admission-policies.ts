@@ -2,7 +2,7 @@ import { onTestFinished } from "vitest";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
-import { KubeError, type Target } from "./kube-client.ts";
+import { KubeError, type ObjectAddress } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
 
 const API_VERSION = "admissionregistration.k8s.io/v1";
@@ -29,7 +29,7 @@ export async function denyForbiddenConfigMaps(namespace: string): Promise<void> 
 }
 
 /** Rejects downgrades of Elasticsearch in the namespace of `es`, which must exist. */
-export async function denyDowngrades(es: Target): Promise<void> {
+export async function denyDowngrades(es: ObjectAddress): Promise<void> {
   await denyByPolicy(es.namespace ?? "", {
     rule: {
       apiGroups: ["elasticsearch.k8s.elastic.co"],
@@ -66,7 +66,7 @@ export async function denyNewJobs(namespace: string, job: JsonObject): Promise<v
  *
  * @returns a function that lifts the policy.
  */
-export async function denyRollouts(workload: Target): Promise<() => Promise<void>> {
+export async function denyRollouts(workload: ObjectAddress): Promise<() => Promise<void>> {
   const { namespace = "", name } = workload;
   const template = { metadata: { annotations: { probe: "1" } } };
   await denyByPolicy(namespace, {
@@ -96,7 +96,7 @@ export async function denyRollouts(workload: Target): Promise<() => Promise<void
   };
 }
 
-function bindingIn(namespace: string): Target {
+function bindingIn(namespace: string): ObjectAddress {
   return {
     apiVersion: API_VERSION,
     kind: "ValidatingAdmissionPolicyBinding",

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { type JsonObject, listAt, textAt } from "../../../src/core/model/object/json.ts";
 import { eventually } from "../runner/eventually.ts";
-import { type Target } from "./kube-client.ts";
+import { type ObjectAddress } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
 
 /** Builds a manifest of a custom kind. */
@@ -63,7 +63,7 @@ export async function serveKind(
 }
 
 /** Reports a resource as ready, as its operator would. */
-export async function reportReady(target: Target): Promise<JsonObject> {
+export async function reportReady(target: ObjectAddress): Promise<JsonObject> {
   await eventually(`${target.name} exists`, async () => admin().find(target));
   const status = { conditions: [{ type: "Ready", status: "True" }] };
   return admin().patch(target, { merge: { status } }, { as: "manager", subresource: "status" });

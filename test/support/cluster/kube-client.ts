@@ -17,7 +17,7 @@ export interface KubeAddress {
 }
 
 /** Identifies an object. Cluster-scoped kinds have no `namespace`. */
-export interface Target {
+export interface ObjectAddress {
   readonly apiVersion: string;
   readonly kind: string;
   readonly namespace?: string;
@@ -85,18 +85,21 @@ export class KubeClient {
     this.#agent = new Agent({ connect: { ca: address.ca }, connections: 8 });
   }
 
-  async get(target: Target): Promise<JsonObject> {
+  async get(target: ObjectAddress): Promise<JsonObject> {
     return this.#send({ method: "GET", path: await this.pathOf(target) });
   }
 
   /** Like `get`, but returns `undefined` for a missing object. */
-  async find(target: Target): Promise<JsonObject | undefined> {
+  async find(target: ObjectAddress): Promise<JsonObject | undefined> {
     const response = await this.request({ method: "GET", path: await this.pathOf(target) });
     if (response.status === 404) return undefined;
     return bodyOf("GET", response);
   }
 
-  async list(kind: Omit<Target, "name">, labelSelector = ""): Promise<readonly JsonObject[]> {
+  async list(
+    kind: Omit<ObjectAddress, "name">,
+    labelSelector = "",
+  ): Promise<readonly JsonObject[]> {
     const path = await this.pathOf({ ...kind, name: "" });
     const query = labelSelector === "" ? "" : `?labelSelector=${encodeURIComponent(labelSelector)}`;
     const body = await this.#send({ method: "GET", path: `${path}${query}` });
@@ -104,23 +107,23 @@ export class KubeClient {
   }
 
   async create(object: JsonObject, options: WriteOptions = {}): Promise<JsonObject> {
-    const path = await this.pathOf({ ...targetOf(object), name: "" });
+    const path = await this.pathOf({ ...objectAddressOf(object), name: "" });
     return this.#send({ method: "POST", path: path + queryOf(options), body: object });
   }
 
   /** Sends a PUT, as `kubectl replace` or a controller does. */
   async update(object: JsonObject, options: WriteOptions = {}): Promise<JsonObject> {
-    const path = await this.pathOf(targetOf(object), options.subresource);
+    const path = await this.pathOf(objectAddressOf(object), options.subresource);
     return this.#send({ method: "PUT", path: path + queryOf(options), body: object });
   }
 
   async apply(object: JsonObject, options: WriteOptions & { as: string }): Promise<JsonObject> {
-    return this.patch(targetOf(object), { apply: object }, options);
+    return this.patch(objectAddressOf(object), { apply: object }, options);
   }
 
   /** One patch of any type: `{ merge: … }`, `{ json: [ … ] }`, `{ strategic: … }`, `{ apply: … }`. */
   async patch(
-    target: Target,
+    target: ObjectAddress,
     patch: { readonly [type in keyof typeof PATCH_TYPES]?: Json },
     options: WriteOptions = {},
   ): Promise<JsonObject> {
@@ -135,7 +138,7 @@ export class KubeClient {
   }
 
   /** Deletes with background propagation by default. A missing object is not an error. */
-  async delete(target: Target, options: JsonObject = {}): Promise<void> {
+  async delete(target: ObjectAddress, options: JsonObject = {}): Promise<void> {
     const response = await this.request({
       method: "DELETE",
       path: await this.pathOf(target),
@@ -176,7 +179,7 @@ export class KubeClient {
   }
 
   /** The path of an object, or of the collection when its name is empty. */
-  async pathOf(target: Target, subresource = ""): Promise<string> {
+  async pathOf(target: ObjectAddress, subresource = ""): Promise<string> {
     const base = target.apiVersion.includes("/") ? "/apis" : "/api";
     const plural = await this.#pluralOf(target);
     const parts = [
@@ -197,7 +200,7 @@ export class KubeClient {
     return bodyOf(`${input.method} ${input.path}`, await this.request(input));
   }
 
-  async #pluralOf({ apiVersion, kind }: Target): Promise<string> {
+  async #pluralOf({ apiVersion, kind }: ObjectAddress): Promise<string> {
     const cached = pluralIn(await this.#resourcesOf(apiVersion), kind);
     if (cached !== undefined) return cached;
     // A CRD may have been added since discovery was cached.
@@ -219,8 +222,8 @@ export class KubeClient {
   }
 }
 
-/** The `Target` that an object names. */
-export function targetOf(object: JsonObject): Target {
+/** The address of an object. */
+export function objectAddressOf(object: JsonObject): ObjectAddress {
   const namespace = textAt(object, "metadata", "namespace");
   return {
     apiVersion: textAt(object, "apiVersion") ?? "",

@@ -4,13 +4,13 @@ import type {
   StackStatus,
 } from "../../../src/core/report/documents/status-document.ts";
 import { auditMark, auditSince, summarizeEntry } from "../cluster/audit-log.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
-import { untilSeen } from "../stack/until-seen.ts";
+import { untilWatchDelivers } from "../stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../time/movable-clock.ts";
 
 export const MINUTE_MS = 60_000;
@@ -50,7 +50,7 @@ export interface PassWithWrites {
 /** Changes a field as another manager, then runs one pass that sees the change. */
 export async function changeAndReconcile(
   fixture: FightFixture,
-  target: Target,
+  target: ObjectAddress,
   change: { readonly as: string; readonly patch: JsonObject; readonly subresource?: string },
 ): Promise<PassWithWrites> {
   const { as, patch, subresource } = change;
@@ -60,8 +60,11 @@ export async function changeAndReconcile(
 }
 
 /** Runs one pass after the watch has caught up with the target. */
-export async function reconcile({ stack }: FightFixture, target: Target): Promise<PassWithWrites> {
-  await untilSeen(stack, target);
+export async function reconcile(
+  { stack }: FightFixture,
+  target: ObjectAddress,
+): Promise<PassWithWrites> {
+  await untilWatchDelivers(stack, target);
   const mark = await auditMark();
   const status = await stack.pass();
   return { status, writes: await objectWrites(stack, mark) };

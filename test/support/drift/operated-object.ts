@@ -2,13 +2,13 @@ import { blameObject } from "../../../src/agent/operations/blame.ts";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
-import { targetOf } from "../cluster/kube-client.ts";
+import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { passUntil, runPasses } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
-import { untilSeen } from "../stack/until-seen.ts";
+import { untilWatchDelivers } from "../stack/until-watch-delivers.ts";
 
 /** Installs a CRD with a status subresource and no schema, and waits until its kind is served. */
 export async function serveKind(kind: string, group: string, subresources: JsonObject = {}) {
@@ -47,7 +47,7 @@ export class OperatedObject {
   }
 
   get target() {
-    const target = targetOf(this.#manifest);
+    const target = objectAddressOf(this.#manifest);
     return target.kind.endsWith("WebhookConfiguration")
       ? target
       : targetIn(this.stack.namespace, this.#manifest);
@@ -80,9 +80,9 @@ export class OperatedObject {
   }
 
   async reconcile(): Promise<StackStatus> {
-    await untilSeen(this.stack, this.target);
+    await untilWatchDelivers(this.stack, this.target);
     await runPasses(this.stack, 1);
-    await untilSeen(this.stack, this.target);
+    await untilWatchDelivers(this.stack, this.target);
     return this.stack.pass();
   }
 
@@ -99,7 +99,7 @@ export class OperatedObject {
 
   /** The explanations that `blame` gives for the owners of a path. */
   async explainOwners(path: string): Promise<string> {
-    const result = await blameObject(this.stack.stack, idOf(await this.live()));
+    const result = await blameObject(this.stack.reconciler, idOf(await this.live()));
     if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);
     const { fields, unowned = [] } = result.blame;
     const owners = fields.find((each) => each.path === path)?.owners;

@@ -9,7 +9,7 @@ import type {
   DriftStatus,
   StackStatus,
 } from "../../../src/core/report/documents/status-document.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
@@ -63,16 +63,18 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
 }
 
 /** Scales as the HorizontalPodAutoscaler controller does. */
-export async function scale(target: Target, replicas: number): Promise<void> {
+export async function scale(target: ObjectAddress, replicas: number): Promise<void> {
   const patch = { merge: { spec: { replicas } } };
   await admin().patch(target, patch, { as: HPA_MANAGER, subresource: "scale" });
 }
 
-export async function replicasOf(target: Target): Promise<unknown> {
+export async function replicasOf(target: ObjectAddress): Promise<unknown> {
   return valueAt(await admin().get(target), "spec", "replicas");
 }
 
-export async function replicaSetsOf({ namespace = "" }: Target): Promise<readonly JsonObject[]> {
+export async function replicaSetsOf({
+  namespace = "",
+}: ObjectAddress): Promise<readonly JsonObject[]> {
   return admin().list({ apiVersion: "apps/v1", kind: "ReplicaSet", namespace });
 }
 

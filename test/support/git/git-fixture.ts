@@ -12,7 +12,7 @@ import type { ProposalBranchPort } from "../../../src/ports/proposal-branch-port
 import type { ReportBranchPort } from "../../../src/ports/report-branch-port.ts";
 import type { SecretReader } from "../../../src/ports/secret-reader.ts";
 import type { SourcePort } from "../../../src/ports/source-port.ts";
-import { realClock } from "../time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { makeRepository } from "./git-repository.ts";
 import { type GitServer, startGitServer } from "./git-server.ts";
 
@@ -102,7 +102,7 @@ export function makeFixture(hosting: {
       noProxy: options.noProxy,
       extraCaFile: options.extraCaFile,
       searchPath: options.searchPath ?? "/usr/local/bin:/usr/bin:/bin",
-      clock: options.clock ?? realClock,
+      clock: options.clock ?? SYSTEM_CLOCK,
       ...(limits === undefined ? {} : { limits }),
     };
   }

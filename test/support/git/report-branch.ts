@@ -1,6 +1,6 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
 import type { ReportBranchChange } from "../../../src/ports/report-branch-port.ts";
-import { realClock } from "../time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { git } from "./git-repository.ts";
 
 /** The report branch in tests, and the path of its report. */
@@ -10,7 +10,7 @@ export const REPORT_PATH = "drift-reports/demo/shop.md";
 /** A clock that fires timers at once, so that retries do not wait. */
 export const instantClock: ClockPort = {
   now: () => 1_700_000_000_000,
-  after: (_, callback) => realClock.after(0, callback),
+  after: (_, callback) => SYSTEM_CLOCK.after(0, callback),
   random: () => 0.5,
 };
 

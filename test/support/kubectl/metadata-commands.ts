@@ -1,10 +1,10 @@
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { kubectl } from "./kubectl.ts";
 
 /** Labels or annotates a live object with kubectl, under kubectl's own field managers. */
 async function setMetadata(
   verb: "label" | "annotate",
-  target: Target,
+  target: ObjectAddress,
   assignments: readonly string[],
 ): Promise<void> {
   const { namespace = "", name, kind, apiVersion } = target;
@@ -23,10 +23,16 @@ async function setMetadata(
 }
 
 /** `label(target, "key=value", "other-")`: a trailing hyphen removes the label. */
-export async function label(target: Target, ...assignments: readonly string[]): Promise<void> {
+export async function label(
+  target: ObjectAddress,
+  ...assignments: readonly string[]
+): Promise<void> {
   await setMetadata("label", target, assignments);
 }
 
-export async function annotate(target: Target, ...assignments: readonly string[]): Promise<void> {
+export async function annotate(
+  target: ObjectAddress,
+  ...assignments: readonly string[]
+): Promise<void> {
   await setMetadata("annotate", target, assignments);
 }

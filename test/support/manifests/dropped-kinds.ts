@@ -44,8 +44,8 @@ export function restoreBoatApi({ cluster }: FakeStack): void {
 export async function runPasses(fake: FakeStack, count: number): Promise<void> {
   for (let pass = 0; pass < count; pass += 1) {
     await fake.clock.advance(10_000);
-    await fake.stack.source.fetch();
-    await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    await fake.reconciler.pass();
   }
 }
 
@@ -71,11 +71,11 @@ export function listDeleteRequests({ cluster }: FakeStack): readonly string[] {
 }
 
 /** The kinds that the state ConfigMap lists. */
-export function listInventoryKinds({ stack }: FakeStack): readonly string[] {
-  return stack.state.current?.content.scope.kinds ?? [];
+export function listInventoryKinds({ reconciler }: FakeStack): readonly string[] {
+  return reconciler.state.current?.content.scope.kinds ?? [];
 }
 
 /** The action and reason for each orphan. */
-export function describeOrphans({ stack }: FakeStack): readonly string[] {
-  return stack.status.orphans.map(({ id, action, reason }) => `${action} ${id}: ${reason}`);
+export function describeOrphans({ reconciler }: FakeStack): readonly string[] {
+  return reconciler.status.orphans.map(({ id, action, reason }) => `${action} ${id}: ${reason}`);
 }

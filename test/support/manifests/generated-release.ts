@@ -17,7 +17,7 @@ import {
 import { idOf } from "../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../src/core/plan/model/snapshot.ts";
-import { appliedAt, digest, NEW, snapshotOf } from "../plan/snapshot-builder.ts";
+import { appliedAt, digest, NEW_COMMIT, snapshotOf } from "../plan/snapshot-builder.ts";
 
 /** The decoded data of each Secret, by name. */
 type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>;
@@ -106,7 +106,7 @@ export class GeneratedRelease {
         ]);
         return { written, held: Object.fromEntries(held) };
       }
-      this.#live.set(nextManifest.id.name, appliedAt(nextManifest, NEW));
+      this.#live.set(nextManifest.id.name, appliedAt(nextManifest, NEW_COMMIT));
       written.push(nextManifest.id.name);
     }
   }
@@ -115,7 +115,7 @@ export class GeneratedRelease {
     const live = this.#live.get(manifest.id.name);
     if (live === undefined) return true;
     if ([createOnly, unreadable].includes(manifest.id.name)) return false;
-    return contentOf(live) !== contentOf(appliedAt(manifest, NEW));
+    return contentOf(live) !== contentOf(appliedAt(manifest, NEW_COMMIT));
   }
 
   #observe(

@@ -1,6 +1,6 @@
 import { stringify } from "yaml";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
-import { type Target, targetOf } from "../cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../cluster/kube-client.ts";
 import type { Files } from "../git/git-repository.ts";
 
 /** Manifests as files of a repository, one YAML file for each object: `deployment-web.yaml`. */
@@ -11,13 +11,13 @@ export function manifestFiles(...objects: readonly JsonObject[]): Files {
 }
 
 function fileNameOf(object: JsonObject): string {
-  const { kind, name } = targetOf(object);
+  const { kind, name } = objectAddressOf(object);
   return `${kind}-${name.replaceAll(":", "-")}.yaml`.toLowerCase();
 }
 
 /** The API target of a manifest in this namespace. */
-export function targetIn(namespace: string, object: JsonObject): Target {
-  return { ...targetOf(object), namespace };
+export function targetIn(namespace: string, object: JsonObject): ObjectAddress {
+  return { ...objectAddressOf(object), namespace };
 }
 
 /**
@@ -87,7 +87,7 @@ export function withMetadata(
 
 /** `Deployment.apps/shop/web`: the object's id as the status shows it. */
 export function idIn(namespace: string, object: JsonObject): string {
-  const { kind, name } = targetOf(object);
+  const { kind, name } = objectAddressOf(object);
   const apiVersion = textAt(object, "apiVersion") ?? "";
   const group = apiVersion.includes("/") ? `.${apiVersion.split("/")[0] ?? ""}` : "";
   return [`${kind}${group}`, namespace, name].filter((part) => part !== "").join("/");

@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import { targetOf } from "../cluster/kube-client.ts";
+import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 
@@ -51,7 +51,7 @@ export async function installThirdPartyCrd(kind: keyof typeof THIRD_PARTY_KINDS)
   };
   await admin().apply(definition, { as: "crd-installer", force: true });
   await eventually(`${kind} is served`, async () => {
-    const live = await admin().get(targetOf(definition));
+    const live = await admin().get(objectAddressOf(definition));
     return JSON.stringify(live["status"] ?? {}).includes('"Established"');
   });
 }

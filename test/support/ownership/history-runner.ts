@@ -1,5 +1,5 @@
 import { isJsonObject, type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
-import { type KubeClient, KubeError, type Target } from "../cluster/kube-client.ts";
+import { type KubeClient, KubeError, type ObjectAddress } from "../cluster/kube-client.ts";
 import { createFieldRecord, type FieldRecord, recordWrite } from "./field-record.ts";
 import { mergeAll, type RandomHistory, type RandomWrite } from "./random-history.ts";
 
@@ -9,7 +9,7 @@ const SKIPPED_STATUSES = [409, 422, 400];
 /** Sends a history's writes to an existing object, and records which manager wrote each field. */
 export async function runHistory(
   { writes }: RandomHistory,
-  target: Target,
+  target: ObjectAddress,
   client: KubeClient,
 ): Promise<FieldRecord> {
   let live = await client.get(target);
@@ -47,7 +47,7 @@ function requestBodyOf(write: RandomWrite, live: JsonObject): JsonObject {
 interface WriteRequest {
   readonly write: RandomWrite;
   readonly body: JsonObject;
-  readonly target: Target;
+  readonly target: ObjectAddress;
   readonly live: JsonObject;
 }
 
@@ -75,7 +75,7 @@ async function send(
   }
 }
 
-function identityOf({ apiVersion, kind, namespace = "", name }: Target): JsonObject {
+function identityOf({ apiVersion, kind, namespace = "", name }: ObjectAddress): JsonObject {
   return { apiVersion, kind, metadata: { namespace, name } };
 }
 

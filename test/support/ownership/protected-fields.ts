@@ -8,7 +8,7 @@ import {
   valueAt,
 } from "../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
-import { type Target, targetOf } from "../cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { configMapManifest, deployment, service } from "../manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
@@ -28,7 +28,7 @@ export interface ProtectedField {
   /** The object has no backend or controller that could make it ready. */
   readonly isNeverReady?: boolean;
   /** Sets the protected field on the live object. */
-  readonly setField?: (target: Target) => Promise<void>;
+  readonly setField?: (target: ObjectAddress) => Promise<void>;
   /** The object as `FOREIGN_MANAGER` created it, before the stack took it over. */
   readonly existingObject?: (name: string, namespace: string) => Promise<JsonObject>;
   /** The protected value. */
@@ -39,11 +39,17 @@ export interface ProtectedField {
   readonly entries?: readonly string[];
 }
 
-export async function patchAsForeignManager(target: Target, patch: JsonObject): Promise<void> {
+export async function patchAsForeignManager(
+  target: ObjectAddress,
+  patch: JsonObject,
+): Promise<void> {
   await admin().patch(target, { merge: patch }, { as: FOREIGN_MANAGER });
 }
 
-export async function scaleAsForeignManager(target: Target, replicas: number): Promise<void> {
+export async function scaleAsForeignManager(
+  target: ObjectAddress,
+  replicas: number,
+): Promise<void> {
   await admin().patch(
     target,
     { merge: { spec: { replicas } } },
@@ -117,7 +123,11 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     }),
     setField: async (target) => {
       const volumeName = `volume-${target.namespace}`;
-      const volume: Target = { apiVersion: "v1", kind: "PersistentVolume", name: volumeName };
+      const volume: ObjectAddress = {
+        apiVersion: "v1",
+        kind: "PersistentVolume",
+        name: volumeName,
+      };
       await admin().create(persistentVolume(volumeName, { storageClassName: target.name }));
       onTestFinished(async () => admin().delete(volume));
       // If the controller has not seen the volume yet, the claim binds only at its next resync.
@@ -260,7 +270,7 @@ export function caBundle(): string {
 /** A free cluster IP, found by creating and deleting a Service. */
 async function freeClusterIp(namespace: string): Promise<string> {
   const created = await admin().create(service("address", {}, { namespace }));
-  await admin().delete(targetOf(created));
+  await admin().delete(objectAddressOf(created));
   return textAt(created, "spec", "clusterIP") ?? "";
 }
 

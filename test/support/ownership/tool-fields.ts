@@ -1,5 +1,5 @@
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { installThirdPartyCrd, thirdPartyObject } from "../manifests/third-party-kinds.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
@@ -83,7 +83,7 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
   },
 ];
 
-async function injectCa(target: Target, path: string): Promise<void> {
+async function injectCa(target: ObjectAddress, path: string): Promise<void> {
   await admin().patch(
     target,
     { json: [{ op: "add", path, value: caBundle() }] },
@@ -91,7 +91,7 @@ async function injectCa(target: Target, path: string): Promise<void> {
   );
 }
 
-async function label(target: Target, key: string): Promise<void> {
+async function label(target: ObjectAddress, key: string): Promise<void> {
   await patchAsForeignManager(target, { metadata: { labels: { [key]: target.name } } });
 }
 

@@ -6,7 +6,7 @@ import { type JsonObject, listAt, objectAt } from "../../../src/core/model/objec
 /** One write of a history. Its time in seconds is its position, counted from 1. */
 export interface Write {
   /** Field manager. */
-  readonly by: string;
+  readonly manager: string;
   /** The configuration to apply: only `spec`, or a whole object. */
   readonly apply?: JsonObject;
   readonly force?: boolean;
@@ -44,7 +44,7 @@ interface WriteContext {
 }
 
 function applyWrite(write: Write, { live, resource, now }: WriteContext): JsonObject {
-  const { by: manager, subresource = "", force = false } = write;
+  const { manager, subresource = "", force = false } = write;
   const group = resource.group === "" ? "" : `${resource.group}/`;
   const identity = {
     apiVersion: `${group}${resource.version}`,

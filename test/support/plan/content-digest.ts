@@ -1,6 +1,6 @@
 import { createHmac } from "node:crypto";
 import { type JsonObject, objectAt, textAt } from "../../../src/core/model/object/json.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 
 /**
@@ -8,7 +8,7 @@ import { admin } from "../cluster/real-cluster.ts";
  * It is an HMAC-SHA-256 over kind, type, the number of entries, each key and value, and the same
  * for `binaryData`. Each part has a four-byte length prefix.
  */
-export async function contentDigest(keySecret: Target, source: JsonObject): Promise<string> {
+export async function contentDigest(keySecret: ObjectAddress, source: JsonObject): Promise<string> {
   const key = Buffer.from(textAt(await admin().get(keySecret), "data", "k1") ?? "", "base64");
   const isSecret = textAt(source, "kind") === "Secret";
   const keyId = createHmac("sha256", key).update("id").digest("hex").slice(0, 8);

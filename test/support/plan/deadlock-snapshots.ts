@@ -1,14 +1,14 @@
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../src/core/model/object/object-id.ts";
 import { es, kb } from "../rollout/elastic-pair.ts";
-import { decide, type QueryResults } from "./decide.ts";
 import {
   type ManifestOptions,
   manifest,
   withElasticGroup,
   withoutElasticGroups,
 } from "./graph-builders.ts";
-import { OLD, runningAt, type SnapshotOptions, snapshotOf } from "./snapshot-builder.ts";
+import { planWithQueryResults, type QueryResults } from "./query-results.ts";
+import { OLD_COMMIT, runningAt, type SnapshotOptions, snapshotOf } from "./snapshot-builder.ts";
 
 export const ES = "Elasticsearch/shop/es";
 export const KB = "Kibana/shop/kb";
@@ -51,8 +51,8 @@ export function deadlockSnapshot(
   };
 }
 
-export const RUNNING_ES = runningAt(es("9.4.0"), OLD, "9.4.0");
-export const RUNNING_KB = runningAt(kb("9.4.0"), OLD, "9.4.0");
+export const RUNNING_ES = runningAt(es("9.4.0"), OLD_COMMIT, "9.4.0");
+export const RUNNING_KB = runningAt(kb("9.4.0"), OLD_COMMIT, "9.4.0");
 export const RUNNING = [RUNNING_ES, RUNNING_KB];
 
 /** Another Elasticsearch, and a Kibana that refers to it. */
@@ -88,7 +88,7 @@ function snapshotWithSecondPair(
     before: [es("9.4.0"), kb("9.4.0"), ...before],
     live: [
       ...RUNNING,
-      ...before.map((each, index) => runningAt(each, OLD, oldVersions[index] ?? "")),
+      ...before.map((each, index) => runningAt(each, OLD_COMMIT, oldVersions[index] ?? "")),
     ],
   };
 }
@@ -120,7 +120,7 @@ export function deadlockMessages(
   snapshot: SnapshotOptions,
   queryResults: QueryResults = {},
 ): ReadonlyMap<string, string> {
-  const { objects, orphans } = decide(snapshotOf(snapshot), queryResults).plan;
+  const { objects, orphans } = planWithQueryResults(snapshotOf(snapshot), queryResults).plan;
   const deadlocks = [
     ...objects.flatMap(({ conditions, ref }) =>
       conditions.flatMap(({ message, type }) => (type === "Deadlock" ? [{ ref, message }] : [])),

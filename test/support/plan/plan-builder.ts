@@ -6,12 +6,12 @@ import { emptyStatus } from "../../../src/core/report/status/empty-status.ts";
 import type { PassResult, StepResult } from "../../../src/core/report/status/summary.ts";
 import type { Blocker } from "../../../src/core/rollout/verdict.ts";
 import { idFrom } from "./graph-builders.ts";
-import { keyFrom, NEW } from "./snapshot-builder.ts";
+import { keyFrom, NEW_COMMIT } from "./snapshot-builder.ts";
 
-/** A plan without queries, for the active commit of test snapshots (`NEW`). */
+/** A plan without queries, for the active commit of test snapshots (`NEW_COMMIT`). */
 export function planOf(...objects: readonly ObjectPlan[]): Plan {
   return {
-    revision: NEW,
+    revision: NEW_COMMIT,
     queries: [],
     objects,
     active: objects,
@@ -23,7 +23,7 @@ export function planOf(...objects: readonly ObjectPlan[]): Plan {
   };
 }
 
-/** The plan of a `Ready` object in tier 0 that was applied at `NEW` and needs no write. */
+/** The plan of a `Ready` object in tier 0 that was applied at `NEW_COMMIT` and needs no write. */
 export function objectPlan(id: string, overrides: Partial<ObjectPlan> = {}): ObjectPlan {
   return {
     ref: { id: idFrom(id), apiVersion: "v1" },
@@ -34,7 +34,7 @@ export function objectPlan(id: string, overrides: Partial<ObjectPlan> = {}): Obj
     conditions: [],
     drifts: [],
     version: { declared: undefined, running: [] },
-    appliedRevision: NEW,
+    appliedRevision: NEW_COMMIT,
     takesOver: [],
     error: undefined,
     cause: undefined,
@@ -67,7 +67,7 @@ export function writeStep(id: string, overrides: Partial<WriteStep> = {}): Write
     desired,
     expected: desired,
     desiredHash: "hash",
-    revision: NEW,
+    revision: NEW_COMMIT,
     live,
     transfer: [],
     releases: [],

@@ -24,7 +24,7 @@ import {
   keyFrom,
   keyOf,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   rolloutStatusOf,
   rulesOf,
   snapshotOf,
@@ -184,7 +184,7 @@ export class RandomStack {
     const keys = new Set(random.chance(0.5) ? IDS.map(keyFrom) : []);
     const dependent = appliedAt(
       manifest("Deployment.apps/shop/user", { after: `${IDS[2]}@lockstep` }),
-      OLD,
+      OLD_COMMIT,
       { rules: billingStack() },
     );
     random.pick<() => unknown>([

@@ -1,6 +1,6 @@
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
@@ -69,7 +69,12 @@ export async function setData(
   data: Readonly<Record<string, string>>,
 ): Promise<void> {
   const { data: encoded = {} } = secret(name, data);
-  const target: Target = { apiVersion: "v1", kind: "Secret", namespace: stack.namespace, name };
+  const target: ObjectAddress = {
+    apiVersion: "v1",
+    kind: "Secret",
+    namespace: stack.namespace,
+    name,
+  };
   await admin().patch(target, { merge: { data: encoded } }, { as: "person" });
 }
 

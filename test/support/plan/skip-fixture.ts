@@ -1,12 +1,12 @@
 import { textAt } from "../../../src/core/model/object/json.ts";
 import type { ObjectStatus } from "../../../src/core/report/documents/status-document.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";
 import { configMapManifest, idIn, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
-import { untilSeen } from "../stack/until-seen.ts";
+import { untilWatchDelivers } from "../stack/until-watch-delivers.ts";
 
 /** The ConfigMap on which tests set the skip label. */
 export const SKY = configMapManifest("sky", { colour: "blue" });
@@ -23,7 +23,7 @@ export async function openSkyStack(options: TestStackOptions = {}): Promise<Test
   return stack;
 }
 
-export function skyTarget({ namespace }: TestStack): Target {
+export function skyTarget({ namespace }: TestStack): ObjectAddress {
   return targetIn(namespace, SKY);
 }
 
@@ -44,7 +44,7 @@ export async function skipAndEditColour(
     ...(labelAssignments.length === 0 ? [`${SKIP_LABEL}=true`] : labelAssignments),
   );
   await patchAsForeignManager(skyTarget(stack), { data: { colour: "red" } });
-  await untilSeen(stack, skyTarget(stack));
+  await untilWatchDelivers(stack, skyTarget(stack));
 }
 
 /** The time `seconds` from now, in RFC 3339 format. */

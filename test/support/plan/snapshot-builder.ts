@@ -22,9 +22,9 @@ import { applyObject, withStatus } from "../agent/server-side-apply.ts";
 import { idFrom } from "./graph-builders.ts";
 import { listsOf } from "./other-stack-builder.ts";
 
-/** Commit ids: `OLD` was applied previously, and `NEW` is the active commit. */
-export const OLD = "1".repeat(40);
-export const NEW = "2".repeat(40);
+/** Commit ids: `OLD_COMMIT` was applied previously, and `NEW_COMMIT` is the active commit. */
+export const OLD_COMMIT = "1".repeat(40);
+export const NEW_COMMIT = "2".repeat(40);
 
 /** The default time of a snapshot. */
 export const NOW_MS = 1_000_000;
@@ -72,10 +72,10 @@ export function rulesOf(overrides: Partial<StackRules> = {}): StackRules {
 }
 
 export interface SnapshotOptions {
-  /** The manifests at `NEW`, the active commit. */
+  /** The manifests at `NEW_COMMIT`, the active commit. */
   readonly git: readonly Manifest[];
   /**
-   * The manifests at `OLD`. `lost` means that the commit is not available, and `unreachable` that
+   * The manifests at `OLD_COMMIT`. `lost` means that the commit is not available, and `unreachable` that
    * the repository cannot be read. If omitted, that commit has not been read yet.
    */
   readonly before?: readonly Manifest[] | "lost" | "unreachable";
@@ -191,7 +191,7 @@ function environmentOf(
 }
 
 /** The desired state of a revision. The manifests keep their order. */
-export function desiredOf(manifests: readonly Manifest[], revision = NEW): DesiredState {
+export function desiredOf(manifests: readonly Manifest[], revision = NEW_COMMIT): DesiredState {
   return {
     revision,
     manifests,
@@ -214,7 +214,7 @@ export function historyOf(
  */
 export function appliedAt(
   manifest: Manifest,
-  revision = OLD,
+  revision = OLD_COMMIT,
   options: { readonly onto?: JsonObject; readonly rules?: Partial<StackRules> } = {},
 ): JsonObject {
   const rules = rulesOf(options.rules);
@@ -232,7 +232,7 @@ export function runningAt(manifest: Manifest, revision: string, version: string)
 export function hashOf(manifest: Manifest): string {
   return buildDesiredObject(manifest, {
     rules: rulesOf(),
-    revision: NEW,
+    revision: NEW_COMMIT,
     digest,
     memos: new Memos(),
   }).hash;
@@ -258,7 +258,7 @@ export function rolloutStatusOf(object: JsonObject, freshness: "cache" | "fresh"
 
 function earlierManifestsOf({ git, before = [] }: SnapshotOptions): Snapshot["earlierManifests"] {
   if (typeof before === "string") {
-    return new Map(git.map(({ id }) => [manifestAtKey(objectKey(id), OLD), before]));
+    return new Map(git.map(({ id }) => [manifestAtKey(objectKey(id), OLD_COMMIT), before]));
   }
-  return new Map(before.map((each) => [manifestAtKey(objectKey(each.id), OLD), each]));
+  return new Map(before.map((each) => [manifestAtKey(objectKey(each.id), OLD_COMMIT), each]));
 }

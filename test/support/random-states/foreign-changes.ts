@@ -1,6 +1,6 @@
 import { mergePatch } from "../../../simulator/src/requests/patch/patch-formats.ts";
 import { isJsonObject, type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
-import { type Target, targetOf } from "../cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { withMetadata } from "../manifests/kube-manifests.ts";
 import type { ForeignChange, StateObject } from "./random-object.ts";
@@ -22,13 +22,13 @@ export async function applyForeignChange(
   { foreignChange, template }: Pick<StateObject, "foreignChange" | "template">,
   body: JsonObject,
 ): Promise<void> {
-  const target = targetOf(body);
+  const target = objectAddressOf(body);
   if (foreignChange === "nothing" || (await admin().find(target)) === undefined) return;
   await FOREIGN_CHANGES[foreignChange]({ target, body, edits: template.edits });
 }
 
 interface ChangeContext {
-  readonly target: Target;
+  readonly target: ObjectAddress;
   readonly body: JsonObject;
   readonly edits: StateObject["template"]["edits"];
 }
@@ -71,7 +71,7 @@ const FOREIGN_CHANGES: Readonly<
   },
 };
 
-async function patchAs(as: string, target: Target, patch: JsonObject): Promise<void> {
+async function patchAs(as: string, target: ObjectAddress, patch: JsonObject): Promise<void> {
   await admin().patch(target, { merge: patch }, { as });
 }
 

@@ -17,7 +17,7 @@ import {
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import type { LeasePort } from "../../../src/ports/lease-port.ts";
 import { type AuditEntry, auditMark, auditSince } from "../cluster/audit-log.ts";
-import { targetOf } from "../cluster/kube-client.ts";
+import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, createNamespace, type TestUser } from "../cluster/real-cluster.ts";
 import { isSettled } from "../cluster/settled-workloads.ts";
 import { commitFiles, makeRepository } from "../git/git-repository.ts";
@@ -26,8 +26,7 @@ import { setElasticStatus } from "../rollout/elastic-status.ts";
 import { eventually } from "../runner/eventually.ts";
 import { connectStack } from "../stack/connect-stack.ts";
 import { type SentWrite, sentWrites } from "../stack/sent-writes.ts";
-import { realClock } from "../time/real-clock.ts";
-import { SILENT_LOG } from "../time/system-ports.ts";
+import { SILENT_LOG, SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { applyForeignChange, createUnmanaged } from "./foreign-changes.ts";
 import { generateState, type RandomState } from "./random-state.ts";
 
@@ -159,7 +158,7 @@ async function markElasticRolledOut({ namespace, members }: RandomState): Promis
       isElastic(template.body) && before !== undefined && index % 2 === 0,
   );
   for (const { template } of elasticMembers) {
-    const target = targetOf(inNamespace(template.body, namespace));
+    const target = objectAddressOf(inNamespace(template.body, namespace));
     const live = await admin().find(target);
     if (live === undefined) continue;
     const version = textAt(live, "spec", "version") ?? "";
@@ -254,7 +253,7 @@ async function withAgent<Result>(
     ...setup,
     folder,
     source: { url: setup.repository },
-    clock: realClock,
+    clock: SYSTEM_CLOCK,
     kubeconfig: setup.user.kubeconfig,
     siblings: new Map(),
     registry: new StackRegistry(),

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import { generationOf, uidOf } from "../../../src/core/model/object/live-object.ts";
-import { type KubeClient, KubeError, targetOf } from "../cluster/kube-client.ts";
+import { type KubeClient, KubeError, objectAddressOf } from "../cluster/kube-client.ts";
 import {
   type ElasticStatus,
   elasticProgress,
@@ -49,7 +49,7 @@ async function writeStatus(
   { object, status }: { readonly object: JsonObject; readonly status: ElasticStatus },
 ): Promise<void> {
   try {
-    await setElasticStatus(client, targetOf(object), status);
+    await setElasticStatus(client, objectAddressOf(object), status);
   } catch (error) {
     // The object was deleted after it was listed.
     if (!(error instanceof KubeError && error.status === 404)) throw error;

@@ -7,7 +7,7 @@ import {
   listAt,
   textAt,
 } from "../../../src/core/model/object/json.ts";
-import { type KubeClient, targetOf } from "../cluster/kube-client.ts";
+import { type KubeClient, objectAddressOf } from "../cluster/kube-client.ts";
 import { eventually } from "../runner/eventually.ts";
 
 const FIXTURE = join(import.meta.dirname, "../../fixtures/elastic-crds.yaml");
@@ -26,8 +26,8 @@ export async function readElasticCrds(): Promise<readonly JsonObject[]> {
 }
 
 async function untilServed(admin: KubeClient, crd: JsonObject): Promise<void> {
-  await eventually(`${targetOf(crd).name} is established`, async () =>
-    isEstablished(await admin.get(targetOf(crd))),
+  await eventually(`${objectAddressOf(crd).name} is established`, async () =>
+    isEstablished(await admin.get(objectAddressOf(crd))),
   );
   const group = textAt(crd, "spec", "group") ?? "";
   const version = textAt(crd, "spec", "versions", 0, "name") ?? "";

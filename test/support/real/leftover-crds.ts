@@ -5,13 +5,15 @@ import {
   textAt,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
-import { type KubeClient, targetOf } from "../cluster/kube-client.ts";
+import { type KubeClient, objectAddressOf } from "../cluster/kube-client.ts";
 import { eventually } from "../runner/eventually.ts";
 import { readElasticCrds } from "./install-elastic-crds.ts";
 
 const CRD = { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition" };
 const NO_FINALIZERS = { merge: { metadata: { finalizers: null } } };
-const PREINSTALLED_CRDS = new Set((await readElasticCrds()).map((crd) => targetOf(crd).name));
+const PREINSTALLED_CRDS = new Set(
+  (await readElasticCrds()).map((crd) => objectAddressOf(crd).name),
+);
 
 /**
  * Deletes the CRDs that tests have created, with their resources. The next test file may define the same kind differently,
@@ -20,7 +22,7 @@ const PREINSTALLED_CRDS = new Set((await readElasticCrds()).map((crd) => targetO
 export async function deleteLeftoverCrds(admin: KubeClient): Promise<void> {
   await eventually("the leftover CRDs are deleted", async () => {
     const leftovers = (await admin.list(CRD)).filter(
-      (crd) => !PREINSTALLED_CRDS.has(targetOf(crd).name),
+      (crd) => !PREINSTALLED_CRDS.has(objectAddressOf(crd).name),
     );
     await Promise.all(leftovers.map(async (crd) => deleteCrd(admin, crd)));
     return leftovers.length === 0;
@@ -40,9 +42,9 @@ async function deleteCrd(admin: KubeClient, crd: JsonObject): Promise<void> {
     (each) => listAt(each, "metadata", "finalizers").length > 0,
   );
   await Promise.all(
-    resourcesWithFinalizers.map(async (each) => admin.patch(targetOf(each), NO_FINALIZERS)),
+    resourcesWithFinalizers.map(async (each) => admin.patch(objectAddressOf(each), NO_FINALIZERS)),
   );
-  const target = { ...CRD, name: targetOf(crd).name };
+  const target = { ...CRD, name: objectAddressOf(crd).name };
   await admin.delete(target);
   // Without its finalizer, a CRD that still has resources would leave them in etcd.
   const isEmpty = status === 404 || (status === 200 && resources.length === 0);

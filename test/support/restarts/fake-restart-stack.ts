@@ -35,8 +35,8 @@ export class FakeRestartStack {
     return this.#fake.cluster;
   }
 
-  get status(): FakeStack["stack"]["status"] {
-    return this.#fake.stack.status;
+  get status(): FakeStack["reconciler"]["status"] {
+    return this.#fake.reconciler.status;
   }
 
   /** Replaces the content of the repository, and settles. */
@@ -83,8 +83,8 @@ export class FakeRestartStack {
 
   /** Runs one pass of the agent, and then the controller. */
   async pass(): Promise<void> {
-    await this.#fake.stack.source.fetch();
-    await this.#fake.stack.pass();
+    await this.#fake.reconciler.source.fetch();
+    await this.#fake.reconciler.pass();
     const workloads = [...this.cluster.objects.values()].filter(
       ({ kind }) => kind === "StatefulSet",
     );
@@ -93,7 +93,7 @@ export class FakeRestartStack {
 
   /** Replaces the agent with a new process. */
   async restartAgent(): Promise<void> {
-    await this.#fake.stack.close();
+    await this.#fake.reconciler.close();
     this.#fake = openFakeStack({ reuseFrom: this.#fake, config: this.#config });
   }
 
@@ -102,7 +102,7 @@ export class FakeRestartStack {
     return (this.#templates.get(name) ?? []).length - 1;
   }
 
-  statusOf(name = "web"): FakeStack["stack"]["status"]["objects"][number] | undefined {
+  statusOf(name = "web"): FakeStack["reconciler"]["status"]["objects"][number] | undefined {
     return this.status.objects.find(({ id }) => id === `StatefulSet.apps/shop/${name}`);
   }
 

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../cluster/audit-log.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { create } from "../plan/restart-fixture.ts";
@@ -107,7 +107,7 @@ function configOf({ isLoopRunning, isWatchingAll, rollAtOnce }: Scenario): reado
 
 async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void> {
   const { isLoopRunning } = run.scenario;
-  if (agentAction === "restart") await run.stack.stack.close();
+  if (agentAction === "restart") await run.stack.reconciler.close();
   else if (isLoopRunning) run.stack.start();
   await changeKeys(run, agentAction);
   const before = run.state;
@@ -134,7 +134,7 @@ async function settle(run: Run): Promise<void> {
   if (run.scenario.isLoopRunning) await untilInSync(run);
   await stack.stop();
   // Before the first pass there are no watches to wait for.
-  if (stack.stack.status.revision !== "") {
+  if (stack.reconciler.status.revision !== "") {
     await eventually("the watches have caught up", async () => hasCaughtUp(stack));
   }
   try {
@@ -143,7 +143,7 @@ async function settle(run: Run): Promise<void> {
     });
   } catch (error) {
     // `refusals` are the writes that were rejected.
-    const { objects, refusals } = stack.stack.status;
+    const { objects, refusals } = stack.reconciler.status;
     const unreadyObjects = objects.filter(({ phase }) => phase !== "Ready");
     throw new Error(JSON.stringify({ trace: run.trace, open: unreadyObjects, refusals }), {
       cause: error,
@@ -155,14 +155,14 @@ async function settle(run: Run): Promise<void> {
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has converged",
-    async () => isSettled(stack.stack.status) && (await hasCaughtUp(stack)),
+    async () => isSettled(stack.reconciler.status) && (await hasCaughtUp(stack)),
     { timeoutMs: SETTLE_TIMEOUT_MS },
   );
 }
 
 async function hasStoppedWriting(stack: TestStack): Promise<boolean> {
   const { writes } = await stack.pass();
-  if (!isSettled(stack.stack.status) || !(await hasCaughtUp(stack))) return false;
+  if (!isSettled(stack.reconciler.status) || !(await hasCaughtUp(stack))) return false;
   const secondPass = await stack.pass();
   return isSettled(secondPass) && secondPass.writes === writes;
 }
@@ -251,7 +251,7 @@ const SOURCE_ACTIONS: ReadonlyMap<ScenarioEvent["what"], SourceAction> = new Map
   ],
 ]);
 
-function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Target {
+function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): ObjectAddress {
   return { apiVersion: "v1", kind, namespace, name };
 }
 
@@ -268,7 +268,7 @@ async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<v
 }
 
 /** Deletes the workload (`lose`), clears its `managedFields` (`reset`), or restarts it. */
-async function changeLiveWorkload(target: Target, { what }: ScenarioEvent): Promise<void> {
+async function changeLiveWorkload(target: ObjectAddress, { what }: ScenarioEvent): Promise<void> {
   if (what === "lose") return admin().delete(target);
   if (what === "reset") {
     const json = [{ op: "replace", path: "/metadata/managedFields", value: [{}] }];

@@ -1,5 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 
 /** The API versions that the test CRDs of the Elastic kinds serve. */
 const API_VERSIONS = {
@@ -20,7 +20,7 @@ const API_VERSIONS = {
 type ElasticKind = keyof typeof API_VERSIONS;
 
 /** The address of an Elastic object, for the test's own requests. */
-export function elasticTarget(kind: ElasticKind, namespace: string, name: string): Target {
+export function elasticTarget(kind: ElasticKind, namespace: string, name: string): ObjectAddress {
   return { apiVersion: API_VERSIONS[kind], kind, namespace, name };
 }
 

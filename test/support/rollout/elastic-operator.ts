@@ -1,4 +1,4 @@
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
@@ -8,7 +8,7 @@ import { type ElasticStatus, elasticProgress, setElasticStatus } from "./elastic
  * Writes the status of a finished rollout: the live spec's version runs, and its generation is
  * observed.
  */
-export async function rollOut(target: Target, overrides: ElasticStatus = {}): Promise<void> {
+export async function rollOut(target: ObjectAddress, overrides: ElasticStatus = {}): Promise<void> {
   const live = await admin().get(target);
   await setElasticStatus(admin(), target, { ...elasticProgress(live, true), ...overrides });
 }
@@ -16,7 +16,10 @@ export async function rollOut(target: Target, overrides: ElasticStatus = {}): Pr
 /**
  * Runs passes until the stack is in sync, and rolls out each target that exists after each pass.
  */
-export async function rollOutAll(stack: TestStack, targets: readonly Target[]): Promise<void> {
+export async function rollOutAll(
+  stack: TestStack,
+  targets: readonly ObjectAddress[],
+): Promise<void> {
   await eventually("the stack is in sync", async () => {
     const status = await stack.pass();
     if (status.inSync) return true;

@@ -1,7 +1,7 @@
 import type { Manifest } from "../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { type ManifestOptions, manifest } from "../plan/graph-builders.ts";
-import { OLD, runningAt } from "../plan/snapshot-builder.ts";
+import { OLD_COMMIT, runningAt } from "../plan/snapshot-builder.ts";
 
 /** Elasticsearch `es` at a version. */
 export function es(version: string, overrides: ManifestOptions = {}): Manifest {
@@ -20,7 +20,10 @@ export function beat(type: string): Manifest {
   return manifest("Beat/shop/b", { spec });
 }
 
-/** Elasticsearch and Kibana as applied at `OLD`, each running its desired version. */
+/** Elasticsearch and Kibana as applied at `OLD_COMMIT`, each running its desired version. */
 export function runningPair(esVersion: string, kbVersion: string): readonly JsonObject[] {
-  return [runningAt(es(esVersion), OLD, esVersion), runningAt(kb(kbVersion), OLD, kbVersion)];
+  return [
+    runningAt(es(esVersion), OLD_COMMIT, esVersion),
+    runningAt(kb(kbVersion), OLD_COMMIT, kbVersion),
+  ];
 }

@@ -1,5 +1,5 @@
 import { summarizeEntry } from "../cluster/audit-log.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import type { Files } from "../git/git-repository.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { blockersOf, passUntil, writesSince } from "../stack/stack-helpers.ts";
@@ -37,9 +37,9 @@ export function elasticFiles(
 /** A stack with an Elasticsearch, a Kibana and an ApmServer. */
 export interface ElasticStack {
   readonly stack: TestStack;
-  readonly es: Target;
-  readonly kibana: Target;
-  readonly apm: Target;
+  readonly es: ObjectAddress;
+  readonly kibana: ObjectAddress;
+  readonly apm: ObjectAddress;
   /** Whether the object of this kind is applied at the latest commit. */
   isApplied(kind: ElasticKind): boolean;
   /** Runs passes until the object of this kind is applied at the latest commit. */
@@ -65,11 +65,11 @@ export function wrapElasticStack(stack: TestStack): ElasticStack {
   function idOf(kind: ElasticKind): string {
     return elasticId(kind, stack.namespace, NAMES[kind]);
   }
-  function targetOf(kind: ElasticKind): Target {
+  function targetOf(kind: ElasticKind): ObjectAddress {
     return elasticTarget(kind, stack.namespace, NAMES[kind]);
   }
   function isApplied(kind: ElasticKind): boolean {
-    return stack.object(idOf(kind))?.appliedRevision === stack.stack.source.tip;
+    return stack.object(idOf(kind))?.appliedRevision === stack.reconciler.source.tip;
   }
   function kibanaBlockers(): string {
     return blockersOf(stack, idOf("Kibana")).join("; ");

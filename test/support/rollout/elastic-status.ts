@@ -1,5 +1,5 @@
 import { type JsonObject, numberAt, textAt } from "../../../src/core/model/object/json.ts";
-import type { KubeClient, Target } from "../cluster/kube-client.ts";
+import type { KubeClient, ObjectAddress } from "../cluster/kube-client.ts";
 
 /** The status that ECK reports for one object. */
 export interface ElasticStatus {
@@ -36,7 +36,7 @@ export function elasticProgress(object: JsonObject, isDone: boolean): ElasticSta
 /** Writes the status fields through `/status`, as the field manager `elastic-operator`. */
 export async function setElasticStatus(
   client: KubeClient,
-  target: Target,
+  target: ObjectAddress,
   status: ElasticStatus,
 ): Promise<JsonObject> {
   const fields = Object.fromEntries(Object.entries(status));

@@ -9,7 +9,7 @@ import { assessHealth } from "../../../src/core/rollout/health/health.ts";
 import { findRelatedReads } from "../../../src/core/rollout/pods/related-reads.ts";
 import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
-import { targetOf } from "../cluster/kube-client.ts";
+import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, freshNamespace } from "../cluster/real-cluster.ts";
 import { eventually } from "../runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
@@ -87,7 +87,7 @@ export async function openHealthFixture(): Promise<HealthFixture> {
     async create(...objects) {
       for (const each of objects) {
         await admin().create(each);
-        onTestFinished(async () => admin().delete(targetOf(each)));
+        onTestFinished(async () => admin().delete(objectAddressOf(each)));
       }
     },
     verdictOf: async (each) => readVerdict(cluster, each),

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { onTestFinished } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import type { Files } from "../git/git-repository.ts";
 import { configMapManifest, manifestFiles } from "../manifests/kube-manifests.ts";
@@ -15,12 +15,12 @@ export interface NewProduct {
   /** The API group of its custom kinds. */
   readonly group: string;
   readonly namespace: string;
-  readonly database: Target;
+  readonly database: ObjectAddress;
   /** Has a lockstep edge to the database. */
-  readonly app: Target;
-  readonly es: Target;
+  readonly app: ObjectAddress;
+  readonly es: ObjectAddress;
   /** Refers to Elasticsearch. */
-  readonly kibana: Target;
+  readonly kibana: ObjectAddress;
 }
 
 /**
@@ -64,7 +64,7 @@ export function createNewProduct(version: string): NewProduct {
   };
 }
 
-function crdTarget(name: string): Target {
+function crdTarget(name: string): ObjectAddress {
   return { apiVersion: "apiextensions.k8s.io/v1", kind: "CustomResourceDefinition", name };
 }
 

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
 import { type KillableAgent, startAgent } from "../cli/killable-agent.ts";
 import { auditMark } from "../cluster/audit-log.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin, realCluster } from "../cluster/real-cluster.ts";
 import { manifestFiles } from "../manifests/kube-manifests.ts";
 import { imageTagPatch } from "../manifests/workload-manifests.ts";
@@ -195,7 +195,7 @@ async function editObject(run: Run, scenarioObject: ScenarioObject, change: Edit
   );
 }
 
-function targetOf({ kind, name }: ScenarioObject, namespace: string): Target {
+function targetOf({ kind, name }: ScenarioObject, namespace: string): ObjectAddress {
   if (kind === "Deployment" || kind === "StatefulSet") {
     return { apiVersion: "apps/v1", kind, namespace, name };
   }

@@ -132,10 +132,10 @@ function toGiteaStack(
 }
 
 /** Waits until pending reports, pull requests and commit statuses are published. */
-export async function settle({ stack }: TestStack): Promise<void> {
-  await stack.reports.settle();
-  await stack.pullRequests.settle();
-  await stack.commitStatuses.settle();
+export async function settle({ reconciler }: TestStack): Promise<void> {
+  await reconciler.reports.settle();
+  await reconciler.pullRequests.settle();
+  await reconciler.commitStatuses.settle();
 }
 
 function toPullRequest(pull: JsonObject): GiteaPullRequest {

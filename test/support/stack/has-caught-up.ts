@@ -17,8 +17,8 @@ const KINDS: ReadonlySet<string> = new Set([
  * Whether the stack's watches match the server for all Secrets, ConfigMaps and workloads, including
  * deletions. Use it only to wait: assertions read from the server.
  */
-export async function hasCaughtUp({ stack }: TestStack): Promise<boolean> {
-  const watches = stack.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
+export async function hasCaughtUp({ reconciler }: TestStack): Promise<boolean> {
+  const watches = reconciler.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
   const all = await Promise.all(watches.map(async (each) => isEqualToStored(each)));
   return all.every(Boolean);
 }

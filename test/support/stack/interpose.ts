@@ -23,10 +23,10 @@ export function interpose(cluster: ClusterPort, hooks: RequestHooks): ClusterPor
       await hooks.beforeRead?.(ref);
       return cluster.read(ref);
     },
-    readMany: async (refs) => cluster.readMany(refs),
+    readMany: async (...args) => cluster.readMany(...args),
     list: async (selection) => cluster.list(selection),
     readCapabilities: async (isFresh) => cluster.readCapabilities(isFresh),
-    findKindsOf: async (labelSelector) => cluster.findKindsOf(labelSelector),
+    findKindsOf: async (...args) => cluster.findKindsOf(...args),
     async apply(request) {
       if (request.isDryRun) {
         await hooks.beforeDryRun?.();

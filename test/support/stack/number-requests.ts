@@ -58,11 +58,10 @@ function wrapRequests(cluster: ClusterPort, intercept: SendRequest): ClusterPort
     // Not counted, because discovery is usually cached.
     findKind: async (kind) => cluster.findKind(kind),
     read: async (ref) => intercept(async () => cluster.read(ref)),
-    readMany: async (refs) => intercept(async () => cluster.readMany(refs)),
+    readMany: async (...args) => intercept(async () => cluster.readMany(...args)),
     list: async (selection) => intercept(async () => cluster.list(selection)),
     readCapabilities: async (isFresh) => cluster.readCapabilities(isFresh),
-    findKindsOf: async (labelSelector, group) =>
-      intercept(async () => cluster.findKindsOf(labelSelector, group)),
+    findKindsOf: async (...args) => intercept(async () => cluster.findKindsOf(...args)),
     apply: async (request) => intercept(async () => cluster.apply(request)),
     create: async (request) => intercept(async () => cluster.create(request)),
     dryRunCreate: async (request) => intercept(async () => cluster.dryRunCreate(request)),

@@ -1,10 +1,10 @@
 import { type JsonObject, type Step, valueAt } from "../../../src/core/model/object/json.ts";
 import type { Random } from "../../property/simulation/random.ts";
-import type { Target } from "../cluster/kube-client.ts";
+import type { ObjectAddress } from "../cluster/kube-client.ts";
 
 /** A live edit of one value. `null` removes the key. */
 export interface FieldEdit {
-  readonly target: Target;
+  readonly target: ObjectAddress;
   readonly steps: readonly Step[];
   readonly value: string | number | null;
 }
@@ -176,8 +176,8 @@ spec:
 }
 
 /** Every field that can be edited. */
-function editableFields(namespace: string): readonly (readonly [Target, readonly Step[]])[] {
-  function targetOf(apiVersion: string, kind: string, name: string): Target {
+function editableFields(namespace: string): readonly (readonly [ObjectAddress, readonly Step[]])[] {
+  function targetOf(apiVersion: string, kind: string, name: string): ObjectAddress {
     return { apiVersion, kind, name, namespace };
   }
   const maps = ["block", "bracket", "anchor"].flatMap((style) =>
@@ -247,7 +247,7 @@ export function generateEdits(
 
 function generateValue(
   random: Random,
-  { kind }: Target,
+  { kind }: ObjectAddress,
   steps: readonly Step[],
 ): FieldEdit["value"] {
   if (steps.at(-1) === "port") return 1_000 + random.int(60_000);

@@ -21,7 +21,7 @@ import { setLeader } from "../agent/leadership.ts";
 import { freshNamespace, reserveUser, type TestUser } from "../cluster/real-cluster.ts";
 import { commitFiles, type Files, makeRepository } from "../git/git-repository.ts";
 import { eventually } from "../runner/eventually.ts";
-import { realClock } from "../time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { connectStack, type SourceSettings } from "./connect-stack.ts";
 import { createAgentAccount, installationOf } from "./installation.ts";
 
@@ -80,7 +80,7 @@ export interface TestStack {
   readonly repository: string;
   readonly source: SourceSettings;
   readonly user: TestUser;
-  readonly stack: Reconciler;
+  readonly reconciler: Reconciler;
   readonly lease: LeasePort;
   /** Every line that was logged, as JSON. */
   readonly logLines: readonly string[];
@@ -105,11 +105,15 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   const { repository, user } = identity;
   const logLines: string[] = [];
   const installation = installationOf(user);
-  const { stack, lease, config } = connectStack({
+  const {
+    stack: reconciler,
+    lease,
+    config,
+  } = connectStack({
     ...identity,
     installation,
     clusterName: options.clusterName,
-    clock: options.clock ?? realClock,
+    clock: options.clock ?? SYSTEM_CLOCK,
     kubeconfig: user.kubeconfig,
     folder,
     config: options.config ?? [],
@@ -136,31 +140,31 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
   const { registerCleanup = onTestFinished } = options;
   registerCleanup(async () => {
     await stop();
-    await stack.close();
-    await stack.setup.ports.cluster.close();
+    await reconciler.close();
+    await reconciler.setup.ports.cluster.close();
     await rm(folder, { recursive: true, force: true });
   });
   if (installation !== undefined) {
-    await installation.install(config.agent, stack.setup.config);
+    await installation.install(config.agent, reconciler.setup.config);
     // Silences the warning about cluster-wide lists that generated roles always cause.
     // test/e2e/cli/install.test.ts asserts it.
-    stack.setup.ports.cluster.findWarnings = () => [];
+    reconciler.setup.ports.cluster.findWarnings = () => [];
   }
   return {
     ...identity,
-    stack,
+    reconciler,
     lease,
     logLines,
     commit: async (files, message = "change") => commitFiles(repository, { files, message }),
     async pass() {
-      await stack.source.fetch();
-      return (await stack.pass()).status;
+      await reconciler.source.fetch();
+      return (await reconciler.pass()).status;
     },
-    preview: async () => previewStack(stack),
+    preview: async () => previewStack(reconciler),
     async sync(timeoutMs = 30_000) {
       // Fetches first, as a new process would, so that no pass uses an earlier tip.
-      await stack.source.fetch();
-      const status = await syncStack(stack, {
+      await reconciler.source.fetch();
+      const status = await syncStack(reconciler, {
         signal: new AbortController().signal,
         schedule: cronSchedule,
         lease,
@@ -171,12 +175,12 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
       });
       // `sync` releases the Lease. Restore leadership without an expiry, so that a later `pass` can
       // write.
-      if (stack.elector.isLeader) setLeader(stack, true);
+      if (reconciler.elector.isLeader) setLeader(reconciler, true);
       return status;
     },
     start() {
       const abortController = new AbortController();
-      const loop = runStack(stack, {
+      const loop = runStack(reconciler, {
         signal: abortController.signal,
         schedule: cronSchedule,
         lease,
@@ -185,9 +189,9 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
       running = { abortController, loop };
     },
     stop,
-    object: (id) => stack.status.objects.find((each) => each.id === id),
+    object: (id) => reconciler.status.objects.find((each) => each.id === id),
     until: async (what, check) =>
-      eventually(what, () => (check(stack.status) === true ? stack.status : undefined)),
+      eventually(what, () => (check(reconciler.status) === true ? reconciler.status : undefined)),
   };
 }
 

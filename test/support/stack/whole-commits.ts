@@ -11,7 +11,7 @@ const SYNC_TIMEOUT_MS = 90_000;
  * Commits these objects, and drops those of the previous call. The ConfigMap `kept` is in every
  * commit.
  */
-export async function commitExactly(
+export async function commitOnly(
   stack: TestStack,
   ...objects: readonly JsonObject[]
 ): Promise<void> {
@@ -19,12 +19,9 @@ export async function commitExactly(
   await stack.commit({ "all.yaml": documents.join("\n---\n") });
 }
 
-/** Commits as `commitExactly` does, and expects one `sync` to bring the objects in sync. */
-export async function syncExactly(
-  stack: TestStack,
-  ...objects: readonly JsonObject[]
-): Promise<void> {
-  await commitExactly(stack, ...objects);
+/** Commits as `commitOnly` does, and expects one `sync` to bring the objects in sync. */
+export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
+  await commitOnly(stack, ...objects);
   // `problems` are errors in the commit, and `refusals` are rejected writes.
   const { inSync, problems, refusals, orphans, objects: all } = await stack.sync(SYNC_TIMEOUT_MS);
   const unready = all.filter(({ phase }) => phase !== "Ready" && phase !== "Done");

@@ -1,5 +1,5 @@
 import type { ClockPort } from "../../../src/ports/clock-port.ts";
-import { realClock } from "./real-clock.ts";
+import { SYSTEM_CLOCK } from "./system-ports.ts";
 
 /** The real clock, plus an offset that skips time. Timers that are already set keep their delay. */
 export interface MovableClock extends ClockPort {
@@ -9,9 +9,9 @@ export interface MovableClock extends ClockPort {
 export function movableClock(): MovableClock {
   let movedMs = 0;
   return {
-    now: () => realClock.now() + movedMs,
-    after: (delayMs, callback) => realClock.after(delayMs, callback),
-    random: () => realClock.random(),
+    now: () => SYSTEM_CLOCK.now() + movedMs,
+    after: (delayMs, callback) => SYSTEM_CLOCK.after(delayMs, callback),
+    random: () => SYSTEM_CLOCK.random(),
     move(byMs) {
       movedMs += byMs;
     },

@@ -5,7 +5,7 @@ import {
   listAt,
 } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
-import { KubeError, type Target, targetOf } from "../cluster/kube-client.ts";
+import { KubeError, type ObjectAddress, objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { withMetadata } from "../manifests/kube-manifests.ts";
 import { entryOf } from "../ownership/managed-fields.ts";
@@ -18,7 +18,7 @@ export const ALLOWED_MANAGER = "tuner";
 export const EARLIER_MANAGER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-export function targetIn(namespace: string, { kind, name }: FuzzCase): Target {
+export function targetIn(namespace: string, { kind, name }: FuzzCase): ObjectAddress {
   return { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name };
 }
 
@@ -45,7 +45,7 @@ const CREATORS: Readonly<
   "unnamed client": async (body) => admin().create(body),
   async reset(body) {
     await admin().create(body, { as: "somebody" });
-    await resetManagedFields(targetOf(body));
+    await resetManagedFields(objectAddressOf(body));
   },
   "another version": async (body, { kind }) =>
     admin().create(
@@ -71,7 +71,7 @@ export async function tryForeignWrite(
 async function sendForeignWrite(
   { writeKind, manager, part, addition }: ForeignWrite,
   { kind, firstManifest }: FuzzCase,
-  target: Target,
+  target: ObjectAddress,
 ): Promise<void> {
   const identity = identityOf(target);
   const otherVersionTarget = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
@@ -152,7 +152,7 @@ async function applyAs(as: string, body: JsonObject): Promise<void> {
 }
 
 /** Updates the object with a GET and a PUT, as an editor does. */
-async function updateAs(as: string, target: Target, fields: JsonObject): Promise<void> {
+async function updateAs(as: string, target: ObjectAddress, fields: JsonObject): Promise<void> {
   const live = await admin().get(target);
   await admin().update(mergeParts(live, fields), { as });
 }
@@ -179,7 +179,7 @@ function changedValue(name: string, value: Json): Json {
 
 /** Adds a copy of Lockstep's entry, as an Update by another manager. */
 async function copyLockstepEntry(
-  target: Target,
+  target: ObjectAddress,
   { manager }: { readonly manager: string },
 ): Promise<void> {
   const live = await admin().get(target);
@@ -190,7 +190,7 @@ async function copyLockstepEntry(
   await writeEntries(target, live, [...listAt(live, "metadata", "managedFields"), copy]);
 }
 
-async function removeLockstepEntry(target: Target): Promise<void> {
+async function removeLockstepEntry(target: ObjectAddress): Promise<void> {
   const live = await admin().get(target);
   const lockstepEntry = entryOf(live, "lockstep Apply");
   const others = listAt(live, "metadata", "managedFields").filter(
@@ -200,7 +200,7 @@ async function removeLockstepEntry(target: Target): Promise<void> {
 }
 
 async function writeEntries(
-  target: Target,
+  target: ObjectAddress,
   live: JsonObject,
   entries: readonly Json[],
 ): Promise<void> {
@@ -211,29 +211,29 @@ async function writeEntries(
   await admin().patch(target, { json }, { as: "forger" });
 }
 
-async function resetManagedFields(target: Target): Promise<void> {
+async function resetManagedFields(target: ObjectAddress): Promise<void> {
   await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
 }
 
 /** Writes as twelve managers. The server keeps ten Update entries and merges the oldest. */
-async function writeAsMany(target: Target): Promise<void> {
+async function writeAsMany(target: ObjectAddress): Promise<void> {
   for (let index = 0; index < 12; index += 1) {
     const labels = { [`many-${index}`]: "1" };
     await admin().patch(target, { merge: { metadata: { labels } } }, { as: `many-${index}` });
   }
 }
 
-async function writeStatus(target: Target, { status }: FuzzKind): Promise<void> {
+async function writeStatus(target: ObjectAddress, { status }: FuzzKind): Promise<void> {
   if (status === undefined) return;
   await admin().patch(target, { merge: { status } }, { as: "operator", subresource: "status" });
 }
 
-async function scale(target: Target, { kind }: FuzzKind): Promise<void> {
+async function scale(target: ObjectAddress, { kind }: FuzzKind): Promise<void> {
   if (kind !== "Deployment") return;
   const merge = { spec: { replicas: 4 } };
   await admin().patch(target, { merge }, { as: "kubectl", subresource: "scale" });
 }
 
-function identityOf({ apiVersion, kind, name, namespace }: Target): JsonObject {
+function identityOf({ apiVersion, kind, name, namespace }: ObjectAddress): JsonObject {
   return { apiVersion, kind, metadata: { name, namespace: namespace ?? "" } };
 }

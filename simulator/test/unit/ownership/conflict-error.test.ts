@@ -24,9 +24,9 @@ describe("conflicts", () => {
     const error = errorOf(
       applyBy("a", { items: [{ name: "a", value: "1" }], title: "1" }),
       applyBy("b", { title: "1" }),
-      { by: "s", update: { metadata: { labels: { l: "1" } } }, subresource: "status" },
+      { manager: "s", update: { metadata: { labels: { l: "1" } } }, subresource: "status" },
       {
-        by: "c",
+        manager: "c",
         apply: {
           metadata: { name: "w", labels: { l: "2" } },
           spec: { items: [{ name: "a", value: "2" }], title: "2" },
@@ -65,12 +65,12 @@ describe("conflicts", () => {
   });
 });
 
-function applyBy(by: string, spec: Json): Write {
-  return { by, apply: { spec } };
+function applyBy(manager: string, spec: Json): Write {
+  return { manager, apply: { spec } };
 }
 
-function updateBy(by: string, spec: Json): Write {
-  return { by, update: { spec } };
+function updateBy(manager: string, spec: Json): Write {
+  return { manager, update: { spec } };
 }
 
 function errorOf(...writes: readonly Write[]): StatusError | undefined {

@@ -9,7 +9,7 @@ describe("the last client-side apply", () => {
   const config = widget({ title: "1", list: ["a"] });
   const annotations = { [LAST_APPLIED]: JSON.stringify(config) };
   const clientSideApply: Write = {
-    by: "kubectl-client-side-apply",
+    manager: "kubectl-client-side-apply",
     update: { spec: config["spec"] ?? {}, metadata: { annotations } },
   };
 
@@ -63,10 +63,10 @@ describe("the last client-side apply", () => {
   });
 });
 
-function applyBy(by: string, spec: JsonObject): Write {
-  return { by, apply: { spec } };
+function applyBy(manager: string, spec: JsonObject): Write {
+  return { manager, apply: { spec } };
 }
 
-function updateBy(by: string, spec: JsonObject): Write {
-  return { by, update: { spec } };
+function updateBy(manager: string, spec: JsonObject): Write {
+  return { manager, update: { spec } };
 }

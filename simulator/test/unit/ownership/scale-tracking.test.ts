@@ -94,22 +94,22 @@ describe("a write to the scale subresource", () => {
     );
   });
 });
-function applyBy(by: string, spec: JsonObject): Write {
-  return { by, apply: { spec } };
+function applyBy(manager: string, spec: JsonObject): Write {
+  return { manager, apply: { spec } };
 }
 
-function updateBy(by: string, spec: JsonObject): Write {
-  return { by, update: { spec } };
+function updateBy(manager: string, spec: JsonObject): Write {
+  return { manager, update: { spec } };
 }
 
-function scaleUpdateBy(by: string, replicas: number): Write {
-  return { by, update: { spec: { replicas } }, subresource: "scale" };
+function scaleUpdateBy(manager: string, replicas: number): Write {
+  return { manager, update: { spec: { replicas } }, subresource: "scale" };
 }
 
-function scaleApplyBy(by: string, replicas: number): Write {
-  return { by, apply: { spec: { replicas } }, subresource: "scale" };
+function scaleApplyBy(manager: string, replicas: number): Write {
+  return { manager, apply: { spec: { replicas } }, subresource: "scale" };
 }
 
-function forcedScaleApplyBy(by: string, replicas: number): Write {
-  return { ...scaleApplyBy(by, replicas), force: true };
+function forcedScaleApplyBy(manager: string, replicas: number): Write {
+  return { ...scaleApplyBy(manager, replicas), force: true };
 }

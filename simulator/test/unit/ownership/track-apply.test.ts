@@ -9,12 +9,12 @@ import { trackApply } from "../../../src/ownership/tracking.ts";
 // `manager/operation[/subresource]@time paths`. The nth write of a test happens at time n, and `@-` is
 // an entry without a time. Paths below `.spec` omit that prefix. In a write, `by` is the field manager.
 
-function applyBy(by: string, spec: Json, options: Partial<Write> = {}): Write {
-  return { by, apply: { spec }, ...options };
+function applyBy(manager: string, spec: Json, options: Partial<Write> = {}): Write {
+  return { manager, apply: { spec }, ...options };
 }
 
-function updateBy(by: string, spec: Json): Write {
-  return { by, update: { spec } };
+function updateBy(manager: string, spec: Json): Write {
+  return { manager, update: { spec } };
 }
 
 describe("an apply", () => {
@@ -81,7 +81,7 @@ describe("an apply", () => {
       description: "keeps unowned fields",
       writes: [
         updateBy("u", { title: "1", flag: true, struct: { a: "1" } }),
-        { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v1")] } } },
+        { manager: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v1")] } } },
         applyBy("a", { struct: { inner: { x: "1" } } }),
       ],
       spec: { struct: { a: "1", inner: { x: "1" } } },
@@ -141,7 +141,11 @@ describe("an apply", () => {
       description: "of the status owns no spec",
       writes: [
         updateBy("u", { title: "1" }),
-        { by: "a", apply: { spec: { title: "1" }, status: { phase: "x" } }, subresource: "status" },
+        {
+          manager: "a",
+          apply: { spec: { title: "1" }, status: { phase: "x" } },
+          subresource: "status",
+        },
       ],
       spec: { title: "1" },
       owners: ["a/Apply/status@2 .status.phase", "u/Update@1 .spec .title"],
@@ -150,7 +154,7 @@ describe("an apply", () => {
       description: "in another API version continues the same entry",
       writes: [
         applyBy("a", { title: "1", flag: true }),
-        { by: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v2")] } } },
+        { manager: "u", update: { metadata: { managedFields: [applyEntryIn("test.dev/v2")] } } },
         applyBy("a", { title: "2" }),
       ],
       spec: { title: "2" },
@@ -164,7 +168,7 @@ describe("an apply", () => {
   });
 
   test("that sets nothing has no entry", () => {
-    const { object } = runWrites(WIDGET, [{ by: "a", apply: {} }]);
+    const { object } = runWrites(WIDGET, [{ manager: "a", apply: {} }]);
     expect(object).toEqual({
       apiVersion: "test.dev/v1",
       kind: "Widget",

@@ -39,12 +39,15 @@ function entry(manager: string, fieldsV1: JsonObject, extraFields: JsonObject = 
   };
 }
 
-const initialCreate: Write = { by: "u", update: { spec: { title: "1" } } };
+const initialCreate: Write = { manager: "u", update: { spec: { title: "1" } } };
 
 describe("an update", () => {
   test("that creates a custom resource also owns its maps, lists and structs themselves", () => {
     const metadata = { labels: { a: "1" }, uid: "u", generateName: "w-", resourceVersion: "1" };
-    const write = { by: "u", update: { ...specOf({ items: [{ name: "a" }], map: {} }), metadata } };
+    const write = {
+      manager: "u",
+      update: { ...specOf({ items: [{ name: "a" }], map: {} }), metadata },
+    };
     expect(ownersAfter(write)).toEqual([
       `u/Update@1 .metadata.generateName .metadata.labels .metadata.labels.a .spec .items .items[name="a"] .items[name="a"].name .map`,
     ]);
@@ -59,7 +62,7 @@ describe("an update", () => {
         spec: { containers: [{ name: "c", image: "i", resources: {} }] },
       },
     };
-    const { object } = runWrites(DEPLOYMENT, [{ by: "u", update: specOf(spec) }]);
+    const { object } = runWrites(DEPLOYMENT, [{ manager: "u", update: specOf(spec) }]);
     const container = `.template.spec.containers[name="c"]`;
     expect(ownersOf(object)).toEqual([
       [
@@ -73,33 +76,33 @@ describe("an update", () => {
   test("takes changed fields from all managers, and leaves removed fields unowned", () => {
     expect(
       ownersAfter(
-        { by: "u", update: specOf({ title: "1", flag: true, map: { a: "1", b: "1" } }) },
-        { by: "a", apply: specOf({ title: "1", map: { a: "1", b: "1" } }) },
-        { by: "v", update: specOf({ title: "2", map: { b: "1" } }) },
+        { manager: "u", update: specOf({ title: "1", flag: true, map: { a: "1", b: "1" } }) },
+        { manager: "a", apply: specOf({ title: "1", map: { a: "1", b: "1" } }) },
+        { manager: "v", update: specOf({ title: "2", map: { b: "1" } }) },
       ),
     ).toEqual(["a/Apply@- .map.b", "u/Update@1 .spec .map .map.b", "v/Update@3 .title"]);
   });
 
   test("changes its entry's time only if it changes a field", () => {
-    const first = { by: "u", update: specOf({ title: "1" }) };
+    const first = { manager: "u", update: specOf({ title: "1" }) };
     expect(ownersAfter(first, first)).toEqual(["u/Update@1 .spec .title"]);
-    expect(ownersAfter(first, { by: "u", update: specOf({ title: "2" }) })).toEqual([
+    expect(ownersAfter(first, { manager: "u", update: specOf({ title: "2" }) })).toEqual([
       "u/Update@2 .spec .title",
     ]);
-    expect(ownersAfter(first, { by: "v", update: specOf({}) })).toEqual(["u/Update@1 .spec"]);
+    expect(ownersAfter(first, { manager: "v", update: specOf({}) })).toEqual(["u/Update@1 .spec"]);
   });
 
   test("without a manager name is recorded as unknown", () => {
-    expect(ownersAfter({ by: "", update: specOf({ title: "1" }) })).toEqual([
+    expect(ownersAfter({ manager: "", update: specOf({ title: "1" }) })).toEqual([
       "unknown/Update@1 .spec .title",
     ]);
   });
 
   test("owns status only through the status subresource, which cannot own spec", () => {
     const both = { ...specOf({ title: "1" }), status: { phase: "a" } };
-    expect(ownersAfter({ by: "u", update: both })).toEqual(["u/Update@1 .spec .title"]);
-    const statusWrite = { by: "s", update: both, subresource: "status" };
-    expect(ownersAfter({ by: "u", update: specOf({}) }, statusWrite)).toEqual([
+    expect(ownersAfter({ manager: "u", update: both })).toEqual(["u/Update@1 .spec .title"]);
+    const statusWrite = { manager: "s", update: both, subresource: "status" };
+    expect(ownersAfter({ manager: "u", update: specOf({}) }, statusWrite)).toEqual([
       "u/Update@1 .spec",
       "s/Update/status@2 .status .status.phase",
     ]);
@@ -108,8 +111,8 @@ describe("an update", () => {
   test("through a Deployment's status owns annotations but not labels", () => {
     const metadata = { labels: { l: "1" }, annotations: { a: "1" } };
     const { object } = runWrites(DEPLOYMENT, [
-      { by: "u", update: specOf({ replicas: 1 }) },
-      { by: "s", update: { metadata, status: { replicas: 1 } }, subresource: "status" },
+      { manager: "u", update: specOf({ replicas: 1 }) },
+      { manager: "s", update: { metadata, status: { replicas: 1 } }, subresource: "status" },
     ]);
     expect(ownersOf(object)[1]).toBe(
       "s/Update/status@2 .metadata.annotations .metadata.annotations.a .status .status.replicas",
@@ -155,20 +158,20 @@ describe("managedFields in the body of an update", () => {
     expect(ownersAfterSending([{}])).toEqual([]);
     expect(ownersAfterSending([])).toEqual(live);
     const { object } = runWrites(CONFIG_MAP, [
-      { by: "u", update: { data: { a: "1" } } },
-      { by: "u", update: { metadata: { managedFields: [] } } },
+      { manager: "u", update: { data: { a: "1" } } },
+      { manager: "u", update: { metadata: { managedFields: [] } } },
     ]);
     expect(ownersOf(object)).toEqual([]);
     expect(objectAt(object, "metadata")).toEqual({ name: "w" });
   });
 
   test("stop tracking updates after a reset, until the next apply", () => {
-    const reset: Write = { by: "u", update: { metadata: { managedFields: [{}] } } };
-    const update: Write = { by: "v", update: specOf({ title: "2" }) };
+    const reset: Write = { manager: "u", update: { metadata: { managedFields: [{}] } } };
+    const update: Write = { manager: "v", update: specOf({ title: "2" }) };
     expect(ownersAfter(initialCreate, reset, update)).toEqual([]);
     expect(
       ownersAfter(initialCreate, reset, update, {
-        by: "a",
+        manager: "a",
         apply: specOf({ title: "2", flag: true }),
       }),
     ).toEqual(["a/Apply@4 .flag .title", "before-first-apply/Update@4 .spec .title"]);
@@ -176,9 +179,9 @@ describe("managedFields in the body of an update", () => {
 
   test("of a built-in kind in a version that is not served are dropped", () => {
     const { object } = runWrites(CONFIG_MAP, [
-      { by: "u", update: { data: { a: "1" } } },
+      { manager: "u", update: { data: { a: "1" } } },
       {
-        by: "u",
+        manager: "u",
         update: {
           metadata: {
             managedFields: [
@@ -214,7 +217,10 @@ describe("more than ten updaters", () => {
     const managedFields = Array.from({ length: 13 }, (_, index) =>
       entry(`g${String(index).padStart(2, "0")}`, { "f:spec": { [`f:x${index}`]: {} } }),
     );
-    const owners = ownersAfter(initialCreate, { by: "u", update: { metadata: { managedFields } } });
+    const owners = ownersAfter(initialCreate, {
+      manager: "u",
+      update: { metadata: { managedFields } },
+    });
     expect(owners.slice(0, 2)).toEqual([
       "ancient-changes/Update@1 .x0 .x1 .x2 .x3",
       "g04/Update@1 .x4",
@@ -260,10 +266,10 @@ function numberedFieldsUpTo(last: number): JsonObject {
 }
 
 function updatesBy(...managers: readonly string[]): readonly Write[] {
-  return managers.map((by, index) => ({ by, update: specOf(numberedFieldsUpTo(index)) }));
+  return managers.map((manager, index) => ({ manager, update: specOf(numberedFieldsUpTo(index)) }));
 }
 
 function ownersAfterSending(managedFields: JsonObject["x"], subresource = ""): readonly string[] {
   const update = { metadata: { managedFields: managedFields ?? null } };
-  return ownersAfter(initialCreate, { by: "v", update, subresource });
+  return ownersAfter(initialCreate, { manager: "v", update, subresource });
 }

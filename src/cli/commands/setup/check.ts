@@ -92,7 +92,7 @@ async function checkAll(
   let allStacks = config.stacks;
   const cluster = await runCheck({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
-    const { server, context } = await inspector.findTarget();
+    const { server, context } = await inspector.findServerAndContext();
     // Parents are rendered with the cluster's variables and APIs.
     allStacks = await stacksByRef.list(command.refs);
     return ok(

@@ -161,7 +161,10 @@ async function listObjects(
     });
   });
   const objects = (await Promise.all(lists)).flat();
-  return { ok: true, value: { objects, context: (await inspector.findTarget()).context } };
+  return {
+    ok: true,
+    value: { objects, context: (await inspector.findServerAndContext()).context },
+  };
 }
 
 async function readObjects(

@@ -54,7 +54,7 @@ export async function printInstall(
   };
   const namespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
   commandContext.stdout(render(command, install, namespaces));
-  const { context } = await inspector.findTarget();
+  const { context } = await inspector.findServerAndContext();
   const notes = [
     ...(context === undefined
       ? []

@@ -13,7 +13,7 @@ import {
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { seededRandom } from "../../../property/simulation/random.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
@@ -27,7 +27,7 @@ import {
   patchOf,
   styledFiles,
 } from "../../../support/stack/styled-manifests.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const REPORT_INTERVAL_MS = 1_000;
@@ -116,7 +116,7 @@ async function editAndMerge(fixture: Fixture, edits: readonly FieldEdit[]): Prom
 async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Promise<void> {
   const { stack, clock } = fixture;
   const byObject = groupBy(edits, ({ target }) => `${target.kind} ${target.name}`);
-  const targets: Target[] = [];
+  const targets: ObjectAddress[] = [];
   await Promise.all(
     [...byObject.values()].map(async (objectEdits) => {
       const [first] = objectEdits;
@@ -132,7 +132,7 @@ async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Pr
     "the controllers have stopped writing the edited objects",
     async () => {
       const before = await Promise.all(targets.map(async (target) => admin().get(target)));
-      await untilSeen(stack, ...targets);
+      await untilWatchDelivers(stack, ...targets);
       await stack.pass();
       const after = await Promise.all(targets.map(async (target) => admin().get(target)));
       return isJsonEqual(before, after);
@@ -177,7 +177,7 @@ async function expectClusterMatchesGit(fixture: Fixture): Promise<void> {
   expect(manifests.length).toBeGreaterThan(30);
   for (const manifest of manifests) {
     const { namespace } = fixture.stack;
-    const live = await admin().get({ ...targetOf(manifest), namespace });
+    const live = await admin().get({ ...objectAddressOf(manifest), namespace });
     expect(normalize(live)).toMatchObject(normalize(manifest));
     const keyCount = Object.keys(objectAt(live, "data") ?? {}).length;
     expect(keyCount).toBe(Object.keys(objectAt(manifest, "data") ?? {}).length);

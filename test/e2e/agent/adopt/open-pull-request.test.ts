@@ -4,7 +4,7 @@ import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
@@ -58,8 +58,8 @@ describeReal("An open pull request on Gitea", () => {
     await edit(giteaStack, "grey");
     const { repository, clock, stack } = giteaStack;
     // The state ConfigMap's `offers` (the proposed changes) records the last pushed commit.
-    expect(stack.stack.state.current?.content.offers).toContain(
-      stack.stack.pullRequests.pullRequestState.notes.pushed,
+    expect(stack.reconciler.state.current?.content.offers).toContain(
+      stack.reconciler.pullRequests.pullRequestState.notes.pushed,
     );
 
     const reports = {
@@ -97,6 +97,6 @@ async function edit(giteaStack: GiteaStack, sky: string): Promise<void> {
   const { stack } = giteaStack;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data: { sky } })}`];
   await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
-  await untilSeen(stack, targetIn(stack.namespace, COLOURS));
+  await untilWatchDelivers(stack, targetIn(stack.namespace, COLOURS));
   await giteaStack.pass();
 }

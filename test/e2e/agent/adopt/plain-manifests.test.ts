@@ -3,13 +3,13 @@ import { findAdoptableDrifts } from "../../../../src/agent/operations/preview.ts
 import { planAdoption } from "../../../../src/core/drift/adopt/plan.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const FILE = "shop/all.yaml";
 /** Four rounds cover every entry of `KUBECTL_EDITS`. */
@@ -98,7 +98,7 @@ async function edit(stack: TestStack, args: readonly string[]): Promise<void> {
 
 /** Adopts all drift and commits it. Returns the new text and the adopted paths. */
 async function adopt(stack: TestStack, text: string): Promise<AdoptionResult> {
-  const { drifts, manifests } = await findAdoptableDrifts(stack.stack);
+  const { drifts, manifests } = await findAdoptableDrifts(stack.reconciler);
   const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts });
   expect(plan.unadopted.map(({ drift, reason }) => [drift.path, reason])).toEqual([]);
   const edited = plan.files.get(FILE) ?? text;
@@ -111,7 +111,7 @@ interface AdoptionResult {
   readonly paths: readonly string[];
 }
 
-function managedObjects({ namespace }: TestStack): readonly Target[] {
+function managedObjects({ namespace }: TestStack): readonly ObjectAddress[] {
   return [
     { apiVersion: "apps/v1", kind: "Deployment", namespace, name: "web" },
     { apiVersion: "v1", kind: "ConfigMap", namespace, name: "web" },
@@ -143,7 +143,7 @@ async function editAndAdopt(
   for (const editArgs of edits) await edit(observer, editArgs);
   // A pass cannot compute drift while the Deployment controller keeps writing.
   await edit(observer, ["rollout", "status", "deployment/web", "--timeout=60s"]);
-  await untilSeen(observer, ...managedObjects(stack));
+  await untilWatchDelivers(observer, ...managedObjects(stack));
   const adopted = await adopt(observer, text);
   expect((await adopt(observer, adopted.text)).paths).toEqual([]);
   expect(describeDrift(await observer.sync())).toEqual([]);

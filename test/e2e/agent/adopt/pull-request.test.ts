@@ -8,7 +8,7 @@ import { configMapManifest, targetIn } from "../../../support/manifests/kube-man
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const FILE = "shop/colours.yaml";
@@ -108,7 +108,7 @@ describeReal("A stack's pull request on Gitea", () => {
     const giteaStack = await open();
     const target = targetIn(giteaStack.stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "grey" } } }, { as: "some-operator" });
-    await untilSeen(giteaStack.stack, target);
+    await untilWatchDelivers(giteaStack.stack, target);
     await giteaStack.pass();
     expect(await liveSkyColour(giteaStack)).toBe("blue");
     expect(await giteaStack.listPullRequests()).toEqual([]);
@@ -117,7 +117,7 @@ describeReal("A stack's pull request on Gitea", () => {
   test("the commit status reports success or failure", async () => {
     const giteaStack = await open();
     const context = `lockstep/test/${giteaStack.stack.name}`;
-    const first = giteaStack.stack.stack.source.tip;
+    const first = giteaStack.stack.reconciler.source.tip;
     await giteaStack.pass();
     const [newest] = (await gitea().statusesOf(giteaStack.repository, first)) ?? [];
     expect(newest).toMatch(new RegExp(`^${context} success in sync at`));
@@ -136,7 +136,7 @@ async function edit(giteaStack: GiteaStack, data: JsonObject): Promise<void> {
   const { stack } = giteaStack;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data })}`];
   await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
-  await untilSeen(stack, targetIn(stack.namespace, COLOURS));
+  await untilWatchDelivers(stack, targetIn(stack.namespace, COLOURS));
   await giteaStack.pass();
 }
 

@@ -8,7 +8,7 @@ import { configMapManifest, targetIn } from "../../../support/manifests/kube-man
 import { secret, secretConsumer } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const NOTES = configMapManifest("notes", { motd: "frozen" });
 
@@ -62,7 +62,7 @@ describeReal("Values withheld from reports and pull requests", () => {
       "deploy/blog",
       `DB_PASSWORD=${values.inCommand}`,
     ]);
-    await untilSeen(giteaStack.stack, targetIn(namespace, blog));
+    await untilWatchDelivers(giteaStack.stack, targetIn(namespace, blog));
     await editNotes(giteaStack, {
       motd: "thawed",
       a: values.inGit,
@@ -93,7 +93,7 @@ describeReal("Values withheld from reports and pull requests", () => {
       expect(text).toContain("data.motd");
       expect(text).not.toMatch(/frozen|thawed/);
     }
-    expect(giteaStack.stack.stack.status.drift).toMatchObject([{ live: "thawed" }]);
+    expect(giteaStack.stack.reconciler.status.drift).toMatchObject([{ live: "thawed" }]);
   });
 
   test("a Namespace applied by kubectl, as after lockstep install, is not drift and opens no pull request", async () => {
@@ -116,7 +116,7 @@ describeReal("Values withheld from reports and pull requests", () => {
     expect(await giteaStack.pass()).toMatchObject({ inSync: true, drift: [], fights: [] });
 
     expect(await giteaStack.listPullRequests()).toEqual([]);
-    expect(giteaStack.stack.stack.reports.files.size).toBe(0);
+    expect(giteaStack.stack.reconciler.reports.files.size).toBe(0);
     const annotation = "kubectl.kubernetes.io/last-applied-configuration";
     expect(
       textAt(await admin().get(target), "metadata", "annotations", annotation),
@@ -127,5 +127,5 @@ describeReal("Values withheld from reports and pull requests", () => {
 async function editNotes({ stack }: GiteaStack, data: object): Promise<void> {
   const patch = JSON.stringify({ data });
   await runKubectl(["-n", stack.namespace, "patch", "configmap/notes", "-p", patch]);
-  await untilSeen(stack, targetIn(stack.namespace, NOTES));
+  await untilWatchDelivers(stack, targetIn(stack.namespace, NOTES));
 }

@@ -15,7 +15,7 @@ import {
 import { entriesOf, ownedPaths, ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /** The metadata that Lockstep adds to every object. */
 const LOCKSTEP_METADATA_PATHS = [
@@ -109,7 +109,7 @@ describeReal("Applying", () => {
     const containerArgs = [`--namespace=${stack.namespace}`, "deployment/web", "--containers=side"];
     await runKubectl(["set", "env", ...containerArgs, "DEBUG=1"]);
     await runKubectl(["set", "resources", ...containerArgs, "--limits=cpu=1"]);
-    await untilSeen(stack, web);
+    await untilWatchDelivers(stack, web);
 
     await stack.commit(manifestFiles(deployment("web")));
     const mark = await auditMark();
@@ -136,7 +136,7 @@ describeReal("Applying", () => {
       },
       { as: "tuner" },
     );
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     await stack.commit(manifestFiles(configMapManifest("web", { mode: "fast" })));
     const status = await stack.sync();

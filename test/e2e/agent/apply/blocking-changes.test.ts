@@ -15,7 +15,7 @@ import {
   writesSince,
 } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitExactly, findLive, syncExactly } from "../../../support/stack/whole-commits.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 const WITH_RECREATE_STRATEGY = deployment("web", { spec: { strategy: { type: "Recreate" } } });
 
@@ -72,18 +72,18 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncExactly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
+    await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
     const uid = textAt(await findLive(stack, WITH_RECREATE_STRATEGY), "metadata", "uid");
     const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
     const withNull = deployment("api", {
       spec: { strategy: { type: "Recreate", rollingUpdate: null } },
     });
-    await syncExactly(
+    await syncOnly(
       stack,
       WITH_RECREATE_STRATEGY,
       withNull,
       onDelete,
-      // `syncExactly` adds the ConfigMap `kept` to every commit.
+      // `syncOnly` adds the ConfigMap `kept` to every commit.
       withVolume({ configMap: { name: "kept" } }),
     );
     expect(await findLive(stack, WITH_RECREATE_STRATEGY)).toMatchObject({
@@ -102,7 +102,7 @@ describeReal("Changes that could block a rollout forever", () => {
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       as: "helm",
     });
-    await syncExactly(stack, WITH_RECREATE_STRATEGY);
+    await syncOnly(stack, WITH_RECREATE_STRATEGY);
     expect(objectAt(await findLive(stack, WITH_RECREATE_STRATEGY), "spec", "strategy")).toEqual({
       type: "Recreate",
     });
@@ -112,8 +112,8 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncExactly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
-    await syncExactly(stack, deployment("web"));
+    await syncOnly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
+    await syncOnly(stack, deployment("web"));
     expect(await findLive(stack, deployment("web"))).not.toHaveProperty(
       "spec.template.spec.serviceAccountName",
     );
@@ -127,7 +127,7 @@ describeReal("Changes that could block a rollout forever", () => {
       stack.namespace,
       "WaitForFirstConsumer",
     );
-    await syncExactly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
+    await syncOnly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
   });
 
@@ -137,7 +137,7 @@ describeReal("Changes that could block a rollout forever", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = classClaimAndVolume(stack.namespace, "WaitForFirstConsumer");
     await admin().create(storageClass);
-    await syncExactly(stack, claim);
+    await syncOnly(stack, claim);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Pending" } });
   });
 
@@ -146,7 +146,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = classClaimAndVolume(stack.namespace, "Immediate");
-    await commitExactly(stack, storageClass, claim, CLAIM_CONSUMER);
+    await commitOnly(stack, storageClass, claim, CLAIM_CONSUMER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
       blockersOf(stack, idIn(stack.namespace, CLAIM_CONSUMER)).join().includes("not Bound"),
@@ -160,9 +160,9 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const mark = await auditMark();
-    await commitExactly(stack, TOKEN);
+    await commitOnly(stack, TOKEN);
     await runPasses(stack, 2);
-    await syncExactly(stack, TOKEN, ACCOUNT);
+    await syncOnly(stack, TOKEN, ACCOUNT);
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
     expect(written).toEqual(["kept", "robot", "token"]);
   });
@@ -172,7 +172,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
-    await syncExactly(stack, configMapManifest("late", {}, { annotations }));
+    await syncOnly(stack, configMapManifest("late", {}, { annotations }));
     expect(await findLive(stack, configMapManifest("late", {}))).toBeDefined();
   });
 
@@ -190,8 +190,8 @@ describeReal("Changes that could block a rollout forever", () => {
         },
       },
     };
-    await syncExactly(stack, job);
+    await syncOnly(stack, job);
     expect(await findLive(stack, job)).toBeUndefined();
-    expect(JSON.stringify(stack.stack.status)).toMatch(/uninstall.*post-delete/);
+    expect(JSON.stringify(stack.reconciler.status)).toMatch(/uninstall.*post-delete/);
   });
 });

@@ -13,7 +13,7 @@ import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /** The number of objects. Even the sample size exceeds the agent's write concurrency. */
 const COUNT = suiteSize({ sample: 40, soak: 200 });
@@ -108,8 +108,8 @@ describeReal(`Permanently failing objects among ${COUNT}`, () => {
     for (const { what, after, expectedState } of FAILING_OBJECTS) {
       expect.soft(describeFailure(stack, idIn(namespace, after)), what).toMatch(expectedState);
     }
-    expect(stack.stack.status.inSync).toBe(false);
-    const reverted = stack.stack.status.drift.filter((each) => each.action === "reverted");
+    expect(stack.reconciler.status.inSync).toBe(false);
+    const reverted = stack.reconciler.status.drift.filter((each) => each.action === "reverted");
     expect(reverted.length).toBe(COUNT / 10 + editedNames.length);
   });
 });
@@ -131,7 +131,7 @@ async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
       admin().patch(target, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" }),
     ),
   );
-  await untilSeen(stack, ...targets);
+  await untilWatchDelivers(stack, ...targets);
 }
 
 async function dataByName(namespace: string): Promise<ReadonlyMap<string, string>> {
@@ -147,7 +147,7 @@ async function dataByName(namespace: string): Promise<ReadonlyMap<string, string
 /** Summarizes how an object fails. */
 function describeFailure(stack: TestStack, id: string): string {
   // `refusals` lists the errors of rejected manifests and requests.
-  const refusal = stack.stack.status.refusals.find((each) => each.id === id);
+  const refusal = stack.reconciler.status.refusals.find((each) => each.id === id);
   if (refusal !== undefined) return `refused ${refusal.code}: ${refusal.message}`;
   const object = stack.object(id);
   if (object?.phase === "Stalled") return `stalled ${object.cause?.reason ?? ""}`;

@@ -7,7 +7,7 @@ import {
   auditSince,
   summarizeEntry,
 } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { gadgetCrd, normalizedManifests } from "../../../support/manifests/normalized-manifests.ts";
@@ -37,7 +37,7 @@ const API_VERSIONS: Readonly<Record<string, string>> = {
 
 async function openNormalizedStack(): Promise<{
   readonly stack: TestStack;
-  readonly targets: readonly Target[];
+  readonly targets: readonly ObjectAddress[];
 }> {
   const stack = await openTestStack();
   const { name: suffix, namespace } = stack;
@@ -93,13 +93,13 @@ async function passUntilIdle(stack: TestStack): Promise<void> {
     if ((await requestsSince(stack, mark)).length > 0) return false;
     const reported = textAt(await admin().get(stateConfigMap), "data", "status.json") ?? "";
     // The write count is left out, because it is stored only when something else changes.
-    const { writes: _, ...currentStatus } = stack.stack.status;
+    const { writes: _, ...currentStatus } = stack.reconciler.status;
     expect(JSON.parse(reported)).toMatchObject({ stacks: [currentStatus] });
     return true;
   });
 }
 
-async function resourceVersionsOf(targets: readonly Target[]): Promise<readonly string[]> {
+async function resourceVersionsOf(targets: readonly ObjectAddress[]): Promise<readonly string[]> {
   return Promise.all(
     targets.map(async (target) => {
       const live: JsonObject = await admin().get(target);

@@ -54,7 +54,7 @@ async function writesOfJob(stack: TestStack, mark: number): Promise<readonly str
 }
 
 function hasRecordedJobEnd(stack: TestStack): boolean {
-  return [...stack.stack.planning.history.entries.values()].some(
+  return [...stack.reconciler.planning.history.entries.values()].some(
     ({ ended }) => ended !== undefined,
   );
 }
@@ -86,11 +86,11 @@ describeReal("Jobs", () => {
     await untilGone(stack, job);
     await passUntil(stack, "the Job is Done", () => phaseOf(stack, job) === "Done");
     await runPasses(stack, 3);
-    expect([phaseOf(stack, job), stack.stack.status.inSync, stack.stack.status.drift]).toEqual([
-      "Done",
-      true,
-      [],
-    ]);
+    expect([
+      phaseOf(stack, job),
+      stack.reconciler.status.inSync,
+      stack.reconciler.status.drift,
+    ]).toEqual(["Done", true, []]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
 
     const restarted = await openTestStack({ reuseFrom: stack });
@@ -123,7 +123,7 @@ describeReal("Jobs", () => {
     await untilGone(stack, job);
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
-    expect([phaseOf(stack, job), stack.stack.status.drift]).toEqual(["Done", []]);
+    expect([phaseOf(stack, job), stack.reconciler.status.drift]).toEqual(["Done", []]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
     expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
   });

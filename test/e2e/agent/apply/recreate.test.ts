@@ -242,7 +242,7 @@ describeReal("Immutable fields", () => {
     const mark = await auditMark();
     await stack.commit(manifestFiles(...after.map((each) => withMetadata(each, RECREATE_ALLOWED))));
     await runPasses(stack, 3);
-    const { objects } = stack.stack.status;
+    const { objects } = stack.reconciler.status;
     expect(objects.map(({ phase }) => phase)).toEqual(objects.map(() => "Stalled"));
     for (const { cause } of objects) {
       expect(cause?.message).toContain("Lockstep will not recreate it");

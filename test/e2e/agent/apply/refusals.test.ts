@@ -14,7 +14,7 @@ import {
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const DUPLICATE_ENV: JsonObject = deployment("web", {
   pod: {
@@ -134,7 +134,7 @@ describeReal("Refused manifests", () => {
       await denyForbiddenConfigMaps(namespace);
       const steady = targetIn(namespace, before);
       await admin().patch(steady, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
-      await untilSeen(stack, steady);
+      await untilWatchDelivers(stack, steady);
 
       const dependsOnBad = withMetadata(configMapManifest("on-bad", { a: "1" }), {
         annotations: { "lockstep.dev/after": "ConfigMap/bad" },

@@ -10,7 +10,7 @@ import {
   type RegisterCleanup,
   type TestStack,
 } from "../../../support/stack/test-stack.ts";
-import { commitExactly, findLive, syncExactly } from "../../../support/stack/whole-commits.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 function withClaims({ namespace }: TestStack, storage: string): JsonObject {
   const spec = {
@@ -56,7 +56,7 @@ async function openWithVolumes(
       },
     });
   }
-  await syncExactly(stack, withClaims(stack, "1Gi"));
+  await syncOnly(stack, withClaims(stack, "1Gi"));
   return stack;
 }
 
@@ -84,7 +84,7 @@ describeReal("StatefulSets that need a manual step", () => {
     const stack = await openWithVolumes(onTestFinished, true);
     const pods = await podUids(stack);
     const larger = withClaims(stack, "2Gi");
-    await commitExactly(stack, larger);
+    await commitOnly(stack, larger);
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
 
@@ -101,7 +101,7 @@ describeReal("StatefulSets that need a manual step", () => {
   }) => {
     const stack = await openWithVolumes(onTestFinished, false);
     const pods = await podUids(stack);
-    await commitExactly(stack, withClaims(stack, "2Gi"));
+    await commitOnly(stack, withClaims(stack, "2Gi"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain("does not allow expansion");
 
@@ -123,10 +123,10 @@ describeReal("StatefulSets that need a manual step", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncExactly(stack, withImage("1.0.0"));
-    await commitExactly(stack, withImage("broken-2"));
+    await syncOnly(stack, withImage("1.0.0"));
+    await commitOnly(stack, withImage("broken-2"));
     await stack.sync();
-    await commitExactly(stack, withImage("1.0.0"));
+    await commitOnly(stack, withImage("1.0.0"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
 
@@ -140,8 +140,8 @@ describeReal("StatefulSets that need a manual step", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
-    await syncExactly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
-    await commitExactly(stack);
+    await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
+    await commitOnly(stack);
     const { orphans } = await stack.preview();
     expect(orphans.map(({ dataLoss }) => dataLoss)).toEqual([
       expect.stringContaining("PersistentVolumeClaims would be deleted"),

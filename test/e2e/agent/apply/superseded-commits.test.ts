@@ -45,7 +45,7 @@ const BAD_COMMITS: readonly {
     tag: "1.0.0",
     deniedData: { forbidden: "1" },
     // `refusals` lists the errors of rejected manifests and requests.
-    isReported: (stack) => stack.stack.status.refusals.length === 1,
+    isReported: (stack) => stack.reconciler.status.refusals.length === 1,
   },
 ];
 

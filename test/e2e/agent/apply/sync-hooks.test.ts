@@ -116,7 +116,7 @@ describeReal("hook runs", () => {
     expect(await stack.sync()).toEqual(RERUN_WRITES);
     await stack.commit(MIGRATE, app(3));
     expect(await stack.sync()).toEqual(RERUN_WRITES.slice(0, 2));
-    expect(stack.agent.stack.status.drift).toEqual([]);
+    expect(stack.agent.reconciler.status.drift).toEqual([]);
   });
 
   test.concurrent("an unrelated commit, a deleted Job, drift and a changed Secret run no hook", async (context) => {
@@ -275,7 +275,7 @@ describeReal("hook permissions", () => {
         "-roles/runner",
         "-serviceaccounts/runner",
       ]);
-      expect(stack.agent.stack.status.drift).toEqual([]);
+      expect(stack.agent.reconciler.status.drift).toEqual([]);
     }
     await rollOut(1, "+configmaps/app");
     await rollOut(2, "~configmaps/app");

@@ -3,7 +3,7 @@ import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import { makeStackPair, openFirst } from "../../../support/agent/stack-pair.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -99,7 +99,7 @@ describeReal("the generated roles", () => {
     await sync(stack, configMapManifest("b", {}, { namespace }));
     const state = await admin().get(stateConfigMapOf(stack));
     expect(annotationOf(state, "applyset.kubernetes.io/contains-group-kinds")).toBe("ConfigMap");
-    expect(stack.stack.status.lints).toEqual([]);
+    expect(stack.reconciler.status.lints).toEqual([]);
   });
 
   test("an orphan is pruned if its kind is in enforce mode, even after the stored status is lost", async () => {
@@ -141,7 +141,7 @@ describeReal("the generated roles", () => {
         paramRef: { name: "limits", namespace, parameterNotFoundAction: "Allow" },
       },
     });
-    expect(textAt(await admin().get(targetOf(policy)), "spec", "paramKind", "kind")).toBe(
+    expect(textAt(await admin().get(objectAddressOf(policy)), "spec", "paramKind", "kind")).toBe(
       "LimitRange",
     );
   });

@@ -17,7 +17,7 @@ import { movableClock } from "../../../support/time/movable-clock.ts";
 async function statusLinesOf(stack: TestStack, clock = movableClock()): Promise<readonly string[]> {
   const reader = await openTestStack({ reuseFrom: stack, clock });
   const mark = await auditMark();
-  const status = await readStatusWithLiveness(reader.stack);
+  const status = await readStatusWithLiveness(reader.reconciler);
   expect(await auditSince(mark, { user: reader.user.name, isWrite: true })).toEqual([]);
   const stacks = status === undefined ? [] : [status];
   const text = renderStatus({ stacks }, { nowMs: clock.now(), palette: PLAIN });

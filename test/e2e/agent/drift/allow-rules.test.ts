@@ -8,7 +8,7 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const RULES = [
   "{ manager: exact }",
@@ -43,7 +43,7 @@ describeReal("Allow rules", () => {
       const merge = { metadata: { annotations: { "of-kind": "1" } } };
       await admin().patch(target, { merge }, { as: "of-kind" });
     }
-    await untilSeen(stack, config, web);
+    await untilWatchDelivers(stack, config, web);
 
     await stack.pass();
 

@@ -15,7 +15,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const RULES = [
   'ignore: [{ path: "/data/sky", manager: "painter*" }]',
@@ -31,7 +31,7 @@ describeReal("Ignored and allowed differences", () => {
     const target = targetIn(stack.namespace, sea);
     await admin().patch(target, { merge: { data: { sky: "red" } } }, { as: "painter-1" });
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     const id = idIn(stack.namespace, sea);
     const expected = [
@@ -45,7 +45,7 @@ describeReal("Ignored and allowed differences", () => {
     ];
     // The first round sends a dry run, and the second uses the cached result.
     for (const _ of ["first", "second"]) {
-      const found = await findDifferences(stack.stack);
+      const found = await findDifferences(stack.reconciler);
       expect(found.open).toBe(0);
       checkSchema("differences", renderJson({ stacks: [found] }));
       const outputLines = renderDifferences(
@@ -71,7 +71,7 @@ describeReal("Ignored and allowed differences", () => {
     const target = targetIn(stack.namespace, configMapManifest("sea", {}));
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
     await admin().patch(target, { merge: { data: { waves: "2" } } }, { as: "anna" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "1" });
 

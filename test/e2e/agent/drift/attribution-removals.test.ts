@@ -14,7 +14,7 @@ import {
 import { entryOf } from "../../../support/ownership/managed-fields.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue", sea: "green", sun: "red" });
 
@@ -47,7 +47,7 @@ describeReal("Attribution of removals", () => {
     const target = targetIn(stack.namespace, COLOURS);
     await edit(stack, "sed -i '/^  sky: /d; s/^data:$/data:\\n  moon: white/'");
     await edit(stack, "sed -i '/^  sea: /d'");
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     // `recorded` means that managedFields shows which manager made the change.
     expect(await driftOf(stack)).toEqual([
@@ -72,11 +72,11 @@ describeReal("Attribution of removals", () => {
       { merge: { data: { moon: "1" } } },
       { as: "kube-controller-manager" },
     );
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const mark = await auditMark();
 
-    const { differences } = await findDifferences(stack.stack);
-    const result = await blameObject(stack.stack, {
+    const { differences } = await findDifferences(stack.reconciler);
+    const result = await blameObject(stack.reconciler, {
       group: "",
       kind: "ConfigMap",
       namespace: "",

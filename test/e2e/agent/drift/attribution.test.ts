@@ -10,7 +10,7 @@ import { runHistory } from "../../../support/ownership/history-runner.ts";
 import { generateHistory } from "../../../support/ownership/random-history.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const DEFAULT_RANGE = suiteSize({ sample: "0-11", soak: "0-319" });
 
@@ -46,7 +46,7 @@ describeReal("Attribution", () => {
         }),
       ),
     );
-    await untilSeen(
+    await untilWatchDelivers(
       watchingAgent,
       ...HISTORIES.map(({ manifest }) => targetIn(synced.namespace, manifest)),
     );

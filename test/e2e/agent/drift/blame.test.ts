@@ -4,7 +4,7 @@ import { renderBlame } from "../../../../src/cli/commands/blame.ts";
 import { renderJson } from "../../../../src/cli/output/document.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts";
-import { type Target } from "../../../support/cluster/kube-client.ts";
+import { type ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
 import {
@@ -19,13 +19,13 @@ import {
   targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /** The lines that `blame` prints for an object, without ages. */
 async function blameLines(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {
   const { name } = targetIn(stack.namespace, manifest);
   const id = { ...idParts(manifest), namespace: stack.namespace, name };
-  const result = await blameObject(stack.stack, id);
+  const result = await blameObject(stack.reconciler, id);
   if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);
   checkSchema("blame", renderJson(result.blame));
   const text = renderBlame(result.blame, { nowMs: Date.now(), palette: PLAIN });
@@ -41,9 +41,9 @@ function asString(value: Json): string {
   return typeof value === "string" ? value : "";
 }
 
-async function edit(stack: TestStack, target: Target, data: JsonObject): Promise<void> {
+async function edit(stack: TestStack, target: ObjectAddress, data: JsonObject): Promise<void> {
   await admin().patch(target, { merge: { data } }, { as: "painter" });
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
 }
 
 describeReal("Blame", () => {
@@ -54,7 +54,7 @@ describeReal("Blame", () => {
     const target = targetIn(stack.namespace, web());
     await scale(target, 5);
     await admin().patch(target, { merge: { metadata: { labels: { tier: "z" } } } }, { as: "anna" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const lines = await blameLines(stack, web());
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;
     // The server records no owner when an unowned field is scaled. In this output, "released" means

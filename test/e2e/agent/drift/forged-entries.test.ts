@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type Json, type JsonObject, listAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -12,7 +12,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 function containers(fields: JsonObject): JsonObject {
   return { "f:spec": { "f:template": { "f:spec": { "f:containers": fields } } } };
@@ -106,7 +106,7 @@ const FORGERIES: readonly Forgery[] = [
   deploymentForgery("the whole metadata", { "f:metadata": {} }),
 ];
 
-async function forge(target: Target, forgery: Forgery): Promise<void> {
+async function forge(target: ObjectAddress, forgery: Forgery): Promise<void> {
   const { manager = "forger", operation = "Update", fields } = forgery;
   const live = await admin().get(target);
   const entry = {
@@ -137,7 +137,7 @@ describeReal("Forged entries of managedFields", () => {
       await admin().patch(target, { merge }, { as: "keeper" });
       await forge(target, forgery);
     }
-    await untilSeen(stack, ...targets);
+    await untilWatchDelivers(stack, ...targets);
 
     const { drift } = await stack.pass();
 
@@ -155,7 +155,7 @@ describeReal("Forged entries of managedFields", () => {
 
     await stack.commit(manifestFiles(...rows.map(({ second }) => second)));
     expect((await stack.sync()).inSync).toBe(true);
-    await untilSeen(stack, ...targets);
+    await untilWatchDelivers(stack, ...targets);
     const mark = await auditMark();
     await runPasses(stack, 3);
 

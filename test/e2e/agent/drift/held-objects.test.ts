@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import { manifestFiles, withMetadata } from "../../../support/manifests/kube-manifests.ts";
@@ -14,7 +14,7 @@ import {
 import { rollOut, rollOutAll } from "../../../support/rollout/elastic-operator.ts";
 import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const OLD = "8.19.2";
 const NEW = "9.1.0";
@@ -41,8 +41,8 @@ const NEW_KIBANA = withMetadata(
 
 interface HeldFixture {
   readonly stack: TestStack;
-  readonly logs: Target;
-  readonly ui: Target;
+  readonly logs: ObjectAddress;
+  readonly ui: ObjectAddress;
 }
 
 /** A stack whose Kibana waits for the upgrade of its Elasticsearch. */
@@ -66,7 +66,7 @@ function isHeld(stack: TestStack): boolean {
 }
 
 /** Makes the pending change by hand with kubectl, and also edits a label and adds an annotation. */
-async function editAll(ui: Target): Promise<void> {
+async function editAll(ui: ObjectAddress): Promise<void> {
   const spec = { version: NEW, count: 3, config: { theme: null, mode: "dark" } };
   const patch = JSON.stringify({ spec });
   const namespaceArgs = [`--namespace=${ui.namespace}`];
@@ -91,10 +91,10 @@ async function editAll(ui: Target): Promise<void> {
 }
 
 /** Edits the held Kibana, and runs passes until the edits are reverted. */
-async function editAndRevert(stack: TestStack, ui: Target): Promise<void> {
+async function editAndRevert(stack: TestStack, ui: ObjectAddress): Promise<void> {
   const before = await admin().get(ui);
   await editAll(ui);
-  await untilSeen(stack, ui);
+  await untilWatchDelivers(stack, ui);
   await passUntil(stack, "the edits are reverted", ({ drift }) =>
     drift.some(
       ({ path, action }) => path === "/metadata/annotations/note" && action === "reverted",
@@ -110,7 +110,7 @@ describeReal("Drift on a held object", () => {
     expect(isHeld(stack)).toBe(true);
     await editAndRevert(stack, ui);
 
-    await untilSeen(stack, ui);
+    await untilWatchDelivers(stack, ui);
     const mark = await auditMark();
     await runPasses(stack, 5);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
@@ -132,7 +132,7 @@ describeReal("Drift on a held object", () => {
     await passUntil(
       restarted,
       "the edits are reverted",
-      () => isHeld(restarted) && restarted.stack.status.drift.length > 0,
+      () => isHeld(restarted) && restarted.reconciler.status.drift.length > 0,
     );
     expect(comparableText(await admin().get(ui))).toBe(comparableText(before));
     await editAndRevert(restarted, ui);

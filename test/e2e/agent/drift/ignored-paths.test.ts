@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, realCluster } from "../../../support/cluster/real-cluster.ts";
 import {
   formatDriftStatus,
@@ -21,7 +21,7 @@ import { mutatingWebhook } from "../../../support/manifests/webhook-manifests.ts
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 function annotationPatch(key: string): JsonObject {
   return { metadata: { annotations: { [key]: "1" } } };
@@ -42,7 +42,7 @@ describeReal("Ignored paths", () => {
 
     const namespaceFlag = `--namespace=${stack.namespace}`;
     await runKubectl(["set", "image", "deployment/web", "web=web:1.5.0", namespaceFlag]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.commit(manifestFiles(web({ image: "web:1.0.0", tier: "b" })));
     const changed = await passUntilInSync(stack);
     expect(changed.drift.map(formatDriftStatus)).toEqual([
@@ -50,7 +50,7 @@ describeReal("Ignored paths", () => {
     ]);
     expect(changed.drift[0]?.desired).toBe("web:1.0.0");
 
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     const mark = await auditMark();
     await stack.commit(manifestFiles(web({ image: "web:9.0.0", tier: "b" })));
@@ -73,7 +73,7 @@ describeReal("Ignored paths", () => {
     await passUntilInSync(stack);
     await admin().patch(target, { merge: annotationPatch("tuned") }, { as: "tuner-1" });
     await admin().patch(target, { merge: annotationPatch("noted") }, { as: "somebody" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const status = await stack.sync();
     expect(status.drift.map(formatDriftStatus).toSorted()).toEqual([
       'added /metadata/annotations/noted = "1" by somebody: reverted',
@@ -98,7 +98,7 @@ describeReal("Ignored paths", () => {
     const argsPath = "/spec/template/spec/containers/0/args";
     const json = [{ op: "replace", path: argsPath, value: ["x", "b"] }];
     await admin().patch(target, { json }, { as: "somebody" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const status = await stack.sync();
     const argsSegments = ["spec", "template", "spec", "containers", 0, "args"] as const;
     expect(valueAt(await admin().get(target), ...argsSegments)).toEqual(["a", "b"]);
@@ -116,7 +116,7 @@ describeReal("Ignored paths", () => {
       withCaBundle(webhook, "UExBQ0VIT0xERVI="),
       injectAnnotation,
     );
-    const target = targetOf(annotatedWebhook);
+    const target = objectAddressOf(annotatedWebhook);
     onTestFinished(async () => admin().delete(target));
     await admin().create({ ...annotatedWebhook, metadata: { name: target.name } }, { as: "helm" });
     await stack.commit(manifestFiles(annotatedWebhook));
@@ -124,7 +124,7 @@ describeReal("Ignored paths", () => {
     const bundle = Buffer.from(realCluster().ca).toString("base64");
     const injected = { ...withCaBundle(webhook, bundle), metadata: { name: target.name } };
     await admin().apply(injected, { as: "cert-manager-cainjector", force: true });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     await stack.commit(manifestFiles(withMetadata(annotatedWebhook, { labels: { tier: "b" } })));
     const status = await passUntilInSync(stack);

@@ -7,7 +7,7 @@ import { manifestFiles, service, targetIn } from "../../../support/manifests/kub
 import { comparableText, entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 describeReal("Merge keys", () => {
   test("a changed merge key is reverted without leaving a duplicate port", async () => {
@@ -21,7 +21,7 @@ describeReal("Merge keys", () => {
     const serviceArgs = ["service/web", `--namespace=${stack.namespace}`];
     await runKubectl(["patch", ...serviceArgs, "--type=json", `--patch=${patch}`]);
     expect(listAt(await admin().get(target), "spec", "ports")).toMatchObject([{ port: 8080 }]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     const { drift } = await stack.pass();
 
@@ -35,7 +35,7 @@ describeReal("Merge keys", () => {
       "removed /spec/ports/[port=80,protocol=TCP] kubectl-patch reverted",
       "added /spec/ports/[port=8080,protocol=TCP] kubectl-patch reverted",
     ]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const mark = await auditMark();
     await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);

@@ -7,7 +7,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
-import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
@@ -28,7 +28,7 @@ import {
 import { TOOL_FIELDS } from "../../../support/ownership/tool-fields.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 function isForeignLabel({ path }: DriftStatus): boolean {
   return path === "/metadata/labels/neighbour";
@@ -46,7 +46,7 @@ const ROWS = [...PROTECTED_FIELDS, ...TOOL_FIELDS];
 interface ProtectedObject {
   readonly field: ProtectedField;
   readonly manifest: JsonObject;
-  readonly target: Target;
+  readonly target: ObjectAddress;
 }
 
 /** Applies one object for each field, then sets the fields as another manager. */
@@ -59,7 +59,7 @@ async function applyProtectedObjects(
   for (const [index, field] of fields.entries()) {
     await field.installCrd?.();
     const manifest = field.manifest(`web-${index}-${stack.name}`);
-    const unscopedTarget = targetOf(manifest);
+    const unscopedTarget = objectAddressOf(manifest);
     const target = CLUSTER_SCOPED.includes(unscopedTarget.kind)
       ? unscopedTarget
       : { ...unscopedTarget, namespace };
@@ -105,7 +105,7 @@ describeReal("Protected fields", () => {
       const fields = ROWS.filter((row) => (row.isNeverReady === true) === isNeverReady);
       const protectedObjects = await applyProtectedObjects(stack, fields);
       const targets = protectedObjects.map(({ target }) => target);
-      await untilSeen(stack, ...targets);
+      await untilWatchDelivers(stack, ...targets);
       await passUntil(
         stack,
         "nothing is left to apply",
@@ -118,7 +118,7 @@ describeReal("Protected fields", () => {
       for (const target of targets) {
         await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
       }
-      await untilSeen(stack, ...targets);
+      await untilWatchDelivers(stack, ...targets);
       // Objects that never become ready get one pass, because a sync would wait for readiness.
       const { drift } = isNeverReady ? await stack.pass() : await stack.sync();
 
@@ -134,11 +134,11 @@ describeReal("Protected fields", () => {
   test("after Git drops spec.replicas, a scaler's value and ownership survive the revert of a label", async () => {
     const stack = await openTestStack();
     const manifest = deployment("web");
-    const target: Target = { ...targetOf(manifest), namespace: stack.namespace };
+    const target: ObjectAddress = { ...objectAddressOf(manifest), namespace: stack.namespace };
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
     await scaleAsForeignManager(target, 3);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.commit(manifestFiles(withoutReplicas(manifest)));
     await stack.sync();
 
@@ -146,7 +146,7 @@ describeReal("Protected fields", () => {
     const entry = `${FOREIGN_MANAGER} Update scale`;
     expect(entriesOf(before)).toContain(entry);
     await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.sync();
 
     const after = await admin().get(target);
@@ -171,14 +171,14 @@ describeReal("Protected fields", () => {
       },
     });
     const manifest = deployment("web");
-    const target: Target = { ...targetOf(manifest), namespace: stack.namespace };
+    const target: ObjectAddress = { ...objectAddressOf(manifest), namespace: stack.namespace };
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
 
     const before = await admin().get(target);
     expect(valueAt(before, "spec", "template", "spec", "containers", 1, "name")).toBe("proxy");
     await patchAsForeignManager(target, { metadata: { labels: { neighbour: "x" } } });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const status = await stack.sync();
 
     expect(comparableText(await admin().get(target))).toBe(comparableText(before));

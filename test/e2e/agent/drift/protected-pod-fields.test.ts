@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const WEB = {
   apiVersion: "v1",
@@ -17,7 +17,7 @@ const WEB = {
 };
 
 /** Binds the pod and adds a debug container, each through its subresource. */
-async function schedule(target: Target): Promise<void> {
+async function schedule(target: ObjectAddress): Promise<void> {
   const response = await admin().request({
     method: "POST",
     path: `/api/v1/namespaces/${target.namespace ?? ""}/pods/web/binding`,
@@ -38,9 +38,12 @@ async function schedule(target: Target): Promise<void> {
   );
 }
 
-async function openScheduled(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
+async function openScheduled(): Promise<{
+  readonly stack: TestStack;
+  readonly target: ObjectAddress;
+}> {
   const stack = await openTestStack();
-  const target = { ...targetOf(WEB), namespace: stack.namespace };
+  const target = { ...objectAddressOf(WEB), namespace: stack.namespace };
   await stack.commit(manifestFiles(WEB));
   await stack.pass();
   await schedule(target);
@@ -62,7 +65,7 @@ describeReal("Protected fields of a Pod", () => {
         const metadata = { name: "web", namespace: stack.namespace, annotations: { foreign: "1" } };
         await admin().apply({ apiVersion, kind, metadata }, { as: peer });
       }
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
       const before = await admin().get(target);
       const names = entriesOf(before).filter((name) => !name.includes("status"));
       expect(names).toEqual(peer === undefined ? [] : [`${peer} Apply`, `${owner} Update`]);
@@ -72,9 +75,9 @@ describeReal("Protected fields of a Pod", () => {
       const after = await admin().get(target);
       expect(after["spec"]).toEqual(before["spec"]);
       expect(valueAt(after, "metadata", "annotations", "foreign")).toBeUndefined();
-      const [object] = stack.stack.status.objects;
+      const [object] = stack.reconciler.status.objects;
       // `refusals` lists the errors of rejected manifests and requests.
-      expect(stack.stack.status.refusals).toEqual([]);
+      expect(stack.reconciler.status.refusals).toEqual([]);
       expect(object?.action).toBe("keep");
       const mark = await auditMark();
       await runPasses(stack, 3);

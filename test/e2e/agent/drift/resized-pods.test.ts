@@ -1,12 +1,12 @@
 import { expect, test } from "vitest";
 import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const POD = {
   apiVersion: "v1",
@@ -28,14 +28,14 @@ const POD = {
 describeReal("A resized Pod", () => {
   test("an in-place resize is attributed, and its rejected revert is reported and not retried", async () => {
     const stack = await openTestStack();
-    const target = { ...targetOf(POD), namespace: stack.namespace };
+    const target = { ...objectAddressOf(POD), namespace: stack.namespace };
     await stack.commit(manifestFiles(POD));
     await stack.pass();
     const strategic = {
       spec: { containers: [{ name: "web", resources: { requests: { cpu: "200m" } } }] },
     };
     await admin().patch(target, { strategic }, { as: "kubectl-patch", subresource: "resize" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const status = await stack.pass();
     expect(
       status.drift.map(

@@ -20,7 +20,7 @@ import {
   type TestStack,
   type TestStackOptions,
 } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const SKY = configMapManifest("sky", { day: "blue", night: "black" });
 const REVERT = "lockstep.dev/revert";
@@ -45,7 +45,7 @@ async function editSky(stack: TestStack, as: string, data: JsonObject): Promise<
 async function requestRevert(stack: TestStack, managerOrAll: string): Promise<void> {
   const target = targetIn(stack.namespace, SKY);
   await annotate(target, `${REVERT}=${managerOrAll}`);
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
 }
 
 /**
@@ -78,7 +78,7 @@ describeReal("A revert on demand", () => {
       "patch configmaps/sky 200",
       "patch configmaps/sky 200",
     ]);
-    const reported = stack.stack.status.drift.filter(({ action }) => action === "reverted");
+    const reported = stack.reconciler.status.drift.filter(({ action }) => action === "reverted");
     expect(reported.map(({ path, manager }) => `${path} ${manager}`).toSorted()).toEqual([
       "/data/cloud anna",
       "/data/day anna",
@@ -86,7 +86,7 @@ describeReal("A revert on demand", () => {
 
     const laterMark = await auditMark();
     await editSky(stack, "anna", { day: "red" });
-    await untilSeen(stack, targetIn(stack.namespace, SKY));
+    await untilWatchDelivers(stack, targetIn(stack.namespace, SKY));
     await runPasses(stack, 3);
     expect((await writesSince(stack, laterMark)).map(summarizeEntry)).toEqual([]);
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
@@ -123,7 +123,7 @@ describeReal("A revert on demand", () => {
     expect(entriesOf(live).filter((each) => each.startsWith("anna"))).toEqual([]);
     await runPasses(observer, 2);
     const id = idIn(stack.namespace, web);
-    const webDrift = observer.stack.status.drift.filter((each) => each.id === id);
+    const webDrift = observer.reconciler.status.drift.filter((each) => each.id === id);
     expect(
       webDrift.filter(({ action }) => action === "observed").map(({ manager }) => manager),
     ).toEqual(["ben", "ben"]);

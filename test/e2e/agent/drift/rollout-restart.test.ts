@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
@@ -9,7 +9,7 @@ import { deployment, manifestFiles, targetIn } from "../../../support/manifests/
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const WEB = deployment("web");
 const RESTARTED_AT = "kubectl.kubernetes.io/restartedAt";
@@ -17,7 +17,7 @@ const PATH = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restart
 
 async function openRestarted(config: readonly string[]): Promise<{
   readonly stack: TestStack;
-  readonly target: Target;
+  readonly target: ObjectAddress;
 }> {
   const stack = await openTestStack({ config });
   await stack.commit(manifestFiles(WEB));
@@ -27,11 +27,11 @@ async function openRestarted(config: readonly string[]): Promise<{
   expect(
     ownersOf(await admin().get(target), `spec.template.metadata.annotations.${RESTARTED_AT}`),
   ).toEqual(["kubectl-rollout Update"]);
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   return { stack, target };
 }
 
-async function restartedAtOf(target: Target): Promise<string | undefined> {
+async function restartedAtOf(target: ObjectAddress): Promise<string | undefined> {
   const live = await admin().get(target);
   return textAt(live, "spec", "template", "metadata", "annotations", RESTARTED_AT);
 }
@@ -74,7 +74,7 @@ describeReal("kubectl rollout restart", () => {
     const { markdown } = await readReportBranch(stack);
     expect(markdown).toContain("reverted, which restarted its pods, `added`");
     const quietMark = await auditMark();
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await runPasses(stack, 3);
     expect(await writesSince(stack, quietMark)).toEqual([]);
   });

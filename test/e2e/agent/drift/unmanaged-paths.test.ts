@@ -27,7 +27,7 @@ import {
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 describeReal("Unmanaged paths", () => {
   test("with an autoscaler in Git, replicas are sent only at creation and scaling survives later commits", async () => {
@@ -40,7 +40,7 @@ describeReal("Unmanaged paths", () => {
     const [firstReplicaSet] = await replicaSetsOf(target);
 
     await scale(target, 5);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const mark = await auditMark();
     await runPasses(stack, 3);
     expect(await auditSince(mark, { user: stack.user.name, namespace: stack.namespace })).toEqual(
@@ -112,7 +112,7 @@ describeReal("Unmanaged paths", () => {
     const after = await admin().get(target);
     expect(valueAt(after, "spec", "replicas")).toBe(2);
     expect(ownersOf(after, "spec.replicas")).toEqual(["lockstep Apply"]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const quietMark = await auditMark();
     await runPasses(stack, 3);
     expect(await writesSince(stack, quietMark)).toEqual([]);
@@ -124,7 +124,7 @@ describeReal("Unmanaged paths", () => {
     const target = targetIn(stack.namespace, web());
     await passUntilInSync(stack);
     await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     const status = await stack.sync();
     expect(status.drift.map(formatDriftStatus)).toEqual([
       "changed /spec/replicas = 5 by kubectl: reverted",
@@ -149,7 +149,7 @@ describeReal("Unmanaged paths", () => {
     );
     await runPasses(stack, 1);
     await scale(target, 5);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.commit(manifestFiles(web({ tier: "b" }), scaledObject));
     await passUntil(stack, "the change is applied", ({ objects, revision }) =>
       objects.some((each) => each.id.endsWith("/web") && each.appliedRevision === revision),
@@ -159,7 +159,7 @@ describeReal("Unmanaged paths", () => {
       valueAt(live, "spec", "replicas"),
       valueAt(live, "metadata", "labels", "tier"),
     ]).toEqual([5, "b"]);
-    expect(stack.stack.status.drift).toEqual([]);
+    expect(stack.reconciler.status.drift).toEqual([]);
   });
 
   test("if autoscalers cannot be listed, only manual scaling is reverted, with a warning", async () => {
@@ -174,11 +174,11 @@ describeReal("Unmanaged paths", () => {
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,
     ]);
     await runKubectl(["scale", "deployment/web", "--replicas=4", `--namespace=${namespace}`]);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(2);
     await scale(target, 5);
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.commit(manifestFiles(web({ tier: "b" })));
     await passUntilInSync(stack);
     expect(await replicasOf(target)).toBe(5);

@@ -106,7 +106,7 @@ describeReal("Repeated changes that are not a fight", () => {
       const patch = { data: { mode: `slow-${round}` } };
       await changeAndReconcile(fixture, target, { as: "rival", patch });
     }
-    expect(fixture.stack.stack.status.fights).toMatchObject([
+    expect(fixture.stack.reconciler.status.fights).toMatchObject([
       // `contested` means that the revert budget is used up.
       { path: "/data/mode", managers: ["rival"], count: 2, contested: true },
     ]);

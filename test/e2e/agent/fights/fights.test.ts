@@ -5,7 +5,7 @@ import {
   numberAt,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   changeAndReconcile,
@@ -25,7 +25,7 @@ const COLOURS = configMapManifest("colours", { sky: "blue" });
 const ONE_WRITE = ["patch configmaps/colours 200"];
 
 interface SkyFixture extends FightFixture {
-  readonly target: Target;
+  readonly target: ObjectAddress;
   readonly id: string;
 }
 
@@ -103,7 +103,9 @@ describeReal("Fights", () => {
       await expectDelayedRevert(sky, { colour: `grey-${index}`, minutes });
     }
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
-    expect(formatFights(stack.stack.status.fights)).toEqual(["/data/sky by painter: 9, contested"]);
+    expect(formatFights(stack.reconciler.status.fights)).toEqual([
+      "/data/sky by painter: 9, contested",
+    ]);
     expect(await eventsOf(sky, "Contested")).toEqual([
       "5 painter changed data.sky 9 times: further reverts are rate-limited",
     ]);

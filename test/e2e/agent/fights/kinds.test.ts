@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   changeAndReconcile,
@@ -96,10 +96,10 @@ describeReal("Fights over any kind", () => {
       const isRemoval = row.what === "a removed label";
       // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert
       // budget.
-      expect(formatFights(fixture.stack.stack.status.fights)).toEqual([
+      expect(formatFights(fixture.stack.reconciler.status.fights)).toEqual([
         `${row.path} by ${isRemoval ? "" : "rival"}: 3, contested`,
       ]);
-      expect(contestedMessage(fixture.stack.stack.status, id)).toMatch(
+      expect(contestedMessage(fixture.stack.reconciler.status, id)).toMatch(
         isRemoval ? /^an unknown field manager changed / : /^rival changed /,
       );
 
@@ -118,7 +118,7 @@ describeReal("Fights over any kind", () => {
   test("fights over same-named kinds of different groups are counted separately", async () => {
     const group = `fight-${Date.now().toString(36)}.test.lockstep.dev`;
     const crd = serviceCrd(group);
-    onTestFinished(async () => admin().delete(targetOf(crd)));
+    onTestFinished(async () => admin().delete(objectAddressOf(crd)));
     const other: JsonObject = {
       apiVersion: `${group}/v1`,
       kind: "Service",
@@ -127,14 +127,14 @@ describeReal("Fights over any kind", () => {
     const core = service("web", {}, { labels: { team: "blue" } });
     await admin().create(crd);
     const fixture = await openFightFixture([core, other], { config: BUDGET });
-    const { namespace, stack } = fixture.stack;
+    const { namespace, reconciler } = fixture.stack;
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
       await changeAndReconcile(fixture, targetIn(namespace, core), { as: "rival", patch });
     }
-    expect(contestedMessage(stack.status, coreId)).toMatch(/^rival changed /);
-    expect(contestedMessage(stack.status, otherId)).toBeUndefined();
+    expect(contestedMessage(reconciler.status, coreId)).toMatch(/^rival changed /);
+    expect(contestedMessage(reconciler.status, otherId)).toBeUndefined();
 
     const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, other), {
       as: "visitor",

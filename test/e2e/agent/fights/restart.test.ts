@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   changeAndReconcile,
@@ -23,7 +23,7 @@ const UNTOUCHED = configMapManifest("calm", { sea: "green" });
 
 async function changeColour(
   fixture: FightFixture,
-  target: Target,
+  target: ObjectAddress,
   colour: string,
 ): ReturnType<typeof changeAndReconcile> {
   return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
@@ -77,10 +77,10 @@ describeReal("Fights and restarts", () => {
     await runPasses(restartedAgent.stack, 5);
     expect(await objectWrites(restartedAgent.stack, mark)).toEqual([]);
     // Each fight reads `<path> by <managers>: <reverts>`. `contested` means over the revert budget.
-    expect(formatFights(restartedAgent.stack.stack.status.fights)).toEqual([
+    expect(formatFights(restartedAgent.stack.reconciler.status.fights)).toEqual([
       "/data/sky by painter: 5, contested",
     ]);
-    expect(contestedMessage(restartedAgent.stack.stack.status, id)).toMatch(
+    expect(contestedMessage(restartedAgent.stack.reconciler.status, id)).toMatch(
       /^painter changed data\.sky 5 times/,
     );
 
@@ -95,7 +95,7 @@ describeReal("Fights and restarts", () => {
     expect((await reconcile(restartedAgent, target)).writes).toEqual([
       "patch configmaps/colours 200",
     ]);
-    expect(formatFights(restartedAgent.stack.stack.status.fights)).toEqual([
+    expect(formatFights(restartedAgent.stack.reconciler.status.fights)).toEqual([
       "/data/sky by painter: 7, contested",
     ]);
     const events = await admin().list({

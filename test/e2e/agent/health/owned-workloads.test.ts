@@ -27,7 +27,7 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { realClock } from "../../../support/time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
 const APICAST = "APIcast.apps.3scale.net";
@@ -37,9 +37,9 @@ const READY = { conditions: [{ type: "Ready", status: "True" }] };
 
 /** A clock that only the test advances, so that no deadline expires on a slow machine. */
 function stoppedClock(): ClockPort & { advance(durationMs: number): void } {
-  let nowMs = realClock.now();
+  let nowMs = SYSTEM_CLOCK.now();
   return {
-    ...realClock,
+    ...SYSTEM_CLOCK,
     now: () => nowMs,
     advance(durationMs) {
       nowMs += durationMs;

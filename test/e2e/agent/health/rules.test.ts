@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -14,9 +14,9 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
-import { realClock } from "../../../support/time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 
 describeReal("health rules of the config", () => {
   test("a health rule's `failed` expression stalls the object and holds its dependents until it recovers", async () => {
@@ -36,7 +36,7 @@ describeReal("health rules of the config", () => {
     await passUntil(stack, "the database exists", ({ writes }) => writes === 1);
     await writeStatus(database, { phase: "Broken" });
     const id = idIn(stack.namespace, manifestWith({}));
-    await untilSeen(stack, database);
+    await untilWatchDelivers(stack, database);
     await stack.pass();
     // A reported failure stalls the object only after ten seconds.
     clock.move(10_000);
@@ -122,10 +122,10 @@ describeReal("health rules of the config", () => {
 /** A stack with its own custom kind, which has no conditions. The test acts as its controller. */
 async function openDatabase(
   rule: readonly string[],
-  clock: ClockPort = realClock,
+  clock: ClockPort = SYSTEM_CLOCK,
 ): Promise<{
   readonly stack: TestStack;
-  readonly database: Target;
+  readonly database: ObjectAddress;
   readonly object: (spec: JsonObject) => JsonObject;
 }> {
   const group = `h${randomBytes(4).toString("hex")}.test.lockstep.dev`;
@@ -173,11 +173,11 @@ function databaseCrd(group: string): JsonObject {
   };
 }
 
-function groupOf({ apiVersion }: Target): string {
+function groupOf({ apiVersion }: ObjectAddress): string {
   return apiVersion.split("/")[0] ?? "";
 }
 
-async function writeStatus(target: Target, status: JsonObject): Promise<void> {
+async function writeStatus(target: ObjectAddress, status: JsonObject): Promise<void> {
   await admin().patch(
     target,
     { merge: { status } },

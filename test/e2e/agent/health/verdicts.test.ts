@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, service } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -32,7 +32,7 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.untilVerdict(boundClaim, "ok");
     await fixture.untilVerdict(volume, "ok");
     expect(await fixture.verdictOf(unbound)).toBe("NotReady: phase Pending, not Bound");
-    await admin().delete(targetOf(boundClaim));
+    await admin().delete(objectAddressOf(boundClaim));
     await fixture.untilVerdict(volume, "NotReady: phase Released, neither Available nor Bound");
   });
 
@@ -69,7 +69,7 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.create(deployment("web", { metadata: { namespace } }), budget);
     await fixture.untilVerdict(budget, "ok");
     const liveBudget = await eventually("one pod is healthy", async () => {
-      const live = await admin().get(targetOf(budget));
+      const live = await admin().get(objectAddressOf(budget));
       return textAt(live, "status", "conditions", 0, "reason") === "InsufficientPods" && live;
     });
     expect(textAt(liveBudget, "status", "conditions", 0, "status")).toBe("False");
@@ -101,7 +101,7 @@ describeReal("Health of objects with real controllers", () => {
       "NotReady: the CA bundle requested by annotation cert-manager.io/inject-ca-from is not injected yet",
     );
     await admin().patch(
-      targetOf(webhook),
+      objectAddressOf(webhook),
       { json: [{ op: "add", path: "/webhooks/0/clientConfig/caBundle", value: fixture.caBundle }] },
       { as: "ca-injector" },
     );
@@ -128,10 +128,10 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.create(namespace);
     await fixture.untilVerdict(namespace, "ok");
     await admin().create(finalizedConfigMap);
-    await admin().delete(targetOf(namespace));
+    await admin().delete(objectAddressOf(namespace));
     await fixture.untilVerdict(namespace, "TargetTerminating: it is being deleted");
     await admin().patch(
-      targetOf(finalizedConfigMap),
+      objectAddressOf(finalizedConfigMap),
       { json: [{ op: "remove", path: "/metadata/finalizers" }] },
       { as: "test" },
     );
@@ -188,7 +188,7 @@ describeReal("Health of objects with real controllers", () => {
       "NotReady: the load balancer has no address yet",
     );
     await admin().patch(
-      targetOf(balancer),
+      objectAddressOf(balancer),
       { merge: { status: { loadBalancer: { ingress: [{ ip: "192.0.2.7" }] } } } },
       { as: "cloud", subresource: "status" },
     );

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   type HealthFixture,
@@ -113,7 +113,7 @@ function nextTemplate(): JsonObject {
 }
 
 async function patch(object: JsonObject, spec: JsonObject): Promise<void> {
-  await admin().patch(targetOf(object), { merge: { spec } }, { as: "test" });
+  await admin().patch(objectAddressOf(object), { merge: { spec } }, { as: "test" });
 }
 
 async function podNames({ namespace }: HealthFixture): Promise<readonly string[]> {

@@ -15,7 +15,7 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const SKY = configMapManifest("sky", { colour: "blue" });
 const SEA = configMapManifest("sea", { colour: "green" });
@@ -37,13 +37,13 @@ async function edit(stack: TestStack, object: JsonObject, change: string): Promi
   );
   expect(stderr).toBe("");
   expect(code).toBe(0);
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
 }
 
 /** The drifts of an object, one line each: `changed /data/colour by kubectl-edit: observed (observe)`. */
 function driftOf(stack: TestStack, object: JsonObject): readonly string[] {
   const id = idIn(stack.namespace, object);
-  return stack.stack.status.drift
+  return stack.reconciler.status.drift
     .filter((each) => each.id === id)
     .map((each) => {
       const mode = each.mode === undefined ? "" : ` (${each.mode})`;

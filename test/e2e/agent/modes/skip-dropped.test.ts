@@ -9,7 +9,7 @@ import {
   skyTarget,
 } from "../../../support/plan/skip-fixture.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 describeReal("Skip with pruning", () => {
   test("a skipped object that Git drops is pruned when the skip ends", async () => {
@@ -25,7 +25,7 @@ describeReal("Skip with pruning", () => {
     expect(inSync).toBe(true);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
     await label(skyTarget(stack), `${SKIP_LABEL}-`);
-    await untilSeen(stack, skyTarget(stack));
+    await untilWatchDelivers(stack, skyTarget(stack));
     await stack.sync();
     expect(await admin().find(skyTarget(stack))).toBeUndefined();
   });

@@ -26,7 +26,7 @@ import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 describeReal("Skip", () => {
@@ -149,7 +149,7 @@ describeReal("Skip", () => {
     await stack.commit(manifestFiles(GREY_SKY));
     const mark = await auditMark();
     await stack.pass();
-    await untilSeen(stack, skyTarget(stack));
+    await untilWatchDelivers(stack, skyTarget(stack));
     await runPasses(stack, 2);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([
       "patch configmaps/sky 409",

@@ -28,7 +28,7 @@ describeReal("A suspended stack", () => {
     const web = targetIn(stack.namespace, deployment("web"));
     await stack.commit(manifestFiles(deployment("web")));
     await stack.sync();
-    await suspendStack(stack.stack, { reason: "hot-fix", until: "" });
+    await suspendStack(stack.reconciler, { reason: "hot-fix", until: "" });
     await patchAsForeignManager(web, {
       spec: { template: { metadata: { labels: { fix: "yes" } } } },
     });
@@ -38,7 +38,7 @@ describeReal("A suspended stack", () => {
       ({ drift, objects }) => drift.length > 0 && objects[0]?.phase === "Ready",
     );
     // `undefined` resumes the stack.
-    await suspendStack(stack.stack, undefined);
+    await suspendStack(stack.reconciler, undefined);
     const status = await passUntil(stack, "the manual edit is reverted", ({ drift }) =>
       drift.some(({ action }) => action === "reverted"),
     );
@@ -52,7 +52,7 @@ describeReal("A suspended stack", () => {
     stack.start();
     await stack.until("the stack is in sync", ({ inSync }) => inSync);
     const cli = await openTestStack({ reuseFrom: stack });
-    await suspendStack(cli.stack, { reason: "freeze", until: "" });
+    await suspendStack(cli.reconciler, { reason: "freeze", until: "" });
     await stack.until(
       "the agent has seen the change",
       ({ suspended }) => suspended?.reason === "freeze",
@@ -68,7 +68,7 @@ describeReal("A suspended stack", () => {
     expect([suspendedStatus.inSync, await writesSince(stack, mark)]).toEqual([false, []]);
     expect(await colourOf(stack)).toBe("blue");
 
-    await suspendStack(cli.stack, undefined);
+    await suspendStack(cli.reconciler, undefined);
     await stack.until(
       "the stack resumes",
       ({ inSync, suspended }) => inSync && suspended === undefined,
@@ -82,11 +82,11 @@ describeReal("A suspended stack", () => {
     await stack.sync();
     const clock = movableClock();
     const until = new Date(clock.now() + 600_000).toISOString();
-    await suspendStack(stack.stack, { reason: "", until });
+    await suspendStack(stack.reconciler, { reason: "", until });
     await stack.commit(manifestFiles(GREY));
     const restarted = await openTestStack({ reuseFrom: stack, clock });
     await runPasses(restarted, 2);
-    expect(restarted.stack.status.suspended).toBeDefined();
+    expect(restarted.reconciler.status.suspended).toBeDefined();
     expect(await colourOf(restarted)).toBe("blue");
     await resumeShortlyBefore(restarted, clock, until);
     await restarted.until("the stack resumes", ({ inSync }) => inSync);

@@ -17,7 +17,7 @@ import {
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const GROUP = "additions.example";
 const READY = { status: { conditions: [{ type: "Ready", status: "True" }] } };
@@ -171,7 +171,7 @@ describeReal("What operators add", () => {
       await object.patch("provider", READY, "status");
       await object.patch(manager, { spec: { rules: [{ days: 1, public: true }] } });
       await object.update("provider", { rules: [{ days: 1, public: true, filter: {} }] });
-      await untilSeen(object.stack, object.target);
+      await untilWatchDelivers(object.stack, object.target);
       expect((await object.stack.pass()).drift).toMatchObject([{ path: "/spec/rules", manager }]);
       await object.reconcile();
       expect(objectAt(await object.live(), "spec")).toEqual({ rules: [{ days: 1 }] });

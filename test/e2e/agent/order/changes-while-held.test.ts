@@ -14,7 +14,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const NEWER = "9.2.0";
 
@@ -28,7 +28,7 @@ describeReal("Changes while a gate is closed", () => {
     await runPasses(stack, 3);
     const secondCommit = await stack.commit(elasticFiles(NEWER, { kibanaCount: 5 }));
     await rollOut(es);
-    await untilSeen(stack, es);
+    await untilWatchDelivers(stack, es);
     await runPasses(stack, 3);
     await rollOutAll(stack, [es, kibana, apm]);
 
@@ -53,7 +53,7 @@ describeReal("Changes while a gate is closed", () => {
             secondCommit = await stack.commit(configMapsInOrder(names, "second"));
             await eventually(
               "the agent has fetched the second commit",
-              () => stack.stack.source.tip === secondCommit,
+              () => stack.reconciler.source.tip === secondCommit,
             );
           },
         }),

@@ -37,7 +37,7 @@ describeReal("cycles of references", () => {
       "patch kibanas/ui 201",
     ]);
 
-    const { cycles, refusals, inSync } = stack.stack.status;
+    const { cycles, refusals, inSync } = stack.reconciler.status;
     const [a, b] = [agentId(stack, "fleet-a"), agentId(stack, "fleet-b")];
     expect(inSync).toBe(false);
     expect(cycles).toEqual([[a, b]]);

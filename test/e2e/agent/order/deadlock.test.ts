@@ -61,7 +61,7 @@ describeReal("A deadlock caused by running versions", () => {
     // Once everything is applied, the edge can be restored without a deadlock.
     await stack.commit(downgradeFiles({ kibana: rules, rules: `${es}@${range}` }));
     await rollOutAll(stack, targets);
-    expect(deadlocks(stack.stack.status)).toEqual(new Map());
+    expect(deadlocks(stack.reconciler.status)).toEqual(new Map());
   });
 
   test("is reported only after its objects have finished rolling out", async () => {
@@ -78,7 +78,7 @@ describeReal("A deadlock caused by running versions", () => {
     );
     await runPasses(stack, 2);
     expect(stack.object(id)?.blockers).toHaveLength(1);
-    expect(deadlocks(stack.stack.status)).toEqual(new Map());
+    expect(deadlocks(stack.reconciler.status)).toEqual(new Map());
     await rollOut(kibana);
     await passUntil(stack, "the deadlock is reported", (status) => deadlocks(status).size === 3);
   });

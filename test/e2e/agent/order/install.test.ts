@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
 import { setElasticStatus } from "../../../support/rollout/elastic-status.ts";
@@ -8,7 +8,7 @@ import { createNewProduct, type NewProduct } from "../../../support/rollout/new-
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const asAdminBecause = "the agent must create the namespace, but generated Roles need it to exist";
 
@@ -35,7 +35,7 @@ describeReal("the first install", () => {
     // One status has a version but an old generation, and the other has no version.
     await setElasticStatus(admin(), database, { version: "1.4.0", observedGeneration: 0 });
     await setElasticStatus(admin(), es, { health: "green", observedGeneration: 1 });
-    await untilSeen(stack, database, es);
+    await untilWatchDelivers(stack, database, es);
     await runPasses(stack, 5);
     expect([await exists(app), await exists(kibana)]).toEqual([false, false]);
 
@@ -113,7 +113,7 @@ const ORDERED_PAIRS = [
   ["logs status", "ui"],
 ] as const;
 
-async function exists(target: Target): Promise<boolean> {
+async function exists(target: ObjectAddress): Promise<boolean> {
   // The request fails while the kind is not served yet.
   return (
     (await admin()

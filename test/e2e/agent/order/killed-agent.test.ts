@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { type KillableAgent, startAgent } from "../../../support/cli/killable-agent.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { configMapsInOrder } from "../../../support/manifests/config-maps-in-order.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
@@ -106,7 +106,11 @@ async function killAndExpireLease(stack: TestStack, agent: KillableAgent): Promi
   await admin().patch(lease, { merge: { spec: { holderIdentity: "" } } });
 }
 
-async function untilVersion(target: Target, version: string, agent: KillableAgent): Promise<void> {
+async function untilVersion(
+  target: ObjectAddress,
+  version: string,
+  agent: KillableAgent,
+): Promise<void> {
   await eventually(
     `${target.kind} has spec.version ${version}; agent output: ${agent.output()}`,
     async () => textAt(await admin().find(target), "spec", "version") === version,

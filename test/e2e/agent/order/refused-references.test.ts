@@ -37,7 +37,7 @@ describeReal("references with mutually exclusive fields", () => {
     );
     await runPasses(stack, 5);
     // `refusals` lists the errors of rejected manifests and requests.
-    expect(stack.stack.status.refusals.map(({ id }) => id)).toEqual([
+    expect(stack.reconciler.status.refusals.map(({ id }) => id)).toEqual([
       elasticId("Kibana", namespace, "ui"),
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);

@@ -21,7 +21,7 @@ import {
   writesSince,
 } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const DEADLINE_MS = 60_000;
@@ -68,7 +68,7 @@ describeReal("A stalled upgrade", () => {
     // Drift in other objects is still reverted.
     const notes = targetIn(namespace, configMapManifest("notes", {}));
     await admin().patch(notes, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
-    await untilSeen(stack, notes);
+    await untilWatchDelivers(stack, notes);
     await runPasses(stack, 2);
     expect((await admin().get(notes))["data"]).toEqual({ version: "2.0.0" });
 
@@ -89,7 +89,7 @@ describeReal("A stalled upgrade", () => {
       observedGeneration: 1,
       phase: "ApplyingChanges",
     });
-    await untilSeen(stack, fixture.es);
+    await untilWatchDelivers(stack, fixture.es);
     await runPasses(stack, 2);
     expect(stack.object(es)?.phase).toBe("ApplyingChanges");
     clock.move(DEADLINE_MS);

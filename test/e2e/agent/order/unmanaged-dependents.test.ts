@@ -52,7 +52,7 @@ async function openOtherStack({ namespace }: TestStack): Promise<TestStack> {
   return openTestStack({ namespace });
 }
 
-function hasNoBlockers({ objects }: TestStack["stack"]["status"]): boolean {
+function hasNoBlockers({ objects }: TestStack["reconciler"]["status"]): boolean {
   return objects.every(({ blockers }) => blockers.length === 0);
 }
 

@@ -19,7 +19,7 @@ import {
   type TestStack,
   type TestStackOptions,
 } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const SHARED = configMapManifest("shared", { from: "one", only: "one" });
 const SHARED_IN_SECOND_STACK = configMapManifest("shared", { from: "two" });
@@ -110,7 +110,10 @@ describeReal("An object has only one owning stack", () => {
       expect(await writesSince(first, mark)).toEqual([]);
       expect(blockersOfShared(first)).toEqual([`OwnedByOther ${secondStack.name}`]);
       expect(blockersOfShared(secondStack)).toEqual([]);
-      expect([first.stack.status.orphans, secondStack.stack.status.orphans]).toEqual([[], []]);
+      expect([first.reconciler.status.orphans, secondStack.reconciler.status.orphans]).toEqual([
+        [],
+        [],
+      ]);
     },
   );
 
@@ -188,13 +191,18 @@ describeReal("An object has only one owning stack", () => {
       `lockstep.dev/stack=${stack.name}`,
     );
     expect(mirrored.length).toBe(2);
-    await untilSeen(stack, { apiVersion: "v1", kind: "ConfigMap", namespace, name: "copy" });
+    await untilWatchDelivers(stack, {
+      apiVersion: "v1",
+      kind: "ConfigMap",
+      namespace,
+      name: "copy",
+    });
 
     await stack.pass();
-    expect(stack.stack.status.orphans).toEqual([]);
+    expect(stack.reconciler.status.orphans).toEqual([]);
     await stack.commit({ "configmap-gone.yaml": "# nothing\n" });
     await stack.pass();
-    expect(stack.stack.status.orphans.map(({ id }) => id)).toEqual([
+    expect(stack.reconciler.status.orphans.map(({ id }) => id)).toEqual([
       idIn(namespace, droppedConfigMap),
     ]);
   });

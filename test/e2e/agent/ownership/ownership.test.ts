@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt, valueAt } from "../../../../src/core/model/object/json.ts";
 import type { DriftStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
@@ -25,7 +25,7 @@ import {
   type TestStack,
   type TestStackOptions,
 } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const WEB = deployment("web", { metadata: { labels: { team: "blue" } } });
 const LOGIN = {
@@ -53,7 +53,7 @@ async function openSynced(
  * Adds a mounted volume with `kubectl patch`, a label with server-side apply, and an annotation
  * with `kubectl edit`.
  */
-async function addForeignFields({ namespace, name }: Target): Promise<void> {
+async function addForeignFields({ namespace, name }: ObjectAddress): Promise<void> {
   const namespaceFlag = [`--namespace=${namespace}`];
   const pod = {
     containers: [{ name: "web", volumeMounts: [{ name: "scratch", mountPath: "/scratch" }] }],
@@ -72,7 +72,7 @@ async function addForeignFields({ namespace, name }: Target): Promise<void> {
   await runKubectl(["edit", "deployment", name, ...namespaceFlag], { editor });
 }
 
-function patchSecretArgs({ namespace, name }: Target): readonly string[] {
+function patchSecretArgs({ namespace, name }: ObjectAddress): readonly string[] {
   return ["patch", "secret", name, `--namespace=${namespace}`];
 }
 
@@ -120,7 +120,7 @@ describeReal("Foreign field managers", () => {
       idIn(stack.namespace, LOGIN),
     ]);
     expect(await writesSince(stack, mark)).toEqual([]);
-    const allOutput = JSON.stringify([stack.stack.status, stack.logLines]);
+    const allOutput = JSON.stringify([stack.reconciler.status, stack.logLines]);
     expect(allOutput).not.toContain("hunter2");
     expect(allOutput).not.toContain(Buffer.from("hunter2hunter2").toString("base64"));
   });
@@ -140,7 +140,7 @@ describeReal("Foreign field managers", () => {
     const before = await admin().get(web);
     await addForeignFields(web);
     expect(comparableText(await admin().get(web))).not.toBe(comparableText(before));
-    await untilSeen(stack, web);
+    await untilWatchDelivers(stack, web);
 
     const status = await stack.sync();
 
@@ -159,7 +159,7 @@ describeReal("Foreign field managers", () => {
       `added ${VOLUME_MOUNT_PATH} = {"mountPath":"/scratch","name":"scratch"} by kubectl-patch Update: reverted`,
       `added ${VOLUME_PATH} = {"emptyDir":{},"name":"scratch"} by kubectl-patch Update: reverted`,
     ]);
-    await untilSeen(stack, web);
+    await untilWatchDelivers(stack, web);
     const mark = await auditMark();
     await runPasses(stack, 3);
     expect(await writesSince(stack, mark)).toEqual([]);
@@ -171,7 +171,7 @@ describeReal("Foreign field managers", () => {
         {
           how: "an update",
           manager: "kubectl-set Update",
-          change: async ({ namespace }: Target) =>
+          change: async ({ namespace }: ObjectAddress) =>
             runKubectl([
               "set",
               "image",
@@ -183,7 +183,7 @@ describeReal("Foreign field managers", () => {
         {
           how: "a forced apply",
           manager: "pusher Apply",
-          change: async ({ namespace }: Target) =>
+          change: async ({ namespace }: ObjectAddress) =>
             runKubectl(
               [
                 "apply",
@@ -212,7 +212,7 @@ describeReal("Foreign field managers", () => {
       const before = await admin().get(web);
       await change(web);
       expect(ownersOf(await admin().get(web), image)).toEqual([manager]);
-      await untilSeen(stack, web);
+      await untilWatchDelivers(stack, web);
 
       const status = await stack.sync();
 

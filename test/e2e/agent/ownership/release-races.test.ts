@@ -10,7 +10,7 @@ import {
 } from "../../../../src/core/model/object/live-object.ts";
 import type { ReleasedObject } from "../../../../src/core/report/documents/release-document.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
@@ -31,7 +31,10 @@ const STACK_LABEL = "lockstep.dev/stack";
 const asAdminBecause = "lockstep release runs with the credentials of its user";
 
 /** A stack that has synced `sky`, which also has a foreign field. */
-async function openStackWithSky(): Promise<{ readonly stack: TestStack; readonly target: Target }> {
+async function openStackWithSky(): Promise<{
+  readonly stack: TestStack;
+  readonly target: ObjectAddress;
+}> {
   const stack = await openTestStack({ asAdminBecause });
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
@@ -47,7 +50,7 @@ async function releaseSky(
   concurrentWrite: () => Promise<unknown>,
 ): Promise<ReleasedObject> {
   let hasInterfered = false;
-  const cluster = interpose(stack.stack.setup.ports.agentCluster, {
+  const cluster = interpose(stack.reconciler.setup.ports.agentCluster, {
     [point]: async () => {
       if (hasInterfered) return;
       hasInterfered = true;
@@ -63,7 +66,7 @@ async function releaseSky(
 }
 
 /** Writes the object as two other managers, by Update and by Apply. */
-async function writeAsOthers(target: Target): Promise<void> {
+async function writeAsOthers(target: ObjectAddress): Promise<void> {
   const { namespace = "" } = target;
   const metadata = { labels: { by: "anna" }, annotations: { seen: "here" } };
   await admin().patch(target, { merge: { metadata, data: { cloud: "white" } } }, { as: "anna" });
@@ -167,7 +170,7 @@ describeReal("A second writer between two requests of a release", () => {
     const { stack, target } = await openStackWithSky();
     const originalStack = await admin().get(target);
     let count = 0;
-    const cluster = interpose(stack.stack.setup.ports.agentCluster, {
+    const cluster = interpose(stack.reconciler.setup.ports.agentCluster, {
       beforePatch: async () => {
         count += 1;
         await admin().patch(target, { merge: { data: { count: String(count) } } }, { as: "anna" });
@@ -258,7 +261,7 @@ describeReal("Cleanup of the agent's namespace", () => {
     const lease = { apiVersion, kind: "Lease", namespace, name: `lockstep-${name}` };
     await admin().patch(lease, { merge: { spec: { holderIdentity: "replica-2" } } });
     let hasInterfered = false;
-    const cluster = interpose(stack.stack.setup.ports.agentCluster, {
+    const cluster = interpose(stack.reconciler.setup.ports.agentCluster, {
       beforeDelete: async () => {
         if (hasInterfered) return;
         hasInterfered = true;
@@ -287,6 +290,6 @@ async function leasesOf(namespace: string): Promise<readonly unknown[]> {
   return leases.map((each) => valueAt(each, "metadata", "name"));
 }
 
-function stateConfigMapOf({ agentNamespace: namespace, name }: TestStack): Target {
+function stateConfigMapOf({ agentNamespace: namespace, name }: TestStack): ObjectAddress {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: `lockstep-${name}` };
 }

@@ -10,7 +10,7 @@ import {
 } from "../../../support/agent/stack-pair.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -30,7 +30,7 @@ interface Fixture {
   readonly agentStacks: StackPair;
   readonly first: TestStack;
   readonly second: TestStack;
-  readonly target: Target;
+  readonly target: ObjectAddress;
 }
 
 /** Opens two stacks with the same object in Git. The first stack has applied it. */
@@ -51,7 +51,7 @@ function blockersOf(stack: TestStack): readonly string[] {
   return blockers.map(({ reason, have }) => `${reason} ${have}`);
 }
 
-async function removeLabelsAndAnnotations(target: Target): Promise<void> {
+async function removeLabelsAndAnnotations(target: ObjectAddress): Promise<void> {
   const merge = { metadata: { labels: null, annotations: null } };
   await admin().patch(target, { merge }, { as: "evil" });
 }

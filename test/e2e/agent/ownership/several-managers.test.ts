@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -13,7 +13,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /**
  * Manager names that sort before and after `lockstep`. Permuting them puts each manager's entry at
@@ -28,11 +28,11 @@ function permutations<Item>(items: readonly Item[]): readonly (readonly Item[])[
   );
 }
 
-async function updateAs(manager: string, target: Target, patch: JsonObject): Promise<void> {
+async function updateAs(manager: string, target: ObjectAddress, patch: JsonObject): Promise<void> {
   await admin().patch(target, { merge: patch }, { as: manager });
 }
 
-async function applyAs(manager: string, target: Target, fields: JsonObject): Promise<void> {
+async function applyAs(manager: string, target: ObjectAddress, fields: JsonObject): Promise<void> {
   const { namespace, name } = target;
   await admin().apply(configMapManifest(name, fields, { namespace: namespace ?? "" }), {
     as: manager,
@@ -75,7 +75,7 @@ describeReal("Several foreign managers at once", () => {
           return { target, before, allowed: `${allowed} ${isApply ? "Apply" : "Update"}` };
         }),
       );
-      await untilSeen(stack, ...snapshots.map(({ target }) => target));
+      await untilWatchDelivers(stack, ...snapshots.map(({ target }) => target));
 
       expect((await stack.sync()).inSync).toBe(true);
 
@@ -93,7 +93,7 @@ describeReal("Several foreign managers at once", () => {
 
   test("a write before Lockstep's ownership patch causes a conflict and a new plan, and no ownership is lost", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
-    const raceTargets: Target[] = [];
+    const raceTargets: ObjectAddress[] = [];
     async function beforePatch(): Promise<void> {
       const target = raceTargets.pop();
       if (target === undefined) return;
@@ -108,7 +108,7 @@ describeReal("Several foreign managers at once", () => {
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     raceTargets.push(target);
     const mark = await auditMark();
 
@@ -137,7 +137,7 @@ describeReal("Several foreign managers at once", () => {
 
   test("a write between Lockstep's ownership patch and its apply causes a conflict, and the retry reverts and attributes the drift", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
-    const raceTargets: Target[] = [];
+    const raceTargets: ObjectAddress[] = [];
     const stack = await openTestStack({
       config: ["ownership: { allow: [{ manager: tuner }] }"],
       wrapCluster: (cluster) =>
@@ -153,7 +153,7 @@ describeReal("Several foreign managers at once", () => {
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     raceTargets.push(target);
     const mark = await auditMark();
 

@@ -5,7 +5,7 @@ import {
   textAt,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
@@ -103,7 +103,7 @@ describeReal("The first sync of a manually created object", () => {
 
     const status = await stack.sync();
 
-    const after = await admin().get(targetOf(body));
+    const after = await admin().get(objectAddressOf(body));
     expect(valueAt(after, "spec", "names")).toMatchObject({ singular: "widget" });
     expect(valueAt(after, "spec", "names", "shortNames")).toBeUndefined();
     expect(status.drift.filter((each) => each.class === "added").map(({ path }) => path)).toEqual([

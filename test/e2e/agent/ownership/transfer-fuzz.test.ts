@@ -2,13 +2,13 @@ import pLimit from "p-limit";
 import { test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import { type Target, targetOf } from "../../../support/cluster/kube-client.ts";
+import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import {
   type CheckedObjects,
   checkCase,
@@ -84,13 +84,13 @@ async function runCases(
       await tryForeignWrite(write, scenario, stack.namespace);
     }
   });
-  await untilSeen(stack, ...targets);
+  await untilWatchDelivers(stack, ...targets);
   if (reconcilesBetween) await passUntilNoWrites(stack, targets);
   const objectsBefore = await readAll(targets);
   await stack.commit(manifestFiles(...scenarios.map(({ lastManifest }) => lastManifest)));
   const snapshot = { scenarios, objectsBefore };
   const firstPassFailures = await findLeftoversAfterOnePass(stack, snapshot, hasNoOwnership);
-  await untilSeen(stack, ...targets);
+  await untilWatchDelivers(stack, ...targets);
   const secondPassFailures = await findLeftoversAfterOnePass(stack, snapshot, () => false);
   await passUntilNoWrites(stack, targets);
   const objectsAfter = await readAll(targets);
@@ -153,7 +153,7 @@ async function findLeftoversAfterOnePass(
   });
 }
 
-async function readAll(targets: readonly Target[]): Promise<readonly JsonObject[]> {
+async function readAll(targets: readonly ObjectAddress[]): Promise<readonly JsonObject[]> {
   return Promise.all(targets.map(async (target) => admin().get(target)));
 }
 
@@ -174,18 +174,21 @@ function describeFailures(
   const status = stack.object(idIn(stack.namespace, scenario.lastManifest));
   // `refusals` is the status field that lists failed requests.
   const refusalMessage =
-    stack.stack.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
+    stack.reconciler.status.refusals.find(({ id }) => id === status?.id)?.message ?? "";
   return [
     `${describeCase(scenario)} ${status?.phase ?? ""} ${refusalMessage}`,
     ...failures.map((failure) => `  ${failure}`),
   ];
 }
 
-async function passUntilNoWrites(stack: TestStack, targets: readonly Target[]): Promise<void> {
+async function passUntilNoWrites(
+  stack: TestStack,
+  targets: readonly ObjectAddress[],
+): Promise<void> {
   for (let passCount = 0; passCount < PASSES_MAX; passCount += 1) {
-    const { writes } = stack.stack.status;
+    const { writes } = stack.reconciler.status;
     const status = await stack.pass();
-    await untilSeen(stack, ...targets);
+    await untilWatchDelivers(stack, ...targets);
     if (status.writes === writes) return;
   }
 }
@@ -197,7 +200,7 @@ async function installCrds(): Promise<void> {
     FUZZ_CRDS.map(async (definition) => {
       const live = await admin().apply(definition, { as: "definer", force: true });
       await eventually("the kinds are served", async () => {
-        const liveDefinition = await admin().get(targetOf(live));
+        const liveDefinition = await admin().get(objectAddressOf(live));
         return JSON.stringify(liveDefinition["status"] ?? {}).includes('"Established"');
       });
     }),

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isJsonObject, type JsonObject, listAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -12,7 +12,7 @@ import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const INITIAL_MANIFEST = configMapManifest("a", { one: "1", two: "2" });
 const CONFIG = ["ownership: { allow: [{ manager: keeper }] }"];
@@ -23,7 +23,7 @@ const KILL_POINTS = ["never", "beforePatch", "afterPatch", "beforeApply", "after
 /** A foreign change, and the manifest in Git afterwards. */
 interface Scenario {
   readonly what: string;
-  readonly change: (target: Target) => Promise<void>;
+  readonly change: (target: ObjectAddress) => Promise<void>;
   readonly manifestInGit: JsonObject;
   readonly expectedData: JsonObject;
 }
@@ -82,7 +82,7 @@ async function finalStateOf(
   if (killPoint !== "never") await killAt(killPoint, first);
   const next = await openTestStack({ reuseFrom: first, config: CONFIG });
   expect((await next.sync()).inSync).toBe(true);
-  await untilSeen(next, target);
+  await untilWatchDelivers(next, target);
   const mark = await auditMark();
   await runPasses(next, 3);
   const written = await writesSince(next, mark);
@@ -112,13 +112,13 @@ async function killAt(killPoint: keyof RequestHooks, previousStack: TestStack): 
   await expect(killedStack.pass()).rejects.toBe(killError);
 }
 
-async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
   await admin().patch(target, { merge }, { as: manager });
 }
 
 async function applyAs(
   manager: string,
-  { namespace = "", name }: Target,
+  { namespace = "", name }: ObjectAddress,
   data: JsonObject,
 ): Promise<void> {
   await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });

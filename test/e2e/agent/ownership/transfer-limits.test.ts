@@ -7,7 +7,7 @@ import {
   objectAt,
 } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -18,7 +18,7 @@ import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts
 import { suiteSize } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const MANAGER_COUNT = suiteSize({ sample: 100, soak: 1_000 });
 const LARGE_VALUE_BYTES = 900_000;
@@ -30,7 +30,7 @@ const SYNC_TIMEOUT_MS = 100_000;
 /** Opens a stack that has applied a ConfigMap with the keys `one` and `two`, plus `data`. */
 async function openWithConfigMap(
   data: JsonObject = {},
-): Promise<{ stack: TestStack; target: Target }> {
+): Promise<{ stack: TestStack; target: ObjectAddress }> {
   const stack = await openTestStack();
   const configMap = configMapManifest("a", { one: "1", two: "2", ...data });
   await stack.commit(manifestFiles(configMap));
@@ -40,7 +40,7 @@ async function openWithConfigMap(
 
 /** Replaces the live object's `managedFields`. */
 async function writeEntries(
-  target: Target,
+  target: ObjectAddress,
   change: (entries: readonly Json[]) => readonly Json[],
 ): Promise<JsonObject> {
   const live = await admin().get(target);
@@ -62,11 +62,11 @@ function entry(manager: string, fieldsV1: JsonObject, overrides: JsonObject = {}
 
 async function dropKeyTwo(
   stack: TestStack,
-  target: Target,
+  target: ObjectAddress,
   data: JsonObject = {},
 ): Promise<JsonObject> {
   await stack.commit(manifestFiles(configMapManifest("a", { one: "1", ...data })));
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   // `refusals` is the status field that lists failed requests.
   expect(await stack.sync(SYNC_TIMEOUT_MS)).toMatchObject({ inSync: true, refusals: [] });
   return admin().get(target);
@@ -168,7 +168,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     );
 
     await commit({ one: "1" });
-    await untilSeen(stack, ...rows.map(({ target }) => target));
+    await untilWatchDelivers(stack, ...rows.map(({ target }) => target));
     expect(await stack.sync()).toMatchObject({ inSync: true, refusals: [] });
 
     for (const { what, target, before, keepsField } of forgedRows) {
@@ -191,7 +191,7 @@ describeReal("Ownership transfer in extreme cases", () => {
   test.each(["beforePatch", "beforeApply"] as const)(
     "%s: an object that is deleted between the read and the write is recreated",
     async (point) => {
-      const raceTargets: Target[] = [];
+      const raceTargets: ObjectAddress[] = [];
       const stack = await openTestStack({
         wrapCluster: (cluster) =>
           interpose(cluster, {
@@ -211,7 +211,7 @@ describeReal("Ownership transfer in extreme cases", () => {
         force: true,
       });
       await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
       raceTargets.push(target);
 
       expect((await stack.sync()).inSync).toBe(true);

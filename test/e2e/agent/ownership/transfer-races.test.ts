@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, valueAt } from "../../../../src/core/model/object/json.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -11,13 +11,13 @@ import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
-async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
   await admin().patch(target, { merge }, { as: manager });
 }
 
-async function applyAs(manager: string, { namespace = "", name }: Target, data: JsonObject) {
+async function applyAs(manager: string, { namespace = "", name }: ObjectAddress, data: JsonObject) {
   await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
 }
 
@@ -31,7 +31,7 @@ describeReal("A second writer between two requests", () => {
   )(
     "%s: dropped fields and the writer's additions are removed, and allowed fields stay",
     async (point) => {
-      const raceTargets: Target[] = [];
+      const raceTargets: ObjectAddress[] = [];
       async function writeConcurrently(): Promise<void> {
         const target = raceTargets.pop();
         if (target === undefined) return;
@@ -57,11 +57,11 @@ describeReal("A second writer between two requests", () => {
       await applyAs("peer", target, { two: "2", extra: "1" });
       const before = await admin().get(target);
       await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
       raceTargets.push(target);
 
       expect((await stack.sync()).inSync).toBe(true);
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
       await stack.sync();
 
       const after = await admin().get(target);

@@ -8,7 +8,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 describeReal("Fields in Git that another manager owns", () => {
   test("a value that was changed and changed back is removed when Git drops it, and is not reported as an addition", async () => {
@@ -20,7 +20,7 @@ describeReal("Fields in Git that another manager owns", () => {
     for (const sky of ["dark", "blue"]) {
       await admin().patch(target, { merge: { data: { sky } } }, { as: "k9s" });
     }
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.pass();
     expect(ownersOf(await admin().get(target), "data.sky")).toEqual(["k9s Update"]);
 
@@ -28,7 +28,7 @@ describeReal("Fields in Git that another manager owns", () => {
     const { drift } = await stack.pass();
 
     expect(objectAt(await admin().get(target), "data")).toEqual({ sea: "green" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     expect([drift, (await stack.pass()).drift]).toEqual([[], []]);
   });
 });

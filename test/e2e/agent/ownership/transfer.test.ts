@@ -6,7 +6,7 @@ import {
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
@@ -18,15 +18,15 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const PAUSED = { paused: true };
 const WEB = deployment("web", { spec: PAUSED });
-async function updateAs(manager: string, target: Target, merge: JsonObject): Promise<void> {
+async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
   await admin().patch(target, { merge }, { as: manager });
 }
 
-async function applyAs(manager: string, { namespace = "", name }: Target, data: JsonObject) {
+async function applyAs(manager: string, { namespace = "", name }: ObjectAddress, data: JsonObject) {
   await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
 }
 
@@ -90,13 +90,13 @@ describeReal("Ownership transfer from different initial managedFields", () => {
       { labels: { "by-label": "1" }, annotations: { "by-annotate": "1" } },
     );
     await stack.commit(manifestFiles(manifestWithAllFields));
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.pass();
     const coOwned = await admin().get(target);
     expect(ownersOf(coOwned, "spec.replicas")).toEqual(["lockstep Apply", "kubectl Update scale"]);
 
     await stack.commit(manifestFiles(WEB));
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await stack.pass();
 
     const after = await admin().get(target);
@@ -122,7 +122,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     const mergedKeys = ["m0", "m1", "m2", "m10", "m11"].filter((key) =>
       ownersOf(merged, `data.${key}`).includes("ancient-changes Update"),
     );
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     const status = await stack.sync();
 
@@ -150,7 +150,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await applyAs("peer", target, { one: "1", two: "2" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     const { drift } = await stack.pass();
 
@@ -176,7 +176,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
       data: { tuned: "?" },
       metadata: { annotations: { t: "1" } },
     });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
 
     const { drift } = await stack.sync();
 

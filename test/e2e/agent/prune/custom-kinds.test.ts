@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import { expect, onTestFinished, test } from "vitest";
 import { type JsonObject, listAt } from "../../../../src/core/model/object/json.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -25,7 +25,7 @@ function createGadgetManifests(): {
 } {
   const group = `g${randomBytes(4).toString("hex")}.test.lockstep.dev`;
   const definition = gadgetCrd(group);
-  onTestFinished(async () => admin().delete(targetOf(definition)));
+  onTestFinished(async () => admin().delete(objectAddressOf(definition)));
   const annotations = { "lockstep.dev/after": "ConfigMap/base@exists" };
   const metadata = { name: "one", annotations };
   const gadget = { apiVersion: `${group}/v1`, kind: "Gadget", metadata, spec: { size: 1 } };
@@ -34,11 +34,11 @@ function createGadgetManifests(): {
 
 async function setServed(definition: JsonObject, served: boolean): Promise<void> {
   const json = [{ op: "replace", path: "/spec/versions/0/served", value: served }];
-  await admin().patch(targetOf(definition), { json });
+  await admin().patch(objectAddressOf(definition), { json });
 }
 
-function inventoryKinds({ stack }: TestStack): readonly string[] {
-  return stack.state.current?.content.scope.kinds ?? [];
+function inventoryKinds({ reconciler }: TestStack): readonly string[] {
+  return reconciler.state.current?.content.scope.kinds ?? [];
 }
 
 /**
@@ -74,7 +74,7 @@ describeReal("Pruning custom kinds", () => {
       ({ inSync, orphans }) =>
         inSync && orphans.length === 0 && inventoryKinds(stack).join() === "ConfigMap",
     );
-    expect(await admin().find(targetOf(definition))).toBeUndefined();
+    expect(await admin().find(objectAddressOf(definition))).toBeUndefined();
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
@@ -105,7 +105,7 @@ describeReal("Pruning custom kinds", () => {
     const { definition, gadget } = createGadgetManifests();
     await admin().create(definition);
     await eventually("the CRD is established", async () => {
-      const live = await admin().get(targetOf(definition));
+      const live = await admin().get(objectAddressOf(definition));
       return listAt(live, "status", "conditions").length > 1;
     });
     const stack = await openTestStack();

@@ -42,7 +42,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
       return (await Promise.all(found)).every((each) => each === undefined);
     });
     await shop.until("the stack is in sync", isInSync);
-    expect(shop.stack.status.orphans).toEqual([]);
+    expect(shop.reconciler.status.orphans).toEqual([]);
   });
 
   test("the cycle is resolved when two replicas lead one stack each", async () => {
@@ -54,15 +54,15 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
       await openTestStack({ reuseFrom: billing, agentStacks: withRepositoryOf(replica, shop) }),
     ];
     // Each replica leads one stack and observes both.
-    setLeader(billing.stack, false);
-    setLeader(otherShop.stack, false);
+    setLeader(billing.reconciler, false);
+    setLeader(otherShop.reconciler, false);
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
     await eventually("both ConfigMaps are pruned", async () => {
       for (const each of [shop, billing, otherBilling, otherShop]) {
         await each.pass();
       }
-      return [shop, otherBilling].every(({ stack }) => stack.status.orphans.length === 0);
+      return [shop, otherBilling].every(({ reconciler }) => reconciler.status.orphans.length === 0);
     });
     const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
     expect(await Promise.all(found)).toEqual([undefined, undefined]);
@@ -84,12 +84,12 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
   });
 });
 
-function isInSync({ inSync }: TestStack["stack"]["status"]): boolean {
+function isInSync({ inSync }: TestStack["reconciler"]["status"]): boolean {
   return inSync;
 }
 
-function reasonsOf({ stack }: TestStack): readonly string[] {
-  return stack.status.orphans.map(({ action, reason }) => `${action} ${reason}`);
+function reasonsOf({ reconciler }: TestStack): readonly string[] {
+  return reconciler.status.orphans.map(({ action, reason }) => `${action} ${reason}`);
 }
 
 /** Opens two stacks whose ConfigMaps `one` and `two` depend on each other. */

@@ -4,7 +4,7 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { annotationOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { renderStatusText } from "../../../../src/core/plan/inventory/stored-status.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
-import { targetOf } from "../../../support/cluster/kube-client.ts";
+import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import {
   admin,
   describeReal,
@@ -49,13 +49,13 @@ function stateConfigMapOf({ name, agentNamespace }: TestStack): Parameters<typeo
 }
 
 async function deleteStateConfigMap(stack: TestStack): Promise<void> {
-  await admin().delete(targetOf(stateConfigMapOf(stack)));
+  await admin().delete(objectAddressOf(stateConfigMapOf(stack)));
 }
 
 /** The kinds in the stored inventory. */
 async function inventoryKinds(stack: TestStack): Promise<readonly string[]> {
   const key = "applyset.kubernetes.io/contains-group-kinds";
-  const live = await admin().get(targetOf(stateConfigMapOf(stack)));
+  const live = await admin().get(objectAddressOf(stateConfigMapOf(stack)));
   return (annotationOf(live, key) ?? "").split(",");
 }
 
@@ -104,7 +104,7 @@ async function createUnavailableApi(
   const metadata = { name: "nobody", namespace };
   await admin().create({ apiVersion: "v1", kind: "Service", metadata, spec: SERVICE_SPEC });
   await admin().create(api);
-  onTestFinished(async () => admin().delete(targetOf(api)));
+  onTestFinished(async () => admin().delete(objectAddressOf(api)));
   return { group, api };
 }
 
@@ -137,12 +137,14 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await stack.until("the edit is reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
     const before = await eventually("the status is stored", async () => {
-      const live = await admin().get(targetOf(stateConfigMapOf(stack)));
-      return textAt(live, "data", "status.json") === renderStatusText(stack.stack.status) && live;
+      const live = await admin().get(objectAddressOf(stateConfigMapOf(stack)));
+      return (
+        textAt(live, "data", "status.json") === renderStatusText(stack.reconciler.status) && live
+      );
     });
     await deleteStateConfigMap(stack);
     const after = await eventually("the state ConfigMap is recreated", async () =>
-      admin().find(targetOf(stateConfigMapOf(stack))),
+      admin().find(objectAddressOf(stateConfigMapOf(stack))),
     );
     expect(uidOf(after)).not.toBe(uidOf(before));
     expect(textAt(after, "data", "revision")).toBe(textAt(before, "data", "revision"));
@@ -196,7 +198,7 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     expect(await inventoryKinds(restartedStack)).toEqual([`*.${group}`, "ConfigMap"]);
     const writes = await auditSince(mark, { user: restartedStack.user.name, isWrite: true });
     expect(writes.filter(({ verb }) => verb === "delete")).toEqual([]);
-    await admin().delete(targetOf(api));
+    await admin().delete(objectAddressOf(api));
     await passUntil(
       restartedStack,
       "all orphans are pruned",
@@ -211,7 +213,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     const stack = await openSyncedStack(DROPPED);
     const { group, api } = await createUnavailableApi(stack.namespace);
     // Recreates the inventory of an earlier run, during which the group was served.
-    await admin().patch(targetOf(stateConfigMapOf(stack)), {
+    await admin().patch(objectAddressOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
           annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },
@@ -229,7 +231,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     await restartedStack.pass();
     expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeDefined();
     expect(await inventoryKinds(restartedStack)).toEqual([`Boat.${group}`, "ConfigMap"]);
-    await admin().delete(targetOf(api));
+    await admin().delete(objectAddressOf(api));
     await passUntil(
       restartedStack,
       "all orphans are pruned",
@@ -241,7 +243,7 @@ describeReal("Pruning while an aggregated API is down", () => {
   test("the API is retried with backoff, and passes in between send no request", async () => {
     const stack = await openSyncedStack();
     const { group, api } = await createUnavailableApi(stack.namespace);
-    await admin().patch(targetOf(stateConfigMapOf(stack)), {
+    await admin().patch(objectAddressOf(stateConfigMapOf(stack)), {
       merge: {
         metadata: {
           annotations: { "applyset.kubernetes.io/contains-group-kinds": `Boat.${group},ConfigMap` },
@@ -260,7 +262,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     clock.move(MINUTE_MS);
     expect(await readsOfPass(restartedStack)).toContain("list apiservices 200");
     expect(await readsOfPass(restartedStack)).toEqual([]);
-    await admin().delete(targetOf(api));
+    await admin().delete(objectAddressOf(api));
     clock.move(MINUTE_MS);
     await eventually("the kind leaves the inventory", async () => {
       await restartedStack.pass();

@@ -17,7 +17,7 @@ import {
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const FLUX_PREFIX = "kustomize.toolkit.fluxcd.io";
 const ARGO_SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
@@ -81,7 +81,7 @@ describeReal("Protections of other tools", () => {
     await stack.sync();
     expect(await existenceOf(stack, all)).toEqual([true, true, true, true, true, false]);
 
-    await confirmPrune(stack.stack, commit);
+    await confirmPrune(stack.reconciler, commit);
     await stack.sync();
     expect(await existenceOf(stack, all)).toEqual([true, true, true, true, false, false]);
   });
@@ -98,8 +98,8 @@ describeReal("Protections of other tools", () => {
     ];
     await annotate(keyTarget, `${HELM_RESOURCE_POLICY}=keep`, "note=drift");
     await annotate(optionsTarget, `${ARGO_SYNC_OPTIONS}=ServerSideApply=true,Prune=false`);
-    await untilSeen(stack, keyTarget);
-    await untilSeen(stack, optionsTarget);
+    await untilWatchDelivers(stack, keyTarget);
+    await untilWatchDelivers(stack, optionsTarget);
     await stack.sync();
     const labels = { tier: "b" };
     await stack.commit(
@@ -154,7 +154,7 @@ describeReal("Protections of other tools", () => {
     }
     for (const target of targets) {
       await admin().patch(target, { merge: { stringData: { key: "real" } } }, { as: "issuer" });
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
     }
     expect((await stack.sync()).inSync).toBe(true);
     expect(await readKeys()).toEqual(["real", "real"]);
@@ -197,7 +197,7 @@ describeReal("Progressive delivery", () => {
     );
     const { metadata } = controllerFields;
     await admin().patch(target, { merge: { metadata } }, { as: "rollouts-controller" });
-    await untilSeen(stack, target);
+    await untilWatchDelivers(stack, target);
     await removeFromGit(stack, ...dependencies);
     await runPasses(stack, 2);
     const { orphans } = await stack.pass();

@@ -50,7 +50,7 @@ describeReal("Pruning in a renamed stack", () => {
       "database",
       `lockstep-${oldStack.name}`,
     ]);
-    expect(renamedStack.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
+    expect(renamedStack.reconciler.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
     const kept = await admin().get(targetIn(oldStack.namespace, KEPT));
     expect([uidOf(kept), textAt(kept, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
       keptUid,

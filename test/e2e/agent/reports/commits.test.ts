@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { git } from "../../../support/git/git-repository.ts";
 import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts";
@@ -25,7 +25,7 @@ import {
   type TestStack,
   type TestStackOptions,
 } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const REPORT_INTERVAL_MS = 5 * 60_000;
@@ -34,7 +34,7 @@ const COLOURS = configMapManifest("colours", { sky: "blue" });
 interface ReportingStack {
   readonly stack: TestStack;
   readonly clock: MovableClock;
-  readonly target: Target;
+  readonly target: ObjectAddress;
 }
 
 /** A stack in sync with one ConfigMap, whose clock the test moves. */
@@ -57,13 +57,13 @@ async function editConfigMap(
   manager = "painter",
 ): Promise<void> {
   await admin().patch(target, { merge: { data } }, { as: manager });
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   await stack.pass();
 }
 
 /** Runs passes without drift, and advances the clock until the "No drift" commit is pushed. */
 async function runUntilNoDriftReported({ stack, clock, target }: ReportingStack): Promise<void> {
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   await runPasses(stack, 2);
   clock.move(REPORT_INTERVAL_MS);
   await runPasses(stack, 2);
@@ -88,7 +88,7 @@ describeReal("The drift report in the repository", () => {
         `drift-reports/test/${stack.name}.md`,
       ]);
       expect(driftReport.report).toMatchObject({
-        revision: stack.stack.source.tip,
+        revision: stack.reconciler.source.tip,
         drift: "found",
         entries: [
           {
@@ -206,18 +206,18 @@ describeReal("The drift report in the repository", () => {
     const fixture = await openReportingStack("a folder", { config: ["reports: { every: 1s }"] });
     const { stack } = fixture;
     await editConfigMap(fixture, { sky: "green" });
-    await untilSeen(stack, fixture.target);
+    await untilWatchDelivers(stack, fixture.target);
     const { commits } = await readReportBranch(stack);
     expect(commits).toHaveLength(1);
     await runPasses(stack, 2);
-    const [mark, tip] = [await auditMark(), stack.stack.source.tip];
+    const [mark, tip] = [await auditMark(), stack.reconciler.source.tip];
     const before = await stack.preview();
 
     await runPasses(stack, 3);
     const after = await stack.preview();
 
     expect(after).toEqual(before);
-    expect(stack.stack.source.tip).toBe(tip);
+    expect(stack.reconciler.source.tip).toBe(tip);
     expect(await writesSince(stack, mark)).toEqual([]);
     await mergeReportBranch(stack);
     await runPasses(stack, 3);
@@ -239,7 +239,11 @@ describeReal("The drift report in the repository", () => {
     await stack.commit({ ...Object.fromEntries(files), "notes/broken.yaml": "a: [" });
     await runPasses(stack, 3);
     const status = await stack.preview();
-    expect(status).toMatchObject({ inSync: true, problems: [], revision: stack.stack.source.tip });
+    expect(status).toMatchObject({
+      inSync: true,
+      problems: [],
+      revision: stack.reconciler.source.tip,
+    });
     expect(plannedActions(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
     const target = targetIn(stack.namespace, configMapManifest("stray", {}));
     expect(await admin().find(target)).toBeUndefined();

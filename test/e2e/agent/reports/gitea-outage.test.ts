@@ -19,7 +19,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -208,7 +208,7 @@ async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]
 /** Makes a kubectl edit, and runs a pass that finds it. */
 async function editAndRunPass(outage: Outage, data: JsonObject): Promise<void> {
   await patch(outage, data);
-  await untilSeen(outage.stack, targetIn(outage.stack.namespace, COLOURS));
+  await untilWatchDelivers(outage.stack, targetIn(outage.stack.namespace, COLOURS));
   await passAndPublish(outage);
 }
 

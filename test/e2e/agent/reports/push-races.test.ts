@@ -15,7 +15,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -196,7 +196,7 @@ describeReal("Drift reports on Gitea", () => {
         const report = await reportOf(each, cluster);
         expect(report).toMatchObject({ cluster, stack: each.stack.name });
         expect(summarizeEntries(report)).toContain(expectedEntry(`drift-${ROUNDS - 1}`));
-        expect(each.stack.stack.status.refusals).toEqual([]);
+        expect(each.stack.reconciler.status.refusals).toEqual([]);
       }
     },
   );
@@ -217,12 +217,12 @@ async function causeReportedDrift({ stack, clock }: ReportingStack, key: string)
   const target = targetIn(stack.namespace, COLOURS);
   clock.move(REPORT_INTERVAL_MS);
   await admin().patch(target, { merge: { data: { [key]: "here" } } }, { as: "painter" });
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   await stack.pass();
   await settle(stack);
   await eventually(`the report of ${key} is pushed`, async () => {
     // With concurrent writers, the agent can lose eight push races in a row. It then backs off.
-    const error = stack.stack.errors.get("reports");
+    const error = stack.reconciler.errors.get("reports");
     if (error === undefined) return true;
     expect(error.code).toBe("lost-race");
     clock.move(RETRY_MS);

@@ -16,7 +16,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -146,14 +146,14 @@ describeReal("A repository that rejects drift reports", () => {
 async function editConfigMap(stack: TestStack, data: JsonObject): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   await admin().patch(target, { merge: { data } }, { as: "painter" });
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
   await stack.pass();
 }
 
 /** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
 async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
-  await stack.stack.reports.settle();
+  await stack.reconciler.reports.settle();
   return stack.pass();
 }
 

@@ -11,7 +11,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
 import { chart, configMap, folderWith, runTool } from "../../../support/stack/render-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const FILES = {
   "base/kustomization.yaml": "resources: [colours.yaml]\n",
@@ -52,10 +52,10 @@ describeReal("Drift of overlays and charts on Gitea", () => {
 
     await giteaStack.ownerClient.merge(giteaStack.repository, 1);
 
-    expect((await findDifferences(giteaStack.stack.stack)).differences).toEqual([]);
+    expect((await findDifferences(giteaStack.stack.reconciler)).differences).toEqual([]);
     const enforcingStack = await giteaStack.reopen(["helm: { releaseName: shop }"]);
     await enforcingStack.pass();
-    expect((await findDifferences(enforcingStack.stack.stack)).differences).toEqual([]);
+    expect((await findDifferences(enforcingStack.stack.reconciler)).differences).toEqual([]);
   });
 
   test.runIf(IS_SOAK)(
@@ -125,7 +125,7 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
     "-n",
     stack.namespace,
   ]);
-  await untilSeen(stack, targetIn(stack.namespace, configMapManifest(name, {})));
+  await untilWatchDelivers(stack, targetIn(stack.namespace, configMapManifest(name, {})));
 }
 
 /** Waits until the pull request includes the drift report, and returns it. */

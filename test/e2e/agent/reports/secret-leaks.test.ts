@@ -12,7 +12,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 /** Secret values that must not appear in any output. */
@@ -62,7 +62,7 @@ async function changeSensitiveValues(stack: TestStack): Promise<void> {
     header: `Authorization: Bearer ${PLANTED.bearer}`,
   };
   await admin().patch(links, { merge: { data } }, { as: "linker" });
-  await untilSeen(stack, login, links);
+  await untilWatchDelivers(stack, login, links);
 }
 
 /** Makes the repository reject pushes with a message that contains credentials. */
@@ -87,7 +87,7 @@ async function allOutput(stack: TestStack): Promise<string> {
   const preview = await stack.preview();
   const branch = `lockstep/test/${stack.name}`;
   const reportBranch = await git(stack.repository, ["log", "--patch", "--format=fuller", branch]);
-  const parts = [events.flat(), agentConfigMaps, preview, stack.stack.status, stack.logLines];
+  const parts = [events.flat(), agentConfigMaps, preview, stack.reconciler.status, stack.logLines];
   return `${parts.map((part) => JSON.stringify(part)).join("\n")}\n${reportBranch}`;
 }
 
@@ -104,7 +104,7 @@ describeReal("The agent's output", () => {
       await refuseReports(repository);
       await changeSensitiveValues(stack);
       await stack.pass();
-      await stack.stack.reports.settle();
+      await stack.reconciler.reports.settle();
       await stack.commit(manifestFiles(...INVALID_SECRETS));
       await runPasses(stack, 2);
       if (server !== undefined) {
@@ -128,7 +128,7 @@ describeReal("The agent's output", () => {
       }
       expect(output).toContain(server === undefined ? "Secret/" : "push-refused");
       // `refusals` is the status field that lists failed requests.
-      expect(stack.stack.status.refusals.map(({ id, code }) => `${id} ${code}`)).toEqual([
+      expect(stack.reconciler.status.refusals.map(({ id, code }) => `${id} ${code}`)).toEqual([
         expect.stringMatching(/not-base64 invalid$/),
         expect.stringMatching(/wrong-type invalid$/),
       ]);

@@ -15,7 +15,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -46,7 +46,7 @@ describeReal("A signed drift report", () => {
 
       const target = targetIn(stack.namespace, COLOURS);
       await admin().patch(target, { merge: { data: { sky: "green" } } }, { as: "painter" });
-      await untilSeen(stack, target);
+      await untilWatchDelivers(stack, target);
       const failedStatus = await passAndPublish(stack);
       expect((await admin().get(target))["data"]).toEqual({ sky: "blue" });
       // `refusals` is the status field that lists failed requests.
@@ -64,7 +64,7 @@ describeReal("A signed drift report", () => {
       await passAndPublish(stack);
       const { commits } = await readReportBranch(stack);
       expect(commits).toHaveLength(1);
-      const branch = stack.stack.setup.config.reports.branch;
+      const branch = stack.reconciler.setup.config.reports.branch;
       // `G` is Git's code for a good signature.
       expect(await verifyCommit(repository, branch, key)).toBe(`G ${EMAIL}`);
       const format = "%an <%ae>|%cn <%ce>|%(trailers:key=Skip-CI)";
@@ -80,6 +80,6 @@ describeReal("A signed drift report", () => {
 /** Runs a pass, waits for its report attempt, and runs another pass to update the status. */
 async function passAndPublish(stack: TestStack): Promise<StackStatus> {
   await stack.pass();
-  await stack.stack.reports.settle();
+  await stack.reconciler.reports.settle();
   return stack.pass();
 }

@@ -42,7 +42,7 @@ describeReal("Restart annotations and labels within the API server's size limits
     const web = secretConsumer("web", ...names);
     const stack = await openInSync([web], [secret("db-199", { a: "one" })]);
     // `lints` are the stack's warnings.
-    expect(stack.stack.status.lints?.map(({ what }) => what)).toEqual([
+    expect(stack.reconciler.status.lints?.map(({ what }) => what)).toEqual([
       `${idIn(stack.namespace, web)} exceeds the limit of watched Secrets and ConfigMaps per workload: changes to the last 50 that it references do not restart pods`,
     ]);
     await setData(stack, "db-199", { a: "two" });

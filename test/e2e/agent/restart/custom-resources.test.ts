@@ -8,7 +8,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitExactly, findLive, syncExactly } from "../../../support/stack/whole-commits.ts";
+import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
 
 function portalSecret(note: string): JsonObject {
   return {
@@ -27,10 +27,10 @@ describeReal("Secrets named by custom resources", () => {
     const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });
     const { namespace } = stack;
     const initialMark = await auditMark();
-    await commitExactly(stack, gateway, portalSecret("one"));
+    await commitOnly(stack, gateway, portalSecret("one"));
     await stack.pass();
     expect(
-      // `commitExactly` always adds the ConfigMap `kept`.
+      // `commitOnly` always adds the ConfigMap `kept`.
       (await writesSince(stack, initialMark))
         .map(({ name }) => name)
         .filter((name) => name !== "kept"),
@@ -42,7 +42,12 @@ describeReal("Secrets named by custom resources", () => {
       metadata: { generation: 1, labels: { [label]: "true" } },
     });
     expect(
-      await findConsumers(stack.stack, { group: "", kind: "Secret", namespace, name: "portal" }),
+      await findConsumers(stack.reconciler, {
+        group: "",
+        kind: "Secret",
+        namespace,
+        name: "portal",
+      }),
     ).toMatchObject({
       consumers: {
         consumers: [
@@ -56,14 +61,14 @@ describeReal("Secrets named by custom resources", () => {
     });
 
     const mark = await auditMark();
-    await syncExactly(stack, gateway, portalSecret("two"));
+    await syncOnly(stack, gateway, portalSecret("two"));
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["portal"]);
 
-    await commitExactly(stack, gateway);
+    await commitOnly(stack, gateway);
     expect((await stack.sync()).orphans).toMatchObject([
       { action: "hold", reason: expect.stringContaining("APIcast") },
     ]);
-    await syncExactly(stack, apicast("edge", { replicas: 1 }));
+    await syncOnly(stack, apicast("edge", { replicas: 1 }));
     expect(await findLive(stack, portalSecret(""))).toBeUndefined();
     expect(await findLive(stack, gateway)).not.toHaveProperty(["metadata", "labels", label]);
   });

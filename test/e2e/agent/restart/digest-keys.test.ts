@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -89,7 +89,7 @@ describeReal("the digest keys that two agents share", () => {
 
       await Promise.all(stacks.map(async (stack) => stack.pass()));
 
-      const keysSecret: Target = {
+      const keysSecret: ObjectAddress = {
         apiVersion: "v1",
         kind: "Secret",
         namespace: agentNamespace,
@@ -101,7 +101,7 @@ describeReal("the digest keys that two agents share", () => {
       expect(Object.keys(first ?? {})).toHaveLength(1);
       expect(second).toEqual(first);
       // `lints` are the stack's warnings.
-      expect(stacks.flatMap(({ stack }) => stack.status.lints)).toEqual([]);
+      expect(stacks.flatMap(({ reconciler }) => reconciler.status.lints)).toEqual([]);
       for (const stack of stacks) {
         await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
         await runPasses(stack, 3);

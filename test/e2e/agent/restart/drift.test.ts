@@ -19,7 +19,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const WEB = secretConsumer("web", "db");
 
@@ -42,14 +42,14 @@ async function rewriteManagedFields(
   const entries = listAt(live, "metadata", "managedFields").filter(isJsonObject);
   const json = [{ op: "replace", path: "/metadata/managedFields", value: rewrite(entries) }];
   await admin().patch(target, { json }, { as: "person" });
-  await untilSeen(stack, target);
+  await untilWatchDelivers(stack, target);
 }
 
 /** Runs passes until they write nothing. */
 async function untilNoWrites(stack: TestStack): Promise<void> {
   await eventually("passes write nothing", async () => {
     const { writes, inSync } = await stack.pass();
-    await untilSeen(stack, targetIn(stack.namespace, WEB));
+    await untilWatchDelivers(stack, targetIn(stack.namespace, WEB));
     const secondPass = await stack.pass();
     return inSync && secondPass.writes === writes;
   });

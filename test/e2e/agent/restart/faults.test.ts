@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
 import { contentDigest } from "../../../support/plan/content-digest.ts";
@@ -252,9 +252,9 @@ async function untilSettled(state: TestState): Promise<void> {
   });
 }
 
-function isSettled({ stack: { stack } }: TestState): boolean {
+function isSettled({ stack: { reconciler } }: TestState): boolean {
   // `refusals` is the status field that lists failed requests.
-  const { inSync, objects, refusals } = stack.status;
+  const { inSync, objects, refusals } = reconciler.status;
   const isRestartDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
   );
@@ -263,7 +263,7 @@ function isSettled({ stack: { stack } }: TestState): boolean {
 
 async function replaceAgent(state: TestState): Promise<void> {
   const { stack: killedStack, clock, registerCleanup } = state;
-  await killedStack.stack.close();
+  await killedStack.reconciler.close();
   state.requests = numberRequests();
   const wrapCluster = state.requests.wrap;
   state.stack = await openTestStack({
@@ -287,7 +287,7 @@ async function countTemplates({
 }
 
 async function expectedDigest({ namespace, agentNamespace }: TestStack): Promise<string> {
-  const db: Target = { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
+  const db: ObjectAddress = { apiVersion: "v1", kind: "Secret", namespace, name: "db" };
   const keysSecret = { ...db, namespace: agentNamespace, name: "lockstep-digest-keys" };
   return contentDigest(keysSecret, await admin().get(db));
 }

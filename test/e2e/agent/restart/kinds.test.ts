@@ -66,7 +66,7 @@ async function openWithManifests(
 /** The consumers of the Secret `db`, each as `Deployment/web restart: <reason>`. */
 async function consumersOf(stack: TestStack): Promise<readonly string[]> {
   const id = { group: "", kind: "Secret", namespace: "", name: "db" };
-  const found = await findConsumers(stack.stack, id);
+  const found = await findConsumers(stack.reconciler, id);
   if (found.kind === "unknown") return ["unknown"];
   return found.consumers.consumers.map((each) => `${shortId(each.id)} ${each.effect}: ${each.why}`);
 }

@@ -79,8 +79,8 @@ async function watchAndChangeSecret(stack: TestStack): Promise<{
   };
 }
 
-function isWatched({ stack }: TestStack, id: string): boolean {
-  return stack.cache.watches.all.some((each) =>
+function isWatched({ reconciler }: TestStack, id: string): boolean {
+  return reconciler.cache.watches.all.some((each) =>
     [...each.state().objects.keys()].some((key) => key === id),
   );
 }
@@ -142,7 +142,7 @@ const ROWS: readonly Row[] = [
   {
     what: "the stack is suspended",
     async stopEnforcing(stack) {
-      await suspendStack(stack.stack, { reason: "freeze", until: "" });
+      await suspendStack(stack.reconciler, { reason: "freeze", until: "" });
       await passUntil(stack, "the stack is suspended", ({ suspended }) => suspended !== undefined);
       return stack;
     },
@@ -172,7 +172,7 @@ describeReal("A Secret that changes while its consumer is not enforced", () => {
     const expected = "its pods are not restarted in mode observe: Secret/shop/db changed";
     expect([reported, planned, writes]).toEqual([expected, expected, []]);
     const text = renderStatus(
-      { stacks: [stack.stack.status] },
+      { stacks: [stack.reconciler.status] },
       { palette: PLAIN, nowMs: Date.now() },
     );
     expect(text.replaceAll(stack.namespace, "shop")).toContain(`: ${expected}`);

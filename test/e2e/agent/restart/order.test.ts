@@ -122,7 +122,7 @@ describeReal("restarts among other changes", () => {
         return (await digestOf(stack)) === digest ? true : undefined;
       });
     }
-    expect(stack.stack.status.drift).toEqual([]);
+    expect(stack.reconciler.status.drift).toEqual([]);
   });
 
   test("a commit that changes a Secret and its consumer writes the Secret first, then rolls out once", async () => {

@@ -14,7 +14,7 @@ import {
 } from "../../../support/plan/restart-fixture.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { movableClock } from "../../../support/time/movable-clock.ts";
 
 const WEB = secretConsumer("web", "db");
@@ -23,7 +23,7 @@ const DB = secret("db", { a: "one" });
 
 async function changeSecret(stack: TestStack, content: string): Promise<void> {
   await setData(stack, "db", { a: content });
-  await untilSeen(stack, targetIn(stack.namespace, DB));
+  await untilWatchDelivers(stack, targetIn(stack.namespace, DB));
 }
 
 /** Counts the patches of `web` since the audit mark, including dry runs. */
@@ -77,6 +77,6 @@ describeReal("a restart that the server refuses", () => {
     await passUntilRolled(stack, [WEB], 2);
     await runPasses(stack, 3);
     expect([await countRollouts(stack, WEB), await countRollouts(stack, OTHER)]).toEqual([2, 2]);
-    expect(stack.stack.status.refusals).toEqual([]);
+    expect(stack.reconciler.status.refusals).toEqual([]);
   });
 });

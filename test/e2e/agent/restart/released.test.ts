@@ -23,7 +23,7 @@ import {
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import type { TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const WEB = secretConsumer("web", "db");
 const DB = secret("db", { a: "one" });
@@ -79,7 +79,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       const initialAnnotationKeys = await contentAnnotationKeys(stack, WEB);
       expect([initialAnnotationKeys.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
       await setData(stack, "db", { a: content });
-      await untilSeen(stack, targetIn(stack.namespace, DB));
+      await untilWatchDelivers(stack, targetIn(stack.namespace, DB));
       await runPasses(stack, 2);
       await stack.commit(manifestFiles(WEB));
       await passUntil(stack, "the workload is managed again", ({ inSync }) => inSync);

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
   configMapManifest,
@@ -41,7 +41,7 @@ async function readSources({ namespace }: TestStack): Promise<readonly JsonObjec
 /** Creates a Secret with an owner reference, and a ConfigMap with a controller's finalizer. */
 async function createUnmanagedSources(stack: TestStack): Promise<void> {
   await create(stack, configMapManifest("owner", {}));
-  const owner: Target = {
+  const owner: ObjectAddress = {
     apiVersion: "v1",
     kind: "ConfigMap",
     namespace: stack.namespace,

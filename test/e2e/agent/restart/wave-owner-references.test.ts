@@ -99,11 +99,11 @@ describeReal("A Secret with Wave's owner references", () => {
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
     await stack.pass();
-    const dryRunResult = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: true });
+    const dryRunResult = await removeWaveOwners(stack.reconciler, DB_ID, { isDryRun: true });
     expect(await readSecret(stack, "db")).toEqual(before);
     expect(await writesSince(stack, mark)).toEqual([]);
 
-    const result = await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    const result = await removeWaveOwners(stack.reconciler, DB_ID, { isDryRun: false });
     const { namespace } = stack;
     expect(result).toEqual({
       name: stack.name,
@@ -123,7 +123,7 @@ describeReal("A Secret with Wave's owner references", () => {
     expect(valueAt(after, "metadata", "labels")).toEqual(valueAt(before, "metadata", "labels"));
     expect(entriesOf(after)).not.toContainEqual(expect.stringContaining("lockstep"));
 
-    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    await removeWaveOwners(stack.reconciler, DB_ID, { isDryRun: false });
     expect(await writesSince(stack, mark)).toHaveLength(1);
   });
 
@@ -132,14 +132,14 @@ describeReal("A Secret with Wave's owner references", () => {
     const web = await waveOwnerReference(stack, WEB);
     const concurrentOwners = [...others.toReversed(), web];
     let hasRaced = false;
-    const cluster = interpose(stack.stack.setup.ports.cluster, {
+    const cluster = interpose(stack.reconciler.setup.ports.cluster, {
       async beforePatch() {
         if (hasRaced) return;
         hasRaced = true;
         await setOwners(stack, "db", concurrentOwners);
       },
     });
-    const { setup } = stack.stack;
+    const { setup } = stack.reconciler;
     const racingStack = { setup: { ...setup, ports: { ...setup.ports, cluster } } };
     await removeWaveOwners(racingStack, DB_ID, { isDryRun: false });
     expect(hasRaced).toBe(true);
@@ -151,7 +151,7 @@ describeReal("A Secret with Wave's owner references", () => {
     const web = await waveOwnerReference(stack, WEB);
     await setOwners(stack, "db", [web]);
     await setOwners(stack, "still-owned", [web]);
-    await removeWaveOwners(stack.stack, DB_ID, { isDryRun: false });
+    await removeWaveOwners(stack.reconciler, DB_ID, { isDryRun: false });
     expect(await ownersOf(stack, "db")).toEqual([]);
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
     await passUntil(stack, "the consumer is pruned", ({ inSync }) => inSync);

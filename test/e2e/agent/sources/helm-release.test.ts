@@ -276,14 +276,14 @@ describeReal("Helm's lookup function", () => {
     stack.start();
     await stack.until("in sync", ({ inSync }) => inSync);
     await stack.commit({ "templates/url.yaml": URL_TEMPLATE });
-    await stack.stack.source.fetch();
+    await stack.reconciler.source.fetch();
     await eventually("the lookup is sent", () => isHanging);
     await editValue(stack, "other");
     await eventually(
       "the edit is reverted",
       async () => (await configMapValue(stack, "other")) === "x",
     );
-    expect(stack.stack.status.inSync).toBe(false);
+    expect(stack.reconciler.status.inSync).toBe(false);
     hang.abort();
     await stack.until("in sync", ({ inSync }) => inSync);
     expect(await configMapValue(stack, "url")).toBe("pg://web:first-password@db");

@@ -10,7 +10,7 @@ import {
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { realClock } from "../../../support/time/real-clock.ts";
+import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 import { githubHeaders, gitlabHeaders, sendWebhook } from "../../../support/web/webhook-request.ts";
 
 const SECRET = "the webhook secret";
@@ -28,22 +28,22 @@ async function openWithWebhookServer(): Promise<{
   const { folder, source, server } = await hostRepository("an https server");
   const stack = await openTestStack({ repository: folder, source, config: [YEARLY_SCHEDULE] });
   const router = new WebhookRouter();
-  onTestFinished(router.add(stack.stack));
+  onTestFinished(router.add(stack.reconciler));
   const webhookServer = await startWebhookServer(
     { host: "127.0.0.1", port: 0 },
     {
       readSecret: async () => Promise.resolve(SECRET),
       triggerFetch: (repositories) => router.trigger(repositories),
       metrics: { webhookHandled: () => undefined },
-      log: stack.stack.setup.ports.log,
-      now: () => realClock.now(),
+      log: stack.reconciler.setup.ports.log,
+      now: () => SYSTEM_CLOCK.now(),
     },
   );
   onTestFinished(async () => webhookServer.close());
   await stack.commit(manifestFiles(configMapManifest("colours", { sky: "blue" })));
   stack.start();
   await stack.until("the stack is in sync", ({ inSync }) => inSync);
-  await stack.stack.reports.settle();
+  await stack.reconciler.reports.settle();
   return {
     stack,
     port: webhookServer.port,
@@ -59,7 +59,7 @@ describeReal("A push webhook", () => {
       repository: { clone_url: stack.source.url.replace("https://", "https://bot@") },
     });
     const response = await sendWebhook(port, { body, headers: githubHeaders(SECRET, body) });
-    await stack.until("the commit is seen", () => stack.stack.source.tip === commit);
+    await stack.until("the commit is seen", () => stack.reconciler.source.tip === commit);
     expect(response.status).toBe(202);
     await stack.until(
       "the commit is applied",

@@ -133,7 +133,7 @@ describeReal("Downgrades", () => {
       );
       expect(dependentWrites).toEqual(downgradeWrites);
 
-      const { refusals } = stack.stack.status;
+      const { refusals } = stack.reconciler.status;
       const id = elasticId("Elasticsearch", stack.namespace, "logs");
       expect(refusals.map((each) => [each.id, each.code])).toEqual([[id, "invalid"]]);
       expect(refusals[0]?.message).toContain("failed expression");

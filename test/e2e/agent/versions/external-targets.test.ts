@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
-import type { Target } from "../../../support/cluster/kube-client.ts";
+import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
@@ -134,7 +134,7 @@ describeReal("targets outside the cluster", () => {
         namespace: stack.agentNamespace,
       });
       const reportBranch = [markdown, report, messages];
-      const status = [stack.stack.status, preview];
+      const status = [stack.reconciler.status, preview];
       const allOutput = JSON.stringify([
         status,
         reportBranch,
@@ -207,7 +207,7 @@ describeReal("targets outside the cluster", () => {
 interface Fixture {
   readonly stack: TestStack;
   readonly server: VersionServer;
-  readonly kibana: Target;
+  readonly kibana: ObjectAddress;
   readonly secret: JsonObject;
   readonly createSecret: () => Promise<void>;
 }
@@ -263,7 +263,7 @@ function settings(): JsonObject {
   };
 }
 
-function settingsTarget({ namespace }: TestStack): Target {
+function settingsTarget({ namespace }: TestStack): ObjectAddress {
   return { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
 }
 
@@ -278,7 +278,9 @@ function kibanaBlockers(stack: TestStack): readonly string[] {
 /** Whether Kibana is applied at the latest commit and declares this version. */
 function isKibanaAppliedAt(stack: TestStack, version: string): boolean {
   const object = stack.object(kibanaId(stack));
-  return object?.appliedRevision === stack.stack.source.tip && object.version.declared === version;
+  return (
+    object?.appliedRevision === stack.reconciler.source.tip && object.version.declared === version
+  );
 }
 
 function basicCredentials(): string {

@@ -104,7 +104,7 @@ describeReal("ordering annotations of other tools", () => {
       await stack.sync();
       await stack.commit(files("2.0.0", { "test.lockstep.dev/ready": "never" }));
       await runPasses(stack, 5);
-      expect(stack.stack.status.objects.map((each) => each.action)).toEqual([
+      expect(stack.reconciler.status.objects.map((each) => each.action)).toEqual([
         "keep",
         "keep",
         action,

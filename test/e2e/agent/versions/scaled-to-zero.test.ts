@@ -18,7 +18,7 @@ import {
   writesSince,
 } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { untilSeen } from "../../../support/stack/until-seen.ts";
+import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 const NOTHING_RUNS = "NothingRuns: it is scaled to 0; gates use the version in its live spec";
 
@@ -60,7 +60,7 @@ describeReal("Targets that are scaled to zero", () => {
       "db is written",
       () => stack.object(idIn(namespace, db))?.appliedRevision === revision,
     );
-    await untilSeen(stack, targetIn(namespace, db));
+    await untilWatchDelivers(stack, targetIn(namespace, db));
     await runPasses(stack, 2);
     expect(blockersOf(stack, idIn(namespace, api))).toEqual([
       "Deployment/db VersionBehind wants 2.0.0 has 1.0.0",

@@ -65,20 +65,20 @@ async function adopt(
     ...otherOptions
   }: Case,
 ): Promise<string> {
-  const { stack, source } = openFakeStack();
+  const { reconciler, source } = openFakeStack();
   const { renderers } = await openRenderStack();
   const tree: Files = { ...OVERLAYS, ...CHART, ...files };
   const helm = { releaseName: "shop", valuesFiles, values: {} };
   const config = {
-    ...stack.setup.config,
+    ...reconciler.setup.config,
     helm,
     parent: declaredIn && { name: "prod", lineage: ["prod"], file: declaredIn, sharesCommit: true },
-    source: { ...stack.setup.config.source, path: file.replace(/\/.*/, "") },
+    source: { ...reconciler.setup.config.source, path: file.replace(/\/.*/, "") },
   };
   const adoption = await adoptRenderedDrift({
     ...otherOptions,
     setup: {
-      ...stack.setup,
+      ...reconciler.setup,
       config,
       renderers,
       stacksOnBranch: () => (hasIdenticalStack === true ? [config] : []),
@@ -330,7 +330,7 @@ test("polling an unchanged pull request renders nothing", async () => {
   await publishReverted(fixture, "2");
   renderCount = 0;
   await fixture.clock.advance(REPORT_INTERVAL_MS);
-  await fixture.stack.pullRequests.settle();
+  await fixture.reconciler.pullRequests.settle();
   expect(fixture.forge.pulls[0]?.title).toMatch(/^Adopt 1 change/);
   expect(renderCount).toBe(0);
 });

@@ -12,7 +12,7 @@ test.each([
 ])(
   "a stack at %s with helm.chart and the values file %s also reads app/values.yaml: %s",
   async (path, file, isShared) => {
-    const { config } = openFakeStack().stack.setup;
+    const { config } = openFakeStack().reconciler.setup;
     const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
     const other = {
       ...config,
@@ -28,7 +28,7 @@ test.each([
   [".", false],
   ["apps/web", true],
 ])("a parent at %s also builds the chart of its child at apps/web: %s", async (path, isShared) => {
-  const { config } = openFakeStack().stack.setup;
+  const { config } = openFakeStack().reconciler.setup;
   const parent = { ...config, source: { ...config.source, path } };
   const child = {
     ...config,

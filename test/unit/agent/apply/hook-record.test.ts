@@ -34,8 +34,8 @@ function finishJobs({ cluster }: FakeStack, events: string[]): void {
 /** Runs one pass. If the agent is killed, returns a new one without its in-memory state. */
 async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
   try {
-    await fake.stack.source.fetch();
-    await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    await fake.reconciler.pass();
     return fake;
   } catch (error) {
     if (error !== KILL_ERROR) throw error;
@@ -66,10 +66,10 @@ async function runScenario(killAt: number): Promise<{ events: string[]; writes: 
     });
     for (let pass = 0; pass < 12; pass += 1) {
       fake = await passOrRestart(fake);
-      if (pass > 0 && fake.stack.status.inSync) break;
+      if (pass > 0 && fake.reconciler.status.inSync) break;
       if (pass % 2 === 1) finishJobs(fake, log.events);
     }
-    expect(fake.stack.status.inSync).toBe(true);
+    expect(fake.reconciler.status.inSync).toBe(true);
   }
   return log;
 }
@@ -92,7 +92,7 @@ it("does not report a hook that its policy deletes as removed from Git", async (
   await passOrRestart(fake);
   finishJobs(fake, []);
   await passOrRestart(fake);
-  expect(fake.stack.status.orphans.map((each) => explainOrphan(each))).toEqual([
+  expect(fake.reconciler.status.orphans.map((each) => explainOrphan(each))).toEqual([
     "finished hook, deleted",
   ]);
 });

@@ -7,7 +7,7 @@ it.each([
   { lease: "is kept", isLost: false, expected: ["first", "second"] },
   { lease: "is lost after the first write", isLost: true, expected: ["first"] },
 ])("writes $expected in one pass if the Lease $lease", async ({ isLost, expected }) => {
-  const { stack, cluster, source } = openFakeStack();
+  const { reconciler, cluster, source } = openFakeStack();
   const annotations = { "lockstep.dev/after": "ConfigMap/shop/first@exists" };
   source.commit({
     "first.json": JSON.stringify(configMapManifest("first", {})),
@@ -18,9 +18,9 @@ it.each([
     const name = /^apply .*\/(first|second)$/.exec(line)?.[1];
     if (name === undefined) return;
     written.push(name);
-    if (isLost) expireLease(stack);
+    if (isLost) expireLease(reconciler);
   };
-  await stack.source.fetch();
-  await stack.pass();
+  await reconciler.source.fetch();
+  await reconciler.pass();
   expect(written).toEqual(expected);
 });

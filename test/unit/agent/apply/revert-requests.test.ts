@@ -8,13 +8,13 @@ import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
 import { objectPlan, planOf, writeStep } from "../../../support/plan/plan-builder.ts";
-import { appliedAt, NEW } from "../../../support/plan/snapshot-builder.ts";
+import { appliedAt, NEW_COMMIT } from "../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const REVERT_ANNOTATION = "lockstep.dev/revert";
 
 function withRevertRequest(): JsonObject {
-  const applied = appliedAt(manifest(ID), NEW);
+  const applied = appliedAt(manifest(ID), NEW_COMMIT);
   const annotations = { [REVERT_ANNOTATION]: "all" };
   return editObject(applied, "kubectl-annotate", { metadata: { annotations } });
 }
@@ -97,7 +97,7 @@ test("removes only the annotation, and only from the version that was read", asy
   ).values();
   const object = firstOutcome?.object ?? {};
   expect(annotationOf(object, "lockstep.dev/revert")).toBeUndefined();
-  expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW);
+  expect(annotationOf(object, "lockstep.dev/revision")).toBe(NEW_COMMIT);
   const [secondOutcome] = (
     await acknowledgeRevertRequests(plan.objects, new Map(), options)
   ).values();

@@ -7,10 +7,15 @@ import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { WriteStep } from "../../../../src/core/plan/model/plan.ts";
 import { FakeCluster } from "../../../support/agent/fake-cluster.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import { writeStep } from "../../../support/plan/plan-builder.ts";
-import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  keyFrom,
+  NEW_COMMIT,
+  snapshotOf,
+} from "../../../support/plan/snapshot-builder.ts";
 
 /** A step that creates the ConfigMap `name` after the ConfigMaps in `after`. */
 function createStep(name: string, ...after: readonly string[]): WriteStep {
@@ -163,11 +168,11 @@ describe("executeSteps, mayWrite", () => {
 
 describe("executeSteps, existing objects", () => {
   const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
-  const live = appliedAt(a, NEW);
+  const live = appliedAt(a, NEW_COMMIT);
 
   /** The step that reverts an edit of `a`. */
   function revertStep(edited: typeof live): WriteStep {
-    const { plan } = decide(snapshotOf({ git: [a], live: [edited] }));
+    const { plan } = planWithQueryResults(snapshotOf({ git: [a], live: [edited] }));
     const [step] = plan.objects.flatMap((each) => each.step ?? []);
     if (step === undefined) throw new Error("nothing to revert");
     return step;

@@ -31,7 +31,7 @@ interface Fixture extends FakeStack {
 
 function openFixture(): Fixture {
   const fake = openFakeStack();
-  const { cluster, stack } = fake;
+  const { cluster, reconciler } = fake;
   const lookedUpKinds: string[] = [];
   const find = cluster.findKind.bind(cluster);
   cluster.findKind = async (kind) => {
@@ -39,14 +39,16 @@ function openFixture(): Fixture {
     return find(kind);
   };
   cluster.unservedKinds.add(KEDA);
-  const autoscalers = new Autoscalers(cluster, stack.cache.watches);
+  const autoscalers = new Autoscalers(cluster, reconciler.cache.watches);
   return {
     ...fake,
     autoscalers,
     lookedUpKinds,
     async selectWatches(...manifests) {
-      const selections = await autoscalers.select(indexRevision(desiredOf(manifests), stack.setup));
-      stack.cache.watches.set(selections);
+      const selections = await autoscalers.select(
+        indexRevision(desiredOf(manifests), reconciler.setup),
+      );
+      reconciler.cache.watches.set(selections);
       return selections.map(({ apiVersion, kind, namespace }) =>
         [apiVersion, kind, namespace].join(" "),
       );

@@ -54,10 +54,10 @@ test("an incrementally updated cache equals a new one, and reports each changed 
   const totals = { pods: 0, members: 0, references: 0 };
   await fc.assert(
     fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
-      const { cluster, stack } = openFakeStack({ config: ["secrets: { watch: all }"] });
+      const { cluster, reconciler } = openFakeStack({ config: ["secrets: { watch: all }"] });
       const git = new Map([["a", objectOf("Deployment.apps", "a", "a")]]);
       let desired = desiredOf([...git.values()]);
-      let before = entries(await stack.cache.observe(desired, OPTIONS));
+      let before = entries(await reconciler.cache.observe(desired, OPTIONS));
       for (const { verb, kind, name, app } of changes) {
         const object = objectOf(kind, name, app);
         if (verb === "remove") cluster.remove(objectKey(object.id));
@@ -67,7 +67,7 @@ test("an incrementally updated cache equals a new one, and reports each changed 
         if (verb === "put") {
           const labels = {
             app,
-            [CONTROL_KEYS.partOf]: stack.setup.rules.applySetId,
+            [CONTROL_KEYS.partOf]: reconciler.setup.rules.applySetId,
             [CONTROL_KEYS.stack]: "shop",
           };
           cluster.remove(objectKey(object.id));
@@ -77,8 +77,8 @@ test("an incrementally updated cache equals a new one, and reports each changed 
             isDryRun: false,
           });
         }
-        const observed = await stack.cache.observe(desired, OPTIONS);
-        const freshCache = new ClusterCache(stack.setup, stack.state, new WorkQueue());
+        const observed = await reconciler.cache.observe(desired, OPTIONS);
+        const freshCache = new ClusterCache(reconciler.setup, reconciler.state, new WorkQueue());
         const [previousEntries, after] = [before, entries(observed)];
         expect(after).toEqual(entries(await freshCache.observe(desired, OPTIONS)));
         freshCache.watches.set([]);

@@ -34,10 +34,10 @@ test.each([
 ])(
   "with $count opted-in workloads, $watchedCount Secrets are watched by name, and any others cause one warning per revision",
   ({ count, watchedCount, expectedWarnings }) => {
-    const { stack, warnings } = openFakeStack();
+    const { reconciler, warnings } = openFakeStack();
     const desired = optedInWorkloads(count);
-    const references = new ReferencedObjects(stack.setup, stack.cache.watches);
-    references.select(indexRevision(desired, stack.setup));
+    const references = new ReferencedObjects(reconciler.setup, reconciler.cache.watches);
+    references.select(indexRevision(desired, reconciler.setup));
     const namedSelections = references.selections.filter(({ name }) => name !== "");
     expect(namedSelections).toHaveLength(watchedCount);
     const lints = warnOfUnwatchedSources(references.view(NO_DIGEST_KEYS));

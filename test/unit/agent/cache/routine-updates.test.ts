@@ -47,32 +47,32 @@ async function runReadyStack(otherFiles: Record<string, string> = {}) {
 }
 
 test("status updates that leave an object healthy share one later pass", async () => {
-  const { clock, live, passes, stack, writeStatus } = await runReadyStack();
+  const { clock, live, passes, reconciler, writeStatus } = await runReadyStack();
   for (let count = 1; count <= 10; count += 1) await writeStatus({ collisionCount: count });
   expect(passes()).toBe(0);
   await clock.advance(4_000);
   expect(passes()).toBe(1);
-  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+  expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
 });
 
 test("an earlier pass sees the updates that were waiting", async () => {
-  const { clock, live, passes, running, stack, writeStatus } = await runReadyStack();
+  const { clock, live, passes, running, reconciler, writeStatus } = await runReadyStack();
   await writeStatus({ collisionCount: 1 });
   running.fireSchedule();
   await clock.advance(100);
-  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+  expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
   const passCount = passes();
   await clock.advance(10_000);
   expect(passes()).toBe(passCount);
 });
 
 test("a status update that ends or restores health is reported at once", async () => {
-  const { stack, writeStatus } = await runReadyStack();
+  const { reconciler, writeStatus } = await runReadyStack();
   await writeStatus({ collisionCount: 1 });
   await writeStatus({ replicas: 1 });
-  expect(stack.status.inSync).toBe(false);
+  expect(reconciler.status.inSync).toBe(false);
   await writeStatus({});
-  expect(stack.status.inSync).toBe(true);
+  expect(reconciler.status.inSync).toBe(true);
 });
 
 test("an edit that comes with a status update is reverted at once", async () => {
@@ -84,7 +84,7 @@ test("an edit that comes with a status update is reverted at once", async () => 
 
 test("a stack that is not in sync handles each status update at once", async () => {
   const held = configMapText("held", "1", "{ lockstep.dev/after: ConfigMap/shop/missing@exists }");
-  const { live, stack, writeStatus } = await runReadyStack({ "held.yaml": held });
+  const { live, reconciler, writeStatus } = await runReadyStack({ "held.yaml": held });
   await writeStatus({ collisionCount: 1 });
-  expect(stack.cache.rollouts?.get(WEB)?.object).toEqual(live());
+  expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
 });

@@ -35,11 +35,11 @@ async function runParentWithChildren() {
       const config = agent.configOf(name);
       if (config === undefined) throw new Error(`no stack ${name}`);
       const stacks = new ConfiguredStacks([config]);
-      const { stack } = openFakeStack({
+      const { reconciler } = openFakeStack({
         reuseFrom: { ...openFakeStack(), cluster: agent.cluster, clock: agent.clock },
         managed: { config, stacks, sourceOf: () => agent.repository("prod") },
       });
-      await suspendStack(stack, suspension);
+      await suspendStack(reconciler, suspension);
       await agent.clock.advance(1_000);
     },
   };

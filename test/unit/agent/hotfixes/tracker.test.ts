@@ -49,7 +49,7 @@ async function openShop(config: readonly string[] = []) {
   await wait();
   return {
     fake: () => fake,
-    status: () => fake.stack.status,
+    status: () => fake.reconciler.status,
     pulls,
     live,
     wait,
@@ -63,7 +63,7 @@ async function openShop(config: readonly string[] = []) {
     },
     async restart(whileDown: () => Promise<void> | void = () => undefined, next = config) {
       await running.stop();
-      await fake.stack.close();
+      await fake.reconciler.close();
       await whileDown();
       fake = openFakeStack({ ...options, config: next, reuseFrom: fake });
       running = runFakeStack(fake);
@@ -114,7 +114,7 @@ describe("a hot-fix", () => {
     const shop = await openHotfixed();
     const { requests } = shop.fake().cluster;
     requests.length = 0;
-    shop.fake().stack.queue.requestPass();
+    shop.fake().reconciler.queue.requestPass();
     await shop.wait(10 * MINUTE_MS);
     expect(requests).toEqual([]);
   });
@@ -251,9 +251,9 @@ describe("the hot-fix annotation", () => {
 describe("a hot-fix request in the state ConfigMap", () => {
   test("is extended up to 7 days from its start", async () => {
     const shop = await openShop();
-    const { stack } = openFakeStack({ reuseFrom: shop.fake() });
+    const { reconciler } = openFakeStack({ reuseFrom: shop.fake() });
     async function request(afterMs: number): Promise<string> {
-      return (await requestHotfix(stack, { id: ID, end: { afterMs }, reason: "" })).kind;
+      return (await requestHotfix(reconciler, { id: ID, end: { afterMs }, reason: "" })).kind;
     }
     expect(await request(2 * DAY_MS)).toBe("started");
     await shop.wait(DAY_MS);
@@ -267,15 +267,19 @@ describe("a hot-fix request in the state ConfigMap", () => {
     const spec = { holderIdentity: "a", renewTime: new Date(clock.now() + DAY_MS).toISOString() };
     const metadata = { name: "lockstep-shop", namespace: "agents" };
     cluster.put({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata, spec });
-    const { stack } = openFakeStack({ reuseFrom: shop.fake() });
+    const { reconciler } = openFakeStack({ reuseFrom: shop.fake() });
     cluster.isWatchBehind = true;
-    const change = await requestHotfix(stack, { id: ID, end: { afterMs: HOUR_MS }, reason: "" });
+    const change = await requestHotfix(reconciler, {
+      id: ID,
+      end: { afterMs: HOUR_MS },
+      reason: "",
+    });
     if (change.kind !== "started") throw new Error(change.kind);
     const options = { signal: new AbortController().signal, timeoutMs: 4_000 };
-    const early = waitForHotfix(stack, change.record, options);
+    const early = waitForHotfix(reconciler, change.record, options);
     await shop.wait();
     expect(await early).toBeUndefined();
-    const late = waitForHotfix(stack, change.record, options);
+    const late = waitForHotfix(reconciler, change.record, options);
     cluster.catchUp();
     await shop.wait();
     expect(await late).toMatchObject({ id: ID });
@@ -287,7 +291,7 @@ describe("the pull request of a hot-fix", () => {
     const shop = await openShop([PULL_REQUEST_CONFIG]);
     shop.edit("kubectl-edit", { data: { x: "fix" } });
     await shop.wait();
-    const { pullRequestState } = shop.fake().stack.pullRequests;
+    const { pullRequestState } = shop.fake().reconciler.pullRequests;
     expect(pullRequestState.proposals).toHaveLength(1);
     shop.edit("kubectl-edit", withHotfixAnnotation("1h INC-43", { x: "fix" }));
     await shop.wait(1_000);
@@ -306,7 +310,7 @@ describe("the pull request of a hot-fix", () => {
     expect(shop.status().endedHotfixes).toMatchObject([
       { why: "closed", pullRequest: { number: 1 } },
     ]);
-    expect(shop.fake().stack.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(shop.fake().reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
   test("is closed when the hot-fix expires, or later when the forge recovers", async () => {
@@ -364,7 +368,7 @@ describe("the pull request of a hot-fix", () => {
     const [branch] = shop.pulls.branches.values();
     expect(branch?.pulls[0]?.body).toContain("Not included");
     expect(shop.status().hotfixes?.[0]?.note).toMatch(/^the pull request leaves out 1 edit/);
-    const { content } = await shop.fake().stack.state.read();
+    const { content } = await shop.fake().reconciler.state.read();
     const outputs = [branch?.pulls, [...(branch?.branchTip?.files ?? [])], content];
     expect(JSON.stringify(outputs)).not.toContain("hunter2");
 

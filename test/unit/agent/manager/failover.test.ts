@@ -5,7 +5,7 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 /** Electors that share one stored Lease and a fake clock. */
 function openElection() {
-  const { clock, stack } = openFakeStack();
+  const { clock, reconciler } = openFakeStack();
   const server = {
     lease: { metadata: {}, spec: {} },
     async send({ body }) {
@@ -22,7 +22,7 @@ function openElection() {
       clock,
     });
     const elector = new LeaderElector({
-      ...stack.setup.ports,
+      ...reconciler.setup.ports,
       stack: { name: "shop" },
       onChange: () => undefined,
     });

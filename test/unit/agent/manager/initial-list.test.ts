@@ -7,8 +7,8 @@ test("a commit made during the initial list is applied without another event", a
   const previousAgent = openFakeStack();
   const { cluster, source, clock } = previousAgent;
   source.commit({ "a.yaml": configMapText("a", "1") });
-  await previousAgent.stack.source.fetch();
-  await previousAgent.stack.pass();
+  await previousAgent.reconciler.source.fetch();
+  await previousAgent.reconciler.pass();
 
   cluster.isListing = true;
   const fake = openFakeStack({ reuseFrom: previousAgent });
@@ -16,10 +16,10 @@ test("a commit made during the initial list is applied without another event", a
   await clock.advance(100);
   const revision = source.commit({ "a.yaml": configMapText("a", "2") });
   await clock.advance(100);
-  expect(fake.stack.source.tip).toBe(revision);
+  expect(fake.reconciler.source.tip).toBe(revision);
   cluster.catchUp();
   await clock.advance(2_000);
 
-  expect(fake.stack.status).toMatchObject({ revision, inSync: true });
+  expect(fake.reconciler.status).toMatchObject({ revision, inSync: true });
   expect(cluster.objects.get(keyFrom("ConfigMap/shop/a"))?.["data"]).toEqual({ x: "2" });
 });

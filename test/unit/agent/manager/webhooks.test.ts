@@ -19,7 +19,7 @@ async function openRouted(
   const fake = openFakeStack({ config });
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const router = new WebhookRouter();
-  router.add(fake.stack);
+  router.add(fake.reconciler);
   runFakeStack(fake);
   await fake.clock.advance(10_000);
   fake.source.requests.length = 0;
@@ -42,9 +42,9 @@ describe("a webhook", () => {
   });
 
   test("does not trigger a stack that was removed", async () => {
-    const { stack } = openFakeStack();
+    const { reconciler } = openFakeStack();
     const router = new WebhookRouter();
-    const removeStack = router.add(stack);
+    const removeStack = router.add(reconciler);
     removeStack();
     expect(router.trigger([])).toBe(0);
   });

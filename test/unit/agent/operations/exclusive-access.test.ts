@@ -5,16 +5,16 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 
 test("an interrupted `lockstep release` starts no work, and releases the Lease", async () => {
-  const { stack } = openFakeStack();
+  const { reconciler } = openFakeStack();
   const lease = fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } });
   const options = {
-    log: stack.setup.ports.log,
+    log: reconciler.setup.ports.log,
     signal: AbortSignal.abort(),
     timeoutMs: 1_000,
     isIgnoredByAgent: () => false,
   };
   await expect(
-    withExclusiveAccess(stackToRelease({ stack, lease }), options, async () => "released"),
+    withExclusiveAccess(stackToRelease({ reconciler, lease }), options, async () => "released"),
   ).rejects.toThrow("interrupted, so nothing was released");
   expect(lease.released).toBe(true);
 });

@@ -21,7 +21,7 @@ test.each([
     await clock.advance(5_000);
     source.commit({ "a.yaml": configMapText("a", value) });
     await clock.advance(60_000);
-    const { differences } = await findDifferences(openFakeStack({ reuseFrom: fake }).stack);
+    const { differences } = await findDifferences(openFakeStack({ reuseFrom: fake }).reconciler);
     expect(differences.map(({ state }) => state)).toEqual(states);
   },
 );

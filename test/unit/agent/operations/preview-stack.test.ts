@@ -9,15 +9,15 @@ async function syncAndReopen(): Promise<FakeStack> {
   before.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
     await before.clock.advance(10_000);
-    await before.stack.source.fetch();
-    await before.stack.pass();
+    await before.reconciler.source.fetch();
+    await before.reconciler.pass();
   }
   return openFakeStack({ reuseFrom: before });
 }
 
 test("a preview plans the active revision", async () => {
   const fake = await syncAndReopen();
-  const { objects, revision } = await previewStack(fake.stack);
+  const { objects, revision } = await previewStack(fake.reconciler);
   expect(objects.map(({ id, action }) => `${id} ${action}`)).toEqual(["ConfigMap/shop/a keep"]);
   expect(revision).not.toBe("");
 });
@@ -28,8 +28,8 @@ test("a preview that cannot read Git lists no objects, rather than those of an e
     throw new SourceError("unreachable", "down");
   };
   // `refusals` are the errors from the API server, Git or the forge.
-  const { objects, refusals, revision } = await previewStack(fake.stack);
-  expect(fake.stack.status.objects).toHaveLength(1);
+  const { objects, refusals, revision } = await previewStack(fake.reconciler);
+  expect(fake.reconciler.status.objects).toHaveLength(1);
   expect([revision, objects, refusals.map(({ code }) => code)]).toEqual(["", [], ["unreachable"]]);
 });
 
@@ -39,8 +39,8 @@ test("a preview of a missing ref lists no objects, even if a revision is active"
     // "tip" is the request for the newest commit of the branch.
     if (line === "tip") throw new SourceError("no-such-branch", "no branch topic");
   };
-  const defaultPreview = await previewStack(fake.stack);
+  const defaultPreview = await previewStack(fake.reconciler);
   expect([defaultPreview.objects.length, defaultPreview.revision === ""]).toEqual([1, false]);
-  const refPreview = await previewStack(fake.stack, { isRefRequested: true });
+  const refPreview = await previewStack(fake.reconciler, { isRefRequested: true });
   expect([refPreview.objects, refPreview.revision]).toEqual([[], ""]);
 });

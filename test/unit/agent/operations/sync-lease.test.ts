@@ -6,7 +6,7 @@ import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.
 
 /** Syncs a commit that takes 30 s to read. Another agent holds the Lease during the renewal at `takenAtMs`. */
 async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unknown> {
-  const { stack, source, cluster, clock } = openFakeStack();
+  const { reconciler, source, cluster, clock } = openFakeStack();
   cluster.namespaces.add("shop");
   source.commit({ "late.yaml": configMapText("late", "1") });
   const startMs = clock.now();
@@ -22,7 +22,7 @@ async function syncSlowly(isOnePass: boolean, takenAtMs?: number): Promise<unkno
         : { kind: "held", renewBeforeMs: clock.now() + 10_000 };
     },
   });
-  const errorMessagePromise = syncStack(stack, {
+  const errorMessagePromise = syncStack(reconciler, {
     signal: new AbortController().signal,
     schedule: { repeat: () => () => undefined },
     lease,

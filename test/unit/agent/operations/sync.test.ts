@@ -9,8 +9,8 @@ import { stateText } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-async function sync({ stack, clock }: FakeStack, leaseState: () => LeaseState, options = {}) {
-  const result = syncStack(stack, {
+async function sync({ reconciler, clock }: FakeStack, leaseState: () => LeaseState, options = {}) {
+  const result = syncStack(reconciler, {
     signal: new AbortController().signal,
     schedule: { repeat: () => () => undefined },
     lease: fakeLease({
@@ -45,19 +45,19 @@ test.each([false, true])(
 
 test("a watch event during a slow status write does not make a one-shot sync end out of sync", async () => {
   const fake = openFakeStack();
-  const { stack, source, cluster, clock } = fake;
+  const { reconciler, source, cluster, clock } = fake;
   cluster.namespaces.add("shop");
   source.commit({ "a.yaml": configMapText("a", "1") });
-  await stack.source.fetch();
-  await stack.pass();
+  await reconciler.source.fetch();
+  await reconciler.pass();
   source.commit({ "a.yaml": configMapText("a", "1"), "README.md": "new" });
-  await stack.source.fetch();
+  await reconciler.source.fetch();
   let slowWrites = 0;
   cluster.onRequest = async (line) => {
-    if (!(stack.status.inSync && stack.status.revision === stack.source.tip)) return;
+    if (!(reconciler.status.inSync && reconciler.status.revision === reconciler.source.tip)) return;
     if (!line.startsWith("apply ConfigMap/agents/") || slowWrites > 0) return;
     slowWrites += 1;
-    stack.queue.add(keyFrom("ConfigMap/shop/a"));
+    reconciler.queue.add(keyFrom("ConfigMap/shop/a"));
     await pause(clock, 2_000);
   };
   const status = await sync(fake, () => ({ kind: "held", renewBeforeMs: clock.now() + 10_000 }));

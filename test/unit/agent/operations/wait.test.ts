@@ -15,7 +15,7 @@ async function openSynced(...config: string[]) {
   onTestFinished(() => abortController.abort());
   const progress: boolean[] = [];
   async function wait(commit: string): Promise<void> {
-    await waitForCommit(fake.stack.setup, {
+    await waitForCommit(fake.reconciler.setup, {
       commit,
       signal: abortController.signal,
       onProgress: ({ isRolledOut }) => progress.push(isRolledOut),

@@ -20,13 +20,13 @@ const FILES = { "a.yaml": configMapText("a", "old") };
 async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {}) {
   const registry = new StackRegistry();
   const fake = openFakeStack({ ...stack, registry });
-  onTestFinished(async () => fake.stack.close());
-  setLeader(fake.stack, true);
+  onTestFinished(async () => fake.reconciler.close());
+  setLeader(fake.reconciler, true);
   async function sync(files: Record<string, string>): Promise<string> {
     const commit = fake.source.commit(files);
-    await fake.stack.source.fetch();
-    await fake.stack.pass();
-    await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    await fake.reconciler.pass();
+    await fake.reconciler.pass();
     if (mergeBase === "" || stack.renderers !== undefined) mergeBase = commit;
     return commit;
   }
@@ -54,7 +54,10 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };
   function openPublisher(): PreviewPublisher {
-    return new PreviewPublisher(fake.stack, { ...ports, repositories: new PreviewRepositories() });
+    return new PreviewPublisher(fake.reconciler, {
+      ...ports,
+      repositories: new PreviewRepositories(),
+    });
   }
   let publisher = openPublisher();
   return {
@@ -143,7 +146,7 @@ test.each(["new-LOOKUP", "new-LOOKUP-REQUIRED"])(
       data: { value: "private" },
     });
     await shop.sync({ "a.yaml": configMapText("a", "old-LOOKUP") });
-    expect(JSON.stringify(shop.fake.stack.source.desired)).toContain("old-private");
+    expect(JSON.stringify(shop.fake.reconciler.source.desired)).toContain("old-private");
     shop.propose({ "a.yaml": configMapText("a", value) });
     await shop.publish();
     expect(shop.comments.get(1)).toMatch(/\+ {3}new-/);
@@ -164,7 +167,7 @@ test("an error in one pull request does not affect the others, and is retried af
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2]);
   await shop.fake.clock.advance(60_000);
-  setLeader(shop.fake.stack, true);
+  setLeader(shop.fake.reconciler, true);
   await shop.publish();
   expect([...shop.comments.keys()]).toEqual([2, 1]);
 });
@@ -177,13 +180,13 @@ test("a forge that hangs does not block reconciliation", async () => {
     void shop.publish();
   });
   const revision = await shop.sync({ "a.yaml": configMapText("a", "merged") });
-  expect(shop.fake.stack.status).toMatchObject({ revision, inSync: true });
+  expect(shop.fake.reconciler.status).toMatchObject({ revision, inSync: true });
 });
 
 test("only the leader posts", async () => {
   const shop = await openPreviewFixture();
   shop.propose({ "a.yaml": configMapText("a", "new") });
-  setLeader(shop.fake.stack, false);
+  setLeader(shop.fake.reconciler, false);
   await shop.publish();
   expect(shop.comments.size).toBe(0);
 });
@@ -216,7 +219,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   const shop = await openPreviewFixture({
     renderers: [plainRenderer({ sops: { decrypt: async () => decrypted } })],
   });
-  const { cluster, source, stack } = shop.fake;
+  const { cluster, source, reconciler } = shop.fake;
   const files = {
     "a.yaml": configMapText("a", "word in Git"),
     "b.yaml": `${configMapText("b", value)}sops:\n  mac: ${value}\n`,
@@ -231,14 +234,16 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   // Masking a value that is visible in Git would reveal that it is also a secret.
   expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
   source.commit(changed);
-  expect(JSON.stringify(await previewStack(stack, { hasDiffs: true }))).not.toContain("hidden");
-  const blame = await blameObject(stack, idOf(live));
+  expect(JSON.stringify(await previewStack(reconciler, { hasDiffs: true }))).not.toContain(
+    "hidden",
+  );
+  const blame = await blameObject(reconciler, idOf(live));
   expect(JSON.stringify(blame)).toContain("word in Git");
   expect(JSON.stringify(blame)).not.toContain("hidden");
-  const { status } = await stack.pass();
-  await stack.recorder.flush();
+  const { status } = await reconciler.pass();
+  await reconciler.recorder.flush();
   expect(status.drift).toMatchObject([{ path: "/data/y", live: "(secret)" }]);
-  expect(JSON.stringify(cluster.objects.get(objectKey(stack.state.ref.id)))).not.toContain(
+  expect(JSON.stringify(cluster.objects.get(objectKey(reconciler.state.ref.id)))).not.toContain(
     "hidden",
   );
 });
@@ -248,7 +253,7 @@ test("a held object has its pending diff in the status, but not in the state Con
   await shop.sync({
     "a.yaml": configMapText("a", "pending-value", "{ lockstep.dev/after: ConfigMap/missing }"),
   });
-  const { status } = shop.fake.stack;
+  const { status } = shop.fake.reconciler;
   expect(status.objects[0].diff?.fields).toContainEqual({
     path: "/data/x",
     before: "old",

@@ -6,9 +6,9 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 
 function openFixture() {
   const forge = new FakePullRequests({ url: "https://git.example/team/stack", branch: "main" });
-  const { stack, clock } = openFakeStack({ ports: { pullRequests: forge } });
+  const { reconciler, clock } = openFakeStack({ ports: { pullRequests: forge } });
   const elector = { isLeader: true };
-  const { setup, errors, queue } = stack;
+  const { setup, errors, queue } = reconciler;
   return {
     forge,
     clock,

@@ -12,9 +12,9 @@ import { objectStatus, stackStatus } from "../../../support/documents/status-bui
 const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", expected: "" }] };
 
 function openPublisher() {
-  const { stack, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
-  const { setup, elector, errors } = stack;
-  let current = stack.status;
+  const { reconciler, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
+  const { setup, elector, errors } = reconciler;
+  let current = reconciler.status;
   const context = { setup, elector, errors, currentStatus: () => current };
   let publisher = new CommitStatusPublisher(context);
   return {
@@ -124,7 +124,7 @@ test.each(["ApplyingChanges", "Stalled"])(
 
 test("a restarted reconciler posts nothing", async () => {
   const fake = await openProposalStack();
-  await fake.stack.flush();
-  await (await restartAgent(fake)).stack.flush();
+  await fake.reconciler.flush();
+  await (await restartAgent(fake)).reconciler.flush();
   expect(fake.forge.statuses).toHaveLength(1);
 });

@@ -8,8 +8,8 @@ const A = "ConfigMap/shop/a";
 
 async function pass(fake: FakeStack): Promise<void> {
   await fake.clock.advance(10_000);
-  await fake.stack.source.fetch();
-  await fake.stack.pass();
+  await fake.reconciler.source.fetch();
+  await fake.reconciler.pass();
 }
 
 /** Runs a pass, and returns its Events as `name: reason: note`. */

@@ -40,7 +40,7 @@ test("rollouts within reports.every share a commit, and an idle stack then sends
   ]);
   fake.reportBranch.requests.length = 0;
   fake.cluster.requests.length = 0;
-  await fake.stack.pass();
+  await fake.reconciler.pass();
   expect([...fake.reportBranch.requests, ...fake.cluster.requests]).toEqual([]);
 });
 
@@ -56,7 +56,9 @@ test("an outage of the report branch and a restart lose none of 30 rollouts", as
   const agent = runFakeStack(fake);
   fake.reportBranch.error = new SourceError("push-refused", "protected branch");
   await rollOut(fake, numbersUpTo(30));
-  expect(JSON.stringify(fake.stack.status.refusals)).toContain("the rollout history is queued");
+  expect(JSON.stringify(fake.reconciler.status.refusals)).toContain(
+    "the rollout history is queued",
+  );
   await agent.stop();
   fake.reportBranch.error = undefined;
   const next = openFakeStack({ config: CONFIG, reuseFrom: fake });
@@ -64,8 +66,8 @@ test("an outage of the report branch and a restart lose none of 30 rollouts", as
   await fake.clock.advance(5_000);
   expect(reportedRollouts(fake.reportBranch).map(({ number }) => number)).toEqual(numbersUpTo(30));
   await rollOut(fake, [31]);
-  expect(next.stack.rollouts.records).toHaveLength(20);
-  expect(next.stack.status.inSync).toBe(true);
+  expect(next.reconciler.rollouts.records).toHaveLength(20);
+  expect(next.reconciler.status.inSync).toBe(true);
 });
 
 test.each([
@@ -80,7 +82,7 @@ test.each([
   fake.source.commit({ "a.yaml": JSON.stringify(job) });
   await fake.clock.advance(3_000);
   await rollOut(fake, [1]);
-  expect(fake.stack.rollouts.records.at(-1)?.versions).toMatchObject([{ after: "private-7" }]);
+  expect(fake.reconciler.rollouts.records.at(-1)?.versions).toMatchObject([{ after: "private-7" }]);
   expect(reportedRollouts(fake.reportBranch)[0]?.versions).toMatchObject([{ after: "(hidden)" }]);
 });
 

@@ -34,14 +34,14 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
   const fake = openPromotingStack();
   const running = runFakeStack(fake);
   await fake.clock.advance(59_000);
-  expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "waiting"]);
+  expect([fake.pushed, fake.reconciler.status.promotion?.state]).toEqual([[], "waiting"]);
   await fake.clock.advance(10_000);
   expect(fake.pushed).toEqual([fake.commit]);
   await running.stop();
   const next = openPromotingStack({ reuseFrom: fake });
   runFakeStack(next);
   await fake.clock.advance(120_000);
-  expect([next.pushed, next.stack.status.promotion?.state]).toEqual([[], "promoted"]);
+  expect([next.pushed, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
 });
 
 test.each(["a new commit", "a missing object", "a restart"])(
@@ -72,7 +72,7 @@ test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent:
     await fake.clock.advance(5_000);
     fake.source.commit({ "b.yaml": configMapText("b", "1") });
     await fake.clock.advance(120_000);
-    expect([fake.pushed, fake.stack.status.promotion?.state]).toEqual([[], "held"]);
+    expect([fake.pushed, fake.reconciler.status.promotion?.state]).toEqual([[], "held"]);
   },
 );
 
@@ -105,7 +105,7 @@ test("a dependency that fails holds the promotion of a stack that is in sync", a
   source.commit({ "db.yaml": configMapText("db", "2") });
   await fake.clock.advance(120_000);
   expect(fake.pushed).toEqual([]);
-  expect(fake.stack.status).toMatchObject({
+  expect(fake.reconciler.status).toMatchObject({
     inSync: true,
     promotion: { reason: "stack infra is not rolled out and healthy" },
   });
@@ -120,7 +120,7 @@ test("a rejected push is reported, and tried again after a minute", async () => 
   };
   runFakeStack(fake);
   await fake.clock.advance(110_000);
-  expect(fake.stack.status).toMatchObject({
+  expect(fake.reconciler.status).toMatchObject({
     inSync: true,
     promotion: { state: "failed", reason: "protected" },
   });

@@ -22,11 +22,11 @@ async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
 async function openKilled(): Promise<FakeStack> {
   const killed = openFakeStack();
   killed.reportBranch.error = new SourceError("unreachable", "the remote is down");
-  await killed.stack.restore();
-  killed.stack.reports.publish(revertedDrifts("a"));
-  await killed.stack.reports.settle();
-  killed.stack.reports.publish(revertedDrifts("a"));
-  await killed.stack.recorder.flush();
+  await killed.reconciler.restore();
+  killed.reconciler.reports.publish(revertedDrifts("a"));
+  await killed.reconciler.reports.settle();
+  killed.reconciler.reports.publish(revertedDrifts("a"));
+  await killed.reconciler.recorder.flush();
   killed.reportBranch.error = undefined;
   return killed;
 }
@@ -35,8 +35,8 @@ async function openKilled(): Promise<FakeStack> {
 async function openReplicas(): Promise<{ readonly first: FakeStack; readonly second: FakeStack }> {
   const first = openFakeStack();
   const second = openFakeStack({ reuseFrom: first });
-  setLeader(second.stack, false);
-  await first.stack.restore();
+  setLeader(second.reconciler, false);
+  await first.reconciler.restore();
   return { first, second };
 }
 
@@ -46,12 +46,12 @@ async function openReplicas(): Promise<{ readonly first: FakeStack; readonly sec
  */
 async function openTakenOver(): ReturnType<typeof openReplicas> {
   const { first, second } = await openReplicas();
-  first.stack.reports.publish(revertedDrifts("a"));
-  await first.stack.reports.settle();
-  first.stack.reports.publish(revertedDrifts("b"));
-  await handOver(first.stack, second.stack);
-  second.stack.reports.publish([]);
-  await second.stack.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await first.reconciler.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("b"));
+  await handOver(first.reconciler, second.reconciler);
+  second.reconciler.reports.publish([]);
+  await second.reconciler.reports.settle();
   return { first, second };
 }
 
@@ -61,7 +61,7 @@ test("after a hand-over, only the new leader pushes the queued entries", async (
   // The summary starts with whether the last pass found drift (`found` or `none`).
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  await first.stack.reports.flush();
+  await first.reconciler.reports.flush();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
   expect(reportBranch.commits).toHaveLength(2);
 });
@@ -70,16 +70,16 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
   const { first, second } = await openReplicas();
   const { reportBranch, clock } = first;
   reportBranch.error = new SourceError("unreachable", "the remote is down");
-  first.stack.reports.publish(revertedDrifts("a"));
-  await first.stack.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await first.reconciler.reports.settle();
   // Simulates the pass that the error triggers.
-  first.stack.reports.publish(revertedDrifts("a"));
-  await handOver(first.stack, second.stack);
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await handOver(first.reconciler, second.reconciler);
   reportBranch.error = undefined;
-  second.stack.reports.publish([]);
-  await second.stack.reports.settle();
+  second.reconciler.reports.publish([]);
+  await second.reconciler.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
-  Object.assign(second.stack.status, { revision: "another" });
+  Object.assign(second.reconciler.status, { revision: "another" });
   await clock.advance(4 * HALF_MINUTE_MS);
   expect(reportBranch.commits).toHaveLength(1);
 });
@@ -87,26 +87,26 @@ test("a replica that lost the Lease during a Git outage does not push its old qu
 test("a replica that leads again continues from the current report branch", async () => {
   const { first, second } = await openReplicas();
   const { reportBranch, clock } = first;
-  first.stack.reports.publish(revertedDrifts("a"));
-  await first.stack.reports.settle();
-  await handOver(first.stack, second.stack);
-  second.stack.reports.publish([]);
-  await second.stack.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await first.reconciler.reports.settle();
+  await handOver(first.reconciler, second.reconciler);
+  second.reconciler.reports.publish([]);
+  await second.reconciler.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted");
-  await handOver(second.stack, first.stack);
+  await handOver(second.reconciler, first.reconciler);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.stack.reports.publish(revertedDrifts("a"));
-  await first.stack.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await first.reconciler.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
 });
 
 test("a replica that leads again does not repeat what the other one reported", async () => {
   const { first, second } = await openTakenOver();
   const { reportBranch, clock } = first;
-  await handOver(second.stack, first.stack);
-  first.stack.reports.publish([]);
+  await handOver(second.reconciler, first.reconciler);
+  first.reconciler.reports.publish([]);
   await clock.advance(2 * REPORT_INTERVAL_MS);
-  first.stack.reports.publish(revertedDrifts("c"));
+  first.reconciler.reports.publish(revertedDrifts("c"));
   await clock.advance(2 * REPORT_INTERVAL_MS);
   expect(reportBranch.commits).toHaveLength(3);
   expect(summarizeStoredReport(reportBranch)).toBe("found: c reverted");
@@ -115,24 +115,24 @@ test("a replica that leads again does not repeat what the other one reported", a
 test("drift found by the pass that lost the Lease is pushed at once, because the new leader never saw it", async () => {
   const { first } = await openReplicas();
   const { reportBranch } = first;
-  first.stack.reports.publish(revertedDrifts("a"));
-  await first.stack.reports.settle();
-  setLeader(first.stack, false);
-  first.stack.reports.publish(revertedDrifts("b"));
-  await first.stack.reports.settle();
+  first.reconciler.reports.publish(revertedDrifts("a"));
+  await first.reconciler.reports.settle();
+  setLeader(first.reconciler, false);
+  first.reconciler.reports.publish(revertedDrifts("b"));
+  await first.reconciler.reports.settle();
   expect(summarizeStoredReport(reportBranch)).toBe("found: b reverted");
 });
 
 test("a late Lease renewal delays the report, but does not lose it", async () => {
   const { first } = await openReplicas();
-  const { reportBranch, clock, stack } = first;
-  stack.reports.publish(revertedDrifts("a"));
-  await stack.reports.settle();
-  stack.reports.publish(revertedDrifts("a", "b"));
-  expireLease(stack);
+  const { reportBranch, clock, reconciler } = first;
+  reconciler.reports.publish(revertedDrifts("a"));
+  await reconciler.reports.settle();
+  reconciler.reports.publish(revertedDrifts("a", "b"));
+  expireLease(reconciler);
   await clock.advance(REPORT_INTERVAL_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
-  setLeader(stack, true);
+  setLeader(reconciler, true);
   await clock.advance(HALF_MINUTE_MS);
   expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
 });
@@ -140,24 +140,24 @@ test("a late Lease renewal delays the report, but does not lose it", async () =>
 test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {
   const killed = await openKilled();
   const next = openFakeStack({ reuseFrom: killed });
-  await next.stack.restore();
-  next.stack.reports.publish([]);
+  await next.reconciler.restore();
+  next.reconciler.reports.publish([]);
   // The process crashes before the repository responds.
-  await next.stack.recorder.flush();
-  expect(next.stack.state.current?.content.queue).toContain("ConfigMap/shop/a");
-  await next.stack.reports.settle();
-  await next.stack.recorder.flush();
+  await next.reconciler.recorder.flush();
+  expect(next.reconciler.state.current?.content.queue).toContain("ConfigMap/shop/a");
+  await next.reconciler.reports.settle();
+  await next.reconciler.recorder.flush();
   expect(summarizeStoredReport(next.reportBranch)).toBe("none: a reverted");
-  expect(next.stack.state.current?.content.queue).toBe("");
+  expect(next.reconciler.state.current?.content.queue).toBe("");
 });
 
 test("the first pass's reverts are stored even before the report branch has been read", async () => {
-  const { stack } = openFakeStack();
-  await stack.restore();
-  stack.reports.publish(revertedDrifts("a"));
-  expect(stack.reports.files.size).toBe(0);
-  expect(stack.reports.storedText).toContain("ConfigMap/shop/a");
-  await stack.reports.settle();
-  await stack.recorder.flush();
-  expect(stack.state.current?.content.queue).toBe("");
+  const { reconciler } = openFakeStack();
+  await reconciler.restore();
+  reconciler.reports.publish(revertedDrifts("a"));
+  expect(reconciler.reports.files.size).toBe(0);
+  expect(reconciler.reports.storedText).toContain("ConfigMap/shop/a");
+  await reconciler.reports.settle();
+  await reconciler.recorder.flush();
+  expect(reconciler.state.current?.content.queue).toBe("");
 });

@@ -25,53 +25,53 @@ function blockNextCommit(reportBranch: FakeReportBranch): () => void {
 
 describe("ReportPublisher", () => {
   test("the first drift is committed at once, without blocking the pass", async () => {
-    const { stack, reportBranch } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
+    const { reconciler, reportBranch } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
     expect(reportBranch.requests).not.toContain("commit");
-    await stack.reports.settle();
+    await reconciler.reports.settle();
     // `found` means that the last pass found drift. The entries of the report follow.
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("repeated drift commits nothing", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("a"));
+    const { reconciler, reportBranch, clock } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("a"));
     await clock.advance(2 * REPORT_INTERVAL_MS);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("drift that is already reported starts no delivery, unless an earlier error has to be cleared", async () => {
-    const { stack, reportBranch } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("a"));
-    expect(stack.reports.isDelivering).toBe(false);
-    stack.errors.set("reports", { code: "unreachable", message: "queued" });
-    stack.reports.publish(revertedDrifts("a"));
-    expect(stack.reports.isDelivering).toBe(true);
-    await stack.reports.settle();
-    expect(stack.errors.has("reports")).toBe(false);
+    const { reconciler, reportBranch } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("a"));
+    expect(reconciler.reports.isDelivering).toBe(false);
+    reconciler.errors.set("reports", { code: "unreachable", message: "queued" });
+    reconciler.reports.publish(revertedDrifts("a"));
+    expect(reconciler.reports.isDelivering).toBe(true);
+    await reconciler.reports.settle();
+    expect(reconciler.errors.has("reports")).toBe(false);
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("deferred entries are committed on shutdown, so a restart loses none", async () => {
-    const { stack, reportBranch } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("a", "b"));
-    await stack.reports.flush();
+    const { reconciler, reportBranch } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("a", "b"));
+    await reconciler.reports.flush();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");
-    await stack.reports.flush();
+    await reconciler.reports.flush();
     expect(reportBranch.commits).toHaveLength(2);
   });
 
   test("later drift waits for reports.every, and is then committed without another pass", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("a", "b"));
+    const { reconciler, reportBranch, clock } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("a", "b"));
     await clock.advance(REPORT_INTERVAL_MS - 1);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.advance(1);
@@ -79,14 +79,14 @@ describe("ReportPublisher", () => {
   });
 
   test("drift that appears or disappears during a commit is not lost", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
+    const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    stack.reports.publish(revertedDrifts("a"));
+    reconciler.reports.publish(revertedDrifts("a"));
     await settle();
-    stack.reports.publish(revertedDrifts("a", "b"));
-    stack.reports.publish(revertedDrifts("a", "c"));
+    reconciler.reports.publish(revertedDrifts("a", "b"));
+    reconciler.reports.publish(revertedDrifts("a", "c"));
     unblock();
-    await stack.reports.settle();
+    await reconciler.reports.settle();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
     await clock.advance(REPORT_INTERVAL_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
@@ -94,50 +94,50 @@ describe("ReportPublisher", () => {
   });
 
   test("two commits never run at once", async () => {
-    const { stack, reportBranch } = openFakeStack();
+    const { reconciler, reportBranch } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    stack.reports.publish(revertedDrifts("a"));
+    reconciler.reports.publish(revertedDrifts("a"));
     await settle();
-    stack.reports.publish(revertedDrifts("b"));
+    reconciler.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toEqual(["read", "commit"]);
     unblock();
-    await stack.reports.settle();
+    await reconciler.reports.settle();
   });
 
   test("closing a stack waits for the running commit", async () => {
-    const { stack, reportBranch } = openFakeStack();
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.close();
+    const { reconciler, reportBranch } = openFakeStack();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.close();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 
   test("after a restart, drift that is already reported is not committed again", async () => {
     const before = openFakeStack();
-    before.stack.reports.publish(revertedDrifts("a"));
-    await before.stack.reports.settle();
-    const { stack, reportBranch } = openFakeStack({ reuseFrom: before });
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
+    before.reconciler.reports.publish(revertedDrifts("a"));
+    await before.reconciler.reports.settle();
+    const { reconciler, reportBranch } = openFakeStack({ reuseFrom: before });
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
     expect(reportBranch.commits).toHaveLength(1);
   });
 
   test("a corrupted report is rewritten", async () => {
-    const { stack, reportBranch } = openFakeStack();
+    const { reconciler, reportBranch } = openFakeStack();
     reportBranch.files.set(JSON_FILE, "{ not json");
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted");
   });
 });
 
 describe("ReportPublisher, Git errors", () => {
   test("the report is queued with one warning, and retried after 30 seconds", async () => {
-    const { stack, reportBranch, clock, warnings } = openFakeStack();
+    const { reconciler, reportBranch, clock, warnings } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    expect(stack.errors.get("reports")?.code).toBe("unreachable");
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    expect(reconciler.errors.get("reports")?.code).toBe("unreachable");
     await clock.advance(RETRY_MS - 1);
     expect(reportBranch.requests).toHaveLength(1);
     await clock.advance(1);
@@ -146,22 +146,22 @@ describe("ReportPublisher, Git errors", () => {
   });
 
   test("passes do not trigger an earlier retry", async () => {
-    const { stack, reportBranch } = openFakeStack();
+    const { reconciler, reportBranch } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("b"));
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("b"));
     await settle();
     expect(reportBranch.requests).toHaveLength(1);
   });
 
   test("after the outage, one commit reports the current drift and all that occurred meanwhile", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
+    const { reconciler, reportBranch, clock } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    stack.reports.publish(revertedDrifts("b"));
-    stack.reports.publish(revertedDrifts("c"));
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    reconciler.reports.publish(revertedDrifts("b"));
+    reconciler.reports.publish(revertedDrifts("c"));
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted, c reverted");
@@ -169,26 +169,26 @@ describe("ReportPublisher, Git errors", () => {
   });
 
   test("recovery clears the error and requests a pass", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
+    const { reconciler, reportBranch, clock } = openFakeStack();
     reportBranch.error = REMOTE_DOWN;
-    stack.reports.publish(revertedDrifts("a"));
-    await stack.reports.settle();
-    await stack.queue.wait();
+    reconciler.reports.publish(revertedDrifts("a"));
+    await reconciler.reports.settle();
+    await reconciler.queue.wait();
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);
-    await stack.queue.wait();
-    expect(stack.errors.has("reports")).toBe(false);
+    await reconciler.queue.wait();
+    expect(reconciler.errors.has("reports")).toBe(false);
   });
 
   test("a commit that fails after a delay loses no entries", async () => {
-    const { stack, reportBranch, clock } = openFakeStack();
+    const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
-    stack.reports.publish(revertedDrifts("a"));
+    reconciler.reports.publish(revertedDrifts("a"));
     await settle();
     reportBranch.error = REMOTE_DOWN;
-    stack.reports.publish(revertedDrifts("b"));
+    reconciler.reports.publish(revertedDrifts("b"));
     unblock();
-    await stack.reports.settle();
+    await reconciler.reports.settle();
     reportBranch.error = undefined;
     await clock.advance(RETRY_MS);
     expect(summarizeStoredReport(reportBranch)).toBe("found: a reverted, b reverted");

@@ -24,10 +24,10 @@ const LEGACY_ENTRIES = [
 ];
 
 async function runOnce(fake: FakeStack): Promise<void> {
-  await fake.stack.source.fetch();
-  await fake.stack.pass();
-  await fake.stack.flush();
-  await fake.stack.recorder.flush();
+  await fake.reconciler.source.fetch();
+  await fake.reconciler.pass();
+  await fake.reconciler.flush();
+  await fake.reconciler.recorder.flush();
 }
 
 /**
@@ -38,8 +38,8 @@ async function openUpgraded(isQueued: boolean): Promise<FakeStack> {
   const first = openFakeStack();
   first.source.commit({ "a.yaml": configMapText("a", "1"), "db.yaml": SECRET });
   await runOnce(first);
-  const status = renderStatusText({ ...first.stack.status, drift: LEGACY_ENTRIES });
-  await first.stack.state.write(() => ({
+  const status = renderStatusText({ ...first.reconciler.status, drift: LEGACY_ENTRIES });
+  await first.reconciler.state.write(() => ({
     status,
     queue: isQueued ? JSON.stringify(LEGACY_ENTRIES) : "",
   }));
@@ -58,7 +58,9 @@ test("a report that an earlier release queued is pushed, and its status stored, 
   // `none` means that the last pass found no drift. The entries of the report follow.
   expect(summarizeStoredReport(fake.reportBranch)).toBe("none: a reverted, a reverted, a reverted");
   expect(valuesIn([...fake.reportBranch.files.values()].join("\n"))).toEqual(["harmless"]);
-  expect(valuesIn(JSON.stringify((await fake.stack.state.read()).content))).toEqual(["harmless"]);
+  expect(valuesIn(JSON.stringify((await fake.reconciler.state.read()).content))).toEqual([
+    "harmless",
+  ]);
 });
 
 test("credentials in the report on the branch are not repeated, nor copied into a pull request", async () => {
@@ -70,5 +72,5 @@ test("credentials in the report on the branch are not repeated, nor copied into 
 
   await runOnce(fake);
 
-  expect(valuesIn([...fake.stack.reports.files.values()].join("\n"))).toEqual(["harmless"]);
+  expect(valuesIn([...fake.reconciler.reports.files.values()].join("\n"))).toEqual(["harmless"]);
 });

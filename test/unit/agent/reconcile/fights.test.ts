@@ -14,13 +14,13 @@ const MINUTE_MS = 60_000;
 const FIVE_CHANGES = "rival changed data.x 5 times";
 
 /** Runs passes a second apart, because the state ConfigMap is written at most that often. */
-async function reconcile({ stack, clock }: FakeStack): Promise<StackStatus> {
+async function reconcile({ reconciler, clock }: FakeStack): Promise<StackStatus> {
   for (let pass = 0; pass < 2; pass += 1) {
     await clock.advance(1_000);
-    await stack.source.fetch();
-    await stack.pass();
+    await reconciler.source.fetch();
+    await reconciler.pass();
   }
-  return stack.status;
+  return reconciler.status;
 }
 
 function edit({ cluster }: FakeStack, manager: string, patch: JsonObject): void {
@@ -45,7 +45,7 @@ async function editRepeatedly(fake: FakeStack, changeCount: number): Promise<voi
 async function openContested(): Promise<FakeStack> {
   const fake = await openSynced();
   await editRepeatedly(fake, 6);
-  expect(conditionsOf(fake.stack.status)).toContain("Contested");
+  expect(conditionsOf(fake.reconciler.status)).toContain("Contested");
   return fake;
 }
 
@@ -80,13 +80,13 @@ test("a restart after a fight writes nothing, and keeps the history", async () =
 test("a standby agent continues with the leader's fight counts", async () => {
   const leader = await openSynced();
   const standby = openFakeStack({ reuseFrom: leader });
-  setLeader(standby.stack, false);
+  setLeader(standby.reconciler, false);
   await reconcile(standby);
   await editRepeatedly(leader, 6);
   const countBefore = writeCount(leader);
 
-  setLeader(standby.stack, true);
-  standby.stack.state.invalidate();
+  setLeader(standby.reconciler, true);
+  standby.reconciler.state.invalidate();
   const { fights } = await reconcile(standby);
 
   expect(writeCount(standby)).toBe(countBefore);
@@ -163,7 +163,7 @@ test("an object that is deleted repeatedly is recreated at a slower rate", async
     await reconcile(fake);
     expect(cluster.objects.has(keyFrom(A))).toBe(isRecreated);
   }
-  expect(fake.stack.status).toMatchObject({
+  expect(fake.reconciler.status).toMatchObject({
     drift: [{ id: A, class: "missing", action: "contested" }],
     fights: [{ path: "", managers: [], count: 2, contested: true }],
   });

@@ -13,10 +13,10 @@ async function openSynced(): Promise<FakeStack> {
 }
 
 test("a running agent keeps enforcing its revision while Git is down", async () => {
-  const { stack, source } = await openSynced();
+  const { reconciler, source } = await openSynced();
   source.error = new SourceError("unreachable", "down");
-  await stack.source.fetch();
-  const { status } = await stack.pass();
+  await reconciler.source.fetch();
+  const { status } = await reconciler.pass();
   // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ service: "repository" }]);
   expect(status.notEnforcing).toBeUndefined();
@@ -31,23 +31,23 @@ test("while the first fetch hangs, the stored status is out of sync and not enfo
   };
   runFakeStack(fake);
   await fake.clock.advance(11_000);
-  const statusDuringFetch = await fake.stack.state.readStatus();
+  const statusDuringFetch = await fake.reconciler.state.readStatus();
   unblockFetch.abort();
   await fake.clock.advance(5_000);
   expect(statusDuringFetch).toMatchObject({ inSync: false, notEnforcing: {} });
-  const statusAfterFetch = await fake.stack.state.readStatus();
+  const statusAfterFetch = await fake.reconciler.state.readStatus();
   expect([statusAfterFetch?.inSync, statusAfterFetch?.notEnforcing]).toEqual([true, undefined]);
 });
 
 test("while the cluster is unreachable, the status keeps the time of the last complete pass", async () => {
-  const { stack, cluster, clock } = await openSynced();
-  await stack.pass();
+  const { reconciler, cluster, clock } = await openSynced();
+  await reconciler.pass();
   const lastSeenAt = new Date(clock.now()).toISOString();
   cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
   for (const delayMs of [1_000, 60_000]) {
     await clock.advance(delayMs);
-    stack.state.invalidate();
-    expect((await stack.pass()).status).toMatchObject({
+    reconciler.state.invalidate();
+    expect((await reconciler.pass()).status).toMatchObject({
       notEnforcing: { lastSeenAt },
       refusals: [{ service: "cluster" }],
     });

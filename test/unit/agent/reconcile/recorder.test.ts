@@ -22,8 +22,8 @@ async function openSynced(): Promise<FakeStack> {
 /** Advances the clock by ten seconds, fetches, and runs one pass. */
 async function pass(fake: FakeStack) {
   await fake.clock.advance(10_000);
-  await fake.stack.source.fetch();
-  return fake.stack.pass();
+  await fake.reconciler.source.fetch();
+  return fake.reconciler.pass();
 }
 
 function edit({ cluster }: FakeStack, patch: string): void {
@@ -38,10 +38,10 @@ describe("the kinds in the inventory", () => {
     fake.cluster.remove(A);
     fake.cluster.unlistableKinds.add("ConfigMap");
     await pass(fake);
-    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
+    expect(fake.reconciler.state.current?.content.scope.kinds).toEqual(["ConfigMap", "Secret"]);
     fake.cluster.unlistableKinds.clear();
     await pass(fake);
-    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
+    expect(fake.reconciler.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
 
   test("a kind that was removed from the cluster is dropped", async () => {
@@ -50,14 +50,14 @@ describe("the kinds in the inventory", () => {
     fake.cluster.remove(A);
     fake.cluster.unservedKinds.add("ConfigMap");
     await pass(fake);
-    expect(fake.stack.state.current?.content.scope.kinds).toEqual(["Secret"]);
+    expect(fake.reconciler.state.current?.content.scope.kinds).toEqual(["Secret"]);
   });
 });
 
 describe("a stack that another process leads", () => {
   test("drift is reported as open (not reverted yet), and nothing is written", async () => {
     const fake = await openSynced();
-    setLeader(fake.stack, false);
+    setLeader(fake.reconciler, false);
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     const { status } = await pass(fake);
@@ -70,10 +70,10 @@ describe("a stack that another process leads", () => {
     edit(fake, "data: {x: '9'}");
     fake.cluster.requests.length = 0;
     fake.cluster.onRequest = (line) => {
-      if (line === `apply ${A}`) setLeader(fake.stack, false);
+      if (line === `apply ${A}`) setLeader(fake.reconciler, false);
     };
     await pass(fake);
-    await fake.stack.reports.settle();
+    await fake.reconciler.reports.settle();
     const sent = fake.cluster.requests.filter(
       (line) => line === STATE_WRITE || line.startsWith("event"),
     );
@@ -88,7 +88,7 @@ test("the first pass after an outage clears the error", async () => {
   fake.cluster.onRequest = () => {
     throw new ClusterError("unreachable", "down");
   };
-  fake.stack.state.invalidate();
+  fake.reconciler.state.invalidate();
   // `refusals` are the errors from the API server, Git or the forge.
   expect((await pass(fake)).status.refusals.map(({ code }) => code)).toEqual(["unreachable"]);
   fake.cluster.onRequest = () => undefined;
@@ -101,7 +101,7 @@ test("passes within one second share one status write", async () => {
   await pass(fake);
   for (const value of ["7", "8"]) {
     edit(fake, `data: {x: '${value}'}`);
-    await fake.stack.pass();
+    await fake.reconciler.pass();
   }
   expect(fake.clock.delays().filter((delayMs) => delayMs <= 1_000)).toHaveLength(1);
 });

@@ -9,15 +9,15 @@ test.each([
 ] as const)(
   "after a write of %s fails as %s, a one-shot sync has finished: %s",
   async (name, code, hasFinished) => {
-    const { stack, source, cluster } = openFakeStack();
+    const { reconciler, source, cluster } = openFakeStack();
     source.commit({ "a.yaml": configMapText("a", "1") });
     cluster.onRequest = (line) => {
       if (line.startsWith("apply") && line.endsWith(name)) throw new ClusterError(code, "no");
     };
-    await stack.source.fetch();
-    await stack.pass();
+    await reconciler.source.fetch();
+    await reconciler.pass();
     // `refusals` are the errors from the API server, Git or the forge.
-    expect(stack.status.refusals).toMatchObject([{ code }]);
-    expect(stack.hasFinished).toBe(hasFinished);
+    expect(reconciler.status.refusals).toMatchObject([{ code }]);
+    expect(reconciler.hasFinished).toBe(hasFinished);
   },
 );

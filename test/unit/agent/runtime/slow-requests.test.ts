@@ -60,8 +60,8 @@ function edit(fake: FakeStack, name: string) {
 }
 
 /** Whether the stack is in sync: first in memory, then in the state ConfigMap. */
-async function inSync({ stack }: FakeStack) {
-  return [stack.status.inSync, (await stack.state.readStatus())?.inSync];
+async function inSync({ reconciler }: FakeStack) {
+  return [reconciler.status.inSync, (await reconciler.state.readStatus())?.inSync];
 }
 
 describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
@@ -75,11 +75,11 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     await fake.clock.advance(2_500);
     expect(liveValues(fake)).toBe("911");
     expect(await inSync(fake)).toEqual([false, false]);
-    expect(fake.stack.hasFinished).toBe(false);
+    expect(fake.reconciler.hasFinished).toBe(false);
     await fake.clock.advance(30_000);
     expect(liveValues(fake)).toBe("111");
     expect(await inSync(fake)).toEqual([true, true]);
-    expect(fake.stack.status.drift).toContainEqual(
+    expect(fake.reconciler.status.drift).toContainEqual(
       expect.objectContaining({ id: X, action: "reverted" }),
     );
     expect(fake.cluster.requests.filter((line) => line === request)).toHaveLength(1);
@@ -108,7 +108,7 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     await fake.clock.advance(300_000);
     expect(fake.running.statuses.filter((each) => each.inSync)).toEqual([]);
     expect(JSON.stringify(fake.running.statuses)).toContain("timed out");
-    expect(fake.stack.watchdog.stuckLoops).toEqual([]);
+    expect(fake.reconciler.watchdog.stuckLoops).toEqual([]);
     fake.cluster.onRequest = () => undefined;
     await fake.clock.advance(130_000);
     expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
@@ -204,12 +204,12 @@ test("a slow list of a kind that left Git delays no revert, and the kind stays i
   expect(liveValues(fake)).toBe("111");
   await fake.clock.advance(120_000);
   expect(fake.cluster.requests.filter((line) => line.startsWith("list Secret"))).toHaveLength(1);
-  expect(fake.stack.state.current?.content.scope.kinds).toContain("Secret");
+  expect(fake.reconciler.state.current?.content.scope.kinds).toContain("Secret");
   fake.cluster.onRequest = () => undefined;
   await fake.clock.advance(600_000);
   edit(fake, "y");
   await fake.clock.advance(10_000);
-  expect(fake.stack.state.current?.content.scope.kinds).not.toContain("Secret");
+  expect(fake.reconciler.state.current?.content.scope.kinds).not.toContain("Secret");
 });
 
 test("a slow Event write delays no revert", async () => {
@@ -232,11 +232,11 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
   };
   fake.source.commit(files("2"));
   await fake.clock.advance(899_000);
-  expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[false, false], []]);
+  expect([await inSync(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([[false, false], []]);
   await fake.clock.advance(2_000);
-  expect(fake.stack.watchdog.stuckLoops).toEqual(["reconcile"]);
+  expect(fake.reconciler.watchdog.stuckLoops).toEqual(["reconcile"]);
   await fake.clock.advance(3_600_000);
-  expect([await inSync(fake), fake.stack.watchdog.stuckLoops]).toEqual([[true, true], []]);
+  expect([await inSync(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([[true, true], []]);
 });
 
 test("a slow render is not in sync, and drift is reverted meanwhile", async () => {
@@ -326,11 +326,11 @@ test("a slow read among many holds only its object", async () => {
     return names.filter((name) => textAt(live(fake, name), "data", "x") === undefined);
   }
   await fake.clock.advance(10_000);
-  expect([liveValues(fake), missing(), fake.stack.status.inSync]).toEqual([
+  expect([liveValues(fake), missing(), fake.reconciler.status.inSync]).toEqual([
     "222",
     ["new-7"],
     false,
   ]);
   await fake.clock.advance(120_000);
-  expect([missing(), fake.stack.status.inSync]).toEqual([[], true]);
+  expect([missing(), fake.reconciler.status.inSync]).toEqual([[], true]);
 });

@@ -95,10 +95,10 @@ test("a version range is checked on the schedule, not in other passes, and a new
   registry.newest = "1.2.0";
   expect(await agent.drift()).toBe("1.1.0");
   expect(registry.checkCount).toBe(1);
-  const { drift } = agent.stack.status;
+  const { drift } = agent.reconciler.status;
   await agent.check("1.2.0");
   expect(await agent.readLive()).toBe("1.2.0");
-  expect(agent.stack.status).toMatchObject({
+  expect(agent.reconciler.status).toMatchObject({
     inSync: true,
     drift,
     chart: { version: "1.2.0", range: "1.x" },
@@ -116,14 +116,14 @@ test("an outage is reported and retried, and drift is still reverted", async () 
   const registry = new FakeRegistry();
   const agent = await startChartStack(registry);
   await agent.check(OUTAGE);
-  expect(agent.stack.status).toMatchObject({
+  expect(agent.reconciler.status).toMatchObject({
     inSync: false,
     refusals: [{ service: "chart", code: "unreachable" }],
   });
   expect(await agent.drift()).toBe("1.1.0");
   registry.newest = "1.1.0";
   await agent.clock.advance(10_000);
-  expect(agent.stack.status).toMatchObject({ inSync: true, refusals: [] });
+  expect(agent.reconciler.status).toMatchObject({ inSync: true, refusals: [] });
 });
 
 test.each([
@@ -139,59 +139,59 @@ test.each([
     agent.source.commit({ "README.md": "changed" });
     agent.running.fireSchedule();
     expect(await agent.drift()).toBe("1.1.0");
-    expect(agent.stack.status).toMatchObject({
+    expect(agent.reconciler.status).toMatchObject({
       inSync: false,
       reconciling: true,
       chart: { version: "1.1.0" },
     });
-    expect([agent.stack.hasFinished, registry.checkCount]).toEqual([false, 2]);
+    expect([agent.reconciler.hasFinished, registry.checkCount]).toEqual([false, 2]);
     timeout.abort();
     expect(await agent.drift()).toBe("1.1.0");
-    expect(agent.stack.status).toMatchObject({
+    expect(agent.reconciler.status).toMatchObject({
       inSync: false,
       rollout,
       refusals: [{ service: "chart" }],
     });
-    expect(agent.stack.hasFinished).toBe(true);
+    expect(agent.reconciler.hasFinished).toBe(true);
   },
 );
 
 test("an older matching version is reported and not applied, even after a restart", async () => {
   const agent = await restart(new FakeRegistry(), "1.0.0");
   expect(await agent.drift()).toBe("1.1.0");
-  expect(agent.stack.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");
+  expect(agent.reconciler.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");
   await agent.check("1.1.0");
-  expect(agent.stack.status.inSync).toBe(true);
+  expect(agent.reconciler.status.inSync).toBe(true);
   await agent.check("1.0.0");
-  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.1.0", false]);
+  expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.1.0", false]);
 });
 
 test("a range that excludes the applied version downgrades", async () => {
   const agent = await restart(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");
-  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.0.0", true]);
+  expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.0.0", true]);
 });
 
 test("a matching version that fails to render stays pending until the repository withdraws it", async () => {
   const agent = await restart(new FakeRegistry(), "1.1.9");
   expect(await agent.drift()).toBe("1.1.0");
-  expect(agent.stack.status).toMatchObject({
+  expect(agent.reconciler.status).toMatchObject({
     problems: [RENDER_ERROR.problem],
     rollout: "incomplete",
     chart: { version: "1.1.0", pending: "1.1.9" },
   });
   await agent.check("1.1.0");
-  expect(agent.stack.status.inSync).toBe(true);
+  expect(agent.reconciler.status.inSync).toBe(true);
 });
 
 test("a new stack whose range matches no version is invalid until one is published", async () => {
   const registry = new FakeRegistry();
   registry.newest = RENDER_ERROR;
   const agent = await startChartStack(registry);
-  expect(agent.stack.status).toMatchObject({ problems: [RENDER_ERROR.problem], refusals: [] });
-  expect(agent.stack.hasFinished).toBe(true);
+  expect(agent.reconciler.status).toMatchObject({ problems: [RENDER_ERROR.problem], refusals: [] });
+  expect(agent.reconciler.hasFinished).toBe(true);
   registry.newest = "1.1.0";
   await agent.clock.advance(10_000);
-  expect([await agent.readLive(), agent.stack.status.inSync]).toEqual(["1.1.0", true]);
+  expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.1.0", true]);
 });
 
 test("a plan waits for a slow repository, and shows the new matching version as a change", async () => {
@@ -201,7 +201,7 @@ test("a plan waits for a slow repository, and shows the new matching version as 
   registry.newest = new Promise((resolve) => {
     before.clock.after(30_000, () => resolve("1.2.0"));
   });
-  const plan = previewStack(openChartStack(registry, "1.x", before).stack);
+  const plan = previewStack(openChartStack(registry, "1.x", before).reconciler);
   await before.clock.advance(30_000);
   expect(await plan).toMatchObject({
     chart: { version: "1.2.0" },
@@ -216,14 +216,14 @@ test("while a gate holds a new chart version, edits are reverted to the applied 
   agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
   await agent.clock.advance(1_000);
   expect(await agent.readLive()).toBe("1.1.0");
-  expect(agent.stack.status.objects).toMatchObject([{ action: "hold" }]);
+  expect(agent.reconciler.status.objects).toMatchObject([{ action: "hold" }]);
 });
 
 test("previews and other stacks see the applied version, without asking the repository", async () => {
   const registry = new FakeRegistry();
-  const { stack, source, running, forge, reportBranch } = await startChartStack(registry);
+  const { reconciler, source, running, forge, reportBranch } = await startChartStack(registry);
   await running.stop();
-  const { setup } = stack;
+  const { setup } = reconciler;
   const checkout = new StackCheckout(setup, setup.config, new StackRegistry().secrets);
   await checkout.refresh(() => source);
   expect(checkout.checkout?.desired.manifests).toMatchObject([{ body: { data: { x: "1.1.0" } } }]);
@@ -235,7 +235,7 @@ test("previews and other stacks see the applied version, without asking the repo
     openRenderers: setup.openRenderers,
   };
   const head = source.commit({ "a.yaml": configMapText("added", "1") });
-  const baseline = { stack, source, commit: stack.status.revision };
+  const baseline = { stack: reconciler, source, commit: reconciler.status.revision };
   const planner = new PreviewPlanner({ setup, baseline }, ports, source);
   const merge = { head, sourceAt: () => source };
   const moved = { manifests: new Map(), placeholders: [] };

@@ -8,7 +8,7 @@ test.each([
   { what: "of a repository that is gone", isInGit: false, warnings: 1 },
 ])("a commit $what is lost, with $warnings warnings", async ({ isInGit, warnings }) => {
   const fake = openFakeStack();
-  const { setup, source } = fake.stack;
+  const { setup, source } = fake.reconciler;
   const commit = isInGit ? fake.source.commit({}) : "a".repeat(40);
   vi.spyOn(setup.ports.source, "readTree").mockRejectedValue(
     new SourceError("not-found", "no folder"),

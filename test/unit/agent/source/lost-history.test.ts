@@ -27,7 +27,9 @@ test("after a force-push and a restart, a held object reports that its edits are
     }),
   );
   await clock.advance(5_000);
-  expect(fake.stack.status.inSync).toBe(false);
-  expect(fake.stack.status.objects[0]?.conditions.map(({ type }) => type)).toContain("Unprotected");
+  expect(fake.reconciler.status.inSync).toBe(false);
+  expect(fake.reconciler.status.objects[0]?.conditions.map(({ type }) => type)).toContain(
+    "Unprotected",
+  );
   expect(fake.warnings.join()).toContain("held ones keep their edits");
 });

@@ -32,11 +32,11 @@ spec: {source: {repoURL: "${URL}", path: prod, directory: {recurse: true}}, dest
 
 /** Runs one pass with the given source settings. Returns the names of the objects, and the warnings. */
 async function syncWith(sourceSettings: object) {
-  const { stack, source } = openFakeStack();
-  Object.assign(stack.setup.config.source, sourceSettings);
+  const { reconciler, source } = openFakeStack();
+  Object.assign(reconciler.setup.config.source, sourceSettings);
   source.commit(WITH_EXCLUDED_FILES);
-  await stack.source.fetch();
-  const { objects, lints } = (await stack.pass()).status;
+  await reconciler.source.fetch();
+  const { objects, lints } = (await reconciler.pass()).status;
   return {
     names: objects.map(({ id }) => id.split("/").at(-1)),
     warnings: lints.map(({ where, what }) => `${where}: ${what}`).join("\n"),

@@ -9,9 +9,9 @@ const DOWN = new SourceError("unreachable", "503");
 // An unquoted `y` is a boolean in YAML 1.1.
 const OLD_FILES = { "x.yaml": configMapText("x", "1"), "y.yaml": configMapText('"y"', "1") };
 
-async function sync({ stack }: FakeStack) {
-  await stack.source.fetch();
-  for (let count = 0; count < 3; count += 1) await stack.pass();
+async function sync({ reconciler }: FakeStack) {
+  await reconciler.source.fetch();
+  for (let count = 0; count < 3; count += 1) await reconciler.pass();
 }
 
 /**
@@ -21,8 +21,8 @@ async function sync({ stack }: FakeStack) {
 async function openReplicas(settings = {}) {
   const leader = openFakeStack();
   const standby = openFakeStack({ reuseFrom: { ...leader, source: new FakeSource() } });
-  Object.assign(standby.stack.setup.config.source, settings);
-  setLeader(standby.stack, false);
+  Object.assign(standby.reconciler.setup.config.source, settings);
+  setLeader(standby.reconciler, false);
   for (const each of [leader, standby]) {
     each.source.commit(OLD_FILES);
     await sync(each);
@@ -43,47 +43,47 @@ test("a new leader writes no object until it can read the recorded commit", asyn
   const readCommit = standby.source.readCommit.bind(standby.source);
   standby.source.readCommit = async (commit) =>
     commit === standby.recorded ? Promise.reject(DOWN) : readCommit(commit);
-  setLeader(standby.stack, true);
+  setLeader(standby.reconciler, true);
   await sync(standby);
   expect(objectWrites(standby)).toEqual([]);
-  expect(standby.stack.state.current?.content.revision).toBe(standby.recorded);
+  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recorded);
   // `refusals` are the errors from the API server, Git or the forge.
-  expect(standby.stack.status.refusals[0]?.message).toContain("which the cluster records");
+  expect(standby.reconciler.status.refusals[0]?.message).toContain("which the cluster records");
   standby.source.readCommit = readCommit;
   standby.source.commit(standby.newer);
   await sync(standby);
-  expect([standby.stack.status.inSync, objectWrites(standby)]).toEqual([true, []]);
+  expect([standby.reconciler.status.inSync, objectWrites(standby)]).toEqual([true, []]);
 });
 
 test("a pass that began before the Lease was acquired writes nothing", async () => {
   const standby = await openReplicas();
   standby.source.error = DOWN;
-  standby.cluster.onRequest = () => setLeader(standby.stack, true);
+  standby.cluster.onRequest = () => setLeader(standby.reconciler, true);
   await sync(standby);
-  expect([standby.stack.elector.isLeader, objectWrites(standby)]).toEqual([true, []]);
-  expect(standby.stack.state.current?.content.revision).toBe(standby.recorded);
+  expect([standby.reconciler.elector.isLeader, objectWrites(standby)]).toEqual([true, []]);
+  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recorded);
 });
 
 test("a tip that was fetched before the Lease was acquired is dropped", async () => {
-  const { source, stack } = await openReplicas();
-  source.onRequest = () => setLeader(stack, true);
-  await stack.source.fetch();
-  expect(stack.source.tip).toBe("");
+  const { source, reconciler } = await openReplicas();
+  source.onRequest = () => setLeader(reconciler, true);
+  await reconciler.source.fetch();
+  expect(reconciler.source.tip).toBe("");
 });
 
 test("a new leader waits for a mirror that lacks the recorded commit, and warns once", async () => {
   const standby = await openReplicas({ mirror: true });
-  setLeader(standby.stack, true);
+  setLeader(standby.reconciler, true);
   await sync(standby);
   await sync(standby);
-  expect(standby.stack.status).toMatchObject({
+  expect(standby.reconciler.status).toMatchObject({
     inSync: false,
     refusals: [{ code: "behind-cluster" }],
   });
   expect(standby.warnings.filter((line) => line.includes("--confirm-reset"))).toHaveLength(1);
   standby.source.commit(standby.newer);
   await sync(standby);
-  expect([standby.stack.status.inSync, objectWrites(standby)]).toEqual([true, []]);
+  expect([standby.reconciler.status.inSync, objectWrites(standby)]).toEqual([true, []]);
 });
 
 test.each([
@@ -97,7 +97,7 @@ test.each([
   "a new leader applies a mirror's tip only if it is newer than the recorded commit: %j",
   async ({ relation, tipCommittedAtMs, isApplied }) => {
     const standby = await openReplicas({ mirror: true });
-    const { source, stack, recorded } = standby;
+    const { source, reconciler, recorded } = standby;
     source.commit(standby.newer);
     source.commit(OLD_FILES);
     source.relation = relation;
@@ -106,20 +106,23 @@ test.each([
       author: "",
       committedAtMs: commit === recorded ? 1 : tipCommittedAtMs,
     });
-    setLeader(stack, true);
-    await stack.pass();
-    expect(stack.status.revision).toBe(recorded);
+    setLeader(reconciler, true);
+    await reconciler.pass();
+    expect(reconciler.status.revision).toBe(recorded);
     await sync(standby);
-    expect([stack.status.inSync, objectWrites(standby).length > 0]).toEqual([isApplied, isApplied]);
+    expect([reconciler.status.inSync, objectWrites(standby).length > 0]).toEqual([
+      isApplied,
+      isApplied,
+    ]);
   },
 );
 
 test("only a valid tip can be confirmed", async () => {
-  const { source, stack, recorded } = await openReplicas();
-  expect(await confirmReset(stack, recorded)).toBe(false);
-  await confirmReset(stack, source.commit({ "x.yaml": "kind: [" }));
-  stack.state.invalidate();
-  expect((await stack.state.read()).content.revision).toBe(recorded);
+  const { source, reconciler, recorded } = await openReplicas();
+  expect(await confirmReset(reconciler, recorded)).toBe(false);
+  await confirmReset(reconciler, source.commit({ "x.yaml": "kind: [" }));
+  reconciler.state.invalidate();
+  expect((await reconciler.state.read()).content.revision).toBe(recorded);
 });
 
 test.each(["descendant", "diverged", "unknown"])(
@@ -127,9 +130,9 @@ test.each(["descendant", "diverged", "unknown"])(
   async (relation) => {
     const standby = await openReplicas();
     standby.source.relation = relation;
-    setLeader(standby.stack, true);
+    setLeader(standby.reconciler, true);
     await sync(standby);
-    expect(standby.stack.status).toMatchObject({ inSync: true, revision: standby.source.tip });
+    expect(standby.reconciler.status).toMatchObject({ inSync: true, revision: standby.source.tip });
     expect(standby.warnings).toContainEqual(expect.stringContaining("is not a descendant"));
   },
 );

@@ -9,26 +9,28 @@ const NEWER_FILES = { "a.yaml": configMapText("a", "2") };
 const INVALID_FILES = { "a.yaml": "kind: [" };
 
 /** Fetches and activates the tip, as at the start of a pass. */
-async function activateTip({ stack }: FakeStack): Promise<void> {
-  await stack.source.fetch();
-  await stack.source.activate();
+async function activateTip({ reconciler }: FakeStack): Promise<void> {
+  await reconciler.source.fetch();
+  await reconciler.source.activate();
 }
 
 /** Fetches the tip and runs a pass. */
-async function pass({ stack }: FakeStack): Promise<void> {
-  await stack.source.fetch();
-  await stack.pass();
+async function pass({ reconciler }: FakeStack): Promise<void> {
+  await reconciler.source.fetch();
+  await reconciler.pass();
 }
 
 /**
  * Formats the active revision, the validation errors and the source error, such as `1a2b3c4, 1
  * problem, error: unreachable`.
  */
-function describeSource({ stack }: FakeStack): string {
-  const source = stack.errors.get("source");
+function describeSource({ reconciler }: FakeStack): string {
+  const source = reconciler.errors.get("source");
   return [
-    stack.source.desired?.revision.slice(0, 7) ?? "nothing",
-    ...(stack.source.problems.length === 0 ? [] : [`${stack.source.problems.length} problem`]),
+    reconciler.source.desired?.revision.slice(0, 7) ?? "nothing",
+    ...(reconciler.source.problems.length === 0
+      ? []
+      : [`${reconciler.source.problems.length} problem`]),
     ...(source === undefined ? [] : [`error: ${source.code}`]),
   ].join(", ");
 }
@@ -41,16 +43,16 @@ describe("SourceTracker.fetch", () => {
   test("returns whether the branch moved", async () => {
     const fake = openFakeStack();
     fake.source.commit(VALID_FILES);
-    const results = [await fake.stack.source.fetch(), await fake.stack.source.fetch()];
+    const results = [await fake.reconciler.source.fetch(), await fake.reconciler.source.fetch()];
     fake.source.commit(NEWER_FILES);
-    expect([...results, await fake.stack.source.fetch()]).toEqual([true, false, true]);
+    expect([...results, await fake.reconciler.source.fetch()]).toEqual([true, false, true]);
   });
 
   test("an error is logged once, and cleared after a successful fetch", async () => {
     const fake = openFakeStack();
     fake.source.commit(VALID_FILES);
     fake.source.error = REMOTE_DOWN;
-    expect([await fake.stack.source.fetch(), await fake.stack.source.fetch()]).toEqual([
+    expect([await fake.reconciler.source.fetch(), await fake.reconciler.source.fetch()]).toEqual([
       false,
       false,
     ]);
@@ -60,7 +62,7 @@ describe("SourceTracker.fetch", () => {
     ]);
     fake.source.error = undefined;
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(short(fake.stack.source.tip));
+    expect(describeSource(fake)).toBe(short(fake.reconciler.source.tip));
   });
 });
 
@@ -133,9 +135,9 @@ describe("SourceTracker.activate", () => {
     const good = fake.source.commit(VALID_FILES);
     await activateTip(fake);
     fake.source.commit(NEWER_FILES);
-    await fake.stack.source.fetch();
+    await fake.reconciler.source.fetch();
     fake.source.error = REMOTE_DOWN;
-    await fake.stack.source.activate();
+    await fake.reconciler.source.activate();
     expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
   });
 });
@@ -145,7 +147,7 @@ async function openRestarted(): Promise<{ readonly fake: FakeStack; readonly goo
   const before = openFakeStack();
   const good = before.source.commit(VALID_FILES);
   await activateTip(before);
-  await before.stack.state.write(() => ({ revision: good }));
+  await before.reconciler.state.write(() => ({ revision: good }));
   return { fake: openFakeStack({ reuseFrom: before }), good };
 }
 
@@ -169,7 +171,7 @@ describe("SourceTracker.activate after a restart", () => {
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
     const { fake } = await openRestarted();
-    await fake.stack.state.write(() => ({ revision: "f".repeat(40) }));
+    await fake.reconciler.state.write(() => ({ revision: "f".repeat(40) }));
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
     expect(describeSource(fake)).toBe("nothing, 1 problem, error: lost-commit");
@@ -234,12 +236,12 @@ describe("a tip that does not descend from the active revision", () => {
     const { fake } = await openRestarted();
     fake.source.commit(NEWER_FILES);
     fake.source.relation = "diverged";
-    await fake.stack.source.fetch();
-    await fake.stack.pass({ isPreview: true });
-    setLeader(fake.stack, false);
-    await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    await fake.reconciler.pass({ isPreview: true });
+    setLeader(fake.reconciler, false);
+    await fake.reconciler.pass();
     expect(fake.warnings).toEqual([]);
-    setLeader(fake.stack, true);
+    setLeader(fake.reconciler, true);
     await pass(fake);
     expect(fake.warnings).toEqual([expect.stringContaining("history was rewritten")]);
   });

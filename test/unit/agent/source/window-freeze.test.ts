@@ -41,7 +41,7 @@ async function startBeforeFreeze() {
     first,
     advanceTo,
     push,
-    stack: () => fake.stack,
+    stack: () => fake.reconciler,
     values: () =>
       ["a", "b"].map((name) => textAt(cluster.objects.get(keyOf(name)), "data", "x")).join(" "),
     async editA(): Promise<void> {

@@ -49,7 +49,7 @@ async function startStacks(where: string) {
   commit("1");
   const loops = { apps: runFakeStack(apps), infra: runFakeStack(infra) };
   await clock.advance(10_000);
-  expect(apps.stack.status.inSync).toBe(true);
+  expect(apps.reconciler.status.inSync).toBe(true);
   cluster.requests.length = 0;
   return {
     apps,
@@ -61,7 +61,7 @@ async function startStacks(where: string) {
     options,
     writes: () => cluster.writes().filter((line) => line.includes("/shop/")),
     reasons: () =>
-      apps.stack.status.objects
+      apps.reconciler.status.objects
         .find(({ id }) => id === WEB)
         ?.blockers.map(({ to, reason }) => `${to} ${reason}`),
   };
@@ -78,7 +78,7 @@ describe.each(["this process", "another replica"])(
       await clock.advance(10_000);
       expect(writes()[0]).toBe("apply ConfigMap/shop/db");
       expect(writes()).toContain("delete ConfigMap/shop/only-1");
-      expect(apps.stack.status).toMatchObject({ inSync: true, revision: apps.source.tip });
+      expect(apps.reconciler.status).toMatchObject({ inSync: true, revision: apps.source.tip });
     });
 
     test.each([
@@ -108,7 +108,7 @@ describe.each(["this process", "another replica"])(
         await clock.advance(10_000);
         expect(writes()).toEqual([]);
         expect(reasons()).toEqual([`Stack/infra ${reason}`]);
-        expect(apps.stack.hasFinished).toBe(fault !== "slow");
+        expect(apps.reconciler.hasFinished).toBe(fault !== "slow");
 
         cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
         await clock.advance(5_000);
@@ -178,7 +178,7 @@ test.each([
     await Promise.all([loops.apps.stop(), loops.infra.stop()]);
     commit("2");
     infra.source.commit({ "renamed.yaml": configMapText("db", value) });
-    const { objects } = await previewStack(openFakeStack(options).stack);
+    const { objects } = await previewStack(openFakeStack(options).reconciler);
     expect(objects.map((each) => each.action)).toEqual([action, action]);
     expect(cluster.writes()).toEqual([]);
   },
@@ -198,6 +198,6 @@ test.each([
     });
     await clock.advance(delayMs);
     expect(reasons()).toEqual([]);
-    expect(apps.stack.hasFinished).toBe(!isWaiting);
+    expect(apps.reconciler.hasFinished).toBe(!isWaiting);
   },
 );

@@ -15,7 +15,7 @@ test("a stack searches only those objects of another stack that may refer to its
   for (const each of [shop, billing]) runFakeStack(each);
   async function listReferringObjects() {
     await shop.clock.advance(20_000);
-    return [...(shop.stack.otherStacks.describe(new Set()).all()[0].referring ?? [])];
+    return [...(shop.reconciler.otherStacks.describe(new Set()).all()[0].referring ?? [])];
   }
   expect(await listReferringObjects()).toEqual(["ConfigMap/shop/u"]);
 

@@ -9,13 +9,13 @@ const STATE = "ConfigMap/agents/lockstep-shop";
 const OLD_STATE = "ConfigMap/agents/lockstep-store";
 const A_FILES = { "a.yaml": configMapText("a", "1") };
 
-async function pass({ stack, clock }: FakeStack): Promise<void> {
+async function pass({ reconciler, clock }: FakeStack): Promise<void> {
   await clock.advance(10_000);
-  await stack.source.fetch();
-  await stack.pass();
+  await reconciler.source.fetch();
+  await reconciler.pass();
 }
 
-async function planOnce({ stack: { source, planning } }: FakeStack) {
+async function planOnce({ reconciler: { source, planning } }: FakeStack) {
   await source.fetch();
   await source.activate();
   if (source.active === undefined) throw new Error("no revision is active");
@@ -29,15 +29,15 @@ describe("a prune confirmation", () => {
     await pass(agent);
     const cli = openFakeStack({ reuseFrom: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
-    expect(await confirmPrune(cli.stack, tip)).toBe(true);
-    agent.stack.state.invalidate();
+    expect(await confirmPrune(cli.reconciler, tip)).toBe(true);
+    agent.reconciler.state.invalidate();
     agent.source.error = new SourceError("unreachable", "the remote is down");
     agent.cluster.remove("ConfigMap/shop/a");
-    await agent.stack.pass();
+    await agent.reconciler.pass();
     await agent.clock.advance(10_000);
-    await agent.stack.pass();
-    agent.stack.state.invalidate();
-    expect((await agent.stack.state.read()).content.confirmedPrune).toBe(tip);
+    await agent.reconciler.pass();
+    agent.reconciler.state.invalidate();
+    expect((await agent.reconciler.state.read()).content.confirmedPrune).toBe(tip);
   });
 
   test("for an unknown commit makes the agent fetch once", async () => {
@@ -46,12 +46,12 @@ describe("a prune confirmation", () => {
     await pass(agent);
     const cli = openFakeStack({ reuseFrom: agent });
     const tip = agent.source.commit({ "readme.md": "nothing" });
-    await confirmPrune(cli.stack, tip);
-    await agent.stack.pass();
-    expect(agent.stack.source.tip).toBe(tip);
+    await confirmPrune(cli.reconciler, tip);
+    await agent.reconciler.pass();
+    expect(agent.reconciler.source.tip).toBe(tip);
     agent.source.requests.length = 0;
-    await agent.stack.pass();
-    await agent.stack.pass();
+    await agent.reconciler.pass();
+    await agent.reconciler.pass();
     // "tip" is the request for the newest commit of the branch.
     expect(agent.source.requests).not.toContain("tip");
   });
@@ -60,12 +60,12 @@ describe("a prune confirmation", () => {
     const fake = openFakeStack();
     fake.source.commit(A_FILES);
     await pass(fake);
-    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
+    expect(await confirmPrune(fake.reconciler, fake.reconciler.source.tip)).toBe(true);
     await pass(fake);
-    expect(fake.stack.state.current?.content.confirmedPrune).toBe(fake.stack.source.tip);
+    expect(fake.reconciler.state.current?.content.confirmedPrune).toBe(fake.reconciler.source.tip);
     fake.source.commit({ "a.yaml": configMapText("a", "2") });
     await pass(fake);
-    expect(fake.stack.state.current?.content.confirmedPrune).toBe("");
+    expect(fake.reconciler.state.current?.content.confirmedPrune).toBe("");
   });
 
   test("in a commit message applies only to that commit", async () => {
@@ -90,17 +90,17 @@ describe("a state ConfigMap that has not been read", () => {
     const fake = openFakeStack();
     fake.source.commit(A_FILES);
     const { plan, index } = await planOnce(fake);
-    await suspendStack(fake.stack, { reason: "look", until: "" });
+    await suspendStack(fake.reconciler, { reason: "look", until: "" });
     // This happens when the Lease changes hands in the middle of a pass.
-    fake.stack.state.invalidate();
-    expect(fake.stack.state.allowsWrites).toBe(false);
-    await fake.stack.executor.execute(
+    fake.reconciler.state.invalidate();
+    expect(fake.reconciler.state.allowsWrites).toBe(false);
+    await fake.reconciler.executor.execute(
       plan,
-      { scope: index.scope, stacks: fake.stack.setup.stacks.current },
+      { scope: index.scope, stacks: fake.reconciler.setup.stacks.current },
       () => true,
     );
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
-    expect(fake.stack.state.current).toBeDefined();
+    expect(fake.reconciler.state.current).toBeDefined();
   });
 });
 
@@ -113,23 +113,23 @@ describe("watch updates of the state ConfigMap", () => {
   ])(
     "with version %s from the watch and %s in the cache, the %s content is used",
     async (watchedVersion, cachedVersion, expectedContent) => {
-      const { stack, cluster } = openFakeStack();
-      await stack.state.write(() => ({ revision: "cached" }));
-      const live = withVersion(stack.state.current?.live, cachedVersion);
+      const { reconciler, cluster } = openFakeStack();
+      await reconciler.state.write(() => ({ revision: "cached" }));
+      const live = withVersion(reconciler.state.current?.live, cachedVersion);
       cluster.read = async () => ({ kind: "present", object: live });
-      stack.state.invalidate();
-      await stack.state.read();
-      stack.state.onWatchUpdate({
+      reconciler.state.invalidate();
+      await reconciler.state.read();
+      reconciler.state.onWatchUpdate({
         ...withVersion(live, watchedVersion),
         data: { revision: "watched" },
       });
-      expect(stack.state.current?.content.revision).toBe(expectedContent);
+      expect(reconciler.state.current?.content.revision).toBe(expectedContent);
     },
   );
 
   test("a ConfigMap of another ApplySet is rejected", async () => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "cached" }));
+    const { reconciler, cluster } = openFakeStack();
+    await reconciler.state.write(() => ({ revision: "cached" }));
     const live = cluster.objects.get(keyFrom(STATE));
     const labels = { "applyset.kubernetes.io/id": "applyset-other-v1" };
     const foreign = {
@@ -137,34 +137,34 @@ describe("watch updates of the state ConfigMap", () => {
       metadata: { ...metadataOf(live), labels, resourceVersion: "9007199254740993" },
     };
     cluster.put(foreign);
-    stack.state.onWatchUpdate(foreign);
-    expect(stack.state.allowsWrites).toBe(false);
-    await expect(stack.state.read()).rejects.toMatchObject({ code: "not-ours" });
+    reconciler.state.onWatchUpdate(foreign);
+    expect(reconciler.state.allowsWrites).toBe(false);
+    await expect(reconciler.state.read()).rejects.toMatchObject({ code: "not-ours" });
   });
 });
 
 describe("the state ConfigMap of a stack's previous name", () => {
   test("is deleted after its content is taken over", async () => {
     const fake = await openRenamed((live) => live);
-    await fake.stack.state.deleteEarlierStates(() => true);
+    await fake.reconciler.state.deleteEarlierStates(() => true);
     expect(fake.cluster.writes()).toEqual([`delete ${OLD_STATE}`]);
-    expect(fake.stack.state.current?.content.revision).toBe("c0ffee");
+    expect(fake.reconciler.state.current?.content.revision).toBe("c0ffee");
   });
 
   test.each(["labels", "annotations"])(
     "is neither used nor deleted if it lacks our %s",
     async (key) => {
       const fake = await openRenamed(without(key));
-      await fake.stack.state.deleteEarlierStates(() => true);
+      await fake.reconciler.state.deleteEarlierStates(() => true);
       expect(fake.cluster.writes()).toEqual([]);
-      expect(fake.stack.state.current?.content.revision).toBe("");
+      expect(fake.reconciler.state.current?.content.revision).toBe("");
     },
   );
 
   test("stays while the stack is suspended", async () => {
     const fake = await openRenamed((live) => live);
-    await suspendStack(fake.stack, { reason: "look", until: "" });
-    await fake.stack.state.deleteEarlierStates(() => true);
+    await suspendStack(fake.reconciler, { reason: "look", until: "" });
+    await fake.reconciler.state.deleteEarlierStates(() => true);
     expect(fake.cluster.writes()).toEqual([`apply ${STATE}`]);
   });
 });
@@ -173,7 +173,7 @@ describe("SourceTracker.activate", () => {
   test("concurrent calls run one at a time, so a commit message stays with its commit", async () => {
     const fake = openFakeStack();
     const first = fake.source.commit(A_FILES);
-    await fake.stack.source.fetch();
+    await fake.reconciler.source.fetch();
     let running = 0;
     let maxRunning = 0;
     fake.source.onRequest = async (line) => {
@@ -184,12 +184,12 @@ describe("SourceTracker.activate", () => {
       await Promise.resolve();
       running -= 1;
     };
-    const activations = [fake.stack.source.activate()];
+    const activations = [fake.reconciler.source.activate()];
     const second = fake.source.commit({ "a.yaml": configMapText("a", "2") });
-    fake.stack.source.observeTip(second);
-    activations.push(fake.stack.source.activate());
+    fake.reconciler.source.observeTip(second);
+    activations.push(fake.reconciler.source.activate());
     await Promise.all(activations);
-    expect([maxRunning, first === second, fake.stack.source.desired?.revision]).toEqual([
+    expect([maxRunning, first === second, fake.reconciler.source.desired?.revision]).toEqual([
       1,
       false,
       second,
@@ -210,7 +210,7 @@ function withVersion(live: JsonObject | undefined, resourceVersion: string): Jso
 /** A stack renamed from `store`, whose old state ConfigMap is modified by `change`. */
 async function openRenamed(change: (live: JsonObject) => JsonObject): Promise<FakeStack> {
   const fake = openFakeStack({ config: ["renamedFrom: [store]"] });
-  const [applySetId = ""] = fake.stack.setup.rules.earlierApplySetIds;
+  const [applySetId = ""] = fake.reconciler.setup.rules.earlierApplySetIds;
   fake.cluster.put(
     change({
       apiVersion: "v1",
@@ -226,7 +226,7 @@ async function openRenamed(change: (live: JsonObject) => JsonObject): Promise<Fa
       data: { revision: "c0ffee" },
     }),
   );
-  await fake.stack.state.read();
+  await fake.reconciler.state.read();
   return fake;
 }
 

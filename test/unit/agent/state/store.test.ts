@@ -46,8 +46,8 @@ async function writeAhead(
 
 describe("writeAhead", () => {
   test("records every kind and namespace before anything is created in them", async () => {
-    const { stack, cluster } = openFakeStack();
-    await writeAhead(stack, {
+    const { reconciler, cluster } = openFakeStack();
+    await writeAhead(reconciler, {
       ids: [idFrom("ConfigMap/shop/a"), idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
@@ -55,10 +55,10 @@ describe("writeAhead", () => {
   });
 
   test("adds to the inventory, and sends nothing if nothing is new", async () => {
-    const { stack, cluster } = openFakeStack();
-    await writeAhead(stack, { ids: [idFrom("Secret/shop/a")], revision: "c0ffee" });
-    await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
-    await writeAhead(stack, {
+    const { reconciler, cluster } = openFakeStack();
+    await writeAhead(reconciler, { ids: [idFrom("Secret/shop/a")], revision: "c0ffee" });
+    await writeAhead(reconciler, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
+    await writeAhead(reconciler, {
       ids: [idFrom("ConfigMap/shop/b"), idFrom("Secret/shop/b")],
       revision: "c0ffee",
     });
@@ -67,79 +67,79 @@ describe("writeAhead", () => {
   });
 
   test("records the commit before it is applied, and clears the previous commit's confirmation", async () => {
-    const { stack, cluster } = openFakeStack();
+    const { reconciler, cluster } = openFakeStack();
     const ids = [idFrom("ConfigMap/shop/a")];
-    await writeAhead(stack, { ids, revision: "c0ffee" });
-    await stack.state.write(() => ({ confirmedPrune: "c0ffee" }));
-    await writeAhead(stack, { ids, revision: "beef" });
+    await writeAhead(reconciler, { ids, revision: "c0ffee" });
+    await reconciler.state.write(() => ({ confirmedPrune: "c0ffee" }));
+    await writeAhead(reconciler, { ids, revision: "beef" });
     expect(summarizeState(cluster)).toBe("ConfigMap in shop at beef");
-    expect(stack.state.current?.content.confirmedPrune).toBe("");
+    expect(reconciler.state.current?.content.confirmedPrune).toBe("");
   });
 
   test("keeps the inventory of an earlier agent", async () => {
     const before = openFakeStack();
-    await writeAhead(before.stack, {
+    await writeAhead(before.reconciler, {
       ids: [idFrom("Deployment.apps/web/b")],
       revision: "c0ffee",
     });
-    const { stack, cluster } = openFakeStack({ reuseFrom: before });
-    await writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
+    const { reconciler, cluster } = openFakeStack({ reuseFrom: before });
+    await writeAhead(reconciler, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" });
     expect(summarizeState(cluster)).toBe("ConfigMap,Deployment.apps in shop,web at c0ffee");
   });
 });
 
 describe("StateStore.write", () => {
   test("equal content sends nothing", async () => {
-    const { stack, cluster } = openFakeStack();
+    const { reconciler, cluster } = openFakeStack();
     const results = [
-      await stack.state.write(() => ({ revision: "c0ffee" })),
-      await stack.state.write(() => ({ revision: "c0ffee" })),
+      await reconciler.state.write(() => ({ revision: "c0ffee" })),
+      await reconciler.state.write(() => ({ revision: "c0ffee" })),
     ];
     expect([results, cluster.writes()]).toEqual([[true, false], [APPLY]]);
   });
 
   test("a conflict is retried on the other client's version", async () => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "c0ffee" }));
+    const { reconciler, cluster } = openFakeStack();
+    await reconciler.state.write(() => ({ revision: "c0ffee" }));
     causeConflicts(cluster, 4);
-    await stack.state.write(() => ({ revision: "abc123" }));
+    await reconciler.state.write(() => ({ revision: "abc123" }));
     // No kinds and no namespaces are recorded.
     expect(summarizeState(cluster)).toBe(" in  at abc123");
   });
 
   test("gives up with a conflict after five attempts", async () => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "c0ffee" }));
+    const { reconciler, cluster } = openFakeStack();
+    await reconciler.state.write(() => ({ revision: "c0ffee" }));
     const before = cluster.writes().length;
     causeConflicts(cluster, 1_000);
-    await expect(stack.state.write(() => ({ revision: "abc123" }))).rejects.toMatchObject({
+    await expect(reconciler.state.write(() => ({ revision: "abc123" }))).rejects.toMatchObject({
       code: "conflict",
     });
     expect(cluster.writes().length - before).toBe(5);
   });
 
   test("a deleted state ConfigMap is recreated", async () => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.write(() => ({ revision: "c0ffee" }));
+    const { reconciler, cluster } = openFakeStack();
+    await reconciler.state.write(() => ({ revision: "c0ffee" }));
     cluster.remove(STATE);
-    await stack.state.write(() => ({ revision: "abc123" }));
+    await reconciler.state.write(() => ({ revision: "abc123" }));
     expect(summarizeState(cluster)).toBe(" in  at abc123");
   });
 
   test("a missing namespace of the agent is created first", async () => {
-    const { stack, cluster } = openFakeStack();
+    const { reconciler, cluster } = openFakeStack();
     cluster.namespaces.delete("agents");
-    await stack.state.write(() => ({ revision: "c0ffee" }));
+    await reconciler.state.write(() => ({ revision: "c0ffee" }));
     expect(cluster.writes()).toEqual([APPLY, "apply Namespace/agents", APPLY]);
   });
 
   test("fails if the agent's namespace may not be created", async () => {
-    const { stack, cluster } = openFakeStack();
+    const { reconciler, cluster } = openFakeStack();
     cluster.namespaces.delete("agents");
     cluster.onRequest = (line) => {
       if (line === "apply Namespace/agents") throw new ClusterError("forbidden", "not you");
     };
-    await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
+    await expect(reconciler.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
       code: "forbidden",
     });
   });
@@ -147,9 +147,9 @@ describe("StateStore.write", () => {
 
 describe("StateStore.read", () => {
   test("reads the ConfigMap only once", async () => {
-    const { stack, cluster } = openFakeStack();
-    await stack.state.read();
-    await stack.state.read();
+    const { reconciler, cluster } = openFakeStack();
+    await reconciler.state.read();
+    await reconciler.state.read();
     expect(cluster.requests).toEqual([`read ${STATE}`, "find kinds"]);
   });
 
@@ -167,7 +167,7 @@ describe("StateStore.read", () => {
   ])(
     "a ConfigMap that is $title is rejected and left unchanged",
     async ({ annotations, labels }) => {
-      const { stack, cluster } = openFakeStack();
+      const { reconciler, cluster } = openFakeStack();
       const metadata = `{name: lockstep-shop, namespace: agents, annotations: ${annotations}, labels: ${labels}}`;
       cluster.put(
         applyObject(
@@ -176,7 +176,7 @@ describe("StateStore.read", () => {
           "kubectl",
         ),
       );
-      await expect(stack.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
+      await expect(reconciler.state.write(() => ({ revision: "c0ffee" }))).rejects.toMatchObject({
         code: "not-ours",
       });
       expect(cluster.writes()).toEqual([]);
@@ -184,23 +184,23 @@ describe("StateStore.read", () => {
   );
 
   test("an unreadable ConfigMap is not treated as missing", async () => {
-    const { stack, cluster } = openFakeStack();
+    const { reconciler, cluster } = openFakeStack();
     cluster.onRequest = (line) => {
       if (line.startsWith("read ")) throw new ClusterError("unreachable", "down");
     };
     await expect(
-      writeAhead(stack, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" }),
+      writeAhead(reconciler, { ids: [idFrom("ConfigMap/shop/a")], revision: "c0ffee" }),
     ).rejects.toThrow("down");
     expect(cluster.writes()).toEqual([]);
   });
 });
 
 test("when the state ConfigMap is deleted while the watches lag, the objects are listed again", async () => {
-  const { stack, cluster, source } = openFakeStack();
+  const { reconciler, cluster, source } = openFakeStack();
   async function sync(value: string): Promise<void> {
     source.commit({ "a.yaml": configMapText("a", "1"), "b.yaml": configMapText("b", value) });
-    await stack.source.fetch();
-    for (let pass = 0; pass < 4; pass += 1) await stack.pass();
+    await reconciler.source.fetch();
+    for (let pass = 0; pass < 4; pass += 1) await reconciler.pass();
   }
   await sync("1");
   cluster.isWatchBehind = true;

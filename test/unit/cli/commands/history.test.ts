@@ -18,8 +18,8 @@ const FORGE = {
 
 async function withRecords(records: readonly RolloutRecord[]): Promise<FakeStack> {
   const fake = openFakeStack();
-  await fake.stack.state.write(() => ({ rollouts: serializeRollouts(records) }));
-  await openHistoryBranch(fake.stack.setup).append(records, fake.stack.setup.config);
+  await fake.reconciler.state.write(() => ({ rollouts: serializeRollouts(records) }));
+  await openHistoryBranch(fake.reconciler.setup).append(records, fake.reconciler.setup.config);
   fake.reportBranch.requests.length = 0;
   return fake;
 }
@@ -72,7 +72,7 @@ test("`history` reads the report branch only if more rollouts are requested than
   expect((await readJson(fake, 20))?.rollouts).toHaveLength(20);
   expect(fake.reportBranch.requests).toEqual([]);
   expect(await readJson(fake, 125)).toMatchObject({ rollouts: rolloutRecords(130).slice(0, 125) });
-  await fake.stack.state.write(() => ({ rollouts: "" }));
+  await fake.reconciler.state.write(() => ({ rollouts: "" }));
   expect((await readJson(fake, 20))?.lastGood?.number).toBe(130);
 });
 

@@ -38,7 +38,7 @@ test("a dry run shows the plan and writes nothing", async () => {
 
 test("a parent's plan lists the versions of its children, in the published schema", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
   const versions = [{ id: "Deployment.apps/web/web", before: "1.0.0", after: "2.0.0" }];
@@ -54,7 +54,7 @@ test("a parent's plan lists the versions of its children, in the published schem
 
 test("a parent's plan says that a new child stays if it holds data", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
   const data = { ...objectAt(child, "data"), rollouts: JSON.stringify({ ...bad, number: 1 }) };
@@ -96,7 +96,7 @@ test("the first `resume` ends a suspension, and the second ends the rollback", a
 test("for a child that inherits a rollback, both commands name the ancestor to use instead", async () => {
   const { fake, good, run } = await openAfterTwoCommits();
   const rollback = { to: good, from: "b", since: "", reason: "", inheritedFrom: "prod" };
-  await fake.stack.state.write(({ status }) => ({
+  await fake.reconciler.state.write(({ status }) => ({
     status: JSON.stringify({ stacks: [{ ...readStatus(status), rollback }] }),
   }));
   expect((await run("rollback shop")).stderr).toContain("lockstep rollback prod --to");
@@ -106,7 +106,7 @@ test("for a child that inherits a rollback, both commands name the ancestor to u
 test("`rollback` warns of restored Secrets, and `resume` warns that the newest commit had failed", async () => {
   const { fake, run } = await openAfterTwoCommits();
   const failure = { outcome: "failed", cause: "web: ErrImagePull", secrets: ["Secret/shop/db"] };
-  await fake.stack.state.write(({ rollouts }) => ({
+  await fake.reconciler.state.write(({ rollouts }) => ({
     rollouts: parseRollouts(rollouts)
       .map((each, index) => JSON.stringify({ ...each, ...(index === 0 && failure) }))
       .join("\n"),
@@ -138,7 +138,7 @@ test("the plan warns of an active hook, with or without Git", async () => {
 
 test("a parent's plan and result warn of a child's active hook", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.stack.state.read()).content.rollouts);
+  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   await agent.push({ "apps/web/hook.yaml": HOOK });
   await agent.clock.advance(30_000);

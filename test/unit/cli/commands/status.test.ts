@@ -13,9 +13,9 @@ test.each([
 ])(
   "`status` before the first sync sends $requests to the repository $url",
   async ({ url, requests, errorCodes }) => {
-    const { stack, source } = openFakeStack();
+    const { reconciler, source } = openFakeStack();
     source.error = new SourceError("not-found", "there is no repository yet");
-    const { setup } = stack;
+    const { setup } = reconciler;
     const { config } = setup;
     const unsyncedStack = new Reconciler(
       { ...setup, config: { ...config, source: { ...config.source, url } } },

@@ -38,7 +38,7 @@ test("plan names no window that the commit overrides", async () => {
 test("resume promises no deployment in a closed window", async () => {
   const fake = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
   const rollback = JSON.stringify({ to: "aaa", from: "bbb", since: "", reason: "" });
-  await fake.stack.state.write(() => ({ rollback }));
+  await fake.reconciler.state.write(() => ({ rollback }));
   const { stdout } = await runFakeCommand(fake, "resume shop", FREEZE);
   expect(stdout).toContain(`has ended, but the stack stays at aaa: ${CLOSED}`);
 });

@@ -13,7 +13,7 @@ import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   snapshotOf,
 } from "../../../support/plan/snapshot-builder.ts";
@@ -132,14 +132,14 @@ describe("the backoff of a rejected dry run", () => {
 });
 
 describe("the history after a write", () => {
-  const object = appliedAt(a, NEW);
+  const object = appliedAt(a, NEW_COMMIT);
 
   test("after a successful write, the owned values count as verified and the error is cleared", () => {
     const before = { refused: rejectionAfter(3), progress: { fingerprint: "f", sinceMs: 1 } };
     expect(historyAfterStep({ kind: "written", object }, before)).toMatchObject({
       verified: { desiredHash: "hash" },
       uid: uidOf(object),
-      appliedRevision: NEW,
+      appliedRevision: NEW_COMMIT,
       refused: undefined,
       progress: undefined,
     });

@@ -9,18 +9,18 @@ import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts"
 import { StatusSummarizer } from "../../../../src/core/report/status/summary.ts";
 import type { RolloutStatus } from "../../../../src/core/rollout/rollout-status.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../support/plan/decide.ts";
 import { historyAfterPass, planPass, planWith } from "../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../support/plan/graph-builders.ts";
 import { passResultOf } from "../../../support/plan/plan-builder.ts";
 import { planLines } from "../../../support/plan/plan-lines.ts";
+import { planWithQueryResults } from "../../../support/plan/query-results.ts";
 import {
   appliedAt,
   desiredOf,
   keyFrom,
   keyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   rolloutStatusOf,
   rulesOf,
   runningAt,
@@ -31,11 +31,11 @@ import { findChangedKeys } from "../../../support/plan/snapshot-changes.ts";
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
-const live = appliedAt(a, NEW);
+const live = appliedAt(a, NEW_COMMIT);
 
 /** The snapshot of a converged object after one pass. */
 function convergedSnapshot(object: JsonObject): Snapshot {
-  const first = decide(snapshotOf({ git: [a], live: [object] }));
+  const first = planWithQueryResults(snapshotOf({ git: [a], live: [object] }));
   const snapshot = {
     ...first.snapshot,
     history: historyAfterPass(first.plan, new Map(), first.snapshot),
@@ -89,8 +89,8 @@ describe("a converged object", () => {
       what: "the active commit",
       change: (snapshot) => ({
         ...snapshot,
-        desired: desiredOf([a], OLD),
-        earlierManifests: new Map([[manifestAtKey(keyFrom(ID), NEW), a]]),
+        desired: desiredOf([a], OLD_COMMIT),
+        earlierManifests: new Map([[manifestAtKey(keyFrom(ID), NEW_COMMIT), a]]),
       }),
     },
     { what: "the mode", change: (snapshot) => ({ ...snapshot, rules: rulesOf({ mode: "off" }) }) },
@@ -162,8 +162,8 @@ describe("in a larger stack", () => {
     snapshot: Snapshot;
     observations: LookupRecordingMap<Observation>;
   } {
-    const applied = [a, orphan, ...others].map((each) => appliedAt(each, NEW));
-    const first = decide(
+    const applied = [a, orphan, ...others].map((each) => appliedAt(each, NEW_COMMIT));
+    const first = planWithQueryResults(
       snapshotOf({ git, live: applied, absent: ["ConfigMap/shop/missing"], unparsed: ["x.yaml"] }),
     );
     const observations = new LookupRecordingMap(first.snapshot.observations);
@@ -194,12 +194,12 @@ describe("in a larger stack", () => {
 
   test("a commit does not replan unchanged converged objects, and needs no checkout of the previous commit", () => {
     const { planner, snapshot, observations } = planOnce();
-    const next = { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD) };
+    const next = { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD_COMMIT) };
     const plan = planWith(planner, next, new Set());
     expect([...observations.lookups].filter((key) => key.includes("other"))).toEqual([]);
     expect(plan.queries).toEqual([]);
     const changed = plan.objects.find(({ ref }) => objectKey(ref.id) === ID);
-    expect(changed?.step).toMatchObject({ why: "change", revision: OLD });
+    expect(changed?.step).toMatchObject({ why: "change", revision: OLD_COMMIT });
     expect(planWith(planner, next, new Set(observations.keys())).objects).toBe(plan.objects);
   });
 
@@ -210,7 +210,7 @@ describe("in a larger stack", () => {
     const [first, unchanged, changed] = [
       snapshot,
       snapshot,
-      { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD) },
+      { ...snapshot, desired: desiredOf([changedA, held, ...others], OLD_COMMIT) },
     ].map((each) => {
       previous = summarizer.summarize(
         passResultOf(planWith(planner, each, new Set()), { previous }),
@@ -229,7 +229,7 @@ describe("an unreadable object", () => {
 
   test("holds only itself and its dependents", () => {
     const git = [a, manifest("ConfigMap/shop/b"), manifest("ConfigMap/shop/c", { after: ID })];
-    const { plan } = decide(snapshotOf({ git, observations: unreadable }));
+    const { plan } = planWithQueryResults(snapshotOf({ git, observations: unreadable }));
     expect(plan.objects.map(({ ref, action }) => `${action} ${ref.id.name}`)).toEqual([
       "hold a",
       "apply b",
@@ -239,10 +239,10 @@ describe("an unreadable object", () => {
 
   test("holds the prune of an orphan that its live version may still use", () => {
     const web = "Deployment.apps/shop/web";
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       snapshotOf({
         git: [manifest(web)],
-        live: [live, appliedAt(manifest(web), NEW)],
+        live: [live, appliedAt(manifest(web), NEW_COMMIT)],
         observations: { [web]: unreadable[ID] },
       }),
     );
@@ -259,10 +259,12 @@ describe("an unreadable object", () => {
     const snapshot = snapshotOf({
       git: [es, kb].map((id) => manifest(id, { spec: "version: 9.0.0" })),
       before: [target],
-      live: [runningAt(target, OLD, "9.1.0")],
+      live: [runningAt(target, OLD_COMMIT, "9.1.0")],
       observations: { [kb]: unreadable[ID] },
     });
-    const { plan } = decide(snapshot, { dependents: { objects: [dependent], listFailed: [] } });
+    const { plan } = planWithQueryResults(snapshot, {
+      dependents: { objects: [dependent], listFailed: [] },
+    });
     expect(plan.objects[0]?.blockers).toMatchObject([{ to: { name: "kb" }, reason: "Unreadable" }]);
   });
 
@@ -270,11 +272,13 @@ describe("an unreadable object", () => {
     const b = manifest("ConfigMap/shop/b");
     const snapshot = snapshotOf({
       git: [b],
-      live: [live, appliedAt(b, NEW), appliedAt(manifest("ConfigMap/shop/c"))],
+      live: [live, appliedAt(b, NEW_COMMIT), appliedAt(manifest("ConfigMap/shop/c"))],
       observations: unreadable,
     });
     expect(
-      decide(snapshot).plan.orphans.map(({ ref, action }) => `${action} ${ref.id.name}`),
+      planWithQueryResults(snapshot).plan.orphans.map(
+        ({ ref, action }) => `${action} ${ref.id.name}`,
+      ),
     ).toEqual(["hold c", "hold a"]);
   });
 });

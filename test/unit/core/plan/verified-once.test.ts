@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { isSyncedExternally } from "../../../../src/core/plan/desired/live-match.ts";
 import { assessRolledOut } from "../../../../src/core/rollout/gates/rolled-out.ts";
-import { contextOf } from "../../../support/plan/decide.ts";
 import { manifest } from "../../../support/plan/graph-builders.ts";
+import { contextOf } from "../../../support/plan/query-results.ts";
 import { appliedAt, keyFrom, snapshotOf } from "../../../support/plan/snapshot-builder.ts";
 import { endpointOf, workload } from "../../../support/rollout/builders.ts";
 

@@ -47,7 +47,7 @@ function openRepository() {
   };
   async function addStack(name: string, { key = "shared", config = [] } = {}) {
     const fake = openFakeStack({ name, config, reuseFrom: { ...openFakeStack(), source, clock } });
-    const publisher = new PreviewPublisher(fake.stack, {
+    const publisher = new PreviewPublisher(fake.reconciler, {
       key,
       repositories,
       localStacks: new StackRegistry(),
@@ -61,19 +61,19 @@ function openRepository() {
       publisher,
       fake,
       async sync() {
-        await fake.stack.source.fetch();
-        await fake.stack.pass();
-        await fake.stack.pass();
+        await fake.reconciler.source.fetch();
+        await fake.reconciler.pass();
+        await fake.reconciler.pass();
         publisher.onPassEnded();
       },
       async remove() {
         stacks.delete(stack);
         await stop();
-        await fake.stack.close();
+        await fake.reconciler.close();
       },
     };
     stacks.add(stack);
-    setLeader(fake.stack, true);
+    setLeader(fake.reconciler, true);
     await stack.sync();
     return stack;
   }
@@ -177,14 +177,14 @@ test("stacks come and go, and the last one closes the connection", async () => {
 test("a new leader does not trust the comments that were read before", async () => {
   const { stacks, propose, send, wait, comments } = await openWithStacks("a", "b");
   const { fake, publisher } = stacks[1];
-  setLeader(fake.stack, false);
+  setLeader(fake.reconciler, false);
   publisher.onPassEnded();
   propose({ "one.md": "1" });
   send("poll");
   await wait();
-  const context = `lockstep/${fake.stack.setup.clusterName}/b/preview`;
+  const context = `lockstep/${fake.reconciler.setup.clusterName}/b/preview`;
   comments.push({ id: 0, number: 1, body: `<!-- ${context} retry -->\noutdated` });
-  setLeader(fake.stack, true);
+  setLeader(fake.reconciler, true);
   await stacks[1].sync();
   await wait();
   expect(comments[0].body).not.toContain("outdated");

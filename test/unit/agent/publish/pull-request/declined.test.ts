@@ -26,7 +26,7 @@ async function openDeclined(): Promise<FakeStack> {
 async function setPullRequestState(fake: FakeStack, state: "open" | "closed"): Promise<void> {
   fake.forge.editPullRequest(1, { state });
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.stack.pullRequests.settle();
+  await fake.reconciler.pullRequests.settle();
   await pass(fake);
 }
 
@@ -40,14 +40,16 @@ const DECLINED: DeclinedStatus = {
 
 describe("a declined proposal", () => {
   test("appears in the status with its pull request and expiry", async () => {
-    const { stack } = await openDeclined();
+    const { reconciler } = await openDeclined();
     const until = "1970-01-08T00:16:40.000Z";
-    expect(stack.status.declined).toEqual([{ ...DECLINED, live: "2", until }]);
+    expect(reconciler.status.declined).toEqual([{ ...DECLINED, live: "2", until }]);
     const parsed = statusDocumentSchema.parse(
-      JSON.parse(stack.state.current?.content.status ?? ""),
+      JSON.parse(reconciler.state.current?.content.status ?? ""),
     );
-    expect(parsed.stacks[0]?.declined).toEqual(stack.status.declined);
-    expect(renderStatus({ stacks: [stack.status] }, { nowMs: NOW_MS, palette: PLAIN })).toContain(
+    expect(parsed.stacks[0]?.declined).toEqual(reconciler.status.declined);
+    expect(
+      renderStatus({ stacks: [reconciler.status] }, { nowMs: NOW_MS, palette: PLAIN }),
+    ).toContain(
       `  declined: ConfigMap/shop/a: data.x ("2" by kubectl-edit) was declined in pull request 1: it is proposed again if the pull request is reopened, or the value changes, or the same change is made after ${until}\n`,
     );
   });
@@ -55,12 +57,12 @@ describe("a declined proposal", () => {
   test("ends when the pull request is reopened, or the value changes", async () => {
     const fake = await openDeclined();
     await setPullRequestState(fake, "open");
-    expect(fake.stack.status.declined).toBeUndefined();
+    expect(fake.reconciler.status.declined).toBeUndefined();
     await setPullRequestState(fake, "closed");
-    expect(fake.stack.status.declined).toHaveLength(1);
+    expect(fake.reconciler.status.declined).toHaveLength(1);
     await publishReverted(fake, "3");
     await pass(fake);
-    expect(fake.stack.status.declined).toBeUndefined();
+    expect(fake.reconciler.status.declined).toBeUndefined();
   });
 
   test("the text output lists at most ten, and describes a removed field as removed", () => {

@@ -21,12 +21,12 @@ describe("forge errors", () => {
     const { requestCount } = fake.forge;
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.requestCount).toBe(requestCount);
-    expect(fake.stack.errors.get("forge")?.code).toBe("unreachable");
+    expect(fake.reconciler.errors.get("forge")?.code).toBe("unreachable");
     fake.forge.error = undefined;
     await fake.clock.advance(RETRY_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(1);
-    expect(fake.stack.errors.has("forge")).toBe(false);
+    expect(fake.reconciler.errors.has("forge")).toBe(false);
   });
 
   test("the forge's Retry-After is respected", async () => {
@@ -49,7 +49,7 @@ describe("forge errors", () => {
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     expect(fake.forge.writes).toHaveLength(2);
-    expect(fake.stack.errors.get("forge")?.message).toMatch(
+    expect(fake.reconciler.errors.get("forge")?.message).toMatch(
       /^cannot update pull request 1: branch lockstep\/demo\/shop-adopt has commits that Lockstep did not push/,
     );
   });
@@ -64,8 +64,8 @@ describe("forge errors", () => {
     const restarted = await restartAgent(fake);
     await publishObserved(restarted, proposedDrift("x", { live: "3" }));
     await restarted.clock.advance(REPORT_INTERVAL_MS);
-    await restarted.stack.pullRequests.settle();
-    expect(restarted.stack.errors.list().length).toBe(0);
+    await restarted.reconciler.pullRequests.settle();
+    expect(restarted.reconciler.errors.list().length).toBe(0);
     const rebuiltTip = restarted.forge.branchTip;
     expect(rebuiltTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     if (rebuiltTip !== undefined) {
@@ -73,7 +73,7 @@ describe("forge errors", () => {
     }
     await restarted.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(restarted, proposedDrift("x", { live: "4" }));
-    expect(restarted.stack.errors.get("forge")?.message).toMatch(
+    expect(restarted.reconciler.errors.get("forge")?.message).toMatch(
       /branch lockstep\S+ has commits that Lockstep did not push/,
     );
   });
@@ -89,7 +89,7 @@ describe("forge errors", () => {
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     await pass(fake);
-    expect(fake.stack.errors.has("forge")).toBe(true);
-    expect(fake.stack.status.pullRequest).toBeUndefined();
+    expect(fake.reconciler.errors.has("forge")).toBe(true);
+    expect(fake.reconciler.status.pullRequest).toBeUndefined();
   });
 });

@@ -28,13 +28,13 @@ async function openUnlabelled(): Promise<FakeStack> {
 test("a failure to label is reported with the pull request's number, and retried", async () => {
   const fake = await openUnlabelled();
   await pass(fake);
-  expect(fake.stack.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
-  expect(fake.stack.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
+  expect(fake.reconciler.errors.get("forge")?.message).toMatch(/may not label pull request 1$/);
+  expect(fake.reconciler.pullRequests.pullRequestState.pullRequest?.number).toBe(1);
   fake.forge.onRequest = () => undefined;
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.stack.pullRequests.settle();
+  await fake.reconciler.pullRequests.settle();
   expect(fake.forge.labels).toEqual(["drift"]);
-  expect(fake.stack.errors.has("forge")).toBe(false);
+  expect(fake.reconciler.errors.has("forge")).toBe(false);
 });
 
 test("a lasting failure to label does not change the rate of updates", async () => {
@@ -42,7 +42,7 @@ test("a lasting failure to label does not change the rate of updates", async () 
   for (let live = 3; live < 20; live += 1) {
     await publishObserved(fake, proposedDrift("x", { live: String(live) }));
     await fake.clock.advance(RETRY_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
   }
   const pushes = fake.forge.writes.filter((each) => each.startsWith("push"));
   expect(pushes).toHaveLength(1 + Math.floor((17 * RETRY_MS) / REPORT_INTERVAL_MS));
@@ -62,9 +62,9 @@ test("labels are not added again after the state is lost, because a user may hav
   const fake = await openProposalStack();
   await publishReverted(fake, "2");
   fake.forge.labels.splice(0);
-  fake.stack.pullRequests.restore(
+  fake.reconciler.pullRequests.restore(
     serializeProposals({
-      ...fake.stack.pullRequests.pullRequestState,
+      ...fake.reconciler.pullRequests.pullRequestState,
       // `notes` is the agent's stored record of its pull request.
       notes: EMPTY_PULL_REQUEST_RECORD,
     }),

@@ -27,7 +27,7 @@ describe("the drift pull request", () => {
     expect(fake.forge.labels).toEqual(["drift"]);
     await pass(fake);
     // `offered` is the number of proposed changes.
-    expect(fake.stack.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
+    expect(fake.reconciler.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
   });
 
   test("a burst of changes opens one pull request, rebuilt at most once per reports.every", async () => {
@@ -37,7 +37,7 @@ describe("the drift pull request", () => {
     }
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual([
       "push a.yaml",
       "update 1: Adopt 1 change made in demo into stack shop",
@@ -50,9 +50,9 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
-    expect(fake.stack.pullRequests.pullRequestState.pullRequest).toBeUndefined();
+    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toBeUndefined();
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.writes.slice(4)).toEqual(
@@ -65,34 +65,34 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(3 * REPORT_INTERVAL_MS);
     expect(fake.forge.pulls).toHaveLength(1);
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.pulls).toHaveLength(2);
   });
 
   test("a restarted agent remembers that a user closed it", async () => {
     const fake = await openProposalStack();
-    fake.stack.pullRequests.publish({
+    fake.reconciler.pullRequests.publish({
       proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
       checkedKeys: new Set(),
     });
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
-    const text = fake.stack.state.current?.content.offers ?? "";
+    const text = fake.reconciler.state.current?.content.offers ?? "";
     expect(parseProposals(text).proposals).toMatchObject([{ isDeclined: true, pullRequest: 1 }]);
     const restarted = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
     await pass(restarted);
-    expect(restarted.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+    expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
   });
@@ -105,9 +105,9 @@ describe("the drift pull request", () => {
     await pass(fake);
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes).toHaveLength(2);
-    expect(fake.stack.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 
   test("is closed when a commit sets the field to another value", async () => {
@@ -116,7 +116,7 @@ describe("the drift pull request", () => {
     fake.source.commit({ "a.yaml": configMapText("a", "7") });
     await pass(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes.slice(2)).toEqual(["close 1", "comment 1"]);
   });
 
@@ -127,7 +127,7 @@ describe("the drift pull request", () => {
     await pass(fake);
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.branchTip?.base).toBe(tip);
     expect(fake.forge.writes.slice(2)).toEqual(["push a.yaml"]);
   });
@@ -138,14 +138,14 @@ describe("the drift pull request", () => {
       if (name !== "tip") return;
       fake.forge.onRequest = () => undefined;
       fake.source.commit({ "a.yaml": configMapText("a", "2") });
-      await fake.stack.source.fetch();
+      await fake.reconciler.source.fetch();
     };
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.writes).toEqual([]);
     await pass(fake);
     await fake.clock.advance(2_000);
-    await fake.stack.pullRequests.settle();
-    expect([fake.forge.pulls, fake.stack.errors.list().length]).toEqual([[], 0]);
+    await fake.reconciler.pullRequests.settle();
+    expect([fake.forge.pulls, fake.reconciler.errors.list().length]).toEqual([[], 0]);
   });
 
   test.each(["WIP: ", "[WIP] ", "Draft: "])(
@@ -161,7 +161,7 @@ describe("the drift pull request", () => {
         proposedDrift("y", { path: "/data/y", class: "added", live: "5" }),
       );
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.stack.pullRequests.settle();
+      await fake.reconciler.pullRequests.settle();
       expect(fake.forge.pulls.map(({ title }) => title)).toEqual([
         `${draftPrefix}Adopt 2 changes made in demo into stack shop`,
       ]);
@@ -172,9 +172,9 @@ describe("the drift pull request", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });
-    fake.stack.pullRequests.refresh();
+    fake.reconciler.pullRequests.refresh();
     await publishObserved(fake, proposedDrift("x"));
-    expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
   });
@@ -187,7 +187,7 @@ describe("the drift pull request", () => {
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.pulls).toHaveLength(0);
     fake.source.tip = validTip;
-    await fake.stack.source.fetch();
+    await fake.reconciler.source.fetch();
     await publishObserved(fake, proposedDrift("x"));
     expect(fake.forge.pulls).toHaveLength(1);
   });
@@ -197,14 +197,14 @@ describe("the drift pull request", () => {
     fake.forge.onRequest = (name) => {
       if (name !== "create") return;
       fake.forge.onRequest = () => undefined;
-      fake.stack.pullRequests.publish({
+      fake.reconciler.pullRequests.publish({
         proposalCandidates: [proposalCandidate(proposedDrift("x", { live: "3" }), "observed")],
         checkedKeys: new Set<string>([objectKey(proposedDrift("x").id)]),
       });
     };
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
     expect(fake.forge.pulls).toHaveLength(1);
   });

@@ -19,14 +19,14 @@ describe("the rate limit of pull requests", () => {
   test("webhooks caused by our own pushes do not speed up the rebuilds", async () => {
     const fake = await openProposalStack();
     for (let live = 2; live < 22; live += 1) {
-      fake.stack.pullRequests.refresh();
+      fake.reconciler.pullRequests.refresh();
       await publishObserved(fake, proposedDrift("x", { live: String(live) }));
       await fake.clock.advance(10_000);
     }
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes).toHaveLength(2);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "21"));
     expect(fake.forge.writes).toHaveLength(4);
   });
@@ -36,15 +36,17 @@ describe("the rate limit of pull requests", () => {
     async (hasWebhooks) => {
       const fake = await openProposalStack();
       await simulateFlappingDrift(fake, async (drifts) => {
-        if (hasWebhooks) fake.stack.pullRequests.refresh();
+        if (hasWebhooks) fake.reconciler.pullRequests.refresh();
         await publishObserved(fake, ...drifts);
       });
       expect(fake.forge.pulls.length).toBeLessThanOrEqual(10);
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.advance(100 * REPORT_INTERVAL_MS);
-      await fake.stack.pullRequests.settle();
+      await fake.reconciler.pullRequests.settle();
       // `offered` is the number of proposed changes.
-      expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
+      expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({
+        offered: 1,
+      });
     },
   );
 });
@@ -54,16 +56,16 @@ test("drift that comes and goes twenty times, with a restart each time, opens at
   for (let round = 0; round < 20; round += 1) {
     await publishObserved(fake, proposedDrift("x"));
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     fake = await restartAgent(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
   }
   expect(fake.forge.pulls.length).toBeLessThanOrEqual(6);
   await publishObserved(fake, proposedDrift("x"));
   await fake.clock.advance(40 * REPORT_INTERVAL_MS);
-  await fake.stack.pullRequests.settle();
-  expect(fake.stack.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
+  await fake.reconciler.pullRequests.settle();
+  expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toMatchObject({ offered: 1 });
 });
 
 describe("a drift that comes and goes for a day opens at most ten pull requests", () => {
@@ -73,8 +75,8 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await publishObserved(fake, declined);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
-    expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+    await fake.reconciler.pullRequests.settle();
+    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: true },
     ]);
     await simulateFlappingDrift(fake, async (drifts) => {
@@ -83,8 +85,8 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     expect(fake.forge.pulls.length).toBeLessThanOrEqual(1 + 10);
     fake.forge.editPullRequest(1, { state: "open" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
-    expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+    await fake.reconciler.pullRequests.settle();
+    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
       { isDeclined: false },
     ]);
   });
@@ -106,7 +108,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
     await simulateFlappingDrift(fake, async (drifts) => {
       if (drifts.length > 0) {
         fake.forge.error = new ForgeError("unreachable", "the forge is down");
-        fake.stack.pullRequests.refresh();
+        fake.reconciler.pullRequests.refresh();
       }
       await publishObserved(fake, ...drifts);
       fake.forge.error = undefined;
@@ -123,7 +125,7 @@ async function simulateFlappingDrift(
   for (let round = 0; round < 288; round += 1) {
     await publish(round % 2 === 0 ? [proposedDrift("x")] : []);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
   }
 }
 
@@ -131,12 +133,12 @@ test("after a webhook, the agent notices that a user closed the pull request, ev
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
   const other = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
-  fake.stack.pullRequests.refresh();
+  fake.reconciler.pullRequests.refresh();
   await publishObserved(fake, proposedDrift("x"), other);
   fake.forge.editPullRequest(1, { state: "closed" });
-  fake.stack.pullRequests.refresh();
+  fake.reconciler.pullRequests.refresh();
   await publishObserved(fake, proposedDrift("x"), other);
-  expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+  expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
     { isDeclined: true },
     { isDeclined: false },
   ]);
@@ -166,31 +168,31 @@ describe("after another process takes the Lease", () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     const { requestCount } = fake.forge;
-    expireLease(fake.stack);
+    expireLease(fake.reconciler);
     await fake.clock.advance(10 * REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
-    fake.stack.commitStatuses.publish();
+    await fake.reconciler.pullRequests.settle();
+    fake.reconciler.commitStatuses.publish();
     expect(fake.forge.requestCount).toBe(requestCount);
-    setLeader(fake.stack, true);
+    setLeader(fake.reconciler, true);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.requestCount).toBeGreaterThan(requestCount);
   });
 
   test("proposals that the other leader removed are not proposed again", async () => {
     const fake = await openProposalStack();
-    fake.stack.pullRequests.publish({
+    fake.reconciler.pullRequests.publish({
       proposalCandidates: [proposalCandidate(proposedDrift("x"), "reverted")],
       checkedKeys: new Set(),
     });
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     await fake.clock.advance(2_000);
     await pass(fake);
     // The key `offers` of the state ConfigMap holds the proposals.
-    await fake.stack.state.write(() => ({ offers: "" }));
-    setLeader(fake.stack, false);
-    setLeader(fake.stack, true);
+    await fake.reconciler.state.write(() => ({ offers: "" }));
+    setLeader(fake.reconciler, false);
+    setLeader(fake.reconciler, true);
     await pass(fake);
-    expect(fake.stack.pullRequests.pullRequestState.proposals).toEqual([]);
+    expect(fake.reconciler.pullRequests.pullRequestState.proposals).toEqual([]);
   });
 });

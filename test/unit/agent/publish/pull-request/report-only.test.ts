@@ -15,21 +15,21 @@ const WITH_PASSWORD = "https://anna:hunter2@db.example/";
 
 async function poll(fake: FakeStack): Promise<void> {
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.stack.pullRequests.settle();
+  await fake.reconciler.pullRequests.settle();
 }
 
 test("drift with a credential is reported and stored without its value", async () => {
   const fake = await openProposalStack();
   await publishReverted(fake, WITH_PASSWORD);
   await poll(fake);
-  const { storedText } = fake.stack.pullRequests;
+  const { storedText } = fake.reconciler.pullRequests;
   expect(fake.forge.pulls).toMatchObject([
     { state: "open", body: expect.stringContaining("holds a credential") },
   ]);
   expect(fake.forge.branchTip?.files.has("a.yaml")).toBe(false);
   expect(JSON.stringify([fake.forge.pulls, storedText])).not.toContain("hunter2");
   expect(parseProposals(storedText).proposals).toEqual(
-    fake.stack.pullRequests.pullRequestState.proposals,
+    fake.reconciler.pullRequests.pullRequestState.proposals,
   );
 });
 

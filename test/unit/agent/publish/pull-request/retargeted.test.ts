@@ -17,7 +17,7 @@ async function openRetargeted(): Promise<FakeStack> {
   await publishObserved(fake, proposedDrift("x"));
   fake.forge.editPullRequest(1, { base: "release" });
   await fake.clock.advance(REPORT_INTERVAL_MS);
-  await fake.stack.pullRequests.settle();
+  await fake.reconciler.pullRequests.settle();
   return fake;
 }
 
@@ -28,11 +28,11 @@ describe("a pull request that a user retargeted to another branch", () => {
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.writes).toEqual(OPENED);
     await publishObserved(fake, proposedDrift("x"));
     await pass(fake);
-    const { pullRequest } = fake.stack.status;
+    const { pullRequest } = fake.reconciler.status;
     expect(pullRequest).toMatchObject({ number: 1, base: "release" });
     expect(pullRequest && explainPullRequest(pullRequest)).toMatch(
       /^pull request 1 proposes \d changes? to release, which is not the synced branch; Lockstep will not update it/,
@@ -44,9 +44,9 @@ describe("a pull request that a user retargeted to another branch", () => {
     await publishObserved(fake, proposedDrift("x", { live: "3" }));
     fake.forge.editPullRequest(1, { base: "main" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
-    await fake.stack.pullRequests.settle();
+    await fake.reconciler.pullRequests.settle();
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "3"));
-    expect(fake.stack.pullRequests.pullRequestState.pullRequest).toEqual({
+    expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toEqual({
       number: 1,
       url: fake.forge.pulls[0]?.url,
       // `offered` is the number of proposed changes.
@@ -62,14 +62,14 @@ describe("a pull request that a user retargeted to another branch", () => {
       await fake.clock.advance(REPORT_INTERVAL_MS);
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.stack.pullRequests.settle();
+      await fake.reconciler.pullRequests.settle();
       expect(fake.forge.writes).toEqual(OPENED);
-      expect(fake.stack.pullRequests.pullRequestState.proposals).toMatchObject([
+      expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
         { isDeclined: true },
       ]);
       await publishObserved(fake, proposedDrift("x", { live: "3" }));
       await fake.clock.advance(REPORT_INTERVAL_MS);
-      await fake.stack.pullRequests.settle();
+      await fake.reconciler.pullRequests.settle();
       expect(fake.forge.pulls).toMatchObject([{ state }, { state: "open", base: "main" }]);
     },
   );

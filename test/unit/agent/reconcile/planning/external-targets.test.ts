@@ -76,7 +76,7 @@ describe("polling of external targets", () => {
       runningPolls -= 1;
       return versionResult("8.19.2");
     };
-    const { objects } = await previewStack(fake.stack);
+    const { objects } = await previewStack(fake.reconciler);
     expect([new Set(fake.external.queriedSecrets).size, maxRunningPolls]).toEqual([100, 16]);
     // A blocker's `have` is the target's current state.
     const tooMany = objects.filter(({ blockers }) => blockers[0]?.have.includes("more than 100"));

@@ -17,7 +17,7 @@ test("other work runs during the plan of a large stack", async () => {
       return plan;
     }
   }
-  const stack = new Reconciler(fake.stack.setup, new StackRegistry(), {
+  const stack = new Reconciler(fake.reconciler.setup, new StackRegistry(), {
     planner: new ObservedPlanner(),
   });
   await stack.source.fetch();

@@ -52,15 +52,15 @@ describe("after the state ConfigMap is lost", () => {
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap", "Secret"]);
-    expect(fake.stack.status.inSync).toBe(true);
-    expect(fake.stack.status.lints.map(({ what }) => what)).toEqual([
+    expect(fake.reconciler.status.inSync).toBe(true);
+    expect(fake.reconciler.status.lints.map(({ what }) => what)).toEqual([
       expect.stringMatching(/^Secret cannot be listed \(permission denied\): /),
     ]);
     fake.cluster.unlistableKinds.clear();
     await runPasses(fake, 6);
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`, `delete ${SECRET}`]);
     expect(listInventoryKinds(fake)).toEqual(["ConfigMap"]);
-    expect(fake.stack.status.lints).toEqual([]);
+    expect(fake.reconciler.status.lints).toEqual([]);
   });
 
   test("a forbidden kind that is in Git holds every prune, because its objects may use the orphans", async () => {

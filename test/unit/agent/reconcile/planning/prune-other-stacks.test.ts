@@ -123,11 +123,11 @@ describe("with another configured stack that does not run in this process", () =
       sibling: { name: "billing", source: new FakeSource() },
     });
     later.source.commit(C_ONLY);
-    expect((await previewStack(later.stack)).orphans).toMatchObject([{ action: "hold" }]);
+    expect((await previewStack(later.reconciler)).orphans).toMatchObject([{ action: "hold" }]);
     const empty = new FakeSource();
     empty.commit({ "readme.md": "nothing" });
     const last = openFakeStack({ reuseFrom: fake, sibling: { name: "billing", source: empty } });
-    expect((await previewStack(last.stack)).orphans).toMatchObject([{ action: "prune" }]);
+    expect((await previewStack(last.reconciler)).orphans).toMatchObject([{ action: "prune" }]);
     await fake.clock.advance(10_000);
   });
 
@@ -142,15 +142,18 @@ describe("with another configured stack that does not run in this process", () =
     });
     run(other);
     await fake.clock.advance(10_000);
-    expect(other.stack.status.objects).toMatchObject([
+    expect(other.reconciler.status.objects).toMatchObject([
       { blockers: [{ reason: "OwnedByOther", have: "shop" }] },
     ]);
     billing.commit(A_ONLY);
     fake.source.commit(C_ONLY);
     source.commit({ ...A_ONLY, "readme.md": "now" });
     await fake.clock.advance(20_000);
-    expect(other.stack.status).toMatchObject({ inSync: true, objects: [{ id: CONFIG_MAP_A }] });
-    expect(fake.stack.status).toMatchObject({ inSync: true, orphans: [] });
+    expect(other.reconciler.status).toMatchObject({
+      inSync: true,
+      objects: [{ id: CONFIG_MAP_A }],
+    });
+    expect(fake.reconciler.status).toMatchObject({ inSync: true, orphans: [] });
     expect(listDeleteRequests(fake)).toEqual([]);
   });
 });
@@ -182,7 +185,7 @@ async function installBoth(): Promise<{
   });
   const runs = [run(shop), run(billing)];
   await shop.clock.advance(20_000);
-  expect([shop.stack.status.inSync, billing.stack.status.inSync]).toEqual([true, true]);
+  expect([shop.reconciler.status.inSync, billing.reconciler.status.inSync]).toEqual([true, true]);
   return { shop, billing, passes: () => runs.reduce((sum, each) => sum + each.passCount(), 0) };
 }
 
@@ -242,7 +245,7 @@ describe("with another stack that runs in this process", () => {
       expect.stringMatching(/^hold .*may be moving to stack billing/),
     ]);
     // `refusals` are the errors from the API server, Git or the forge.
-    expect(shop.stack.status.refusals).toEqual([]);
+    expect(shop.reconciler.status.refusals).toEqual([]);
     expect(shop.cluster.writes().filter((line) => line === "apply ConfigMap/shop/c")).toHaveLength(
       2,
     );

@@ -21,8 +21,8 @@ const WITH_PRUNE_DISABLED = {
   "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }"),
 };
 
-function inventoryKinds({ stack }: FakeStack): readonly string[] {
-  return stack.state.current?.content.scope.kinds ?? [];
+function inventoryKinds({ reconciler }: FakeStack): readonly string[] {
+  return reconciler.state.current?.content.scope.kinds ?? [];
 }
 
 /** Syncs these files as the stack `store`, and then stops it. */
@@ -53,7 +53,7 @@ describe("a stack that is renamed", () => {
       `delete ${A}`,
       `delete ${OLD_STATE}`,
     ]);
-    expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
+    expect(shop.reconciler.status).toMatchObject({ inSync: true, orphans: [] });
     expect(inventoryKinds(shop)).toEqual(["ConfigMap"]);
   });
 
@@ -87,12 +87,12 @@ describe("a stack that is renamed", () => {
     store.source.commit(C_ONLY);
     const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([`delete ${SECRET}`]);
-    expect(shop.stack.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
+    expect(shop.reconciler.status.orphans).toMatchObject([{ id: A, action: "keep" }]);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(true);
     shop.cluster.remove(A);
     await shop.clock.advance(10_000);
     expect(shop.cluster.objects.has(keyFrom(OLD_STATE))).toBe(false);
-    expect(shop.stack.status).toMatchObject({ inSync: true, orphans: [] });
+    expect(shop.reconciler.status).toMatchObject({ inSync: true, orphans: [] });
   });
 
   test("applies the prune limit to orphans with the old name", async () => {
@@ -104,7 +104,7 @@ describe("a stack that is renamed", () => {
     store.source.commit(C_ONLY);
     const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([]);
-    expect(shop.stack.status.orphans[0]?.reason).toContain(
+    expect(shop.reconciler.status.orphans[0]?.reason).toContain(
       "prune limit exceeded (12 objects of 13)",
     );
   });

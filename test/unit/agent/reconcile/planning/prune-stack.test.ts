@@ -97,8 +97,8 @@ describe("the prune limit", () => {
     await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([]);
     expect(orphans(fake.running)).toEqual([`hold ${A}`, `hold ${B}`, "hold ConfigMap/shop/c"]);
-    expect(await confirmPrune(fake.stack, "0".repeat(10))).toBe(false);
-    expect(await confirmPrune(fake.stack, fake.stack.source.tip.slice(0, 10))).toBe(true);
+    expect(await confirmPrune(fake.reconciler, "0".repeat(10))).toBe(false);
+    expect(await confirmPrune(fake.reconciler, fake.reconciler.source.tip.slice(0, 10))).toBe(true);
     await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([
       `delete ${B}`,
@@ -112,7 +112,7 @@ describe("the prune limit", () => {
     const fake = await install();
     fake.source.commit({ "readme.md": "nothing" });
     await fake.clock.advance(10_000);
-    expect(await confirmPrune(fake.stack, fake.stack.source.tip)).toBe(true);
+    expect(await confirmPrune(fake.reconciler, fake.reconciler.source.tip)).toBe(true);
     fake.source.commit({ "readme.md": "nothing at all" });
     await fake.clock.advance(60_000);
     expect(listDeleteRequests(fake)).toEqual([]);
@@ -120,11 +120,11 @@ describe("the prune limit", () => {
 });
 
 test("a one-shot sync waits for the retry of a write that was rejected just after a prune", async () => {
-  const { clock, cluster, source, stack } = openFakeStack();
+  const { clock, cluster, source, reconciler } = openFakeStack();
   async function syncTo(name: string) {
     source.commit({ "k.yaml": configMapText("keep", "1"), "a.yaml": configMapText(name, "1") });
-    await stack.source.fetch();
-    for (let count = 0; count < 5; count += 1) await stack.pass();
+    await reconciler.source.fetch();
+    for (let count = 0; count < 5; count += 1) await reconciler.pass();
   }
   await syncTo("old");
   cluster.onRequest = (line) => {
@@ -133,8 +133,8 @@ test("a one-shot sync waits for the retry of a write that was rejected just afte
     }
   };
   await syncTo("new");
-  expect([stack.status.orphans, stack.hasFinished]).toEqual([[], false]);
+  expect([reconciler.status.orphans, reconciler.hasFinished]).toEqual([[], false]);
   await clock.advance(2_000);
-  await stack.pass();
-  expect(stack.hasFinished).toBe(true);
+  await reconciler.pass();
+  expect(reconciler.hasFinished).toBe(true);
 });

@@ -93,8 +93,8 @@ describe("a kind that was unknown at checkout", () => {
     const [shop, other] = [await installStack(C_ONLY), openFakeStack()];
     other.cluster.unservedKinds.add("Boat.sea.example");
     await commitAndRunPasses(other, WITH_BOAT);
-    expect(keysOfOther(shop.stack, other.stack, BOAT)).toBeUndefined();
-    expect(keysOfOther(shop.stack, other.stack, CONFIG_MAP_A)).toContain(CONFIG_MAP_A);
+    expect(keysOfOther(shop.reconciler, other.reconciler, BOAT)).toBeUndefined();
+    expect(keysOfOther(shop.reconciler, other.reconciler, CONFIG_MAP_A)).toContain(CONFIG_MAP_A);
   });
 });
 
@@ -123,7 +123,7 @@ describe("a written object that no watch shows yet", () => {
     fake.cluster.isWatchBehind = true;
     await commitAndRunPasses(fake, WITH_SECRET);
     expect(fake.cluster.objects.has(keyFrom(SECRET))).toBe(true);
-    expect(await fake.stack.cache.mayHaveMembers("Secret")).toBe(true);
+    expect(await fake.reconciler.cache.mayHaveMembers("Secret")).toBe(true);
     await commitAndRunPasses(fake, C_ONLY);
     expect(listDeleteRequests(fake)).toEqual([`delete ${SECRET}`]);
     expect(describeOrphans(fake)).toContain(

@@ -21,8 +21,8 @@ const ALLOW = ['ownership: { allow: [{ manager: tuner, paths: ["/data/x"] }] }']
 async function settle(fake: FakeStack): Promise<void> {
   for (let pass = 0; pass < 3; pass += 1) {
     await fake.clock.advance(10_000);
-    await fake.stack.source.fetch();
-    await fake.stack.pass();
+    await fake.reconciler.source.fetch();
+    await fake.reconciler.pass();
   }
 }
 

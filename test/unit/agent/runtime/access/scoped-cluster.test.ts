@@ -105,14 +105,18 @@ test("the watch of each namespace catches up with a write independently", () => 
 test("a tenant sees the object keys of a stack with other permissions, but not its manifests or rollouts", async () => {
   const bank = openFakeStack({ name: "bank" });
   bank.source.commit({ "a.yaml": configMapText("a", "1") });
-  await bank.stack.source.fetch();
-  await bank.stack.pass();
-  await bank.stack.pass();
+  await bank.reconciler.source.fetch();
+  await bank.reconciler.pass();
+  await bank.reconciler.pass();
   const registry = new StackRegistry();
-  registry.add("bank", bank.stack);
-  const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).stack;
+  registry.add("bank", bank.reconciler);
+  const { setup } = openFakeStack({ sibling: { name: "bank", source: bank.source } }).reconciler;
   const visibleCounts = configOf("", "serviceAccount: a").stacks.map((config) => {
-    const others = new OtherStacks({ ...setup, config }, registry, async () => bank.stack.status);
+    const others = new OtherStacks(
+      { ...setup, config },
+      registry,
+      async () => bank.reconciler.status,
+    );
     const [{ keys, manifests, rollouts }] = others.describe(new Set()).all();
     return [keys?.size, manifests.length, rollouts?.size];
   });
@@ -139,8 +143,8 @@ test("a read that the policy forbids marks the blocker as denied, and is reporte
   fake.source.commit({
     "a.yaml": configMapText("a", "1", "{ lockstep.dev/after: ConfigMap/bank/b }"),
   });
-  await fake.stack.source.fetch();
-  const { status } = await fake.stack.pass({ isPreview: true });
+  await fake.reconciler.source.fetch();
+  const { status } = await fake.reconciler.pass({ isPreview: true });
   expect(status.objects[0]?.blockers).toMatchObject([{ reason: "Unreadable", denied: true }]);
   // `refusals` are the errors from the API server, Git or the forge.
   expect(status.refusals).toMatchObject([{ code: "forbidden" }]);

@@ -150,7 +150,7 @@ describe("during a deny window", () => {
       const shop = await runHeld();
       const { clock, signal } = shop;
       if (!hasAgent) await shop.stop();
-      const { stack } = openFakeStack({
+      const { reconciler } = openFakeStack({
         reuseFrom: shop.world.ports,
         managed: {
           config: shop.stack.setup.config,
@@ -172,7 +172,7 @@ describe("during a deny window", () => {
         timeoutMs: 20_000,
         hasConfirmedPrune: false,
       };
-      const sync = syncStack(stack, {
+      const sync = syncStack(reconciler, {
         ...options,
         schedule: { repeat: () => () => undefined },
         onStatus: () => undefined,

@@ -1,14 +1,14 @@
 import { describe, expect, test } from "vitest";
 import { applyObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   hashOf,
   historyOf,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   type SnapshotOptions,
   snapshotOf,
@@ -22,7 +22,7 @@ const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
 const c = manifest("ConfigMap/shop/c", { extraFields: "data: {x: '1'}" });
 const shop = manifest("Namespace/shop");
-const liveNamespace = withStatus(appliedAt(shop, NEW), { phase: "Active" });
+const liveNamespace = withStatus(appliedAt(shop, NEW_COMMIT), { phase: "Active" });
 const WEBHOOK_ID = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy";
 const webhook = manifest(WEBHOOK_ID);
 const BOAT_CRD_ID = "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example";
@@ -164,7 +164,7 @@ describe("objects that do not exist yet", () => {
       ],
     },
   ])("$title", ({ snapshot, queryResults, queries, lines }) => {
-    const result = decide(snapshotOf(snapshot), queryResults);
+    const result = planWithQueryResults(snapshotOf(snapshot), queryResults);
     expect({ queries: result.queries, lines: result.lines }).toEqual({
       queries: queries.toSorted(),
       lines,
@@ -222,7 +222,7 @@ describe("dry runs before a change", () => {
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
   ])("$title", ({ snapshot, queryResults, queries, lines }) => {
-    const result = decide(snapshotOf(snapshot), queryResults);
+    const result = planWithQueryResults(snapshotOf(snapshot), queryResults);
     expect({ queries: result.queries, lines: result.lines }).toEqual({
       queries: queries.toSorted(),
       lines,
@@ -258,7 +258,7 @@ describe("backoff after a rejected write", () => {
   ])("$title", ({ refused: rejection, line }) => {
     const history = historyOf({ "ConfigMap/shop/a": { refused: rejection } });
     const snapshot = snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], history });
-    const result = decide(snapshot);
+    const result = planWithQueryResults(snapshot);
     expect({ queries: result.queries, lines: result.lines }).toEqual({
       queries: [],
       lines: [line],

@@ -2,14 +2,18 @@ import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type PlanningResult, type QueryResults } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { passResultOf, resultsOf } from "../../../../support/plan/plan-builder.ts";
 import {
+  type PlanningResult,
+  planWithQueryResults,
+  type QueryResults,
+} from "../../../../support/plan/query-results.ts";
+import {
   appliedAt,
   historyOf,
-  OLD,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -27,9 +31,16 @@ function planImmutableChange(
 ): PlanningResult {
   const before = manifest(ID, { annotations, spec: "{tag: '1'}" });
   const after = manifest(ID, { annotations, spec: "{tag: '2'}" });
-  const live = editObject(appliedAt(before, OLD), "anna", yaml("metadata: {labels: {team: x}}"));
+  const live = editObject(
+    appliedAt(before, OLD_COMMIT),
+    "anna",
+    yaml("metadata: {labels: {team: x}}"),
+  );
   const rules = { isPreflighted: true };
-  return decide(snapshotOf({ git: [after], before: [before], live: [live], rules }), queryResults);
+  return planWithQueryResults(
+    snapshotOf({ git: [after], before: [before], live: [live], rules }),
+    queryResults,
+  );
 }
 
 function stepPhaseAndError({ plan }: PlanningResult): readonly (string | undefined)[] {
@@ -66,7 +77,7 @@ describe("an existing object that this stack never applied", () => {
   const unannotated = manifest(ID, { spec: "{tag: '1'}" });
   const appliedByStack = appliedAt(
     manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '1'}" }),
-    OLD,
+    OLD_COMMIT,
   );
 
   test.each<{ readonly what: string; readonly live: JsonObject }>([
@@ -84,9 +95,12 @@ describe("an existing object that this stack never applied", () => {
   ])("is never deleted, even with the recreate annotation: $what", ({ live }) => {
     const rules = { isPreflighted: true };
     const before = [manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '1'}" })];
-    const { plan, queries } = decide(snapshotOf({ git, before, live: [live], rules }), {
-      rejections,
-    });
+    const { plan, queries } = planWithQueryResults(
+      snapshotOf({ git, before, live: [live], rules }),
+      {
+        rejections,
+      },
+    );
     const [object] = plan.objects;
     expect(object?.step?.why).not.toBe("recreate");
     expect(object?.error?.message).toContain(
@@ -103,28 +117,28 @@ describe("an object that Lockstep deleted to recreate it", () => {
 
   /** The object after the delete request, while a finalizer holds it. */
   function terminatingObject(): JsonObject {
-    const live = appliedAt(before, OLD);
+    const live = appliedAt(before, OLD_COMMIT);
     const deletionTimestamp = "2026-01-01T00:00:00Z";
     return { ...live, metadata: { ...objectAt(live, "metadata"), deletionTimestamp } };
   }
 
   test("is not reported as missing once it is gone", () => {
-    const { plan } = decide(snapshotOf({ ...change, live: [terminatingObject()] }));
+    const { plan } = planWithQueryResults(snapshotOf({ ...change, live: [terminatingObject()] }));
     const [object] = plan.objects;
     expect([object?.appliedRevision, object?.nextHistory.uid]).toEqual(["", ""]);
     const history = historyOf({ [ID]: object?.nextHistory ?? {} });
-    const afterDeletion = decide(snapshotOf({ ...change, absent: [ID], history }));
+    const afterDeletion = planWithQueryResults(snapshotOf({ ...change, absent: [ID], history }));
     expect(afterDeletion.plan.objects[0]?.drifts).toEqual([]);
     expect(afterDeletion.plan.objects[0]?.step?.why).toBe("create");
   });
 
   test("is reported as missing if it was another client that deleted it", () => {
-    const initialHistory = historyOf({ [ID]: { appliedRevision: OLD, uid: "u" } });
-    const { plan } = decide(
+    const initialHistory = historyOf({ [ID]: { appliedRevision: OLD_COMMIT, uid: "u" } });
+    const { plan } = planWithQueryResults(
       snapshotOf({ ...change, live: [terminatingObject()], history: initialHistory }),
     );
     const history = historyOf({ [ID]: plan.objects[0]?.nextHistory ?? {} });
-    const afterDeletion = decide(snapshotOf({ ...change, absent: [ID], history }));
+    const afterDeletion = planWithQueryResults(snapshotOf({ ...change, absent: [ID], history }));
     expect(afterDeletion.plan.objects[0]?.drifts.map(({ drift }) => drift.class)).toEqual([
       "missing",
     ]);
@@ -152,10 +166,12 @@ test.each([
     const snapshot = snapshotOf({
       git: [manifest(id, { spec: "{tag: '2'}" })],
       before: [applied],
-      live: [appliedAt(applied, OLD)],
+      live: [appliedAt(applied, OLD_COMMIT)],
       rules: { isPreflighted: true, isForced },
     });
-    const { plan } = decide(snapshot, { rejections: { [`ask preflight ${id}`]: "immutable" } });
+    const { plan } = planWithQueryResults(snapshot, {
+      rejections: { [`ask preflight ${id}`]: "immutable" },
+    });
     expect(plan.objects[0]?.step?.why).toBe(step);
   },
 );

@@ -6,15 +6,18 @@ import type {
   Snapshot,
 } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type PlanningResult } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import {
+  type PlanningResult,
+  planWithQueryResults,
+} from "../../../../support/plan/query-results.ts";
+import {
   appliedAt,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -36,10 +39,10 @@ describe("the dependent of an object that is recreated", () => {
     service("2"),
     manifest("ConfigMap/shop/user", { after: `${SERVICE}@exists`, extraFields: "data: {x: '2'}" }),
   ];
-  const live = before.map((each) => appliedAt(each, OLD));
+  const live = before.map((each) => appliedAt(each, OLD_COMMIT));
 
   test("is held in the pass that only deletes its target", () => {
-    const { lines } = decide(snapshotOf({ git: after, before, live }), {
+    const { lines } = planWithQueryResults(snapshotOf({ git: after, before, live }), {
       rejections: IMMUTABLE_REJECTION,
     });
     expect(lines).toEqual([
@@ -49,7 +52,7 @@ describe("the dependent of an object that is recreated", () => {
   });
 
   test("is applied in the same pass if the target is updated instead", () => {
-    const { lines } = decide(snapshotOf({ git: after, before, live }));
+    const { lines } = planWithQueryResults(snapshotOf({ git: after, before, live }));
     expect(lines.at(-1)).toBe(
       `apply ConfigMap/shop/user change after ${SERVICE} [ApplyingChanges]`,
     );
@@ -61,7 +64,7 @@ function snapshot(history?: ReadonlyMap<ObjectKey, ObjectHistory>, nowMs = NOW_M
   return snapshotOf({
     git: [service("2")],
     before: [service("1")],
-    live: [appliedAt(service("1"), OLD)],
+    live: [appliedAt(service("1"), OLD_COMMIT)],
     nowMs,
     ...(history && { history }),
   });
@@ -73,7 +76,7 @@ function planAtRetryTime(
   dryRunCreate?: DryRunCreateResult,
 ): PlanningResult {
   const nowMs = history?.get(keyFrom(SERVICE))?.refused?.retryAtMs ?? NOW_MS;
-  return decide(snapshot(history, nowMs), {
+  return planWithQueryResults(snapshot(history, nowMs), {
     rejections: IMMUTABLE_REJECTION,
     ...(dryRunCreate && { dryRunCreate }),
   });
@@ -89,7 +92,9 @@ describe("an object that cannot be recreated yet", () => {
   test("sends no dry run before its retry time, and keeps its error", () => {
     const first = planAtRetryTime(undefined, REJECTED_CREATE);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
-    const second = decide(snapshot(history, NOW_MS + 1), { rejections: IMMUTABLE_REJECTION });
+    const second = planWithQueryResults(snapshot(history, NOW_MS + 1), {
+      rejections: IMMUTABLE_REJECTION,
+    });
     expect(second.queries.filter((line) => /preflight|dry-run-create/.test(line))).toEqual([]);
     expect(second.plan.objects[0]?.error).toEqual(first.plan.objects[0]?.error);
     expect(second.plan.objects[0]?.phase).toBe("Stalled");
@@ -112,7 +117,7 @@ describe("an object that cannot be recreated yet", () => {
     if (old === undefined || downgraded === undefined) {
       throw new Error("a Kibana manifest is missing");
     }
-    const stalledTarget = withStatus(appliedAt(target, NEW), {
+    const stalledTarget = withStatus(appliedAt(target, NEW_COMMIT), {
       observedGeneration: 1,
       health: "red",
       version: "9.0.0",
@@ -120,12 +125,12 @@ describe("an object that cannot be recreated yet", () => {
     const options = {
       git: [target, downgraded],
       before: [old],
-      live: [stalledTarget, runningAt(old, OLD, "9.0.0")],
+      live: [stalledTarget, runningAt(old, OLD_COMMIT, "9.0.0")],
     };
     const queryResults = { rejections: { "ask preflight Kibana/shop/kb": "immutable" } };
-    const first = decide(snapshotOf(options), queryResults);
+    const first = planWithQueryResults(snapshotOf(options), queryResults);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
-    const second = decide(snapshotOf({ ...options, history }), queryResults);
+    const second = planWithQueryResults(snapshotOf({ ...options, history }), queryResults);
     const queries = [first, second].map((each) =>
       each.queries.filter((line) => line.includes("preflight")),
     );

@@ -3,14 +3,17 @@ import type { RecreateEntry } from "../../../../../src/core/catalogue/schema/int
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { DryRunCreateResult } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type PlanningResult } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
+  type PlanningResult,
+  planWithQueryResults,
+} from "../../../../support/plan/query-results.ts";
+import {
   appliedAt,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -27,11 +30,11 @@ function planImmutableChange(dryRunCreate?: DryRunCreateResult): PlanningResult 
   const snapshot = snapshotOf({
     git: [after],
     before: [before],
-    live: [appliedAt(before, OLD)],
+    live: [appliedAt(before, OLD_COMMIT)],
     rules: { isPreflighted: true },
   });
   const queryResults = { rejections: { [PREFLIGHT]: "immutable" } };
-  return decide(
+  return planWithQueryResults(
     snapshot,
     dryRunCreate === undefined ? queryResults : { ...queryResults, dryRunCreate },
   );
@@ -76,8 +79,12 @@ describe("a Job that may be recreated", () => {
   });
 
   test("is never deleted for a revert, even if that fails on an immutable field", () => {
-    const live = editObject(appliedAt(before, NEW), "kubectl-edit", yaml("spec: {tag: '9'}"));
-    const first = decide(snapshotOf({ git: [before], live: [live] }));
+    const live = editObject(
+      appliedAt(before, NEW_COMMIT),
+      "kubectl-edit",
+      yaml("spec: {tag: '9'}"),
+    );
+    const first = planWithQueryResults(snapshotOf({ git: [before], live: [live] }));
     const desiredHash = first.plan.objects[0]?.step?.desiredHash ?? "";
     const writeError = { code: "immutable", message: "is immutable", retry: "never" } as const;
     const refused = {
@@ -87,7 +94,9 @@ describe("a Job that may be recreated", () => {
       retryAtMs: Number.MAX_SAFE_INTEGER,
     };
     const history = historyOf({ [ID]: { refused } });
-    const { plan, queries } = decide(snapshotOf({ git: [before], live: [live], history }));
+    const { plan, queries } = planWithQueryResults(
+      snapshotOf({ git: [before], live: [live], history }),
+    );
     expect([first.plan.objects[0]?.step?.why, plan.objects[0]?.step]).toEqual([
       "revert",
       undefined,
@@ -132,10 +141,11 @@ function planRejectedChange(row: Row): {
   const { id, annotations, extraSpec, code, live: livePatch } = { ...ROW_DEFAULTS, ...row };
   const old = manifest(id, { annotations, spec: `{tag: '1'${extraSpec}}` });
   const next = manifest(id, { annotations, spec: `{tag: '2'${extraSpec}}` });
-  const live = editObject(appliedAt(old, OLD), "kubectl-edit", livePatch);
+  const live = editObject(appliedAt(old, OLD_COMMIT), "kubectl-edit", livePatch);
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
-  const [object] = decide(snapshot, { rejections: { [`ask preflight ${id}`]: code } }).plan.objects;
+  const [object] = planWithQueryResults(snapshot, { rejections: { [`ask preflight ${id}`]: code } })
+    .plan.objects;
   const parts = [object?.action, object?.phase, object?.error?.code];
   const summary = parts.filter((part) => part !== undefined).join(" ");
   return { summary, message: object?.cause?.message ?? "" };
@@ -243,17 +253,23 @@ describe("a change that the API server rejects", () => {
       absent: ["Service/shop/x"],
       rules: { isPreflighted: true },
     });
-    const { plan } = decide(snapshot, {
+    const { plan } = planWithQueryResults(snapshot, {
       rejections: { "ask preflight Service/shop/x": "immutable" },
     });
     expect(plan.objects[0]?.error?.code).toBe("invalid");
   });
 
   test("a dry run precedes each recreate, even with preflight off", () => {
-    const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before, OLD)] });
-    const { queries } = decide(snapshot, { rejections: { [PREFLIGHT]: "immutable" } });
+    const snapshot = snapshotOf({
+      git: [after],
+      before: [before],
+      live: [appliedAt(before, OLD_COMMIT)],
+    });
+    const { queries } = planWithQueryResults(snapshot, {
+      rejections: { [PREFLIGHT]: "immutable" },
+    });
     expect(queries).toContain(PREFLIGHT);
-    const { plan } = decide(snapshot);
+    const { plan } = planWithQueryResults(snapshot);
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
@@ -274,8 +290,10 @@ describe("a change that the API server rejects", () => {
     const history = historyOf({
       [ID]: { refused, preflight: { desiredHash, outcome: writeError } },
     });
-    const live = [appliedAt(before, OLD)];
-    const { plan } = decide(snapshotOf({ git: [after], before: [before], live, history }));
+    const live = [appliedAt(before, OLD_COMMIT)];
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git: [after], before: [before], live, history }),
+    );
     expect(plan.objects[0]?.step?.why).toBe("change");
   });
 
@@ -283,10 +301,12 @@ describe("a change that the API server rejects", () => {
     const target = manifest("Deployment.apps/shop/db");
     const annotations = { ...RECREATE, "lockstep.dev/after": "Deployment.apps/db@ready" };
     const held = manifest(ID, { annotations, spec: "{tag: '2'}" });
-    const live = [appliedAt(before, OLD), appliedAt(target, NEW)];
+    const live = [appliedAt(before, OLD_COMMIT), appliedAt(target, NEW_COMMIT)];
     const rules = { isPreflighted: true };
     const snapshot = snapshotOf({ git: [held, target], before: [before], live, rules });
-    const { plan, queries } = decide(snapshot, { rejections: { [PREFLIGHT]: "immutable" } });
+    const { plan, queries } = planWithQueryResults(snapshot, {
+      rejections: { [PREFLIGHT]: "immutable" },
+    });
     const object = plan.objects.find(({ ref }) => ref.id.kind === "Job");
     expect([object?.phase, object?.error, object?.step]).toEqual([
       "DelayingChanges",
@@ -295,7 +315,7 @@ describe("a change that the API server rejects", () => {
     ]);
     expect(queries).toContain(PREFLIGHT);
     const history = historyOf({ [ID]: object?.nextHistory ?? {} });
-    expect(decide({ ...snapshot, history }).queries).not.toContain(PREFLIGHT);
+    expect(planWithQueryResults({ ...snapshot, history }).queries).not.toContain(PREFLIGHT);
   });
 });
 

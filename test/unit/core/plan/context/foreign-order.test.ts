@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
@@ -18,7 +18,7 @@ test.each([
     appliedAt(kept),
     editObject(appliedAt(orphan), "kubectl", { metadata: annotations }),
   ];
-  const { plan } = decide(snapshotOf({ git: [kept], before: [kept, orphan], live }));
+  const { plan } = planWithQueryResults(snapshotOf({ git: [kept], before: [kept, orphan], live }));
   expect(plan.orphans.map(({ action, reason }) => `${action}: ${reason}`)).toEqual([
     "prune: removed from Git",
   ]);

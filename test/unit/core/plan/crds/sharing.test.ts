@@ -3,11 +3,11 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { withoutCrdCopies } from "../../../../../src/core/manifests/parsing/crd-copies.ts";
 import { annotationOf } from "../../../../../src/core/model/object/live-object.ts";
 import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
+  NEW_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -33,7 +33,9 @@ function crd(versionCount: number, isChartCrd = true, crdPolicy?: "create" | "re
 
 const [one, two, three] = [crd(1), crd(2), crd(3)];
 const foreign = applyObject(undefined, two.body, "helm");
-const ofOtherStack = appliedAt(two, NEW, { rules: { name: "dns", applySetId: "applyset-dns-v1" } });
+const ofOtherStack = appliedAt(two, NEW_COMMIT, {
+  rules: { name: "dns", applySetId: "applyset-dns-v1" },
+});
 const marked = editObject(appliedAt(two), "lockstep", {
   metadata: { annotations: { [MARK]: "true" } },
 });
@@ -43,7 +45,9 @@ function editedTo({ body }: Manifest, revision?: string) {
 }
 
 function outcomeOf(options: SnapshotOptions): string {
-  const { objects, warnings } = decide(snapshotOf({ before: [two], ...options })).plan;
+  const { objects, warnings } = planWithQueryResults(
+    snapshotOf({ before: [two], ...options }),
+  ).plan;
   const [{ action, step }] = objects;
   const mark = step !== undefined && annotationOf(step.desired, MARK) !== undefined;
   return [action, mark && "marked", warnings.length > 0 && "warned"].filter(Boolean).join(" ");
@@ -56,8 +60,12 @@ test.each<[string, string, SnapshotOptions]>([
   ["a downgrade of a marked CRD", "keep warned", { git: [one], live: [marked] }],
   ["an upgrade of a marked CRD", "apply marked", { git: [three], live: [marked] }],
   ["a downgrade of our CRD", "apply", { git: [one], live: [appliedAt(two)] }],
-  ["our CRD that someone upgraded", "keep warned", { git: [two], live: [editedTo(three, NEW)] }],
-  ["our CRD that someone downgraded", "revert", { git: [two], live: [editedTo(one, NEW)] }],
+  [
+    "our CRD that someone upgraded",
+    "keep warned",
+    { git: [two], live: [editedTo(three, NEW_COMMIT)] },
+  ],
+  ["our CRD that someone downgraded", "revert", { git: [two], live: [editedTo(one, NEW_COMMIT)] }],
   ["an equal CRD of another stack", "keep", { git: [two], live: [ofOtherStack] }],
   ["another stack's older CRD", "keep warned", { git: [three], live: [ofOtherStack] }],
   ["a foreign CRD in templates/", "apply", { git: [crd(1, false)], live: [foreign] }],
@@ -93,7 +101,7 @@ test("a held upgrade is not replaced by a revert that narrows the CRD", () => {
   const snapshot = snapshotOf({ git: [crd(4)], before: [two], live: [editedTo(three)] });
   const rules = { ...snapshot.rules, isPreflighted: true };
   const rejections = { [`ask preflight ${KIND}/routes.example.org`]: "invalid" };
-  expect(decide({ ...snapshot, rules }, { rejections }).plan.objects).toMatchObject([
+  expect(planWithQueryResults({ ...snapshot, rules }, { rejections }).plan.objects).toMatchObject([
     { action: "hold", step: undefined },
   ]);
 });
@@ -105,8 +113,8 @@ test.each([
 ])("a CRD that left Git %s", (_, live, skipsCrds, action) => {
   const prune = { isEnabled: true, objectsMax: 10, percentMax: 100, unprotected: new Set([KIND]) };
   const git = [manifest("ConfigMap/shop/a")];
-  const options = { git, before: [two], live: [live, appliedAt(git[0], NEW)] };
-  const { plan } = decide(snapshotOf({ ...options, rules: { prune, skipsCrds } }));
+  const options = { git, before: [two], live: [live, appliedAt(git[0], NEW_COMMIT)] };
+  const { plan } = planWithQueryResults(snapshotOf({ ...options, rules: { prune, skipsCrds } }));
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 

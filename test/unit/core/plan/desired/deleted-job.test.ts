@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../../src/core/model/object/live-object.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -15,8 +15,8 @@ const ID = "Job.batch/shop/migrate";
 
 describe("a Job that was deleted before a pass saw it finish", () => {
   const job = manifest(ID, { spec: "{tag: '1'}" });
-  const live = appliedAt(job, NEW);
-  const history = historyOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW } });
+  const live = appliedAt(job, NEW_COMMIT);
+  const history = historyOf({ [ID]: { uid: uidOf(live), appliedRevision: NEW_COMMIT } });
 
   function finishedJob(type: string): JsonObject {
     return { ...live, status: { conditions: [{ type, status: "True" }] } };
@@ -54,20 +54,22 @@ describe("a Job that was deleted before a pass saw it finish", () => {
       outcome: undefined,
     },
   ])("$title", ({ deletedJobs, stepReason, outcome }) => {
-    const { plan } = decide(snapshotOf({ git: [job], absent: [ID], deletedJobs, history }));
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git: [job], absent: [ID], deletedJobs, history }),
+    );
     const [object] = plan.objects;
     expect([object?.step?.why, object?.nextHistory.ended?.outcome]).toEqual([stepReason, outcome]);
   });
 
   test("runs again if its manifest changed", () => {
     const changed = manifest(ID, { spec: "{tag: '2'}" });
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       snapshotOf({
         git: [changed],
         before: [job],
         absent: [ID],
         deletedJobs: [finishedJob("Complete")],
-        history: historyOf({ [ID]: { uid: uidOf(live), appliedRevision: OLD } }),
+        history: historyOf({ [ID]: { uid: uidOf(live), appliedRevision: OLD_COMMIT } }),
       }),
     );
     expect(plan.objects[0]?.step?.why).toBe("create");

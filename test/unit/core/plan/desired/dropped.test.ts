@@ -6,15 +6,15 @@ import {
   objectAt,
 } from "../../../../../src/core/model/object/json.ts";
 import { applyJsonPatch, applyObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import { appliedAt, OLD_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 // `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
-const live = appliedAt(before, OLD);
+const live = appliedAt(before, OLD_COMMIT);
 
 /**
  * The object with `managedFields` replaced by the result of `change`, which receives Lockstep's
@@ -30,9 +30,12 @@ function withManagedFields(
 }
 
 /** The object's data after the planned transfer and apply. */
-function dataAfter(object: JsonObject, queryResults: Parameters<typeof decide>[1] = {}): unknown {
+function dataAfter(
+  object: JsonObject,
+  queryResults: Parameters<typeof planWithQueryResults>[1] = {},
+): unknown {
   const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
-  const [plan] = decide(snapshot, queryResults).plan.objects;
+  const [plan] = planWithQueryResults(snapshot, queryResults).plan.objects;
   const transfer = plan?.step?.transfer ?? [];
   const transferred = transfer.length === 0 ? object : applyJsonPatch(object, transfer);
   return applyObject(transferred, plan?.step?.desired ?? {})["data"];
@@ -76,7 +79,9 @@ describe("a field that Git drops is removed", () => {
     ]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const atVersion = { kind: "present", object: { ...object, apiVersion: "v0" } } as const;
-    expect(decide(snapshot, { atVersion }).queries).toContain("ask at-version ConfigMap/shop/a");
+    expect(planWithQueryResults(snapshot, { atVersion }).queries).toContain(
+      "ask at-version ConfigMap/shop/a",
+    );
     expect(dataAfter(object, { atVersion })).toEqual({ x: "1" });
     expect(dataAfter(object, { atVersion: { kind: "not-served" } })).toEqual({ x: "1", y: "2" });
   });
@@ -85,7 +90,7 @@ describe("a field that Git drops is removed", () => {
     const object = withManagedFields((ourEntry) => [ourEntry, { ...ourEntry, manager: "peer" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const rejections = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
-    const [plan] = decide(snapshot, { rejections }).plan.objects;
+    const [plan] = planWithQueryResults(snapshot, { rejections }).plan.objects;
     expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
   });
 
@@ -95,6 +100,8 @@ describe("a field that Git drops is removed", () => {
       { ...ourEntry, manager: "peer", apiVersion: "v0" },
     ]);
     const snapshot = snapshotOf({ git: [before], before: [before], live: [object] });
-    expect(decide(snapshot).queries.filter((query) => query.includes("at-version"))).toEqual([]);
+    expect(
+      planWithQueryResults(snapshot).queries.filter((query) => query.includes("at-version")),
+    ).toEqual([]);
   });
 });

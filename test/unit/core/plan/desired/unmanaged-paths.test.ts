@@ -4,14 +4,14 @@ import type { IgnoreRule } from "../../../../../src/core/drift/unmanaged/unmanag
 import { valueAt } from "../../../../../src/core/model/object/json.ts";
 import { kindKey } from "../../../../../src/core/model/object/object-id.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
@@ -30,19 +30,23 @@ const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" }
 const withNewX = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '1'}" });
 const withNewXAndY = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2', y: '2'}" });
 const rules = { ignore: [IGNORE] };
-const liveOwningPath = appliedAt(a, NEW);
+const liveOwningPath = appliedAt(a, NEW_COMMIT);
 /** The object after Lockstep gave up its ownership of the path and another client changed it. */
-const editedByTool = editObject(appliedAt(a, OLD), "tool", yaml("data: {x: '9'}"));
+const editedByTool = editObject(appliedAt(a, OLD_COMMIT), "tool", yaml("data: {x: '9'}"));
 
 describe("unmanaged paths", () => {
   test("a create includes them", () => {
-    const { plan, lines } = decide(snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], rules }));
+    const { plan, lines } = planWithQueryResults(
+      snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], rules }),
+    );
     expect(lines).toEqual(["apply ConfigMap/shop/a create [Pending]"]);
     expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual({ x: "1", y: "1" });
   });
 
   test("Lockstep gives up its ownership of them in a step that changes no value", () => {
-    const { plan, lines } = decide(snapshotOf({ git: [a], live: [liveOwningPath], rules }));
+    const { plan, lines } = planWithQueryResults(
+      snapshotOf({ git: [a], live: [liveOwningPath], rules }),
+    );
     const step = plan.objects[0]?.step;
     // A `release` step gives up fields only. The object stays managed.
     expect([step?.why, lines]).toEqual([
@@ -58,13 +62,13 @@ describe("unmanaged paths", () => {
 
   test("a commit that changes only such a path applies nothing, and the difference is reported against Git", () => {
     const snapshot = snapshotOf({ git: [withNewX], before: [a], live: [editedByTool], rules });
-    const { plan, lines } = decide(snapshot);
+    const { plan, lines } = planWithQueryResults(snapshot);
     expect(lines).toEqual(["keep ConfigMap/shop/a: changed /data/x by tool ignored [Ready]"]);
     expect(plan.objects[0]?.drifts[0]?.drift.desired).toBe("2");
   });
 
   test("a change of another path is applied without them", () => {
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       snapshotOf({ git: [withNewXAndY], before: [a], live: [editedByTool], rules }),
     );
     const step = plan.objects[0]?.step;
@@ -83,7 +87,7 @@ describe("unmanaged paths", () => {
       live: [editedByTool],
       rules: expiringRules,
     });
-    expect(decide(before).plan.requeueAtMs).toBe(NOW_MS + 10);
+    expect(planWithQueryResults(before).plan.requeueAtMs).toBe(NOW_MS + 10);
     const after = snapshotOf({
       git: [a],
       before: [a],
@@ -91,7 +95,7 @@ describe("unmanaged paths", () => {
       rules: expiringRules,
       nowMs: NOW_MS + 10,
     });
-    expect(decide(after).lines).toEqual([
+    expect(planWithQueryResults(after).lines).toEqual([
       "revert ConfigMap/shop/a: changed /data/x by tool reverted [Ready]",
     ]);
   });
@@ -106,11 +110,11 @@ describe("unmanaged paths", () => {
       live: runningPair("9.1.0", "8.19.2"),
       fresh,
     };
-    expect(decide(snapshotOf({ ...upgrade, rules: { ignore } })).lines).toEqual([
+    expect(planWithQueryResults(snapshotOf({ ...upgrade, rules: { ignore } })).lines).toEqual([
       "apply Elasticsearch/shop/es release with transfer: changed /spec/version ignored [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
-    expect(decide(snapshotOf(upgrade)).lines[1]).toContain("VersionUnsatisfiable");
+    expect(planWithQueryResults(snapshotOf(upgrade)).lines[1]).toContain("VersionUnsatisfiable");
   });
 
   test("a Job that ended and was deleted is not run again, whichever paths were unmanaged", () => {
@@ -119,8 +123,8 @@ describe("unmanaged paths", () => {
     const manager = { kind: "exact", text: "tool" } as const;
     const ignoreToolRules = { ignore: [{ ...IGNORE, path: "/spec/note", manager }] };
     const completeStatus = { status: { conditions: [{ type: "Complete", status: "True" }] } };
-    const editedJob = editObject(appliedAt(job, NEW), "tool", yaml("spec: {note: b}"));
-    const first = decide(
+    const editedJob = editObject(appliedAt(job, NEW_COMMIT), "tool", yaml("spec: {note: b}"));
+    const first = planWithQueryResults(
       snapshotOf({
         git: [job],
         live: [{ ...editedJob, ...completeStatus }],
@@ -129,7 +133,7 @@ describe("unmanaged paths", () => {
     );
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const afterDeletion = snapshotOf({ git: [job], absent: [id], rules: ignoreToolRules, history });
-    expect(decide(afterDeletion).lines).toEqual([`keep ${id} [Done]`]);
+    expect(planWithQueryResults(afterDeletion).lines).toEqual([`keep ${id} [Done]`]);
   });
 });
 
@@ -149,7 +153,7 @@ describe("a rule with a JSON pointer", () => {
       live: [editedByTool],
       rules: { ignore },
     });
-    expect(decide(snapshot).plan.objects[0]?.step?.why).toBe(step);
+    expect(planWithQueryResults(snapshot).plan.objects[0]?.step?.why).toBe(step);
   });
 });
 
@@ -163,7 +167,7 @@ test.each([
   "with driftOnly, a change sends the ignored value only if Git changed it: $data",
   ({ git, data }) => {
     const ignore = [{ ...IGNORE, isPointer: true as const, driftOnly: true }];
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       snapshotOf({ git: [git], before: [a], live: [editedByTool], rules: { ignore } }),
     );
     expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual(data);

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -29,10 +29,14 @@ function elasticPair(version: string): readonly ReturnType<typeof manifest>[] {
 
 describe("a commit that adopts a live edit", () => {
   const before = [settings("1")];
-  const live = [editObject(appliedAt(settings("1"), OLD), "kubectl-edit", { data: { x: "2" } })];
+  const live = [
+    editObject(appliedAt(settings("1"), OLD_COMMIT), "kubectl-edit", { data: { x: "2" } }),
+  ];
 
   test("is applied, and reports no revert", () => {
-    const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before, live }));
+    const { lines, plan } = planWithQueryResults(
+      snapshotOf({ git: [settings("2")], before, live }),
+    );
     expect(lines).toEqual(["apply ConfigMap/shop/a change [ApplyingChanges]"]);
     expect(plan.objects[0]?.drifts).toEqual([]);
   });
@@ -41,7 +45,9 @@ describe("a commit that adopts a live edit", () => {
     const withSecondEdit = live.map((each) =>
       editObject(each, "kubectl-edit", { data: { y: "3" } }),
     );
-    const { plan } = decide(snapshotOf({ git: [settings("2")], before, live: withSecondEdit }));
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git: [settings("2")], before, live: withSecondEdit }),
+    );
     expect(plan.objects[0]?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/data/y reverted",
     ]);
@@ -49,14 +55,16 @@ describe("a commit that adopts a live edit", () => {
 
   test("does not prevent the revert of the edit while the commit's change is held", () => {
     const oldManifests = elasticPair("8.19.2");
-    const [es, kb] = oldManifests.map((each) => runningAt(each, OLD, "8.19.2"));
+    const [es, kb] = oldManifests.map((each) => runningAt(each, OLD_COMMIT, "8.19.2"));
     const upgradedByHand = editObject(kb ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
     const snapshot = snapshotOf({
       git: elasticPair("9.1.0"),
       before: oldManifests,
       live: [es ?? {}, upgradedByHand],
     });
-    const kibana = decide(snapshot).plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
+    const kibana = planWithQueryResults(snapshot).plan.objects.find(
+      ({ ref }) => ref.id.kind === "Kibana",
+    );
     expect(kibana?.drifts.map(({ drift, action }) => `${drift.path} ${action}`)).toEqual([
       "/spec/version reverted",
     ]);
@@ -65,7 +73,7 @@ describe("a commit that adopts a live edit", () => {
   test("is the baseline for later drift in mode observe", () => {
     const [edited] = live;
     const editedAgain = editObject(edited ?? {}, "kubectl-edit", { data: { x: "3" } });
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       snapshotOf({
         git: [settingsInObserveMode("2")],
         before: [settingsInObserveMode("1")],
@@ -79,7 +87,7 @@ describe("a commit that adopts a live edit", () => {
       annotations: { "lockstep.dev/mode": "observe" },
       extraFields: "data: {y: '1'}",
     });
-    const planWithoutX = decide(
+    const planWithoutX = planWithQueryResults(
       snapshotOf({ git: [withoutX], before: [settingsInObserveMode("1")], live: [editedAgain] }),
     ).plan;
     expect(planWithoutX.objects[0]?.drifts.map(({ drift }) => drift)).toMatchObject([

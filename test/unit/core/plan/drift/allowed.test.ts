@@ -3,11 +3,11 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Json, JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { allowRule } from "../../../../support/drift/drift-finding.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  OLD,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -19,7 +19,11 @@ function configMapWith(data: string): Manifest {
 }
 
 const before = configMapWith("depth: '9', sky: blue");
-const editedByTuner = editObject(appliedAt(before, OLD), "tuner", yaml("data: {depth: '11'}"));
+const editedByTuner = editObject(
+  appliedAt(before, OLD_COMMIT),
+  "tuner",
+  yaml("data: {depth: '11'}"),
+);
 
 /** The `data` of the planned apply, or `undefined` if there is no write. */
 function appliedData(
@@ -34,7 +38,7 @@ function appliedData(
     rules: RULES,
     ...overrides,
   });
-  return decide(snapshot).plan.objects[0]?.step?.desired["data"];
+  return planWithQueryResults(snapshot).plan.objects[0]?.step?.desired["data"];
 }
 
 test("a value that an allow rule covers causes no write", () => {
@@ -45,7 +49,7 @@ test("reverting another field keeps an allowed value", () => {
   const edited = editObject(editedByTuner, "anna", yaml("data: {sky: red}"));
   expect(appliedData(before, edited)).toEqual({ sky: "blue" });
   const snapshot = snapshotOf({ git: [before], before: [before], live: [edited], rules: RULES });
-  const expected = decide(snapshot).plan.objects[0]?.step?.expected;
+  const expected = planWithQueryResults(snapshot).plan.objects[0]?.step?.expected;
   expect(expected?.["data"]).toEqual({ depth: "11", sky: "blue" });
 });
 
@@ -58,7 +62,9 @@ test("changing another field in Git keeps an allowed value", () => {
 test("the dry run keeps an allowed value, like the apply", () => {
   const git = [configMapWith("depth: '9', sky: grey")];
   const rules = { ...RULES, isPreflighted: true };
-  const { snapshot } = decide(snapshotOf({ git, before: [before], live: [editedByTuner], rules }));
+  const { snapshot } = planWithQueryResults(
+    snapshotOf({ git, before: [before], live: [editedByTuner], rules }),
+  );
   const dryRunData = [...snapshot.dryRuns].flatMap(([key, dryRun]) =>
     key.startsWith("preflight") && dryRun.kind === "accepted" ? [dryRun.object["data"]] : [],
   );

@@ -1,15 +1,15 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { summarizePass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { passResultOf, resultsOf } from "../../../../support/plan/plan-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -44,7 +44,11 @@ function historyAppliedAt(appliedRevision: string): ReturnType<typeof historyOf>
   });
 }
 
-const allDeleted: SnapshotOptions = { git, absent: [DB, API, WEB], history: historyAppliedAt(NEW) };
+const allDeleted: SnapshotOptions = {
+  git,
+  absent: [DB, API, WEB],
+  history: historyAppliedAt(NEW_COMMIT),
+};
 
 describe("restoring deleted objects that depend on each other", () => {
   test.each<{
@@ -64,7 +68,7 @@ describe("restoring deleted objects that depend on each other", () => {
     {
       title:
         "once the first is observed, the next is restored without waiting for its target's pods",
-      snapshot: { ...allDeleted, live: [appliedAt(db, NEW)], absent: [API, WEB] },
+      snapshot: { ...allDeleted, live: [appliedAt(db, NEW_COMMIT)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,
         `apply ${API} create: missing reverted [Pending]`,
@@ -76,7 +80,7 @@ describe("restoring deleted objects that depend on each other", () => {
       snapshot: {
         ...allDeleted,
         before: chain("1.4.0"),
-        live: [appliedAt(deployment(DB, "1.3.0"), NEW), appliedAt(api, NEW)],
+        live: [appliedAt(deployment(DB, "1.3.0"), NEW_COMMIT), appliedAt(api, NEW_COMMIT)],
         absent: [WEB],
         git: [deployment(DB, "1.3.0"), api, deployment(WEB, "1.4.0", DB)],
       },
@@ -101,7 +105,7 @@ describe("restoring deleted objects that depend on each other", () => {
         ...allDeleted,
         git: chain("1.5.0"),
         before: chain("1.4.0"),
-        history: historyAppliedAt(OLD),
+        history: historyAppliedAt(OLD_COMMIT),
       },
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
@@ -110,11 +114,11 @@ describe("restoring deleted objects that depend on each other", () => {
       ],
     },
   ])("$title", ({ snapshot, lines }) => {
-    expect(decide(snapshotOf(snapshot)).lines).toEqual(lines);
+    expect(planWithQueryResults(snapshotOf(snapshot)).lines).toEqual(lines);
   });
 
   test("a pass reports the object that it restored, and leaves the dependents to the next", () => {
-    const { plan } = decide(snapshotOf(allDeleted));
+    const { plan } = planWithQueryResults(snapshotOf(allDeleted));
     const results = resultsOf<StepResult>({ [DB]: { kind: "written" } });
     const { status, drift } = summarizePass(passResultOf(plan, { results }));
     expect(status.drift.map(({ id, action }) => `${id} ${action}`)).toEqual([

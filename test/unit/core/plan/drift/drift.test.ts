@@ -4,15 +4,15 @@ import {
   applyObject,
   editObject,
 } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -27,8 +27,8 @@ import {
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const changedA = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '2'}" });
-const live = appliedAt(a, NEW);
-const liveAtOldCommit = appliedAt(a, OLD);
+const live = appliedAt(a, NEW_COMMIT);
+const liveAtOldCommit = appliedAt(a, OLD_COMMIT);
 
 function editWithKubectl(object = live, patch = "data: {x: '9'}"): typeof live {
   return editObject(object, "kubectl-edit", yaml(patch));
@@ -87,7 +87,7 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         live: [editWithKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT } }),
       },
       queries: dryRun,
       lines: ["revert ConfigMap/shop/a [Ready]"],
@@ -156,7 +156,7 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         observations: { "ConfigMap/shop/a": { kind: "unreadable", reason: "no list" } },
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT, uid: "before" } }),
       },
       queries: [],
       lines: [
@@ -174,13 +174,13 @@ describe("drift of one object", () => {
       snapshot: {
         git: [a],
         absent: ["ConfigMap/shop/a"],
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW, uid: "before" } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT, uid: "before" } }),
       },
       queries: [],
       lines: ["apply ConfigMap/shop/a create: missing reverted [Pending]"],
     },
   ])("$title", ({ snapshot, queryResults, queries, lines }) => {
-    const result = decide(snapshotOf(snapshot), queryResults);
+    const result = planWithQueryResults(snapshotOf(snapshot), queryResults);
     expect({ queries: result.queries, lines: result.lines }).toEqual({
       queries: queries.toSorted(),
       lines,
@@ -196,9 +196,9 @@ describe("drift of one object", () => {
 
 test("if the apply after an ownership transfer fails, the next pass removes the field", () => {
   const edited = editWithKubectl(live, "data: {y: '2'}");
-  const [first] = decide(snapshotOf({ git: [a], live: [edited] })).plan.objects;
+  const [first] = planWithQueryResults(snapshotOf({ git: [a], live: [edited] })).plan.objects;
   const transferred = applyJsonPatch(edited, first?.step?.transfer ?? []);
-  const { lines, plan } = decide(snapshotOf({ git: [a], live: [transferred] }));
+  const { lines, plan } = planWithQueryResults(snapshotOf({ git: [a], live: [transferred] }));
   expect(lines).toEqual(["revert ConfigMap/shop/a: added /data/y reverted [Ready]"]);
   const desired = plan.objects[0]?.step?.desired ?? {};
   expect(applyObject(transferred, desired)["data"]).toEqual({ x: "1" });
@@ -211,11 +211,11 @@ describe("a converged stack", () => {
   });
   const converged: SnapshotOptions = {
     git: [a, es, kb],
-    live: [live, runningAt(es, NEW, "9.1.0"), runningAt(kb, NEW, "9.1.0")],
+    live: [live, runningAt(es, NEW_COMMIT, "9.1.0"), runningAt(kb, NEW_COMMIT, "9.1.0")],
   };
 
   test("the second pass sends no query and changes nothing", () => {
-    const first = decide(snapshotOf(converged));
+    const first = planWithQueryResults(snapshotOf(converged));
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     expect(planLines(planPass(snapshotOf({ ...converged, history })))).toEqual([
       "keep ConfigMap/shop/a [Ready]",
@@ -225,7 +225,7 @@ describe("a converged stack", () => {
   });
 
   test("an edit of a value that we own causes a dry run of only that object", () => {
-    const first = decide(snapshotOf(converged));
+    const first = planWithQueryResults(snapshotOf(converged));
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const [, ...others] = converged.live ?? [];
     const edited = snapshotOf({ ...converged, live: [editWithKubectl(), ...others], history });

@@ -8,15 +8,15 @@ import {
   MINUTE_MS,
   simulateFight,
 } from "../../../../support/drift/fight-simulation.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -27,7 +27,7 @@ import {
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
-const live = appliedAt(a, NEW);
+const live = appliedAt(a, NEW_COMMIT);
 const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
 const editedByBoth = editObject(editedByRival, "person", yaml("metadata: {labels: {team: red}}"));
 
@@ -42,7 +42,7 @@ function snapshotAt(
   return snapshotOf({
     git: [a],
     live: [editedByRival],
-    history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
+    history: historyOf({ [ID]: { fights, appliedRevision: NEW_COMMIT } }),
     nowMs,
     ...overrides,
   });
@@ -104,8 +104,8 @@ describe("a fight over a field", () => {
       overrides: {
         git: [changedA],
         before: [a],
-        live: [editObject(appliedAt(a, OLD), "rival", yaml("data: {x: '9'}"))],
-        history: historyOf({ [ID]: { fights, appliedRevision: OLD } }),
+        live: [editObject(appliedAt(a, OLD_COMMIT), "rival", yaml("data: {x: '9'}"))],
+        history: historyOf({ [ID]: { fights, appliedRevision: OLD_COMMIT } }),
       },
       lines: [`apply ${ID} change: Contested + ${CONTESTED} [ApplyingChanges]`],
       requeueAtMs: undefined,
@@ -115,7 +115,9 @@ describe("a fight over a field", () => {
       nowMs: LAST_REVERT_MS + 60 * MINUTE_MS,
       overrides: {
         rules: rulesWith({ onBudget: "stop" }),
-        history: historyOf({ [ID]: { fights: withAllPathsDrifted(fights), appliedRevision: NEW } }),
+        history: historyOf({
+          [ID]: { fights: withAllPathsDrifted(fights), appliedRevision: NEW_COMMIT },
+        }),
       },
       lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
       requeueAtMs: undefined,
@@ -128,14 +130,14 @@ describe("a fight over a field", () => {
       requeueAtMs: undefined,
     },
   ])("$title", ({ nowMs, overrides, lines, requeueAtMs }) => {
-    const result = decide(snapshotAt(nowMs, overrides));
+    const result = planWithQueryResults(snapshotAt(nowMs, overrides));
     expect(result.lines).toEqual(lines);
     expect(result.plan.requeueAtMs).toBe(requeueAtMs);
   });
 
   test("one Contested condition reports both a fight and repeated conflicts", () => {
-    const history = historyOf({ [ID]: { fights, appliedRevision: NEW, conflictCount: 3 } });
-    const { plan } = decide(snapshotAt(LAST_REVERT_MS + 1_000, { history }));
+    const history = historyOf({ [ID]: { fights, appliedRevision: NEW_COMMIT, conflictCount: 3 } });
+    const { plan } = planWithQueryResults(snapshotAt(LAST_REVERT_MS + 1_000, { history }));
     const contested = plan.objects[0]?.conditions.filter(({ type }) => type === "Contested");
     expect(contested?.map(({ message }) => message)).toEqual([
       "k9s and rival changed data.x 5 times: further reverts are rate-limited; another client updates it faster than Lockstep can revert; retrying",
@@ -164,7 +166,7 @@ describe("which outcomes count as a revert", () => {
       count: 5,
     },
   ])("$what", ({ result, count }) => {
-    const { plan, snapshot } = decide(snapshotAt(LAST_REVERT_MS + MINUTE_MS));
+    const { plan, snapshot } = planWithQueryResults(snapshotAt(LAST_REVERT_MS + MINUTE_MS));
     const history = historyAfterPass(
       plan,
       new Map([[keyFrom(ID), { ...result, object }]]),

@@ -1,14 +1,19 @@
 import { describe, expect, test } from "vitest";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, hashOf, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  hashOf,
+  OLD_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 // In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome
 // (`open`: not reverted yet).
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
-const liveAtOldCommit = appliedAt(a, OLD);
+const liveAtOldCommit = appliedAt(a, OLD_COMMIT);
 
 function editWithKubectl(
   object = liveAtOldCommit,
@@ -28,7 +33,7 @@ describe("an object whose change is held is still protected from drift", () => {
 
   test("it is not compared with a manifest that was applied in another API version", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
-    const { queries, lines } = decide(
+    const { queries, lines } = planWithQueryResults(
       snapshotOf({
         git: [held],
         before: [beta],
@@ -46,7 +51,7 @@ describe("an object whose change is held is still protected from drift", () => {
   test("it is reported as Unprotected if its last applied commit is lost", () => {
     const [whileHeld, whenNotHeld] = [held, a].map(
       (each) =>
-        decide(
+        planWithQueryResults(
           snapshotOf({
             git: [each],
             before: "lost",
@@ -81,13 +86,15 @@ describe("an object whose change is held is still protected from drift", () => {
       line: `revert ConfigMap/shop/a: ${blocker} + changed /data/x by kubectl-edit reverted [DelayingChanges]`,
     },
   ])("$title", ({ object, line }) => {
-    const { lines, plan } = decide(
+    const { lines, plan } = planWithQueryResults(
       snapshotOf({ git: [held], before: [a], live: [object], observations: missingTarget }),
     );
     expect(lines).toEqual([line]);
     const steps = plan.objects.flatMap(({ step }) => step ?? []);
     const plannedWrites = steps.map(({ desiredHash, revision }) => ({ desiredHash, revision }));
-    const reverts = line.startsWith("revert") ? [{ desiredHash: hashOf(a), revision: OLD }] : [];
+    const reverts = line.startsWith("revert")
+      ? [{ desiredHash: hashOf(a), revision: OLD_COMMIT }]
+      : [];
     expect(plannedWrites).toEqual(reverts);
   });
 });

@@ -2,15 +2,15 @@ import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { resultsOf } from "../../../../support/plan/plan-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   keyFrom,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -25,7 +25,11 @@ function edit(object: JsonObject, manager: string, data: string): JsonObject {
 
 /** The live object after anna and ben each changed and added a field, and carl removed one. */
 const edited = edit(
-  edit(edit(appliedAt(original, NEW), "anna", "{x: '8', a: '8'}"), "ben", "{y: '9', b: '9'}"),
+  edit(
+    edit(appliedAt(original, NEW_COMMIT), "anna", "{x: '8', a: '8'}"),
+    "ben",
+    "{y: '9', b: '9'}",
+  ),
   "carl",
   "{z: null}",
 );
@@ -57,7 +61,7 @@ function formatPlan(plan: ObjectPlan | undefined): string {
 }
 
 function planAndFormat(snapshot: SnapshotOptions): string {
-  return formatPlan(decide(snapshotOf(snapshot)).plan.objects[0]);
+  return formatPlan(planWithQueryResults(snapshotOf(snapshot)).plan.objects[0]);
 }
 
 describe("a revert request", () => {
@@ -100,7 +104,7 @@ describe("a revert request", () => {
       title: "in mode observe, a request for a manager that caused no drift is acknowledged",
       snapshot: {
         git: [original],
-        live: [withRevertRequest(appliedAt(original, NEW), "kubectl-annotate")],
+        live: [withRevertRequest(appliedAt(original, NEW_COMMIT), "kubectl-annotate")],
         rules: { mode: "observe" },
       },
       expected:
@@ -108,7 +112,10 @@ describe("a revert request", () => {
     },
     {
       title: "in mode enforce, a request for a manager that owns nothing is acknowledged",
-      snapshot: { git: [original], live: [withRevertRequest(appliedAt(original, NEW), "zoe")] },
+      snapshot: {
+        git: [original],
+        live: [withRevertRequest(appliedAt(original, NEW_COMMIT), "zoe")],
+      },
       expected:
         "no step | acknowledged | kubectl-annotate requested a revert of the changes by zoe: there is no drift to revert",
     },
@@ -117,7 +124,7 @@ describe("a revert request", () => {
       snapshot: {
         git: [changed],
         before: [original],
-        live: [withRevertRequest(edit(appliedAt(original, OLD), "anna", "{y: '8'}"), "all")],
+        live: [withRevertRequest(edit(appliedAt(original, OLD_COMMIT), "anna", "{y: '8'}"), "all")],
         rules: { mode: "observe" },
       },
       expected:
@@ -128,7 +135,7 @@ describe("a revert request", () => {
       snapshot: {
         git: [changed],
         before: [original],
-        live: [withRevertRequest(edit(appliedAt(original, OLD), "anna", "{x: '8'}"), "all")],
+        live: [withRevertRequest(edit(appliedAt(original, OLD_COMMIT), "anna", "{x: '8'}"), "all")],
         rules: { mode: "create-only" },
       },
       expected:
@@ -142,7 +149,10 @@ describe("a revert request", () => {
     },
     {
       title: "in mode enforce, a request without drift is acknowledged",
-      snapshot: { git: [original], live: [withRevertRequest(appliedAt(original, NEW), "all")] },
+      snapshot: {
+        git: [original],
+        live: [withRevertRequest(appliedAt(original, NEW_COMMIT), "all")],
+      },
       expected:
         "no step | acknowledged | kubectl-annotate requested a revert of everything: there is no drift to revert",
     },
@@ -160,7 +170,7 @@ describe("a revert request", () => {
       snapshot: {
         git: [original],
         live: [
-          editObject(withRevertRequest(appliedAt(original, NEW), "all"), "x", {
+          editObject(withRevertRequest(appliedAt(original, NEW_COMMIT), "all"), "x", {
             metadata: { labels: { "lockstep.dev/skip-reconciliation": "true" } },
           }),
         ],
@@ -184,7 +194,7 @@ describe("a revert request", () => {
       snapshot: {
         git: [original],
         before: "lost",
-        live: [withRevertRequest(appliedAt(original, OLD), "all")],
+        live: [withRevertRequest(appliedAt(original, OLD_COMMIT), "all")],
         rules: { mode: "observe" },
       },
       expected:
@@ -196,16 +206,16 @@ describe("a revert request", () => {
 
   test("an accepted request is still acknowledged after the revert has removed its manager", () => {
     const rules = { mode: "observe" } as const;
-    const first = decide(
+    const first = planWithQueryResults(
       snapshotOf({ git: [original], live: [withRevertRequest(edited, "anna")], rules }),
     );
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const afterRevert = withRevertRequest(
-      edit(appliedAt(original, NEW), "ben", "{y: '9'}"),
+      edit(appliedAt(original, NEW_COMMIT), "ben", "{y: '9'}"),
       "anna",
     );
     const next = { ...snapshotOf({ git: [original], live: [afterRevert], rules }), history };
-    expect(formatPlan(decide(next).plan.objects[0])).toBe(
+    expect(formatPlan(planWithQueryResults(next).plan.objects[0])).toBe(
       "no step | acknowledged | kubectl-annotate requested a revert of the changes by anna: there is no drift to revert | /data/y observed",
     );
   });
@@ -216,7 +226,7 @@ describe("a revert request", () => {
       live: [withRevertRequest(edited, "anna")],
       rules: { mode: "observe" },
     } as const;
-    const result = decide(snapshotOf(snapshot));
+    const result = planWithQueryResults(snapshotOf(snapshot));
     const results = resultsOf({ [ID]: { kind: "written" as const, object: edited } });
     const history = historyAfterPass(result.plan, results, result.snapshot).get(keyFrom(ID));
     expect(history?.verified).toBeUndefined();

@@ -2,17 +2,22 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { StepResult } from "../../../../../src/core/report/status/summary.ts";
 import { applyJsonPatch, editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  keyFrom,
+  NEW_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `with transfer`
 // means that managedFields is patched first.
 
 const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
-const edited = editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'}"));
+const edited = editObject(appliedAt(a, NEW_COMMIT), "kubectl-edit", yaml("data: {y: '2'}"));
 
 const REJECTED_APPLY: StepResult = {
   kind: "refused",
@@ -28,12 +33,12 @@ function linesAfter(
   result: StepResult,
   editBetweenPasses: (live: JsonObject) => JsonObject = (live) => live,
 ): readonly string[] {
-  const { plan, snapshot } = decide(snapshotOf({ git: [a], live: [edited] }));
+  const { plan, snapshot } = planWithQueryResults(snapshotOf({ git: [a], live: [edited] }));
   const transfer = plan.objects[0]?.step?.transfer ?? [];
   const history = historyAfterPass(plan, new Map([[keyFrom(ID), result]]), snapshot);
   const live = editBetweenPasses(applyJsonPatch(edited, transfer));
   const next = snapshotOf({ git: [a], live: [live], history, nowMs: snapshot.nowMs + 120_000 });
-  return decide(next).lines;
+  return planWithQueryResults(next).lines;
 }
 
 function writeAsAnna(live: JsonObject): JsonObject {

@@ -2,15 +2,15 @@ import { describe, expect, test } from "vitest";
 import type { Mode } from "../../../../../src/core/model/base/mode.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -50,14 +50,14 @@ function elasticPair(
 }
 /** The Kibana's blockers, one line each, with their notes. */
 function kibanaBlockers(snapshot: Parameters<typeof snapshotOf>[0]): readonly string[] {
-  const { plan } = decide(snapshotOf(snapshot));
+  const { plan } = planWithQueryResults(snapshotOf(snapshot));
   const [kibana] = plan.objects.filter(({ ref }) => ref.id.kind === "Kibana");
   return (kibana?.blockers ?? []).map(({ reason, have, note }) => `${reason} ${have}; ${note}`);
 }
 
 describe("the dependent of an object that is not enforced", () => {
   const before = elasticPair("8.19.2");
-  const running = before.map((each) => runningAt(each, OLD, "8.19.2"));
+  const running = before.map((each) => runningAt(each, OLD_COMMIT, "8.19.2"));
 
   test.each([
     ["observe", "VersionBehind 8.19.2; it is not updated in mode observe (set by annotation)"],
@@ -89,8 +89,8 @@ describe("the dependent of an object that is not enforced", () => {
       }),
     ];
     const oldManifests = elasticPair("9.1.0");
-    const live = oldManifests.map((each) => runningAt(each, OLD, "9.1.0"));
-    const { plan } = decide(snapshotOf({ git, before: oldManifests, live }));
+    const live = oldManifests.map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
+    const { plan } = planWithQueryResults(snapshotOf({ git, before: oldManifests, live }));
     const [es] = plan.objects;
     expect(es?.blockers).toMatchObject([
       {
@@ -106,7 +106,7 @@ describe("the dependent of an object that is not enforced", () => {
     "does not wait for a change that mode %s never applies, if the running version suffices",
     (mode) => {
       const git = elasticPair("8.19.2", { mode, note: "n" });
-      const { lines } = decide(snapshotOf({ git, before, live: running }));
+      const { lines } = planWithQueryResults(snapshotOf({ git, before, live: running }));
       expect(lines.at(-1)).toBe("apply Kibana/shop/kb change [ApplyingChanges]");
     },
   );
@@ -118,7 +118,7 @@ describe("the dependent of an object that is not enforced", () => {
     const status = { ...objectAt(upgraded, "status"), observedGeneration: 2, version: "9.1.0" };
     const live = [withStatus(upgraded, status), kb ?? {}];
     expect(kibanaBlockers({ git, before, live })).toEqual([]);
-    expect(decide(snapshotOf({ git, before, live })).lines).toEqual([
+    expect(planWithQueryResults(snapshotOf({ git, before, live })).lines).toEqual([
       "would apply Elasticsearch/shop/es [Ready]",
       "apply Kibana/shop/kb change [ApplyingChanges]",
     ]);
@@ -144,8 +144,8 @@ function specUsingConfigMap(name: string): string {
 
 describe("orphans that are not enforced", () => {
   const other = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
-  const orphan = appliedAt(settings("1", "create-only"), OLD);
-  const kept = appliedAt(other, NEW);
+  const orphan = appliedAt(settings("1", "create-only"), OLD_COMMIT);
+  const kept = appliedAt(other, NEW_COMMIT);
 
   test.each<{
     readonly title: string;
@@ -199,14 +199,14 @@ describe("orphans that are not enforced", () => {
     },
   ])("$title", ({ snapshot, line }) => {
     const unreachable = new Map([
-      [`${keyFrom("ConfigMap/shop/a")}\n${OLD}`, "unreachable" as const],
+      [`${keyFrom("ConfigMap/shop/a")}\n${OLD_COMMIT}`, "unreachable" as const],
     ]);
     const baseSnapshot = snapshotOf({ git: [other], live: [orphan, kept], ...snapshot });
     const finalSnapshot =
       snapshot.before === "unreachable"
         ? { ...baseSnapshot, earlierManifests: unreachable }
         : baseSnapshot;
-    expect(decide(finalSnapshot).lines.at(-1)).toBe(line);
+    expect(planWithQueryResults(finalSnapshot).lines.at(-1)).toBe(line);
   });
 
   test("a prune does not wait for an observed change, but does wait for the live object's references", () => {
@@ -215,11 +215,11 @@ describe("orphans that are not enforced", () => {
       extraFields: "spec: {version: 9.1.0, secureSettings: []}",
     });
     const upgraded = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
-    const unusedResult = decide(
+    const unusedResult = planWithQueryResults(
       snapshotOf({
         git: [upgraded],
         before: [oldKibana, settings("1")],
-        live: [runningAt(oldKibana, OLD, "9.1.0"), appliedAt(settings("1"), OLD)],
+        live: [runningAt(oldKibana, OLD_COMMIT, "9.1.0"), appliedAt(settings("1"), OLD_COMMIT)],
       }),
     );
     expect(unusedResult.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
@@ -231,11 +231,14 @@ describe("orphans that are not enforced", () => {
       annotations,
     });
     const status = { observedGeneration: 1, replicas: 0, updatedReplicas: 0 };
-    const held = decide(
+    const held = planWithQueryResults(
       snapshotOf({
         git: [formerConsumer],
         before: [consumer, settings("1")],
-        live: [withStatus(appliedAt(consumer, OLD), status), appliedAt(settings("1"), OLD)],
+        live: [
+          withStatus(appliedAt(consumer, OLD_COMMIT), status),
+          appliedAt(settings("1"), OLD_COMMIT),
+        ],
       }),
     );
     expect(held.lines.at(-1)).toMatch(/^hold orphan ConfigMap\/shop\/a: waits for Deployment/);
@@ -244,12 +247,14 @@ describe("orphans that are not enforced", () => {
   test("a skipped orphan requeues the stack for the end of the skip, and is pruned then", () => {
     const live = [labelled(orphan, SKIP, "1970-01-01T01:00:00Z"), kept];
     const snapshot = { git: [other], before: [settings("1")], live };
-    const { plan } = decide(snapshotOf(snapshot));
+    const { plan } = planWithQueryResults(snapshotOf(snapshot));
     expect(plan.orphans).toMatchObject([{ action: "keep", requeueAtMs: 3_600_000 }]);
     expect(plan.requeueAtMs).toBe(3_600_000);
-    const later = decide(snapshotOf({ ...snapshot, nowMs: NOW_MS + 3_600_000 }));
+    const later = planWithQueryResults(snapshotOf({ ...snapshot, nowMs: NOW_MS + 3_600_000 }));
     expect(later.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
-    const withoutAllowSkip = decide(snapshotOf({ ...snapshot, rules: { allowSkip: false } }));
+    const withoutAllowSkip = planWithQueryResults(
+      snapshotOf({ ...snapshot, rules: { allowSkip: false } }),
+    );
     expect(withoutAllowSkip.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
   });
 });

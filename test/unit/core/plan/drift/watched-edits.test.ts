@@ -2,22 +2,22 @@ import { expect, test } from "vitest";
 import type { WatchedHistory } from "../../../../../src/core/drift/watched-edits.ts";
 import { resourceVersionOf } from "../../../../../src/core/model/object/live-object.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyOf,
-  NEW,
+  NEW_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
 
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
-const live = editObject(appliedAt(a, NEW), "anna", yaml("data: {x: null}"));
+const live = editObject(appliedAt(a, NEW_COMMIT), "anna", yaml("data: {x: null}"));
 
-function planWithEditAt(resourceVersion: string): ReturnType<typeof decide> {
+function planWithEditAt(resourceVersion: string): ReturnType<typeof planWithQueryResults> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   const watchedEdits: WatchedHistory = {
     resourceVersion,
@@ -26,9 +26,9 @@ function planWithEditAt(resourceVersion: string): ReturnType<typeof decide> {
   const snapshot = snapshotOf({
     git: [a],
     live: [live],
-    history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW } }),
+    history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT } }),
   });
-  return decide({ ...snapshot, edits: new Map([[keyOf(live), watchedEdits]]) });
+  return planWithQueryResults({ ...snapshot, edits: new Map([[keyOf(live), watchedEdits]]) });
 }
 
 function linesWithEditAt(resourceVersion: string): readonly string[] {

@@ -15,7 +15,7 @@ import {
 import { withElasticGroup } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -104,7 +104,10 @@ describe("a deadlock is reported on each of its objects", () => {
         {
           git: [es("9.1.0")],
           before: [es("9.4.0", { after: withElasticGroup(KB) }), kb("9.4.0")],
-          live: [runningAt(es("9.4.0", { after: withElasticGroup(KB) }), OLD, "9.4.0"), RUNNING_KB],
+          live: [
+            runningAt(es("9.4.0", { after: withElasticGroup(KB) }), OLD_COMMIT, "9.4.0"),
+            RUNNING_KB,
+          ],
           absent: [],
         },
       ),

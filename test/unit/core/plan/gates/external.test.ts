@@ -6,14 +6,14 @@ import {
   externalKey,
 } from "../../../../../src/core/rollout/versions/external.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { planPass } from "../../../../support/plan/full-pass.ts";
 import { idFrom, manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -54,7 +54,7 @@ function upgrade(
   return {
     git: [kibana("9.1.0")],
     before: [kibana("8.19.2")],
-    live: [SECRET, runningAt(kibana("8.19.2"), OLD, "8.19.2")],
+    live: [SECRET, runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")],
     external: new Map(cached === undefined ? [] : [[KEY, externalStatus]]),
     ...overrides,
   };
@@ -63,9 +63,9 @@ function upgrade(
 function planWithResult(
   options: SnapshotOptions,
   queryResult: ExternalResult,
-): ReturnType<typeof decide> {
+): ReturnType<typeof planWithQueryResults> {
   const queryResults: QueryResults = { external: { result: queryResult, secretVersion: "7" } };
-  return decide(snapshotOf(options), queryResults);
+  return planWithQueryResults(snapshotOf(options), queryResults);
 }
 
 function heldLine(reason: string, have: string): string {
@@ -149,7 +149,7 @@ describe("a target outside the cluster", () => {
       ...SECRET,
       metadata: { ...yaml(`{name: cloud, namespace: shop, resourceVersion: "8"}`) },
     };
-    const live = [changed, runningAt(kibana("8.19.2"), OLD, "8.19.2")];
+    const live = [changed, runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")];
     expect(planWithResult(upgrade(UNAUTHORIZED, { live }), NEW_VERSION).lines).toEqual([APPLIED]);
   });
 
@@ -164,7 +164,7 @@ describe("a target outside the cluster", () => {
   ])(
     "with its Secret cached as %j and the query result %j, the plan line contains %j",
     (observation, queryResult, line) => {
-      const live = [runningAt(kibana("8.19.2"), OLD, "8.19.2")];
+      const live = [runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")];
       const observations = { "Secret/shop/cloud": observation };
       expect(
         planWithResult(upgrade(undefined, { live, observations }), queryResult).lines[0],
@@ -178,7 +178,7 @@ describe("a target outside the cluster", () => {
     const bothChanged: SnapshotOptions = {
       git: [after, kibana("9.1.0")],
       before: [before, kibana("8.19.2")],
-      live: [appliedAt(before, OLD), runningAt(kibana("8.19.2"), OLD, "8.19.2")],
+      live: [appliedAt(before, OLD_COMMIT), runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")],
     };
     const { queries, lines } = planWithResult(bothChanged, NEW_VERSION);
     expect(queries).not.toContain(EXTERNAL_QUERY);
@@ -198,7 +198,7 @@ describe("a target outside the cluster", () => {
   });
 
   test("is not queried for a revert that keeps the version", () => {
-    const live = runningAt(kibana("8.19.2"), OLD, "8.19.2");
+    const live = runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2");
     const edited = editObject(
       live,
       "kubectl-edit",
@@ -213,7 +213,7 @@ describe("a target outside the cluster", () => {
   test("is not queried for a converged object", () => {
     const converged = upgrade(undefined, {
       git: [kibana("9.1.0")],
-      live: [SECRET, runningAt(kibana("9.1.0"), NEW, "9.1.0")],
+      live: [SECRET, runningAt(kibana("9.1.0"), NEW_COMMIT, "9.1.0")],
     });
     const { queries, plan } = planWithResult(converged, NEW_VERSION);
     expect([queries.filter((each) => each === EXTERNAL_QUERY), plan.externalTargets]).toEqual([

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass, planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planLines } from "../../../../support/plan/plan-lines.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -43,7 +43,10 @@ describe("only a fresh read opens a gate", () => {
   test("if the cache shows it closed, nothing is read", () => {
     const closedGate: SnapshotOptions = {
       ...options,
-      live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
+      live: [
+        runningAt(es("9.1.0"), OLD_COMMIT, "8.19.2"),
+        runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2"),
+      ],
     };
     expect(
       planLines(
@@ -59,11 +62,11 @@ describe("only a fresh read opens a gate", () => {
     const downgrade: SnapshotOptions = {
       git: [es("8.19.2"), kb("8.19.2")],
       before: [es("9.1.0"), kb("8.19.2")],
-      live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
+      live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
       observations: { "Kibana/shop/kb": { kind: "absent" } },
     };
-    const freshObjects = [runningAt(kb("9.1.0"), OLD, "9.1.0")];
-    const { queries, lines } = decide(snapshotOf(downgrade), { live: freshObjects });
+    const freshObjects = [runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0")];
+    const { queries, lines } = planWithQueryResults(snapshotOf(downgrade), { live: freshObjects });
     expect(queries).toContain("ask object Kibana/shop/kb");
     expect(lines[0]).toBe(
       "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -74,10 +77,10 @@ describe("only a fresh read opens a gate", () => {
     const bothChanged = snapshotOf({
       git: [elasticsearchWithCount(2), web(2)],
       before: [elasticsearchWithCount(1), web(1)],
-      live: [runningAt(elasticsearchWithCount(1), OLD, "9.1.0"), appliedAt(web(1))],
+      live: [runningAt(elasticsearchWithCount(1), OLD_COMMIT, "9.1.0"), appliedAt(web(1))],
     });
-    const { queries, lines } = decide(bothChanged, {
-      freshReads: [runningAt(elasticsearchWithCount(1), OLD, "8.19.2")],
+    const { queries, lines } = planWithQueryResults(bothChanged, {
+      freshReads: [runningAt(elasticsearchWithCount(1), OLD_COMMIT, "8.19.2")],
     });
     expect(queries).toContain("ask rollout Elasticsearch/shop/es");
     expect(lines).toEqual([
@@ -88,8 +91,8 @@ describe("only a fresh read opens a gate", () => {
 
   test("a fresh read closes a gate that the cache shows open", () => {
     const stale = snapshotOf({ ...options, history });
-    const { lines } = decide(stale, {
-      freshReads: [runningAt(es("9.1.0"), OLD, "8.19.2")],
+    const { lines } = planWithQueryResults(stale, {
+      freshReads: [runningAt(es("9.1.0"), OLD_COMMIT, "8.19.2")],
     });
     expect(lines).toEqual([
       "keep Elasticsearch/shop/es [ApplyingChanges]",
@@ -109,6 +112,6 @@ function web(count: number): Manifest {
 
 /** The history after a first pass over the same state, so that no drift query remains. */
 function historyAfterFirstPass(options: SnapshotOptions): Snapshot["history"] {
-  const { plan, snapshot } = decide(snapshotOf(options));
+  const { plan, snapshot } = planWithQueryResults(snapshotOf(options));
   return historyAfterPass(plan, new Map(), snapshot);
 }

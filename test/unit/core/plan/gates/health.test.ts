@@ -4,9 +4,9 @@ import type { Checked } from "../../../../../src/core/config/values/checked.ts";
 import { checkExpression, checkFieldPath } from "../../../../../src/core/config/values/rules.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { compileHealth } from "../../../../../src/core/rollout/health/configured-rules.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import { appliedAt, NEW_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 // In plan lines, a blocker is `<target> <reason> actual<required`.
 
@@ -25,8 +25,8 @@ function planWithStatus(
 ): readonly string[] {
   const entry = { kind: "Thing.example.com", ready: undefined, failed: undefined };
   const rules = compileHealth([{ ...entry, version: undefined, ...healthConfig }]);
-  const live = { ...appliedAt(thing, NEW), status };
-  return decide(snapshotOf({ git: [thing, dependent], live: [live], rules }), {
+  const live = { ...appliedAt(thing, NEW_COMMIT), status };
+  return planWithQueryResults(snapshotOf({ git: [thing, dependent], live: [live], rules }), {
     freshReads: [live],
   }).lines;
 }

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 // `ask <type> <id>` is a query that the planner sends.
@@ -19,7 +19,7 @@ describe("a long chain of exists gates is planned in one pass", () => {
       const observations = Object.fromEntries(
         git.map(({ id }) => [`ConfigMap/shop/${id.name}`, ABSENT]),
       );
-      const { plan, queries } = decide(snapshotOf({ git, observations, rules }));
+      const { plan, queries } = planWithQueryResults(snapshotOf({ git, observations, rules }));
       expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(LENGTH);
       expect(queries.filter((each) => each.startsWith("ask object"))).toHaveLength(LENGTH);
@@ -32,7 +32,7 @@ describe("a long chain of exists gates is planned in one pass", () => {
       const before = chain("x");
       const git = chain("y");
       const live = before.map((each) => appliedAt(each));
-      const { plan } = decide(snapshotOf({ git, before, live, rules }));
+      const { plan } = planWithQueryResults(snapshotOf({ git, before, live, rules }));
       expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "change")).toHaveLength(LENGTH);
     },

@@ -15,14 +15,14 @@ import {
   RUNNING_KB,
   withSecondDowngrade,
 } from "../../../../support/plan/deadlock-snapshots.ts";
-import type { QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest, withElasticGroup, yaml } from "../../../../support/plan/graph-builders.ts";
+import type { QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   hashOf,
   historyOf,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -186,9 +186,9 @@ function deletedMemberSnapshot(): SnapshotOptions {
   return {
     git: [es("9.1.0"), kb("9.1.0", { after: withElasticGroup(deletedId) }), es2, kb2],
     before: [es("9.4.0"), kb("9.4.0"), es2, lastAppliedKibana],
-    live: [...RUNNING, runningAt(es2, OLD, "9.0.0")],
+    live: [...RUNNING, runningAt(es2, OLD_COMMIT, "9.0.0")],
     absent: [deletedId],
-    history: historyOf({ [deletedId]: { appliedRevision: OLD, uid: "before" } }),
+    history: historyOf({ [deletedId]: { appliedRevision: OLD_COMMIT, uid: "before" } }),
   };
 }
 

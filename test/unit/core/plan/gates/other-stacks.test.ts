@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { findAwaitedStacks } from "../../../../../src/core/report/status/waits.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   keyOf,
-  OLD,
+  OLD_COMMIT,
   rolloutStatusOf,
   runningAt,
   type SnapshotOptions,
@@ -20,7 +20,7 @@ import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 const DOWNGRADE: SnapshotOptions = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
-  live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
+  live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
 };
 
 /** The plan for a downgrade of Elasticsearch, while the stack `billing` has these live objects. */
@@ -31,15 +31,15 @@ function planDowngrade(
   const rollouts = new Map(
     billingObjects.map((each) => [keyOf(each), rolloutStatusOf(each, "cache")]),
   );
-  const { queries, lines } = decide(
+  const { queries, lines } = planWithQueryResults(
     snapshotOf({ ...DOWNGRADE, otherStacks: [billingStack({ rollouts })] }),
     queryResults,
   );
   return [...queries.filter((line) => line.includes("kb") || line.includes("user")), ...lines];
 }
 
-const newKibana = ownedByBilling(runningAt(kb("9.1.0"), OLD, "9.1.0"));
-const oldKibana = ownedByBilling(runningAt(kb("8.19.2"), OLD, "8.19.2"));
+const newKibana = ownedByBilling(runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0"));
+const oldKibana = ownedByBilling(runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2"));
 const APPLIED = "apply Elasticsearch/shop/es change [ApplyingChanges]";
 const HELD =
   "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]";
@@ -64,7 +64,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     },
     {
       title: "a dependent with an applied annotation holds the downgrade",
-      lines: planDowngrade([ownedByBilling(runningAt(annotated, OLD, "9.1.0"))]),
+      lines: planDowngrade([ownedByBilling(runningAt(annotated, OLD_COMMIT, "9.1.0"))]),
       expected: [
         "hold Elasticsearch/shop/es: Kibana/shop/user VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
       ],
@@ -92,7 +92,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     const rollouts = new Map([[keyOf(newKibana), rolloutStatusOf(newKibana, "cache")]]);
     const lines = [[keyOf(newKibana)], []].flatMap((keys) => {
       const otherStacks = [billingStack({ rollouts, referring: new Set(keys) })];
-      return decide(snapshotOf({ ...DOWNGRADE, otherStacks })).lines;
+      return planWithQueryResults(snapshotOf({ ...DOWNGRADE, otherStacks })).lines;
     });
     expect(lines).toEqual([HELD, APPLIED]);
   });
@@ -100,7 +100,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
 
 test("a held downgrade waits for the stack that owns the blocking dependent", () => {
   const rollouts = new Map([[keyOf(newKibana), rolloutStatusOf(newKibana, "cache")]]);
-  const { plan, snapshot } = decide(
+  const { plan, snapshot } = planWithQueryResults(
     snapshotOf({ ...DOWNGRADE, otherStacks: [billingStack({ rollouts })] }),
   );
   expect([...findAwaitedStacks(plan, snapshot)]).toEqual(["billing"]);

@@ -1,8 +1,8 @@
 import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import { appliedAt, NEW_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 test.each([
   { count: 0, status: { phase: "Ready", observedGeneration: 1 }, conditionText: ": NothingRuns" },
@@ -21,8 +21,8 @@ test.each([
   "NothingRuns is reported only if both count and status show no nodes: $count, $status",
   ({ count, status, conditionText }) => {
     const es = manifest("Elasticsearch/shop/es", { spec: `{version: 9.1.0, count: ${count}}` });
-    const live = [withStatus(appliedAt(es, NEW), status)];
-    const { lines } = decide(snapshotOf({ git: [es], live }));
+    const live = [withStatus(appliedAt(es, NEW_COMMIT), status)];
+    const { lines } = planWithQueryResults(snapshotOf({ git: [es], live }));
     expect(lines[0]).toMatch(new RegExp(`^keep Elasticsearch/shop/es${conditionText} \\[`));
   },
 );

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { editObject, withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -78,7 +78,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
         git: [es("8.18.0"), kb("8.18.0", { extraFields: "nonsense: true" })],
         before: [es("8.19.2"), kb("8.19.2")],
         live: [
-          runningAt(es("8.19.2"), OLD, "8.19.2"),
+          runningAt(es("8.19.2"), OLD_COMMIT, "8.19.2"),
           withStatus(
             editObject(appliedAt(kb("8.19.2")), "kubectl-edit", yaml("spec: {version: 8.18.0}")),
             yaml("{observedGeneration: 2, health: green, version: 8.18.0}"),
@@ -93,7 +93,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       ],
     },
   ])("$title", ({ snapshot, queryResults, lines }) => {
-    expect(decide(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
+    expect(planWithQueryResults(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
   });
 });
 
@@ -104,9 +104,9 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
-        live: [runningAt(es("9.1.0"), OLD, "8.19.2")],
+        live: [runningAt(es("9.1.0"), OLD_COMMIT, "8.19.2")],
         absent: ["Kibana/shop/kb"],
-        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD_COMMIT, uid: "before" } }),
       },
       lines: [
         "keep Elasticsearch/shop/es [ApplyingChanges]",
@@ -118,9 +118,9 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
-        live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
+        live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
         absent: ["Kibana/shop/kb"],
-        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD, uid: "before" } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD_COMMIT, uid: "before" } }),
       },
       lines: [
         "keep Elasticsearch/shop/es [Ready]",
@@ -133,7 +133,7 @@ describe("reverts and live edges also respect version skew", () => {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
         live: [
-          runningAt(es("9.1.0"), OLD, "8.19.2"),
+          runningAt(es("9.1.0"), OLD_COMMIT, "8.19.2"),
           withStatus(
             editObject(appliedAt(kb("9.1.0")), "kubectl-edit", yaml("spec: {version: 8.19.2}")),
             yaml("{observedGeneration: 2, health: green, version: 8.19.2}"),
@@ -150,9 +150,10 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("8.19.2"), kb("8.19.2")],
-        live: [runningAt(es("8.19.2"), OLD, "9.1.0"), runningAt(kb("8.19.2"), OLD, "9.1.0")].map(
-          (object) => editObject(object, "kubectl-edit", yaml("spec: {version: 9.1.0}")),
-        ),
+        live: [
+          runningAt(es("8.19.2"), OLD_COMMIT, "9.1.0"),
+          runningAt(kb("8.19.2"), OLD_COMMIT, "9.1.0"),
+        ].map((object) => editObject(object, "kubectl-edit", yaml("spec: {version: 9.1.0}"))),
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 + changed /spec/version by kubectl-edit open [DelayingChanges]",
@@ -172,7 +173,7 @@ describe("reverts and live edges also respect version skew", () => {
         ],
         absent: ["Kibana/shop/kb"],
         observations: { "ConfigMap/shop/none": { kind: "absent" } },
-        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD } }),
+        history: historyOf({ "Kibana/shop/kb": { appliedRevision: OLD_COMMIT } }),
       },
       lines: [
         "revert Elasticsearch/shop/es: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists + changed /spec/version by kubectl-edit reverted [DelayingChanges]",
@@ -196,7 +197,7 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("8.19.2"), beat("new")],
         before: [es("9.1.0"), beat("old")],
-        live: [...runningPair("9.1.0", "9.1.0"), runningAt(beat("old"), OLD, "8.19.2")],
+        live: [...runningPair("9.1.0", "9.1.0"), runningAt(beat("old"), OLD_COMMIT, "8.19.2")],
       },
       lines: [
         "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
@@ -221,7 +222,10 @@ describe("reverts and live edges also respect version skew", () => {
       snapshot: {
         git: [es("9.1.0"), kb("8.18.0")],
         before: [es("9.1.0"), kb("8.19.2")],
-        live: [runningAt(es("9.1.0"), OLD, "8.19.2"), runningAt(kb("8.19.2"), OLD, "8.19.2")],
+        live: [
+          runningAt(es("9.1.0"), OLD_COMMIT, "8.19.2"),
+          runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2"),
+        ],
       },
       lines: [
         "keep Elasticsearch/shop/es [ApplyingChanges]",
@@ -229,6 +233,6 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
   ])("$title", ({ snapshot, queryResults, lines }) => {
-    expect(decide(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
+    expect(planWithQueryResults(snapshotOf(snapshot), queryResults).lines).toEqual(lines);
   });
 });

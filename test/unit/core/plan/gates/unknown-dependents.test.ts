@@ -6,11 +6,11 @@ import {
 } from "../../../../../src/core/model/object/json.ts";
 import type { FoundDependents } from "../../../../../src/core/plan/model/snapshot.ts";
 import { findUnmanagedBlockers } from "../../../../../src/core/report/status/waits.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -23,7 +23,7 @@ import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 const DOWNGRADE: SnapshotOptions = {
   git: [es("8.19.2")],
   before: [es("9.1.0")],
-  live: [runningAt(es("9.1.0"), OLD, "9.1.0")],
+  live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
 };
 
 const DEPENDENTS_QUERY = "ask dependents Elasticsearch/shop/es";
@@ -36,7 +36,7 @@ const GROUP = "elasticsearch.k8s.elastic.co";
 function kibanaWithGate(gate: string): JsonObject {
   const after = `Elasticsearch.${GROUP}/shop/es@${gate}`;
   const spec = "{version: 9.1.0, elasticsearchRef: {name: es}}";
-  return runningAt(manifest("Kibana/shop/kb", { after, spec }), OLD, "9.1.0");
+  return runningAt(manifest("Kibana/shop/kb", { after, spec }), OLD_COMMIT, "9.1.0");
 }
 
 /** A copy of the object whose field manager is another agent. */
@@ -53,13 +53,13 @@ function createdByHand(object: JsonObject): JsonObject {
   return { ...object, metadata };
 }
 
-const newKibana = runningAt(kb("9.1.0"), OLD, "9.1.0");
-const oldKibana = runningAt(kb("8.19.2"), OLD, "8.19.2");
+const newKibana = runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0");
+const oldKibana = runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2");
 const LIST_FAILURE = { group: "kibana.k8s.elastic.co", kind: "Kibana", reason: "no" } as const;
 
 function planDowngrade(dependents: Partial<FoundDependents>): readonly string[] {
   const found = { objects: [], listFailed: [], ...dependents };
-  const { queries, lines } = decide(snapshotOf(DOWNGRADE), {
+  const { queries, lines } = planWithQueryResults(snapshotOf(DOWNGRADE), {
     dependents: found,
     freshReads: found.objects,
   });
@@ -116,31 +116,36 @@ test.each([
   { title: "a change that keeps the version", from: "9.1.0", to: "9.1.0" },
 ])("the cluster is not searched for $title", ({ from, to }) => {
   const before = es(from, { annotations: { note: "old" } });
-  const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD, from)] };
-  const { queries, lines } = decide(snapshotOf(snapshot));
+  const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD_COMMIT, from)] };
+  const { queries, lines } = planWithQueryResults(snapshotOf(snapshot));
   expect(queries).not.toContain(DEPENDENTS_QUERY);
   expect(lines).toEqual([APPLIED]);
 });
 
 test("the cluster is not searched while a known dependent holds the downgrade, or for a create", () => {
-  const live = [runningAt(es("9.1.0"), OLD, "9.1.0"), runningAt(kb("9.1.0"), OLD, "9.1.0")];
+  const live = [
+    runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0"),
+    runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0"),
+  ];
   const held = snapshotOf({
     git: [es("8.19.2"), kb("9.1.0")],
     before: [es("9.1.0"), kb("9.1.0")],
     live,
   });
-  expect(decide(held).queries).not.toContain(DEPENDENTS_QUERY);
-  expect(decide(snapshotOf({ git: [es("8.19.2")] })).queries).not.toContain(DEPENDENTS_QUERY);
+  expect(planWithQueryResults(held).queries).not.toContain(DEPENDENTS_QUERY);
+  expect(planWithQueryResults(snapshotOf({ git: [es("8.19.2")] })).queries).not.toContain(
+    DEPENDENTS_QUERY,
+  );
 });
 
 test("a failed list is retried after 30 s, and an unmanaged dependent that holds the downgrade is watched", () => {
   const listFailed = [{ ...LIST_FAILURE, isForbidden: false }];
-  const afterFailedList = decide(snapshotOf(DOWNGRADE), {
+  const afterFailedList = planWithQueryResults(snapshotOf(DOWNGRADE), {
     dependents: { objects: [], listFailed },
   });
   expect(afterFailedList.plan.requeueAtMs).toBe(NOW_MS + 30_000);
   const objects = [appliedByOtherAgent(newKibana)];
-  const { plan, snapshot } = decide(snapshotOf(DOWNGRADE), {
+  const { plan, snapshot } = planWithQueryResults(snapshotOf(DOWNGRADE), {
     dependents: { objects, listFailed: [] },
     freshReads: objects,
   });

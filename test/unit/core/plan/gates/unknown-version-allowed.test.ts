@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
+  NEW_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -13,7 +13,7 @@ const es = manifest("Elasticsearch/shop/es", { spec: "{version: 9.1.0}" });
 const kb = manifest("Kibana/shop/kb", {
   spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
 });
-const targetWithoutVersion = withStatus(appliedAt(es, NEW), {
+const targetWithoutVersion = withStatus(appliedAt(es, NEW_COMMIT), {
   observedGeneration: 1,
   health: "green",
 });
@@ -29,17 +29,17 @@ test.each([
   },
   {
     rule: "allow",
-    target: runningAt(es, NEW, "9.1.0"),
+    target: runningAt(es, NEW_COMMIT, "9.1.0"),
     reportedVersion: "9.1.0",
     line: "keep Kibana/shop/kb [Ready]",
   },
 ] as const)(
   "with unknownVersion $rule and a target that reports $reportedVersion, the plan is $line",
   (row) => {
-    const { lines } = decide(
+    const { lines } = planWithQueryResults(
       snapshotOf({
         git: [es, kb],
-        live: [row.target, runningAt(kb, NEW, "9.1.0")],
+        live: [row.target, runningAt(kb, NEW_COMMIT, "9.1.0")],
         rules: { unknownVersion: row.rule },
       }),
     );

@@ -9,21 +9,21 @@ import {
   editObject,
   withStatus,
 } from "../../../../support/agent/server-side-apply.ts";
-import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass, planWith } from "../../../../support/plan/full-pass.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { checkedPlanner, planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   desiredOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 /** The snapshot after a pass that wrote nothing. */
 function afterIdlePass(snapshot: Snapshot): Snapshot {
-  const result = decide(snapshot);
+  const result = planWithQueryResults(snapshot);
   return { ...result.snapshot, history: historyAfterPass(result.plan, new Map(), result.snapshot) };
 }
 
@@ -34,7 +34,7 @@ test("a held downgrade notices a new live dependent that it has never read", () 
     spec: "{ version: 9.1.0, elasticsearchRef: { name: es } }",
   });
   const git = [manifest(es, { spec: "version: 9.0.0", after: "ConfigMap/shop/none" })];
-  const live = [before, kibana].map((each) => runningAt(each, OLD, "9.1.0"));
+  const live = [before, kibana].map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
   const replan = checkedPlanner();
   const snapshot = afterIdlePass(snapshotOf({ git, before: [before], live: live.slice(0, 1) }));
   replan(snapshot);
@@ -65,18 +65,19 @@ test("a restart is stamped with the active revision, although no commit changed 
     };
     return { ...snapshot, isSinglePass: true, sources, desired: desiredOf([web], revision) };
   }
-  const createStep = decide(withSecret(snapshotOf({ git: [web] }), "aaaa", OLD)).plan.objects[0]
-    ?.step;
+  const createStep = planWithQueryResults(
+    withSecret(snapshotOf({ git: [web] }), "aaaa", OLD_COMMIT),
+  ).plan.objects[0]?.step;
   const live = withStatus(applyObject(undefined, createStep?.desired ?? {}), {
     observedGeneration: 1,
     conditions: [{ type: "Available", status: "True" }],
   });
   const baseSnapshot = afterIdlePass(
-    withSecret(snapshotOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD),
+    withSecret(snapshotOf({ git: [web], before: [web], live: [live] }), "aaaa", OLD_COMMIT),
   );
   const replan = checkedPlanner();
   expect(replan(baseSnapshot).active).toEqual([]);
-  for (const revision of [NEW, "3".repeat(40)]) {
+  for (const revision of [NEW_COMMIT, "3".repeat(40)]) {
     expect(replan(withSecret(baseSnapshot, "bbbb", revision)).objects[0]?.step).toMatchObject({
       why: "restart",
       revision,
@@ -86,9 +87,11 @@ test("a restart is stamped with the active revision, although no commit changed 
 
 test("a fight's last activity time advances while its next revert is not due", () => {
   const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: { x: '1' }" });
-  const live = editObject(appliedAt(settings, NEW), "tuner", { data: { x: "9" } });
+  const live = editObject(appliedAt(settings, NEW_COMMIT), "tuner", { data: { x: "9" } });
   const fights = { budget: 1, windowMs: 600_000, onBudget: "slow" } as const;
-  const first = decide(snapshotOf({ git: [settings], live: [live], rules: { fights } }));
+  const first = planWithQueryResults(
+    snapshotOf({ git: [settings], live: [live], rules: { fights } }),
+  );
   const results = new Map([[objectKey(settings.id), { kind: "written" } as const]]);
   const snapshot = afterIdlePass({
     ...first.snapshot,
@@ -111,7 +114,9 @@ test("an object that becomes a hook no longer counts as a change that triggers h
   const snapshot = afterIdlePass(snapshotOf({ git: [job], rules: { mode: "observe" } }));
   const replan = checkedPlanner();
   replan(snapshot);
-  expect(replan({ ...snapshot, desired: desiredOf(hooks, OLD) }).objects[0]?.action).toBe("keep");
+  expect(replan({ ...snapshot, desired: desiredOf(hooks, OLD_COMMIT) }).objects[0]?.action).toBe(
+    "keep",
+  );
 });
 
 test("a held object with a timer is replanned when the timer ends, and not before", () => {

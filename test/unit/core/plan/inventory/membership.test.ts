@@ -6,23 +6,23 @@ import {
   withStatus,
 } from "../../../../support/agent/server-side-apply.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW } from "../../../../support/plan/snapshot-builder.ts";
+import { appliedAt, NEW_COMMIT } from "../../../../support/plan/snapshot-builder.ts";
 
 const LABEL = "applyset.kubernetes.io/part-of";
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const labelled = { ...a.body, metadata: { name: "a", labels: { [LABEL]: "applyset-shop-v1" } } };
 
 test.each([
-  { title: "applied by Lockstep", live: appliedAt(a, NEW), expected: true },
+  { title: "applied by Lockstep", live: appliedAt(a, NEW_COMMIT), expected: true },
   {
     title: "applied by Lockstep, then edited in another field",
-    live: editObject(appliedAt(a, NEW), "kubectl-edit", yaml("data: {y: '2'}")),
+    live: editObject(appliedAt(a, NEW_COMMIT), "kubectl-edit", yaml("data: {y: '2'}")),
     expected: true,
   },
   {
     title: "applied by Lockstep, but another manager removed the label",
     live: editObject(
-      appliedAt(a, NEW),
+      appliedAt(a, NEW_COMMIT),
       "kubectl-label",
       yaml(`metadata: {labels: {${LABEL}: null}}`),
     ),
@@ -35,7 +35,7 @@ test.each([
   },
   {
     title: "in another ApplySet",
-    live: appliedAt(a, NEW, { rules: { applySetId: "applyset-other-v1" } }),
+    live: appliedAt(a, NEW_COMMIT, { rules: { applySetId: "applyset-other-v1" } }),
     expected: false,
   },
   {
@@ -67,7 +67,7 @@ test.each([
   { title: "labelled, without any ownership", live: labelled, expected: false },
   {
     title: "with a status from its controller",
-    live: withStatus(appliedAt(a, NEW), {}),
+    live: withStatus(appliedAt(a, NEW_COMMIT), {}),
     expected: true,
   },
 ])("membership of an object: $title", ({ live, expected }) => {

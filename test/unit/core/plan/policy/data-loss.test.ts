@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import type { StackRules } from "../../../../../src/core/plan/model/snapshot.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const ELASTICSEARCH = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs";
@@ -33,6 +33,6 @@ test.each<[string, string, Partial<StackRules>, boolean]>([
   const [kept, removed] = [manifest("ConfigMap/shop/stays"), manifest(id, { spec })];
   const before = [kept, removed];
   const live = before.map((each) => appliedAt(each));
-  const { orphans } = decide(snapshotOf({ git: [kept], before, live, rules })).plan;
+  const { orphans } = planWithQueryResults(snapshotOf({ git: [kept], before, live, rules })).plan;
   expect(orphans.map(({ dataLoss }) => dataLoss !== undefined)).toEqual([isLoss]);
 });

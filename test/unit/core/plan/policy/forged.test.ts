@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { applyJsonPatch, editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   hashOf,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -20,12 +20,12 @@ const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
 const atOtherCommit = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: 'from another commit'}",
 });
-const live = appliedAt(a, NEW);
+const live = appliedAt(a, NEW_COMMIT);
 const withoutManagedFields = applyJsonPatch(live, [
   { op: "replace", path: "/metadata/managedFields", value: [] },
 ]);
-const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD}"}`);
-const appliedHistory = { appliedRevision: NEW };
+const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD_COMMIT}"}`);
+const appliedHistory = { appliedRevision: NEW_COMMIT };
 const dryRun = ["ask dry-run ConfigMap/shop/a"];
 
 function editAsEve(metadata: string): typeof live {
@@ -63,13 +63,13 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
         before: [a],
         live: [
           editObject(
-            appliedAt(a, OLD),
+            appliedAt(a, OLD_COMMIT),
             "eve",
             yaml(`metadata: {annotations: {lockstep.dev/revision: "${"3".repeat(40)}"}}`),
           ),
         ],
         observations: { "ConfigMap/shop/none": { kind: "absent" } },
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD_COMMIT } }),
       },
       queries: ["ask dry-run ConfigMap/shop/a"],
       lines: [
@@ -108,7 +108,7 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
   ])("$title", ({ snapshot, queries, lines }) => {
-    const result = decide(snapshotOf(snapshot));
+    const result = planWithQueryResults(snapshotOf(snapshot));
     expect({ queries: result.queries, lines: result.lines }).toEqual({ queries, lines });
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -17,7 +17,7 @@ const configMap = manifest(ID, { extraFields: DATA });
 
 function withLiveMetadata(
   fields: JsonObject,
-  live: JsonObject = appliedAt(configMap, NEW),
+  live: JsonObject = appliedAt(configMap, NEW_COMMIT),
 ): JsonObject {
   return editObject(live, "kubectl-annotate", { metadata: fields });
 }
@@ -30,7 +30,7 @@ function snapshotWithAnnotation(key: string, value: string): SnapshotOptions {
 }
 
 function notUnderstoodMessage(snapshot: SnapshotOptions): string {
-  const { objects } = decide(snapshotOf(snapshot)).plan;
+  const { objects } = planWithQueryResults(snapshotOf(snapshot)).plan;
   const allConditions = objects.flatMap(({ conditions }) => conditions);
   return allConditions.find(({ type }) => type === "NotUnderstood")?.message ?? "no warning";
 }
@@ -107,7 +107,7 @@ describe("control keys on a live object that are invalid or have no effect", () 
         ...snapshotWithKeyInGit(),
         git: [configMap],
         before: snapshotWithKeyInGit().git,
-        live: [appliedAt(recreatableManifest(), OLD)],
+        live: [appliedAt(recreatableManifest(), OLD_COMMIT)],
       },
       expected: "no warning",
     },
@@ -117,7 +117,7 @@ describe("control keys on a live object that are invalid or have no effect", () 
 
   test("an orphan with an invalid prune annotation is kept, and the reason names the valid value", () => {
     const live = withLiveMetadata({ annotations: { "lockstep.dev/prune": "false" } });
-    const { orphans } = decide(snapshotOf({ git: [], live: [live] })).plan;
+    const { orphans } = planWithQueryResults(snapshotOf({ git: [], live: [live] })).plan;
     expect(orphans.map(({ action, reason }) => [action, reason])).toEqual([
       [
         "keep",
@@ -134,5 +134,5 @@ function recreatableManifest(): ReturnType<typeof manifest> {
 function snapshotWithKeyInGit(): SnapshotOptions & {
   readonly git: readonly ReturnType<typeof manifest>[];
 } {
-  return { git: [recreatableManifest()], live: [appliedAt(recreatableManifest(), NEW)] };
+  return { git: [recreatableManifest()], live: [appliedAt(recreatableManifest(), NEW_COMMIT)] };
 }

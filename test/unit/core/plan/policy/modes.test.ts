@@ -1,9 +1,14 @@
 import { describe, expect, test } from "vitest";
 import type { StackRules } from "../../../../../src/core/plan/model/snapshot.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  NEW_COMMIT,
+  OLD_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
 
@@ -17,8 +22,8 @@ const baseOptions = {
   git: [changed, drifted, newObject],
   before: [before],
   live: [
-    appliedAt(before, OLD),
-    editObject(appliedAt(drifted, NEW), "kubectl-edit", yaml("data: {x: '9'}")),
+    appliedAt(before, OLD_COMMIT),
+    editObject(appliedAt(drifted, NEW_COMMIT), "kubectl-edit", yaml("data: {x: '9'}")),
   ],
   absent: ["ConfigMap/shop/c"],
 };
@@ -58,11 +63,15 @@ describe("the mode of a stack", () => {
       ],
     },
   ])("mode $mode plans a change, drift and a missing object", ({ mode, lines }) => {
-    expect(decide(snapshotOf({ ...baseOptions, rules: { mode } })).lines).toEqual(lines);
+    expect(planWithQueryResults(snapshotOf({ ...baseOptions, rules: { mode } })).lines).toEqual(
+      lines,
+    );
   });
 
   test("create-only reports an object that differs from Git", () => {
-    const { plan } = decide(snapshotOf({ ...baseOptions, rules: { mode: "create-only" } }));
+    const { plan } = planWithQueryResults(
+      snapshotOf({ ...baseOptions, rules: { mode: "create-only" } }),
+    );
     const [a] = plan.objects;
     expect(a?.conditions).toEqual([
       { type: "Drifted", message: "it differs from Git; mode create-only never updates it" },
@@ -70,6 +79,8 @@ describe("the mode of a stack", () => {
   });
 
   test("off sends no queries", () => {
-    expect(decide(snapshotOf({ ...baseOptions, rules: { mode: "off" } })).queries).toEqual([]);
+    expect(
+      planWithQueryResults(snapshotOf({ ...baseOptions, rules: { mode: "off" } })).queries,
+    ).toEqual([]);
   });
 });

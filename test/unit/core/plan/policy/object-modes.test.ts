@@ -4,9 +4,14 @@ import type { Mode } from "../../../../../src/core/model/base/mode.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { annotationOf, labelOf } from "../../../../../src/core/model/object/live-object.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  NEW_COMMIT,
+  OLD_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`. `refused <code>`
 // is an error, and `refused-component` the code for a manifest that fails validation.
@@ -44,13 +49,15 @@ describe("the mode of an object", () => {
     { mode: "off", lines: ["skip ConfigMap/shop/a [Skipped]"] },
     { mode: "obsrve", lines: ["hold ConfigMap/shop/a: refused refused-component [Stalled]"] },
   ])("the annotation value $mode determines how drift is handled", ({ mode, lines }) => {
-    const live = editWithKubectl(appliedAt(settings("1"), NEW));
-    expect(decide(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines).toEqual(lines);
+    const live = editWithKubectl(appliedAt(settings("1"), NEW_COMMIT));
+    expect(
+      planWithQueryResults(snapshotOf({ git: [settings("1", mode)], live: [live] })).lines,
+    ).toEqual(lines);
   });
 
   test("an invalid mode annotation is reported with the valid values", () => {
-    const live = [appliedAt(settings("1"), NEW)];
-    const { plan } = decide(snapshotOf({ git: [settings("1", "obsrve")], live }));
+    const live = [appliedAt(settings("1"), NEW_COMMIT)];
+    const { plan } = planWithQueryResults(snapshotOf({ git: [settings("1", "obsrve")], live }));
     expect(plan.objects[0]?.error?.message).toBe(
       'stack.yaml:1:1: ConfigMap/shop/a: metadata.annotations["lockstep.dev/mode"] is "obsrve"; did you mean observe?; ' +
         'expected one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise',
@@ -61,18 +68,18 @@ describe("the mode of an object", () => {
     const snapshot = snapshotOf({
       git: [settings("1", "observe")],
       before: [settings("1")],
-      live: [appliedAt(settings("1"), OLD)],
+      live: [appliedAt(settings("1"), OLD_COMMIT)],
     });
-    expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
+    expect(planWithQueryResults(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
   test("adding the mode as the only annotation applies nothing", () => {
     const snapshot = snapshotOf({
       git: [minimalManifest({ "lockstep.dev/mode": "observe" })],
       before: [minimalManifest()],
-      live: [appliedAt(minimalManifest(), OLD)],
+      live: [appliedAt(minimalManifest(), OLD_COMMIT)],
     });
-    expect(decide(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
+    expect(planWithQueryResults(snapshot).lines).toEqual(["keep ConfigMap/shop/a [Ready]"]);
   });
 
   test("the mode of a kind applies only to that kind", () => {
@@ -80,11 +87,11 @@ describe("the mode of an object", () => {
     const snapshot = snapshotOf({
       git: [settings("2"), service],
       before: [settings("1")],
-      live: [appliedAt(settings("1"), OLD)],
+      live: [appliedAt(settings("1"), OLD_COMMIT)],
       absent: ["Service/shop/b"],
       rules: { modes: new Map<string, Mode>([["ConfigMap", "observe"]]) },
     });
-    expect(decide(snapshot).lines).toEqual([
+    expect(planWithQueryResults(snapshot).lines).toEqual([
       "would apply ConfigMap/shop/a [Pending]",
       "apply Service/shop/b create [Pending]",
     ]);
@@ -96,7 +103,9 @@ describe("the mode of an object", () => {
       labels: { "example.org/hands-off": "true" },
     });
     const rules = { skipLabels: ["example.org/hands-off"] };
-    const { plan } = decide(snapshotOf({ git: [configMap], absent: ["ConfigMap/shop/a"], rules }));
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git: [configMap], absent: ["ConfigMap/shop/a"], rules }),
+    );
     const { step, conditions = [] } = plan.objects[0] ?? {};
     const body = step?.desired ?? {};
     expect([

@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { applyObject, editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -27,11 +27,11 @@ const withTakeOverFromSameName = manifest("ConfigMap/shop/a", {
   extraFields: "data: {x: '1'}",
   annotations: { "lockstep.dev/take-over": "shop" },
 });
-const live = appliedAt(a, NEW);
-const ownedBySameName = appliedAt(withTakeOverFromSameName, NEW, {
+const live = appliedAt(a, NEW_COMMIT);
+const ownedBySameName = appliedAt(withTakeOverFromSameName, NEW_COMMIT, {
   rules: { applySetId: "applyset-twin-v1" },
 });
-const ownedByOtherStack = appliedAt(a, NEW, {
+const ownedByOtherStack = appliedAt(a, NEW_COMMIT, {
   rules: { name: "other", applySetId: "applyset-other-v1" },
 });
 const createdByKubectl = editObject(
@@ -81,7 +81,7 @@ describe("which stack owns an object", () => {
         git: [withTakeOver],
         before: [withTakeOver],
         live: [ownedByOtherStack],
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD_COMMIT } }),
       },
       lines: [reclaimedLine("other")],
     },
@@ -91,7 +91,7 @@ describe("which stack owns an object", () => {
         git: [withTakeOver],
         before: [a],
         live: [ownedByOtherStack],
-        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD } }),
+        history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD_COMMIT } }),
       },
       lines: ["apply ConfigMap/shop/a change [ApplyingChanges]"],
     },
@@ -189,6 +189,6 @@ describe("which stack owns an object", () => {
       ],
     },
   ])("$title", ({ snapshot, lines }) => {
-    expect(decide(snapshotOf(snapshot)).lines).toEqual(lines);
+    expect(planWithQueryResults(snapshotOf(snapshot)).lines).toEqual(lines);
   });
 });

@@ -5,12 +5,12 @@ import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { modeOf } from "../../../../../src/core/plan/model/mode.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   rulesOf,
   type SnapshotOptions,
   snapshotOf,
@@ -30,19 +30,19 @@ function settings(x: string, metadata: Metadata = {}): Manifest {
   return manifest(ID, { ...metadata, extraFields: `data: {x: '${x}'}` });
 }
 
-function markedByHand(metadata: Metadata, revision = NEW): JsonObject {
+function markedByHand(metadata: Metadata, revision = NEW_COMMIT): JsonObject {
   return editObject(appliedAt(settings("1"), revision), "kubectl-edit", { metadata });
 }
 
 function planOf(snapshot: SnapshotOptions) {
-  return decide(snapshotOf(snapshot)).plan;
+  return planWithQueryResults(snapshotOf(snapshot)).plan;
 }
 
 function orphanActions(
   live: readonly JsonObject[],
   overrides: SnapshotOptions = {},
 ): readonly string[] {
-  const snapshot = { git: [other], live: [appliedAt(other, NEW), ...live], ...overrides };
+  const snapshot = { git: [other], live: [appliedAt(other, NEW_COMMIT), ...live], ...overrides };
   return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
@@ -89,7 +89,11 @@ describe.each(
 
   test(`on the live object, a commit leads to ${actionOnCommit}, or to update without allowSkip`, () => {
     const actions = [true, false].map((allowSkip) => {
-      const snapshot = { ...change, live: [markedByHand(metadata, OLD)], rules: { allowSkip } };
+      const snapshot = {
+        ...change,
+        live: [markedByHand(metadata, OLD_COMMIT)],
+        rules: { allowSkip },
+      };
       return planOf(snapshot).objects[0]?.step === undefined ? "skip" : "update";
     });
     expect(actions).toEqual([actionOnCommit, "update"]);
@@ -103,7 +107,11 @@ describe.each(
 
   test("a commit that drops the mark from Git removes it", () => {
     const before = settings("1", metadata);
-    const snapshot = { git: [settings("1")], before: [before], live: [appliedAt(before, OLD)] };
+    const snapshot = {
+      git: [settings("1")],
+      before: [before],
+      live: [appliedAt(before, OLD_COMMIT)],
+    };
     expect(planOf(snapshot).objects[0]?.step).toMatchObject({ why: "change", releases: [] });
   });
 });
@@ -197,12 +205,14 @@ test("ownership.revert removes a live mark", () => {
 test("orphans that wait for confirmation do not count towards the prune limit", () => {
   const annotations = { [SYNC_OPTIONS]: "Prune=confirm" };
   const unconfirmedOrphans = Array.from({ length: 11 }, (_, index) =>
-    appliedAt(manifest(`ConfigMap/shop/b${index}`, { annotations }), NEW),
+    appliedAt(manifest(`ConfigMap/shop/b${index}`, { annotations }), NEW_COMMIT),
   );
-  const live = [appliedAt(settings("1"), NEW), ...unconfirmedOrphans];
+  const live = [appliedAt(settings("1"), NEW_COMMIT), ...unconfirmedOrphans];
   expect(orphanActions(live)).toEqual(["prune", ...unconfirmedOrphans.map(() => "hold")]);
-  expect(orphanActions(live, { confirmedPrune: NEW })).toEqual(live.map(() => "prune"));
-  expect(orphanActions(unconfirmedOrphans.slice(0, 1), { confirmedPrune: OLD })).toEqual(["hold"]);
+  expect(orphanActions(live, { confirmedPrune: NEW_COMMIT })).toEqual(live.map(() => "prune"));
+  expect(orphanActions(unconfirmedOrphans.slice(0, 1), { confirmedPrune: OLD_COMMIT })).toEqual([
+    "hold",
+  ]);
 });
 
 test.each([
@@ -214,11 +224,12 @@ test.each([
   const snapshot = snapshotOf({
     git: [settings("2", recreatable)],
     before: [before],
-    live: [editObject(appliedAt(before, OLD), "kubectl-edit", { metadata })],
+    live: [editObject(appliedAt(before, OLD_COMMIT), "kubectl-edit", { metadata })],
     rules: { isPreflighted: true },
   });
-  const [object] = decide(snapshot, { rejections: { [`ask preflight ${ID}`]: "immutable" } }).plan
-    .objects;
+  const [object] = planWithQueryResults(snapshot, {
+    rejections: { [`ask preflight ${ID}`]: "immutable" },
+  }).plan.objects;
   expect(object).toMatchObject({
     step: undefined,
     error: { message: expect.stringContaining(expectedMessage) },

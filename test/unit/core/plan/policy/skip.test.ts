@@ -1,9 +1,14 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { editObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  NEW_COMMIT,
+  OLD_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 // Drift is shown with its outcome, as in `changed <path> by <manager> reverted`.
 
@@ -24,7 +29,7 @@ const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
 
 describe("a skipped object", () => {
   const git = [settings("1")];
-  const applied = appliedAt(settings("1"), NEW);
+  const applied = appliedAt(settings("1"), NEW_COMMIT);
 
   test.each<{
     readonly title: string;
@@ -66,14 +71,16 @@ describe("a skipped object", () => {
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
   ])("$title", ({ live, rules = { allowSkip: true }, line, requeueAtMs }) => {
-    const { lines, plan } = decide(snapshotOf({ git, live: [live], rules }));
+    const { lines, plan } = planWithQueryResults(snapshotOf({ git, live: [live], rules }));
     expect(lines).toEqual([line]);
     expect(plan.requeueAtMs).toBe(requeueAtMs);
   });
 
   test("has its change from Git held and reported", () => {
-    const live = [labelled(appliedAt(settings("1"), OLD), SKIP)];
-    const { lines, plan } = decide(snapshotOf({ git: [settings("2")], before: git, live }));
+    const live = [labelled(appliedAt(settings("1"), OLD_COMMIT), SKIP)];
+    const { lines, plan } = planWithQueryResults(
+      snapshotOf({ git: [settings("2")], before: git, live }),
+    );
     expect(lines).toEqual(["skip ConfigMap/shop/a: Skipped [Skipped]"]);
     expect(plan.objects[0]?.conditions[0]).toEqual({
       type: "Drifted",

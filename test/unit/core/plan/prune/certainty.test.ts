@@ -2,15 +2,15 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   type SnapshotOptions,
   snapshotOf,
@@ -39,8 +39,8 @@ const REJECTED_DELETE = {
   retryAtMs: NOW_MS + 1,
 } as const;
 
-const live = appliedAt(settings, NEW);
-const kept = appliedAt(other, NEW);
+const live = appliedAt(settings, NEW_COMMIT);
+const kept = appliedAt(other, NEW_COMMIT);
 
 test.each<{
   readonly title: string;
@@ -83,25 +83,27 @@ test.each<{
   },
   {
     title: "an invalid order annotation holds every prune",
-    snapshot: { git: [other], live: [kept, live, appliedAt(withInvalidOrder, NEW)] },
+    snapshot: { git: [other], live: [kept, live, appliedAt(withInvalidOrder, NEW_COMMIT)] },
     lines: [
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/settings: .*no id at all/),
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/unreadable: .*no id at all/),
     ],
   },
 ])("$title", ({ snapshot, lines }) => {
-  expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual(
-    lines,
-  );
+  expect(
+    planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan ")),
+  ).toEqual(lines);
 });
 
 test("the fresh reads before a prune are sent in one round, and none without a prune", () => {
   const workloads = Array.from({ length: 15 }, (_, index) =>
     manifest(`Kibana/shop/kb${index + 10}`, { spec: "version: 9.1.0" }),
   );
-  const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
+  const running = workloads.map((each) => runningAt(each, NEW_COMMIT, "9.1.0"));
   function readsAndOrphanLines(orphan: JsonObject): readonly string[] {
-    const { queries, lines } = decide(snapshotOf({ git: workloads, live: [...running, orphan] }));
+    const { queries, lines } = planWithQueryResults(
+      snapshotOf({ git: workloads, live: [...running, orphan] }),
+    );
     const reads = queries.filter((line) => line.startsWith("ask rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
@@ -126,8 +128,8 @@ test("a downgrade chain and the prune of its top dependent do not wait for each 
     spec: "{version: 9.1.0, kibanaRef: {name: t}}",
   });
   const before = chain("9.1.0");
-  const running = [...before, topDependent].map((each) => runningAt(each, OLD, "9.1.0"));
-  const { lines } = decide(
+  const running = [...before, topDependent].map((each) => runningAt(each, OLD_COMMIT, "9.1.0"));
+  const { lines } = planWithQueryResults(
     snapshotOf({ git: chain("8.19.2"), before: [...before, topDependent], live: running }),
   );
   expect(lines.at(-1)).toBe("delete orphan ApmServer/shop/d: removed from Git");
@@ -136,7 +138,7 @@ test("a downgrade chain and the prune of its top dependent do not wait for each 
 function liveWithEdge(from: string, to: string): JsonObject {
   return appliedAt(
     manifest(`ConfigMap/shop/${from}`, { after: `ConfigMap/shop/${to}@exists` }),
-    NEW,
+    NEW_COMMIT,
   );
 }
 
@@ -147,7 +149,9 @@ describe("orphans that depend on each other", () => {
   const web = liveWithEdge("web", "a");
 
   test("are pruned in one pass, one after the other, and the cycle is named", () => {
-    const { plan, lines } = decide(snapshotOf({ git: [other], live: [kept, ...cycleMembers] }));
+    const { plan, lines } = planWithQueryResults(
+      snapshotOf({ git: [other], live: [kept, ...cycleMembers] }),
+    );
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
       `delete orphan ConfigMap/shop/b: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
@@ -235,9 +239,9 @@ describe("orphans that depend on each other", () => {
       ],
     },
   ])("$title", ({ snapshot, lines }) => {
-    expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual(
-      lines,
-    );
+    expect(
+      planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan ")),
+    ).toEqual(lines);
   });
 });
 
@@ -247,13 +251,13 @@ describe("a kind that the agent may not list", () => {
     const cycleMembers = [
       manifest("ConfigMap/shop/a", { after: "Secret/shop/b@exists" }),
       manifest("Secret/shop/b", { after: "ConfigMap/shop/a@exists" }),
-    ].map((each) => appliedAt(each, NEW));
+    ].map((each) => appliedAt(each, NEW_COMMIT));
     const snapshot = {
       git: [other],
       live: [kept, ...cycleMembers],
       listForbidden: { Secret: "forbidden" },
     };
-    const { lines } = decide(snapshotOf(snapshot));
+    const { lines } = planWithQueryResults(snapshotOf(snapshot));
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       "hold orphan ConfigMap/shop/a: no permission to list Secret (forbidden)",
       "hold orphan Secret/shop/b: no permission to list Secret (forbidden)",
@@ -263,15 +267,17 @@ describe("a kind that the agent may not list", () => {
   test("holds its own cached orphans and their targets, and no others", () => {
     const secret = appliedAt(
       manifest("Secret/shop/key", { after: "ConfigMap/shop/db@exists" }),
-      NEW,
+      NEW_COMMIT,
     );
-    const db = appliedAt(manifest("ConfigMap/shop/db"), NEW);
+    const db = appliedAt(manifest("ConfigMap/shop/db"), NEW_COMMIT);
     const snapshot = {
       git: [other],
       live: [kept, live, db, secret],
       listForbidden: { Secret: "forbidden" },
     };
-    expect(decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "))).toEqual([
+    expect(
+      planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan ")),
+    ).toEqual([
       "hold orphan ConfigMap/shop/db: waits for Secret/shop/key, which must be pruned first",
       `delete orphan ${objectKey(id)}: removed from Git`,
       "hold orphan Secret/shop/key: no permission to list Secret (forbidden)",

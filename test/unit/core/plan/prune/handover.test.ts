@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -36,16 +36,16 @@ const SERVING = { observedGeneration: 1, readyReplicas: 1 };
  */
 function snapshotAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
   const live = [
-    ...git.map((each) => withStatus(appliedAt(each, NEW), { observedGeneration: 1 })),
+    ...git.map((each) => withStatus(appliedAt(each, NEW_COMMIT), { observedGeneration: 1 })),
     ...dropped.map((each) =>
-      withStatus(appliedAt(each, OLD), each.id.group === "apps" ? status : {}),
+      withStatus(appliedAt(each, OLD_COMMIT), each.id.group === "apps" ? status : {}),
     ),
   ];
   return snapshotOf({ git, before, live });
 }
 
 function actionsOf(snapshot): readonly string[] {
-  return decide(snapshot).plan.orphans.map(({ action }) => action);
+  return planWithQueryResults(snapshot).plan.orphans.map(({ action }) => action);
 }
 
 const web = service("web", { app: "web" });
@@ -104,13 +104,13 @@ test.each([
     const [before, after] = ["old", "new"].map((name) =>
       service(name, { app: "web" }, { type: "LoadBalancer", loadBalancerIP: address }),
     );
-    const liveLoadBalancer = withStatus(appliedAt(before, OLD), {
+    const liveLoadBalancer = withStatus(appliedAt(before, OLD_COMMIT), {
       loadBalancer: { ingress: [{ ip: "192.0.2.1" }] },
     });
     const snapshot = snapshotOf({
       git: [after],
       before: [before],
-      live: [liveLoadBalancer, appliedAt(after, NEW)],
+      live: [liveLoadBalancer, appliedAt(after, NEW_COMMIT)],
     });
     expect(actionsOf(snapshot)).toEqual([action]);
   },
@@ -153,7 +153,7 @@ test.each([
     const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
     const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
     const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
-    expect(decide({ ...snapshot, rollouts, history, rules }).queries).toContain(
+    expect(planWithQueryResults({ ...snapshot, rollouts, history, rules }).queries).toContain(
       `ask rollout ${key}`,
     );
   },

@@ -1,10 +1,10 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
-  NEW,
+  NEW_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -13,11 +13,13 @@ const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
 function liveObjectsOf(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
-  return manifests.map((each) => appliedAt(each, NEW));
+  return manifests.map((each) => appliedAt(each, NEW_COMMIT));
 }
 
 function orphanLines(snapshot: SnapshotOptions): readonly string[] {
-  return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
+  return planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) =>
+    line.includes("orphan "),
+  );
 }
 
 describe("the prune limit", () => {
@@ -59,7 +61,7 @@ describe("the prune limit", () => {
     const snapshot = { git: [], live: liveObjectsOf(settings) };
     const held = orphanLines({ ...snapshot, confirmedPrune: "1".repeat(40) });
     expect(held).toEqual([expect.stringContaining("hold orphan")]);
-    expect(orphanLines({ ...snapshot, confirmedPrune: NEW })).toEqual([
+    expect(orphanLines({ ...snapshot, confirmedPrune: NEW_COMMIT })).toEqual([
       "delete orphan ConfigMap/shop/settings: removed from Git",
     ]);
   });

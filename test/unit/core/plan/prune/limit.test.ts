@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import { appliedAt, NEW_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 test.each([
   { objectsMax: 10, percentMax: 20, removedCount: 11, total: 55, action: "delete" },
@@ -18,10 +18,10 @@ test.each([
     const manifests = Array.from({ length: total }, (_, index) =>
       manifest(`ConfigMap/shop/m${index}`),
     );
-    const { lines } = decide(
+    const { lines } = planWithQueryResults(
       snapshotOf({
         git: manifests.slice(removedCount),
-        live: manifests.map((each) => appliedAt(each, NEW)),
+        live: manifests.map((each) => appliedAt(each, NEW_COMMIT)),
         rules: { prune: { isEnabled: true, objectsMax, percentMax, unprotected: new Set() } },
       }),
     );
@@ -47,8 +47,8 @@ test.each([
       names.map((name) => manifest(`${kind}/shop/${name}`)),
     );
     const prune = { isEnabled: true, objectsMax: 0, percentMax: 0, unprotected: new Set() };
-    const { plan } = decide(
-      snapshotOf({ git, live: live.map((each) => appliedAt(each, NEW)), rules: { prune } }),
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git, live: live.map((each) => appliedAt(each, NEW_COMMIT)), rules: { prune } }),
     );
     expect(new Set(plan.orphans.map((each) => each.action))).toEqual(new Set([action]));
   },

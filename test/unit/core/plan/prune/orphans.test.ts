@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   type SnapshotOptions,
   snapshotOf,
@@ -34,7 +34,7 @@ const formerConsumer = manifest("Deployment.apps/shop/user", {
 });
 
 function liveObjectsOf(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
-  return manifests.map((each) => appliedAt(each, NEW));
+  return manifests.map((each) => appliedAt(each, NEW_COMMIT));
 }
 
 function terminating(object: JsonObject, finalizers: readonly string[]): JsonObject {
@@ -49,10 +49,12 @@ function annotated(object: JsonObject, annotations: JsonObject): JsonObject {
 }
 
 function orphanLines(snapshot: SnapshotOptions): readonly string[] {
-  return decide(snapshotOf(snapshot)).lines.filter((line) => line.includes("orphan "));
+  return planWithQueryResults(snapshotOf(snapshot)).lines.filter((line) =>
+    line.includes("orphan "),
+  );
 }
 
-const settingsLive = appliedAt(settings, NEW);
+const settingsLive = appliedAt(settings, NEW_COMMIT);
 
 describe("an object that is removed from Git", () => {
   test.each<{
@@ -77,7 +79,10 @@ describe("an object that is removed from Git", () => {
       title: "waits for a terminating dependent, whose finalizers are named",
       snapshot: {
         git: [other],
-        live: [...liveObjectsOf(other, db), terminating(appliedAt(web, NEW), ["example.com/hold"])],
+        live: [
+          ...liveObjectsOf(other, db),
+          terminating(appliedAt(web, NEW_COMMIT), ["example.com/hold"]),
+        ],
       },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
@@ -125,7 +130,10 @@ describe("an object that is removed from Git", () => {
     {
       title:
         "is held until the change that drops its use has rolled out, because old pods may use it",
-      snapshot: { git: [formerConsumer], live: [appliedAt(formerConsumer, NEW), settingsLive] },
+      snapshot: {
+        git: [formerConsumer],
+        live: [appliedAt(formerConsumer, NEW_COMMIT), settingsLive],
+      },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which may use it until its rollout completes",
       ],

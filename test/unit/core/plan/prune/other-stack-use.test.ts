@@ -3,13 +3,13 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import type { OtherStack } from "../../../../../src/core/plan/model/snapshot.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, withoutElasticGroups } from "../../../../support/plan/graph-builders.ts";
 import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   keyOf,
-  NEW,
+  NEW_COMMIT,
   rolloutStatusOf,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -18,7 +18,7 @@ const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '
 const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
 const SETTINGS = "ConfigMap/shop/settings";
-const settingsLive = appliedAt(settings, NEW);
+const settingsLive = appliedAt(settings, NEW_COMMIT);
 
 /** The running stack `billing` with these live objects. */
 function billingWith(...objects: readonly JsonObject[]): OtherStack {
@@ -65,63 +65,65 @@ describe("an orphan waits for objects that use it in another stack's last pass",
   }>([
     {
       title: "a structural reference holds the prune",
-      billingObjects: [inApplySet(appliedAt(consumer, NEW), "applyset-billing-v1")],
+      billingObjects: [inApplySet(appliedAt(consumer, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
         "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
     },
     {
       title: "an annotation holds the prune",
-      billingObjects: [inApplySet(appliedAt(annotated, NEW), "applyset-billing-v1")],
+      billingObjects: [inApplySet(appliedAt(annotated, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
       title: "an association holds the prune",
-      orphan: appliedAt(database, NEW),
-      billingObjects: [inApplySet(appliedAt(kibana, NEW), "applyset-billing-v1")],
+      orphan: appliedAt(database, NEW_COMMIT),
+      billingObjects: [inApplySet(appliedAt(kibana, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
         "Kibana/shop/kb in stack billing, which still depends on it (association:spec.elasticsearchRef)",
     },
     {
       // The stack billing used to be named invoices.
       title: "a dependent under an earlier name of that stack holds the prune",
-      billingObjects: [inApplySet(appliedAt(annotated, NEW), "applyset-invoices-v1")],
+      billingObjects: [inApplySet(appliedAt(annotated, NEW_COMMIT), "applyset-invoices-v1")],
       waitsFor:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
     {
       title: "an unfinished rollout holds the prune",
-      billingObjects: [inApplySet(appliedAt(formerConsumer, NEW), "applyset-billing-v1")],
+      billingObjects: [inApplySet(appliedAt(formerConsumer, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
         "Deployment.apps/shop/user in stack billing, which may use it until its rollout completes",
     },
     {
       title: "a finished Job does not hold the prune",
-      billingObjects: [inApplySet(withStatus(appliedAt(job, NEW), DONE), "applyset-billing-v1")],
+      billingObjects: [
+        inApplySet(withStatus(appliedAt(job, NEW_COMMIT), DONE), "applyset-billing-v1"),
+      ],
       waitsFor: undefined,
     },
     {
       title: "a workload in another namespace does not hold the prune",
-      billingObjects: [inApplySet(appliedAt(inOtherNamespace, NEW), "applyset-billing-v1")],
+      billingObjects: [inApplySet(appliedAt(inOtherNamespace, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor: undefined,
     },
     {
       title: "a sync wave does not hold the prune",
-      billingObjects: [inApplySet(appliedAt(inSyncWave, NEW), "applyset-billing-v1")],
+      billingObjects: [inApplySet(appliedAt(inSyncWave, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor: undefined,
     },
     {
       title: "an object of a third stack does not hold the prune",
-      billingObjects: [inApplySet(appliedAt(consumer, NEW), "applyset-third-v1")],
+      billingObjects: [inApplySet(appliedAt(consumer, NEW_COMMIT), "applyset-third-v1")],
       waitsFor: undefined,
     },
   ])("$title", ({ orphan = settingsLive, billingObjects, waitsFor }) => {
     const snapshot = {
       git: [other],
-      live: [appliedAt(other, NEW), orphan],
+      live: [appliedAt(other, NEW_COMMIT), orphan],
       otherStacks: [billingWith(...billingObjects)],
     };
-    const { plan, lines } = decide(snapshotOf(snapshot));
+    const { plan, lines } = planWithQueryResults(snapshotOf(snapshot));
     const lastLine = lines.at(-1) ?? "";
     expect(waitsFor === undefined ? lastLine.startsWith("delete orphan") : lastLine).toEqual(
       waitsFor === undefined
@@ -208,13 +210,16 @@ describe("orphans of two stacks that depend on each other", () => {
     },
   ])("$title", ({ orphan, billingOrphans, billingState, line }) => {
     const liveBillingOrphans = billingOrphans.map((each) =>
-      inApplySet(appliedAt(each, NEW), "applyset-billing-v1"),
+      inApplySet(appliedAt(each, NEW_COMMIT), "applyset-billing-v1"),
     );
     const otherStack = { ...billingWith(...liveBillingOrphans), ...billingState };
-    const snapshot = { git: [other], live: [appliedAt(other, NEW), appliedAt(orphan, NEW)] };
-    expect(decide(snapshotOf({ ...snapshot, otherStacks: [otherStack] })).lines.at(-1)).toMatch(
-      line,
-    );
+    const snapshot = {
+      git: [other],
+      live: [appliedAt(other, NEW_COMMIT), appliedAt(orphan, NEW_COMMIT)],
+    };
+    expect(
+      planWithQueryResults(snapshotOf({ ...snapshot, otherStacks: [otherStack] })).lines.at(-1),
+    ).toMatch(line);
   });
 });
 
@@ -225,13 +230,15 @@ test("other stacks' objects are not read for an orphan that is kept anyway", () 
       throw new Error("rollouts were read");
     },
   };
-  const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW);
+  const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW_COMMIT);
   const snapshot = {
     git: [other],
-    live: [appliedAt(other, NEW), claim],
+    live: [appliedAt(other, NEW_COMMIT), claim],
     otherStacks: [throwingStack],
   };
-  expect(decide(snapshotOf(snapshot)).lines.at(-1)).toMatch(/^keep orphan PersistentVolumeClaim/);
+  expect(planWithQueryResults(snapshotOf(snapshot)).lines.at(-1)).toMatch(
+    /^keep orphan PersistentVolumeClaim/,
+  );
   const withPrunableOrphan = { ...snapshot, live: [...snapshot.live, settingsLive] };
-  expect(() => decide(snapshotOf(withPrunableOrphan))).toThrow("rollouts were read");
+  expect(() => planWithQueryResults(snapshotOf(withPrunableOrphan))).toThrow("rollouts were read");
 });

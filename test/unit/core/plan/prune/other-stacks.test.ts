@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
-import { decide, type QueryResults } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { billingStack } from "../../../../support/plan/other-stack-builder.ts";
+import { planWithQueryResults, type QueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   type SnapshotOptions,
   snapshotOf,
@@ -23,12 +23,12 @@ const manyConfigMaps = Array.from({ length: 11 }, (_, index) =>
 );
 
 const SETTINGS = "ConfigMap/shop/settings";
-const settingsLive = appliedAt(settings, NEW);
-const live = [appliedAt(other, NEW), settingsLive];
+const settingsLive = appliedAt(settings, NEW_COMMIT);
+const live = [appliedAt(other, NEW_COMMIT), settingsLive];
 
 /** The queries about other stacks, followed by the plan lines of the orphans. */
 function linesOf(snapshot: SnapshotOptions, queryResults: QueryResults = {}): readonly string[] {
-  const { queries, lines } = decide(snapshotOf(snapshot), queryResults);
+  const { queries, lines } = planWithQueryResults(snapshotOf(snapshot), queryResults);
   return [
     ...queries.filter((line) => line.startsWith("ask other-stacks")),
     ...lines.filter((line) => line.includes("orphan ")),
@@ -87,7 +87,10 @@ describe("the repositories of other stacks are checked", () => {
     },
     {
       title: "never for a kept orphan",
-      snapshot: { live: [appliedAt(claim, NEW)], otherStacks: [billingStack({ keys: undefined })] },
+      snapshot: {
+        live: [appliedAt(claim, NEW_COMMIT)],
+        otherStacks: [billingStack({ keys: undefined })],
+      },
       lines: [
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
       ],
@@ -129,11 +132,11 @@ describe("the repositories of other stacks are checked", () => {
       otherStacks: [billingStack({ keys: undefined })],
       stackChecks: { [SETTINGS]: NOW_MS - 10_000 },
     };
-    expect(decide(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
+    expect(planWithQueryResults(snapshotOf(snapshot)).plan.requeueAtMs).toBe(NOW_MS + 20_000);
   });
 
   test("once before the prune limit applies, so that moved objects do not count", () => {
-    const liveObjects = [...live, ...manyConfigMaps.map((each) => appliedAt(each, NEW))];
+    const liveObjects = [...live, ...manyConfigMaps.map((each) => appliedAt(each, NEW_COMMIT))];
     const keys = new Set(manyConfigMaps.map(({ id }) => objectKey(id)));
     const snapshot = {
       git: [other],
@@ -148,9 +151,13 @@ describe("the repositories of other stacks are checked", () => {
   });
 
   test("not again while the prune waits for confirmation", () => {
-    const orphans = manyConfigMaps.map((each) => appliedAt(each, NEW));
+    const orphans = manyConfigMaps.map((each) => appliedAt(each, NEW_COMMIT));
     const stackChecks = Object.fromEntries(manyConfigMaps.map(({ id }) => [objectKey(id), 0]));
-    const snapshot = { git: [other], live: [appliedAt(other, NEW), ...orphans], stackChecks };
+    const snapshot = {
+      git: [other],
+      live: [appliedAt(other, NEW_COMMIT), ...orphans],
+      stackChecks,
+    };
     const lines = linesOf({ ...snapshot, otherStacks: [billingStack()] });
     expect(lines).toHaveLength(manyConfigMaps.length);
     expect(lines[0]).toContain("hold orphan ConfigMap/shop/m10: prune limit exceeded (11 objects");

@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, keyFrom, NEW, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  keyFrom,
+  NEW_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const kept = manifest("ConfigMap/shop/kept");
 const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
@@ -22,7 +27,10 @@ function liveWorkload(
 }
 
 function snapshotWith(...dropped) {
-  return snapshotOf({ git: [kept], live: [kept, ...dropped].map((each) => appliedAt(each, NEW)) });
+  return snapshotOf({
+    git: [kept],
+    live: [kept, ...dropped].map((each) => appliedAt(each, NEW_COMMIT)),
+  });
 }
 
 const template = { spec: MOUNT };
@@ -56,7 +64,9 @@ test.each([
     liveWorkload("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
   ],
 ])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, consumer) => {
-  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods: [consumer] });
+  const { plan } = planWithQueryResults(snapshotWith(manifest("ConfigMap/shop/old")), {
+    pods: [consumer],
+  });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
@@ -65,7 +75,7 @@ test.each([
   ["Secret", { initContainers: [{ envFrom: [{ secretRef: { name: "old" } }] }] }],
   ["ServiceAccount", { serviceAccountName: "old" }],
 ])("a pod holds the %s that it names in %j", (kind, spec) => {
-  const { lines } = decide(snapshotWith(manifest(`${kind}/shop/old`)), {
+  const { lines } = planWithQueryResults(snapshotWith(manifest(`${kind}/shop/old`)), {
     pods: [liveWorkload("Pod", spec)],
   });
   expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
@@ -75,14 +85,17 @@ test.each([
   ["unreadable", "hold"],
   ["forbidden", "prune"],
 ])("if the list of pods is %s and nothing rolls out, the action is %s", (pods, action) => {
-  const { plan } = decide(snapshotWith(manifest("ConfigMap/shop/old")), { pods });
+  const { plan } = planWithQueryResults(snapshotWith(manifest("ConfigMap/shop/old")), { pods });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
 test("a consuming pod found in an earlier pass holds the prune without another query", () => {
   const consumer = { key: keyFrom("Pod/shop/user"), uid: "1" };
   const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), consumer]]);
-  const { plan, queries } = decide({ ...snapshotWith(manifest("ConfigMap/shop/old")), podUsers });
+  const { plan, queries } = planWithQueryResults({
+    ...snapshotWith(manifest("ConfigMap/shop/old")),
+    podUsers,
+  });
   expect(plan.orphans).toMatchObject([{ action: "hold", user: consumer }]);
   expect(queries.filter((line) => line.includes("pods"))).toEqual([]);
 });
@@ -92,17 +105,24 @@ test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not
     extraFields: "subjects: [{kind: ServiceAccount, name: runner}]",
   });
   const pods = [liveWorkload("Pod", { serviceAccountName: "runner" })];
-  const withServiceAccount = decide(snapshotWith(binding, manifest("ServiceAccount/shop/runner")), {
-    pods,
-  });
+  const withServiceAccount = planWithQueryResults(
+    snapshotWith(binding, manifest("ServiceAccount/shop/runner")),
+    {
+      pods,
+    },
+  );
   expect(withServiceAccount.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
-  expect(decide(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([{ action: "prune" }]);
+  expect(planWithQueryResults(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([
+    { action: "prune" },
+  ]);
 });
 
 test("a workload is pruned before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
-  const { plan } = decide(snapshotWith(config, web), { pods: [liveWorkload("Pod", MOUNT)] });
+  const { plan } = planWithQueryResults(snapshotWith(config, web), {
+    pods: [liveWorkload("Pod", MOUNT)],
+  });
   expect(plan.orphans).toMatchObject([
     { action: "hold" },
     { action: "prune", step: { after: [] } },
@@ -119,7 +139,9 @@ test.each([
       manifest("Job.batch/shop/task", { labels: { tag } }),
     );
     const live = [appliedAt(before), appliedAt(manifest("ConfigMap/shop/old"))];
-    const { plan } = decide(snapshotOf({ git: [after], before: [before], live }), { pods });
+    const { plan } = planWithQueryResults(snapshotOf({ git: [after], before: [before], live }), {
+      pods,
+    });
     expect(plan.orphans).toMatchObject([{ action }]);
   },
 );

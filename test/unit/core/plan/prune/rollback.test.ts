@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, rulesOf, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const UNCHANGED_CONFIG_MAP = manifest("ConfigMap/shop/stays");
@@ -20,7 +20,7 @@ function planOrphans(added: readonly Manifest[], overrides: Partial<Snapshot> = 
   const prune = { ...rulesOf().prune, unprotected: new Set(["PersistentVolumeClaim"]) };
   const live = before.map((each) => appliedAt(each));
   const snapshot = snapshotOf({ git: [UNCHANGED_CONFIG_MAP], before, live, rules: { prune } });
-  return decide({ ...snapshot, isRollback: true, ...overrides }).plan.orphans;
+  return planWithQueryResults({ ...snapshot, isRollback: true, ...overrides }).plan.orphans;
 }
 
 function keptOrphanNames(
@@ -87,7 +87,7 @@ describe("a rollback", () => {
   test("leaves a claim at its new size, and still rolls back the workload that mounts it", () => {
     const live = claimAndUser(2).map((each) => appliedAt(each));
     const snapshot = snapshotOf({ git: claimAndUser(1), before: claimAndUser(2), live });
-    const { objects } = decide({ ...snapshot, isRollback: true }).plan;
+    const { objects } = planWithQueryResults({ ...snapshot, isRollback: true }).plan;
     expect(objects.map(({ action }) => action)).toEqual(["keep", "apply"]);
   });
 
@@ -101,13 +101,13 @@ describe("a rollback", () => {
         rules: { isPreflighted: true },
       });
       const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
-      const first = decide({ ...snapshot, isRollback }, { rejections }).plan;
+      const first = planWithQueryResults({ ...snapshot, isRollback }, { rejections }).plan;
       expect(first.objects[0]?.step?.why).toBe(isRollback ? undefined : "recreate");
       if (!isRollback) return;
       const history = new Map(
         first.objects.map((each) => [objectKey(each.ref.id), each.nextHistory]),
       );
-      const next = decide({ ...snapshot, isRollback, history }, { rejections }).plan;
+      const next = planWithQueryResults({ ...snapshot, isRollback, history }, { rejections }).plan;
       expect([first, next].map(({ objects }) => objects[0]?.error)).toEqual([undefined, undefined]);
       expect(next.objects[0]?.action).toBe("keep");
       expect(next.warnings).toMatchObject([{ what: expect.stringContaining("immutable") }]);
@@ -131,7 +131,7 @@ describe("a rollback", () => {
       manifest(`${kind}/shop/db`, { spec: `{${spec}}` }),
     );
     const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before)] });
-    const { objects, warnings } = decide({ ...snapshot, isRollback: true }).plan;
+    const { objects, warnings } = planWithQueryResults({ ...snapshot, isRollback: true }).plan;
     expect(objects[0]?.action).toBe(action);
     expect(warnings.some(({ what }) => what.includes("scaling down"))).toBe(action === "keep");
   });
@@ -144,7 +144,7 @@ describe("a rollback", () => {
     ];
     const git = [manifest("StatefulSet.apps/shop/db", { spec: "{replicas: 1}" })];
     const snapshot = snapshotOf({ git, before, live: before.map((each) => appliedAt(each)) });
-    expect(decide({ ...snapshot, isRollback: true }).plan.orphans).toMatchObject([
+    expect(planWithQueryResults({ ...snapshot, isRollback: true }).plan.orphans).toMatchObject([
       { action: "keep" },
     ]);
   });

@@ -1,7 +1,12 @@
 import { expect, test } from "vitest";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
-import { appliedAt, NEW, OLD, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
+import {
+  appliedAt,
+  NEW_COMMIT,
+  OLD_COMMIT,
+  snapshotOf,
+} from "../../../../support/plan/snapshot-builder.ts";
 
 const template =
   "{replicas: 0, selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}}}";
@@ -18,8 +23,8 @@ test.each([
   ["a PodDisruptionBudget", [budget]],
   ["a webhook", [service, webhook]],
 ])("an orphan is pruned although %s in Git selects its pods", (_name, git) => {
-  const live = [...git.map((each) => appliedAt(each, NEW)), appliedAt(orphan, OLD)];
-  const { plan } = decide(snapshotOf({ git, before: [...git, orphan], live }));
+  const live = [...git.map((each) => appliedAt(each, NEW_COMMIT)), appliedAt(orphan, OLD_COMMIT)];
+  const { plan } = planWithQueryResults(snapshotOf({ git, before: [...git, orphan], live }));
   expect(plan.orphans.map(({ action, reason }) => ({ action, reason }))).toEqual([
     { action: "prune", reason: "removed from Git" },
   ]);

@@ -1,15 +1,15 @@
 import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   hashOf,
   historyOf,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
-  OLD,
+  OLD_COMMIT,
   runningAt,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -21,27 +21,27 @@ const workloads = ["a", "b", "c"].map((name) =>
   manifest(`Kibana/shop/${name}`, { spec: "version: 9.1.0" }),
 );
 const slow = manifest("Kibana/shop/slow", { spec: "version: 9.1.0" });
-const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW);
+const orphan = appliedAt(manifest("ConfigMap/shop/settings"), NEW_COMMIT);
 
 /**
  * The rollout queries and the orphan's plan line, when `live` is the state of the Kibana `slow`.
  */
 function planWithSlowKibana(live: JsonObject): readonly string[] {
-  const running = workloads.map((each) => runningAt(each, NEW, "9.1.0"));
+  const running = workloads.map((each) => runningAt(each, NEW_COMMIT, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
-  const { queries, lines } = decide(snapshot);
+  const { queries, lines } = planWithQueryResults(snapshot);
   return [...queries.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
 }
 
 test("while the cache shows an unfinished rollout, no workload is read", () => {
   const status = { observedGeneration: 1, health: "red", version: "9.0.0" };
-  expect(planWithSlowKibana(withStatus(appliedAt(slow, NEW), status))).toEqual([
+  expect(planWithSlowKibana(withStatus(appliedAt(slow, NEW_COMMIT), status))).toEqual([
     "hold orphan ConfigMap/shop/settings: waits for Kibana/shop/slow, which may use it until its rollout completes",
   ]);
 });
 
 test("once the cache shows none, all workloads that this commit changed are read before the prune", () => {
-  expect(planWithSlowKibana(runningAt(slow, NEW, "9.1.0"))).toEqual([
+  expect(planWithSlowKibana(runningAt(slow, NEW_COMMIT, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);
@@ -61,11 +61,11 @@ test("an object that is restored from an earlier commit holds the orphans that i
   const snapshot = snapshotOf({
     git: [after],
     before: [before, settings],
-    live: [appliedAt(settings, OLD)],
+    live: [appliedAt(settings, OLD_COMMIT)],
     absent: [web],
-    history: historyOf({ [web]: { appliedRevision: OLD, refused } }),
+    history: historyOf({ [web]: { appliedRevision: OLD_COMMIT, refused } }),
   });
-  expect(decide(snapshot).lines).toEqual([
+  expect(planWithQueryResults(snapshot).lines).toEqual([
     `apply ${web} create: refused invalid + missing reverted [Stalled]`,
     `hold orphan ConfigMap/shop/settings: waits for ${web}, which may use it until its rollout completes`,
   ]);
@@ -117,17 +117,18 @@ test.each([
     const queue = manifest("Queue.queue.k8s.elastic.co/shop/orders", {
       spec: scenario.spec ?? "size: 2",
     });
-    const applied = withStatus(appliedAt(queue, NEW), {
+    const applied = withStatus(appliedAt(queue, NEW_COMMIT), {
       observedGeneration: 2,
       phase: "Pending",
       ...scenario.status,
     });
     const live = [
       { ...applied, metadata: { ...objectAt(applied, "metadata"), generation: 2 } },
-      appliedAt(manifest(`${kind}/shop/old`), OLD),
+      appliedAt(manifest(`${kind}/shop/old`), OLD_COMMIT),
     ];
     expect(
-      decide(snapshotOf({ git: [queue], live }), { pods: scenario.pods }).plan.orphans,
+      planWithQueryResults(snapshotOf({ git: [queue], live }), { pods: scenario.pods }).plan
+        .orphans,
     ).toMatchObject([{ action }]);
   },
 );

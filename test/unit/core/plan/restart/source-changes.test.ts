@@ -14,13 +14,13 @@ import type {
   ContentKeys,
 } from "../../../../../src/core/rollout/restart/source-view.ts";
 import { applyObject } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   digest,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   rulesOf,
   snapshotOf,
@@ -77,7 +77,7 @@ function runPasses(
     const nowMs = NOW_MS + index * 60_000;
     const snapshot = snapshotOf({ git: [WEB], live: [live], rules, history, nowMs });
     const sourceView = sourceViewOf(content);
-    const { plan } = decide(
+    const { plan } = planWithQueryResults(
       { ...snapshot, ...flags, sources: sourceView },
       { live: [...sourceView.watched.values()] },
     );
@@ -105,7 +105,7 @@ function liveWithContentDigest(content: string): JsonObject {
   };
   const { body } = buildDesiredObject(WEB, {
     rules: rulesOf(),
-    revision: NEW,
+    revision: NEW_COMMIT,
     digest,
     memos: new Memos(),
   });
@@ -120,7 +120,7 @@ function createdByKubectl(): JsonObject {
 describe("a changed Secret of a workload that is not written", () => {
   test("in mode observe, the first pass is the baseline and no annotation is written", () => {
     const outcomes = runPasses(["one", "one", "two", "two", "one"], {
-      live: appliedAt(WEB, NEW),
+      live: appliedAt(WEB, NEW_COMMIT),
       rules: { mode: "observe" },
     });
     expect(outcomes).toEqual([
@@ -143,7 +143,7 @@ describe("a changed Secret of a workload that is not written", () => {
 
   test("a Secret that loses its watch label keeps its baseline", () => {
     const outcomes = runPasses(["one", "(unlabelled)", "two", "three"], {
-      live: appliedAt(WEB, NEW),
+      live: appliedAt(WEB, NEW_COMMIT),
       rules: { mode: "observe" },
     });
     // A list by label cannot distinguish a deleted Secret from an unlabelled one.
@@ -173,7 +173,7 @@ describe("a changed Secret of a workload that is not written", () => {
     "$what: the restart is reported and not performed",
     ({ action, otherStatusFields = {}, rules, reasonText }) => {
       const outcomes = runPasses(["one", "two", "two"], {
-        live: appliedAt(WEB, NEW),
+        live: appliedAt(WEB, NEW_COMMIT),
         rules,
         ...otherStatusFields,
       });
@@ -207,7 +207,7 @@ describe("a changed Secret of a workload that is not written", () => {
   );
 
   test("a skipped workload reports the restart and is not written", () => {
-    const live = appliedAt(WEB, NEW);
+    const live = appliedAt(WEB, NEW_COMMIT);
     const skipped = applyObject(
       live,
       yaml("{ metadata: { labels: { lockstep.dev/skip-reconciliation: 'true' } } }"),

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../../src/core/model/object/live-object.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   keyOf,
@@ -65,7 +65,7 @@ test.each([
     live: [live],
   });
   const rollouts = new Map([[keyOf(live), { ...rolloutStatusOf(live, "fresh"), pods }]]);
-  const [plan] = decide({ ...snapshot, rollouts }).plan.objects;
+  const [plan] = planWithQueryResults({ ...snapshot, rollouts }).plan.objects;
   const message = plan?.cause?.message ?? plan?.conditions[0]?.message ?? "";
   expect([plan?.phase, /kubectl delete pod (\S+) -n shop$/.exec(message)?.[1]]).toEqual([
     phase,

@@ -4,13 +4,13 @@ import { type Decision, NOTHING_DECIDED } from "../../../../../src/core/plan/res
 import { choosePhase, type PhaseDecision } from "../../../../../src/core/plan/result/phase.ts";
 import { fingerprintProgress } from "../../../../../src/core/rollout/health/progress.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
-import { contextOf } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { blockerOf, writeStep } from "../../../../support/plan/plan-builder.ts";
+import { contextOf } from "../../../../support/plan/query-results.ts";
 import {
   historyOf,
   keyOf,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
@@ -64,7 +64,7 @@ interface Scenario {
 function phaseOf(scenario: Scenario): PhaseDecision {
   const { object } = scenario.rollout;
   const key = keyOf(object);
-  const appliedRevision = scenario.isPending === true ? "" : NEW;
+  const appliedRevision = scenario.isPending === true ? "" : NEW_COMMIT;
   const snapshot = snapshotOf({
     git: [manifest(key)],
     live: [object],

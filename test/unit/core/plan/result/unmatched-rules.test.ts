@@ -6,7 +6,7 @@ import { planPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import {
   appliedAt,
-  NEW,
+  NEW_COMMIT,
   NOW_MS,
   rulesOf,
   type SnapshotOptions,
@@ -16,7 +16,7 @@ import {
 const WEB = manifest("Deployment.apps/shop/web", {
   spec: "{replicas: 3, template: {spec: {containers: [{name: web, image: w}]}}}",
 });
-const LIVE = appliedAt(WEB, NEW);
+const LIVE = appliedAt(WEB, NEW_COMMIT);
 const DEFAULTED = editObject(LIVE, "server", yaml("spec: {paused: false}"));
 
 const EMPTY_RULE: IgnoreRule = {

@@ -6,14 +6,14 @@ import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
 import type { Snapshot } from "../../../../../src/core/plan/model/snapshot.ts";
 import type { RolloutStatus } from "../../../../../src/core/rollout/rollout-status.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { checkedPlanner, decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { type ManifestOptions, manifest } from "../../../../support/plan/graph-builders.ts";
+import { checkedPlanner, planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   keyOf,
-  NEW,
-  OLD,
+  NEW_COMMIT,
+  OLD_COMMIT,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
@@ -86,7 +86,10 @@ function rollBack(
 ): string {
   const [git, before] = [stack("1.0.0"), stack("2.0.0")];
   const live = new Map(
-    before.map((each) => [objectKey(each.id), liveWithStatus(each, OLD, start[each.id.name])]),
+    before.map((each) => [
+      objectKey(each.id),
+      liveWithStatus(each, OLD_COMMIT, start[each.id.name]),
+    ]),
   );
   const [planner, base, passes] = [checkedPlanner(), snapshotOf({ git }), new Array<string>()];
   let history: Snapshot["history"] = new Map();
@@ -101,15 +104,15 @@ function rollBack(
     });
     const rollouts = new Map([...current.rollouts].map(([key, each]) => [key, withPod(each)]));
     const input = { ...current, rollouts, memos: base.memos, isRollback };
-    const { plan, snapshot } = decide(input, {}, planner);
+    const { plan, snapshot } = planWithQueryResults(input, {}, planner);
     history = historyAfterPass(plan, new Map(), snapshot);
     for (const each of written) {
-      live.set(keyOf(each.body), liveWithStatus(each, NEW, end[each.id.name]));
+      live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, end[each.id.name]));
     }
     const steps = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
     written = git.filter(({ id }) => steps.includes(objectKey(id)));
     for (const each of written) {
-      live.set(keyOf(each.body), liveWithStatus(each, NEW, { observedGeneration: 0 }));
+      live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, { observedGeneration: 0 }));
     }
     passes.push(written.map(({ id }) => id.name).join("+") || ".");
   }

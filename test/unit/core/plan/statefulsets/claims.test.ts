@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { ObjectPlan } from "../../../../../src/core/plan/model/plan.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   keyOf,
@@ -54,7 +54,7 @@ function planOf(
     [keyOf(live), { ...rolloutStatusOf(live, "fresh"), related: claimsAndClasses }],
   ]);
   const rejections = { [`ask preflight ${DB}`]: "immutable" };
-  return decide({ ...snapshot, rollouts }, { rejections }).plan.objects[0];
+  return planWithQueryResults({ ...snapshot, rollouts }, { rejections }).plan.objects[0];
 }
 
 const [SMALL, LARGE] = [claimSpec("1Gi"), claimSpec("2Gi")];

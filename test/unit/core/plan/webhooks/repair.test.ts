@@ -4,8 +4,8 @@ import type { Manifest } from "../../../../../src/core/manifests/manifest.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import type { Plan } from "../../../../../src/core/plan/model/plan.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   hashOf,
@@ -84,7 +84,7 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
     [rejected?.id.kind === "ConfigMap" ? SETTINGS : BACKEND]: { refused },
   });
   const git = [service, backend("2"), ...after];
-  return decide(snapshotOf({ git, before: old, live, history })).plan;
+  return planWithQueryResults(snapshotOf({ git, before: old, live, history })).plan;
 }
 
 function isWebhookApplied({ objects }: Plan): boolean {
@@ -200,7 +200,9 @@ test.each([
     const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
     const conditions = [{ type: "Available", status }];
     const live = [appliedAt(backend("1")), withStatus(appliedAt(api), { conditions })];
-    const { plan } = decide(snapshotOf({ git: [backend("2")], before: [backend("1"), api], live }));
+    const { plan } = planWithQueryResults(
+      snapshotOf({ git: [backend("2")], before: [backend("1"), api], live }),
+    );
     expect(plan.orphans.map((each) => each.action)).toEqual([action]);
   },
 );
@@ -225,7 +227,7 @@ test.each([
         listFailed: { [kind]: "unavailable" },
         rules: { prune: { isEnabled: true, objectsMax: 10, percentMax: 20, unprotected } },
       });
-      return decide(snapshot).plan.orphans[0]?.reason;
+      return planWithQueryResults(snapshot).plan.orphans[0]?.reason;
     }
     expect(reasonWith("Boat.sea.example")).toContain(command);
     expect(reasonWith("Car.road.example")).not.toContain("Deadlock");

@@ -9,13 +9,13 @@ import {
   resultsOf,
   writeStep,
 } from "../../../../support/plan/plan-builder.ts";
-import { OLD } from "../../../../support/plan/snapshot-builder.ts";
+import { OLD_COMMIT } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const revertPlan = objectPlan(ID, {
   action: "revert",
   drifts: [{ drift: driftOf(ID), action: "reverted" }],
-  step: writeStep(ID, { why: "revert", revision: OLD }),
+  step: writeStep(ID, { why: "revert", revision: OLD_COMMIT }),
 });
 
 /** Formats a status as `<class> <action>, …: in sync` or `…: out of sync`. */

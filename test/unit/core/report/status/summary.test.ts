@@ -13,7 +13,7 @@ import {
   resultsOf,
   writeStep,
 } from "../../../../support/plan/plan-builder.ts";
-import { OLD } from "../../../../support/plan/snapshot-builder.ts";
+import { OLD_COMMIT } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const apiError = { code: "invalid", message: "no", retry: "after-change" } as const;
@@ -26,12 +26,12 @@ const heldPlan = objectPlan(ID, {
 const revertPlan = objectPlan(ID, {
   action: "revert",
   drifts: [{ drift: driftOf(ID), action: "reverted" }],
-  step: writeStep(ID, { why: "revert", revision: OLD }),
+  step: writeStep(ID, { why: "revert", revision: OLD_COMMIT }),
 });
 const changePlan = objectPlan(ID, {
   action: "apply",
   phase: "ApplyingChanges",
-  appliedRevision: OLD,
+  appliedRevision: OLD_COMMIT,
   step: writeStep(ID),
 });
 
@@ -151,7 +151,7 @@ describe("the status of one object", () => {
       const { status } = summarizePass(passResultOf(planOf(changePlan), { results }));
       return status.objects[0]?.appliedRevision;
     });
-    expect(applied).toEqual([planOf().revision, OLD]);
+    expect(applied).toEqual([planOf().revision, OLD_COMMIT]);
   });
 
   test("a revert that conflicted is left for the next pass to report", () => {

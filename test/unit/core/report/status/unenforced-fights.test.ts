@@ -7,21 +7,21 @@ import {
   MINUTE_MS,
   simulateFight,
 } from "../../../../support/drift/fight-simulation.ts";
-import { decide } from "../../../../support/plan/decide.ts";
 import { historyAfterPass } from "../../../../support/plan/full-pass.ts";
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
+import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import {
   appliedAt,
   historyOf,
   keyFrom,
-  NEW,
+  NEW_COMMIT,
   type SnapshotOptions,
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const ID = "ConfigMap/shop/a";
 const configMap = manifest(ID, { extraFields: "data: {x: '1'}" });
-const live = appliedAt(configMap, NEW);
+const live = appliedAt(configMap, NEW_COMMIT);
 const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
 const skippedObject = editObject(
   editedByRival,
@@ -44,7 +44,7 @@ function contestedSnapshot(overrides: Partial<SnapshotOptions>): ReturnType<type
   return snapshotOf({
     git: [configMap],
     live: [editedByRival],
-    history: historyOf({ [ID]: { fights, appliedRevision: NEW } }),
+    history: historyOf({ [ID]: { fights, appliedRevision: NEW_COMMIT } }),
     nowMs: 2 * MINUTE_MS - 1_000,
     ...overrides,
   });
@@ -101,14 +101,14 @@ test.each<{
     unenforced: [["", "removed from Git"]],
   },
 ])("$what: $unenforced", ({ overrides, unenforced, isContested = false }) => {
-  const { plan } = decide(contestedSnapshot(overrides));
+  const { plan } = planWithQueryResults(contestedSnapshot(overrides));
   expect([...(findUnenforcedFights(plan).get(ID) ?? [])]).toEqual(unenforced);
   const conditions = plan.objects.flatMap((each) => each.conditions.map(({ type }) => type));
   expect(conditions.includes("Contested")).toBe(isContested);
 });
 
 test("an orphan's fights are kept while it is held, its delete fails or it is terminating", () => {
-  const { plan, snapshot } = decide(contestedSnapshot({ git: [], live: [live] }));
+  const { plan, snapshot } = planWithQueryResults(contestedSnapshot({ git: [], live: [live] }));
   const key = keyFrom(ID);
   const apiError = { code: "forbidden", message: "no", retry: "after-change" } as const;
   const keptFights = [

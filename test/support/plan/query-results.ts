@@ -58,7 +58,7 @@ export interface PlanningResult {
 const ROUNDS_MAX = 12;
 
 /** Plans, resolves the queries, and plans again until there are none: a pass without its writes. */
-export function decide(
+export function planWithQueryResults(
   snapshot: Snapshot,
   queryResults: QueryResults = {},
   replan = checkedPlanner(),
