@@ -24,8 +24,8 @@ export class SharedFiles {
   /** For each path, the kustomizations, charts and symlinks that refer to it. */
   readonly #referrers = new Map<string, Set<TreeEntry>>();
   readonly #otherStacks: readonly StackConfig[];
-  /** The paths in which other stacks build whatever they find. */
-  readonly #otherPaths: readonly string[];
+  /** The source paths of the other stacks that read the files in their path. */
+  readonly #otherStackPaths: readonly string[];
   readonly #kustomizationFolders = new Set<string>();
 
   /** @param otherStacks The other stacks that follow the same branch as `stack`. */
@@ -54,33 +54,33 @@ export class SharedFiles {
 
   private constructor(otherStacks: readonly StackConfig[], stack: StackConfig | undefined) {
     this.#otherStacks = otherStacks;
-    this.#otherPaths = otherStacks.flatMap((other) => {
+    this.#otherStackPaths = otherStacks.flatMap((other) => {
       const { name, parent, source, applicationSet } = other;
-      // An ApplicationSet or a stack with placeholder settings does not read the files in its path.
+      // An ApplicationSet does not read the files in its path, nor does a child with no valid settings.
       if (applicationSet !== undefined || hasPlaceholderSettings(other)) return [];
       const path = normalizeFolder(source.path);
-      // A parent leaves out the folders of its children.
-      const isLeftOut =
+      // An ancestor of `stack` skips the folders of its children, so it does not share their files.
+      const isExcludedByAncestor =
         stack?.parent?.lineage.includes(name) === true &&
         !isWithin(path, normalizeFolder(stack.source.path));
-      return isLeftOut || parent?.isChartOnly === true ? [] : [path];
+      return isExcludedByAncestor || parent?.isChartOnly === true ? [] : [path];
     });
   }
 
-  /** Whether another build or stack uses the kustomization or chart with this main file. */
+  /** Whether another build or stack uses the kustomization file or Chart.yaml `buildFile`. */
   isBuildShared(buildFile: string): boolean {
     return (
-      this.#isUsedOutside(folderOf(buildFile), buildFile) ||
-      this.#isUsedOutside(buildFile, buildFile) ||
-      this.#isInLinkedFolder(buildFile) ||
-      this.#otherPaths.some((path) => isWithin(buildFile, path))
+      this.#hasOtherReferrer(folderOf(buildFile), buildFile) ||
+      this.#hasOtherReferrer(buildFile, buildFile) ||
+      this.#isInSymlinkedFolder(buildFile) ||
+      this.#otherStackPaths.some((path) => isWithin(buildFile, path))
     );
   }
 
   /** Whether anything besides the given build reads this patch, resource or values file. */
   isFileShared(path: string, buildFile: string): boolean {
     return (
-      this.#isUsedOutside(path, buildFile) ||
+      this.#hasOtherReferrer(path, buildFile) ||
       this.#otherStacks.some(({ source, helm }) => {
         const folder = valuesFolderOf(source.path);
         const isSameChart =
@@ -100,13 +100,17 @@ export class SharedFiles {
    * @param inputs All files that the build reads.
    */
   isInputShared(path: string, inputs: readonly string[]): boolean {
-    const readers = new Set([path]);
-    for (const file of readers) {
-      if (!inputs.includes(file) || this.#isInLinkedFolder(file) || this.#isSelected(file)) {
+    const fileAndReferrers = new Set([path]);
+    for (const file of fileAndReferrers) {
+      if (
+        !inputs.includes(file) ||
+        this.#isInSymlinkedFolder(file) ||
+        this.#isSelectedByOtherStack(file)
+      ) {
         return true;
       }
       for (const name of KUSTOMIZATION_FILE.test(file) ? [file, folderOf(file)] : [file]) {
-        for (const referrer of this.#referrers.get(name) ?? []) readers.add(referrer.path);
+        for (const referrer of this.#referrers.get(name) ?? []) fileAndReferrers.add(referrer.path);
       }
     }
     return false;
@@ -116,8 +120,8 @@ export class SharedFiles {
    * Whether another stack selects this file directly. A file below a kustomization is not selected: it is
    * read only through that kustomization.
    */
-  #isSelected(file: string): boolean {
-    const hidingFolders = ancestorsOf(file).filter(
+  #isSelectedByOtherStack(file: string): boolean {
+    const enclosingKustomizations = ancestorsOf(file).filter(
       (folder) =>
         this.#kustomizationFolders.has(folder) &&
         !(KUSTOMIZATION_FILE.test(file) && folder === folderOf(file)),
@@ -125,18 +129,19 @@ export class SharedFiles {
     const components = this.#otherStacks.flatMap(({ source, kustomize }) =>
       (kustomize?.components ?? []).map((each) => normalizeFolder(posix.join(source.path, each))),
     );
-    return [...this.#otherPaths, ...components].some(
-      (path) => isWithin(file, path) && !hidingFolders.some((folder) => isWithin(folder, path)),
+    return [...this.#otherStackPaths, ...components].some(
+      (path) =>
+        isWithin(file, path) && !enclosingKustomizations.some((folder) => isWithin(folder, path)),
     );
   }
 
-  #isInLinkedFolder(path: string): boolean {
+  #isInSymlinkedFolder(path: string): boolean {
     return ancestorsOf(path).some((folder) =>
       [...(this.#referrers.get(folder) ?? [])].some(({ kind }) => kind === "symlink"),
     );
   }
 
-  #isUsedOutside(path: string, buildFile: string): boolean {
+  #hasOtherReferrer(path: string, buildFile: string): boolean {
     return [...(this.#referrers.get(path) ?? [])].some((referrer) => referrer.path !== buildFile);
   }
 }

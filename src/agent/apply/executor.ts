@@ -35,8 +35,8 @@ export interface PassStep {
 
 export interface Execution {
   /**
-   * The executed plan. An object whose slow write has just finished has the plan that started the
-   * write.
+   * The executed plan. If a slow write of an earlier pass has just finished, its object has the entry
+   * from that pass's plan.
    */
   readonly plan: Plan;
   /** The outcome of each step of the plan. */
@@ -59,8 +59,8 @@ interface ExecutorDependencies {
   readonly requests: SlowRequests;
 }
 
-interface PlanBasis {
-  /** The namespaces in Git, and its kinds that the cluster serves. */
+interface PlanContext {
+  /** The namespaces and kinds of the objects in Git, without kinds that the cluster does not serve. */
   readonly scope: ApplySetScope;
   /** The configured stacks when planning began. */
   readonly stacks: StackSet;
@@ -68,6 +68,7 @@ interface PlanBasis {
   readonly rollouts?: () => Promise<string | undefined>;
 }
 
+/** A write or delete that continues in the background, with the plan entry that started it. */
 interface SlowWrite {
   readonly object: ObjectPlan | undefined;
   readonly orphan: OrphanPlan | undefined;
@@ -101,9 +102,9 @@ export class Executor {
   }
 
   /** @throws {ClusterError} if the state cannot be recorded. */
-  async execute(plan: Plan, basis: PlanBasis, isLeader: () => boolean): Promise<Execution> {
+  async execute(plan: Plan, context: PlanContext, isLeader: () => boolean): Promise<Execution> {
     this.#isWriting = hasSteps(plan);
-    const sendResult = await this.#send(plan, basis, isLeader).finally(() => {
+    const sendResult = await this.#send(plan, context, isLeader).finally(() => {
       this.#isWriting = false;
     });
     const finishedWrites = new Map(
@@ -141,7 +142,7 @@ export class Executor {
     };
   }
 
-  async #send(plan: Plan, basis: PlanBasis, isLeader: () => boolean): Promise<StepOutcomes> {
+  async #send(plan: Plan, context: PlanContext, isLeader: () => boolean): Promise<StepOutcomes> {
     const { source, state } = this.#dependencies;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
@@ -156,7 +157,7 @@ export class Executor {
       onlyReverts && !isRevert(each) ? [] : (each.step ?? []),
     );
     await source.inputs.record(steps.length > 0);
-    const planned = scopeOf(
+    const plannedScope = scopeOf(
       [...steps.filter((step) => step.isOnlyIfAbsent !== true), ...plan.orphans].map(
         ({ ref }) => ref.id,
       ),
@@ -165,10 +166,10 @@ export class Executor {
     const isRecorded = await state.writeAhead(
       {
         revision: plan.revision,
-        scope: steps.length > 0 ? unionScopes(basis.scope, planned) : undefined,
+        scope: steps.length > 0 ? unionScopes(context.scope, plannedScope) : undefined,
         hooks: plan.hookState,
         release: source.inputs.storedRelease?.revision.toString(),
-        rollouts: onlyReverts ? undefined : await basis.rollouts?.(),
+        rollouts: onlyReverts ? undefined : await context.rollouts?.(),
       },
       mayWrite,
     );
@@ -186,8 +187,8 @@ export class Executor {
     if (deletes.length > 0) await stacks.refresh();
     const deleteOutcomes = await executeSteps(deletes, {
       ...options,
-      // A stack that was added or changed after the plan may want the orphans.
-      mayWrite: () => options.mayWrite() && stacks.current === basis.stacks,
+      // A stack that was added or changed after the plan may have the orphans in Git.
+      mayWrite: () => options.mayWrite() && stacks.current === context.stacks,
     });
     return { results: new Map([...writeOutcomes, ...deleteOutcomes]), acknowledgements };
   }
@@ -201,7 +202,7 @@ export class Executor {
     let lateOutcome: Outcome | undefined;
     const outcome = await this.#dependencies.requests.run({
       keys: [key],
-      send: async () => this.#recordOutcome(key, step, await request()),
+      send: async () => this.#updateCacheAndMetrics(key, step, await request()),
       onLateResult: (result) => {
         lateOutcome = result;
       },
@@ -219,12 +220,13 @@ export class Executor {
     return outcome;
   }
 
-  #recordOutcome(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
+  #updateCacheAndMetrics(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
     const { config, ports } = this.#setup;
     if (outcome.object !== undefined) this.#dependencies.cache.recordWrite(key, outcome.object);
     if (outcome.kind === "deleted") this.#dependencies.cache.recordDelete(key);
     if ("after" in step) {
       const count = countWrites(step, outcome);
+      // The metric's verb `transfer` counts steps that began with a transfer of field ownership.
       const verb = outcome.kind === "written" && count === 1 ? "apply" : "transfer";
       if (count > 0) {
         ports.metrics.written({

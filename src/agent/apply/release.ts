@@ -52,13 +52,13 @@ async function releaseOnce(ref: ObjectRef, options: ReleaseOptions): Promise<Out
   const patchedObject = await cluster.patchMetadata({ ref, patch });
   // A mutating webhook may have changed the object in the same request, so check what was stored.
   const isReleased = planObjectRelease({ live: patchedObject, managers, time }).length === 0;
-  return isReleased ? RELEASED : LABELS_RESTORED;
+  return isReleased ? RELEASED : LABELS_RESTORED_BY_WEBHOOK;
 }
 
 const RELEASED: Outcome = { outcome: "released", message: "" };
 
 /** `refused` is the published outcome of any failed release. */
-const LABELS_RESTORED: Outcome = {
+const LABELS_RESTORED_BY_WEBHOOK: Outcome = {
   outcome: "refused",
   message:
     "its Lockstep labels were restored during the update, probably by a mutating admission webhook; disable the webhook, then retry",

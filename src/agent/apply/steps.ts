@@ -60,7 +60,7 @@ export async function executeSteps(
       "why" in step ? each === undefined || each.kind === "written" : each?.kind === "deleted",
     );
     return mayStart
-      ? limit(async () => attempt(step, options, async () => execute(step, options)))
+      ? limit(async () => sendIfAllowed(step, options, async () => execute(step, options)))
       : SKIPPED;
   }
   for (const step of steps) outcomes.set(objectKey(step.ref.id), start(step));
@@ -79,6 +79,8 @@ export async function acknowledgeRevertRequests(
   options: StepOptions,
 ): Promise<ReadonlyMap<ObjectKey, Outcome>> {
   const steps = objects.flatMap(({ acknowledge, ref, step }) => {
+    // `acknowledge` is the step that removes the annotation. If the object has a write, that must have
+    // succeeded.
     const live =
       acknowledge &&
       (step === undefined ? acknowledge.live : writes.get(objectKey(ref.id))?.object);
@@ -90,13 +92,13 @@ export async function acknowledgeRevertRequests(
       async (step) =>
         [
           objectKey(step.ref.id),
-          await attempt(step, options, async () => removeAnnotations(step, options.cluster)),
+          await sendIfAllowed(step, options, async () => removeAnnotations(step, options.cluster)),
         ] as const,
     ),
   );
 }
 
-async function attempt(
+async function sendIfAllowed(
   step: Step | AcknowledgeStep,
   { mayWrite, send }: StepOptions,
   request: () => Promise<Outcome>,
@@ -122,10 +124,10 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
       if (why === "release") return { kind: "written", object: live };
       isHalfDone = true;
     }
-    const created = step.isOnlyIfAbsent === true ? withAbsencePrecondition(desired) : desired;
+    const createBody = step.isOnlyIfAbsent === true ? withAbsencePrecondition(desired) : desired;
     const { object } = await cluster.apply({
       ref,
-      body: live === undefined ? created : withPreconditions(desired, live),
+      body: live === undefined ? createBody : withPreconditions(desired, live),
       isDryRun: false,
       mayWrite,
     });

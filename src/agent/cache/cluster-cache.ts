@@ -86,9 +86,11 @@ export interface ObservedState
 }
 
 interface ObserveOptions {
+  /** Kinds in Git that the cluster did not serve when the revision was checked out. */
   readonly unknownKinds: readonly Pick<ObjectId, "group" | "kind">[];
   /** Objects to watch by name. */
   readonly watchByName: readonly ObjectRef[];
+  /** Whether the Secret with the digest keys may be created. */
   readonly mayWrite: boolean;
 }
 
@@ -113,19 +115,19 @@ export class ClusterCache {
   readonly #state: StateStore;
   readonly #queue: WorkQueue;
   readonly #autoscalers: Autoscalers;
-  readonly #references: ReferencedObjects;
+  readonly #referencedObjects: ReferencedObjects;
   readonly #digestKeys: DigestKeys;
   readonly #relatedObjects: RelatedObjects;
   readonly #ownedObjects: OwnedObjects;
   readonly #routineUpdates: RoutineUpdates;
-  readonly #catalogue: AssociationIndex;
+  readonly #associations: AssociationIndex;
   readonly #responses = new ResponseCache();
   readonly #podIndex = new PodIndex();
   readonly #observations = new Map<ObjectKey, Observation>();
   readonly #rolloutStatuses = new Map<ObjectKey, RolloutStatus>();
   readonly #referringKeys = new Set<ObjectKey>();
   readonly #deletedJobs = new Map<ObjectKey, JsonObject>();
-  readonly #edits = new Map<ObjectKey, WatchedHistory>();
+  readonly #editHistories = new Map<ObjectKey, WatchedHistory>();
   readonly #members = new Set<ObjectKey>();
   readonly #orphans = new Set<ObjectKey>();
   readonly #kindFacts: KindFactsCache;
@@ -135,7 +137,7 @@ export class ClusterCache {
   readonly #dirtyKeys = new Set<ObjectKey>();
   #namedRefs: ReadonlyMap<ObjectKey, ObjectRef> = new Map();
   #revision: { readonly desired: DesiredState; readonly index: RevisionIndex } | undefined;
-  #needsResync = true;
+  #needsFullRefresh = true;
   #version = 0;
 
   constructor(setup: StackSetup, state: StateStore, queue: WorkQueue, isInSync = () => false) {
@@ -148,12 +150,12 @@ export class ClusterCache {
     this.#agentWatches = new Watches({ ...setup.ports, cluster: setup.ports.agentCluster }, queue);
     this.kinds = new MemberKinds(setup.ports, state, this.watches);
     this.#autoscalers = new Autoscalers(setup.ports.cluster, this.watches, setup.rules.autoscalers);
-    this.#references = new ReferencedObjects(setup, this.watches);
+    this.#referencedObjects = new ReferencedObjects(setup, this.watches);
     this.#relatedObjects = new RelatedObjects(this.watches);
     this.#ownedObjects = new OwnedObjects(setup.ports, queue);
     this.#kindFacts = new KindFactsCache(setup.ports.cluster);
     this.#digestKeys = new DigestKeys(setup);
-    this.#catalogue = indexAssociations(setup.rules.associations);
+    this.#associations = indexAssociations(setup.rules.associations);
   }
 
   /** The rollout status of each object. `undefined` before the first observation. */
@@ -184,11 +186,11 @@ export class ClusterCache {
     const index = this.#updateIndex(desired);
     await this.#updateWatches(index, options);
     const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
-    const state = stateWatch?.objects.get(objectKey(this.#state.ref.id));
-    if (state !== undefined) this.#state.onWatchUpdate(state);
+    const stateConfigMap = stateWatch?.objects.get(objectKey(this.#state.ref.id));
+    if (stateConfigMap !== undefined) this.#state.onWatchUpdate(stateConfigMap);
     else if (stateWatch !== undefined) this.#state.onWatchAbsence(stateWatch);
     await this.kinds.detectRemovedKinds();
-    const keys =
+    const digestKeys =
       index.references.length === 0
         ? undefined
         : await this.#digestKeys.read(this.#agentWatches, options.mayWrite);
@@ -221,28 +223,28 @@ export class ClusterCache {
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,
       deletedJobs: this.#deletedJobs,
-      edits: this.#edits,
+      edits: this.#editHistories,
       members: this.#members,
       autoscalers: {
         ...this.#autoscalers.read(),
         replicasPaths: indexReplicasPaths(this.#kindFacts.all),
       },
       ...listFailures,
-      ...(keys === undefined ? {} : { sources: this.#references.view(keys) }),
+      ...(digestKeys === undefined ? {} : { sources: this.#referencedObjects.view(digestKeys) }),
     };
   }
 
   /**
-   * Returns an error for each forbidden watch that is needed to detect drift, health or a
-   * suspension.
+   * Returns an error for each forbidden watch that is needed to detect drift or health, or to see
+   * changes to the state ConfigMap, such as a suspension.
    */
   findErrors(): readonly ErrorStatus[] {
     const errors = this.#setup.ports.cluster.findErrors();
-    const state = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
-    if (state === undefined || !isForbidden(state)) return errors;
+    const stateWatch = this.#agentWatches.stateOf(namedSelection(this.#state.ref));
+    if (stateWatch === undefined || !isForbidden(stateWatch)) return errors;
     return [
       ...errors,
-      { id: objectKey(this.#state.ref.id), code: "forbidden", message: state.reason },
+      { id: objectKey(this.#state.ref.id), code: "forbidden", message: stateWatch.reason },
     ];
   }
 
@@ -314,7 +316,7 @@ export class ClusterCache {
    * still running.
    */
   recordReferenceRead(key: ObjectKey, sourceRead: ConfigSourceRead | undefined): void {
-    this.#references.recordRead(key, sourceRead);
+    this.#referencedObjects.recordRead(key, sourceRead);
     this.#dirtyKeys.add(key);
   }
 
@@ -325,10 +327,11 @@ export class ClusterCache {
   async mayHaveMembers(kind: string): Promise<boolean> {
     if (this.kinds.removedKinds.has(kind)) return false;
     const { ports, rules } = this.#setup;
-    const lists = this.watches.all.filter(
+    const memberWatches = this.watches.all.filter(
       ({ selection }) => isMemberSelection(selection) && kindKeyOf(selection) === kind,
     );
-    if (lists.length === 0 || lists.some((each) => each.state().kind !== "synced")) return true;
+    const hasUnsyncedWatch = memberWatches.some((each) => each.state().kind !== "synced");
+    if (memberWatches.length === 0 || hasUnsyncedWatch) return true;
     if (
       [...this.#members, ...this.#responses.writtenObjects.keys()].some(
         (key) => scopeOfKey(key).kind === kind,
@@ -347,12 +350,13 @@ export class ClusterCache {
   /** Whether any member may still be labelled with an earlier name of the stack. */
   hasMembersWithEarlierName(): boolean {
     const { rules } = this.#setup;
-    const labels = [...rules.earlierApplySetIds].map((applySetId) =>
+    const earlierSelectors = [...rules.earlierApplySetIds].map((applySetId) =>
       memberLabelSelector(applySetId),
     );
     return this.watches.all.some((watch) => {
       const { kind, objects } = watch.state();
-      if (!labels.includes(watch.selection.labelSelector) || kind === "not-served") return false;
+      const isForEarlierName = earlierSelectors.includes(watch.selection.labelSelector);
+      if (!isForEarlierName || kind === "not-served") return false;
       return (
         kind !== "synced" ||
         [...objects].some(([key, object]) => this.#isMember(object) && !this.#hasCurrentName(key))
@@ -381,8 +385,8 @@ export class ClusterCache {
     this.#revision = { desired, index };
     if (!isSame) {
       this.#setup.ports.cluster.setDesired(index.refs.values());
-      this.#references.select(index);
-      this.#needsResync = true;
+      this.#referencedObjects.select(index);
+      this.#needsFullRefresh = true;
     }
     return index;
   }
@@ -394,7 +398,7 @@ export class ClusterCache {
     this.#setup.ports.cluster.setRecordedNamespaces(
       (await this.#state.read()).content.scope.namespaces,
     );
-    const members = await this.kinds.select(index, unknownKinds);
+    const memberSelections = await this.kinds.select(index, unknownKinds);
     const targets: ObjectRef[] = [];
     for (const id of index.unmanagedTargets) {
       const servedKind = await this.#setup.ports.cluster.findKind({
@@ -406,21 +410,21 @@ export class ClusterCache {
         apiVersion: apiVersionOf(servedKind ?? { group: id.group, version: "v1" }),
       });
     }
-    const named = reuseIfEqual(
+    const namedRefs = reuseIfEqual(
       this.#namedRefs,
       new Map([...targets, ...watchByName].map((ref) => [objectKey(ref.id), ref])),
     );
-    this.#needsResync ||= named !== this.#namedRefs;
-    this.#namedRefs = named;
-    const refs = [...named.values()];
+    this.#needsFullRefresh ||= namedRefs !== this.#namedRefs;
+    this.#namedRefs = namedRefs;
+    const refs = [...namedRefs.values()];
     this.watches.set([
-      ...members,
+      ...memberSelections,
       ...refs.slice(0, NAMED_WATCHES_MAX).map(namedSelection),
       ...index.podSelections,
       ...refs.flatMap((ref) => podSelections(stubObjectOf(ref), this.#setup.rules.versionPaths)),
       ...this.#relatedObjects.selections,
       ...(await this.#autoscalers.select(index)),
-      ...this.#references.selections,
+      ...this.#referencedObjects.selections,
     ]);
     this.#agentWatches.set([
       namedSelection(this.#state.ref),
@@ -431,11 +435,12 @@ export class ClusterCache {
       this.#agentWatches.waitForInitialLists(),
     ]);
     this.#agentWatches.takeResync();
-    await this.#kindFacts.update([...members, ...targets.map(namedSelection)], () => {
-      this.#needsResync = true;
+    await this.#kindFacts.update([...memberSelections, ...targets.map(namedSelection)], () => {
+      this.#needsFullRefresh = true;
     });
   }
 
+  /** Copies the state of all queued and dirty keys from the watches. Returns the keys that changed. */
   #refresh(index: RevisionIndex): Set<ObjectKey> {
     const { writtenObjects } = this.#responses;
     const keySets: Iterable<ObjectKey>[] = [
@@ -443,17 +448,17 @@ export class ClusterCache {
       this.#routineUpdates.take(),
       writtenObjects.keys(),
       this.#deletedJobs.keys(),
-      this.#references.expiringKeys,
+      this.#referencedObjects.expiringKeys,
       this.#ownedObjects.takeResync(),
     ];
-    if (this.watches.takeResync() || this.#needsResync) {
+    if (this.watches.takeResync() || this.#needsFullRefresh) {
       keySets.push(
         index.refs.keys(),
         this.#namedRefs.keys(),
         this.#observations.keys(),
-        this.#edits.keys(),
+        this.#editHistories.keys(),
         this.#podIndex.keys,
-        this.#references.keys,
+        this.#referencedObjects.keys,
       );
       for (const watch of this.watches.all) {
         keySets.push(watch.state().objects.keys(), watch.state().deletedJobs.keys());
@@ -462,7 +467,7 @@ export class ClusterCache {
     const keys = this.#queue.take();
     for (const keySet of keySets) for (const key of keySet) keys.add(key);
     this.#dirtyKeys.clear();
-    this.#needsResync = false;
+    this.#needsFullRefresh = false;
     for (const key of keys) {
       for (const workload of this.#podIndex.update(key, this.watches)) keys.add(workload);
       for (const dependent of this.#relatedObjects.dependentsOf(key)) keys.add(dependent);
@@ -470,10 +475,10 @@ export class ClusterCache {
     for (const key of keys) {
       const watches = this.watches.covering(key);
       const changes = [
-        this.#references.update(key, writtenObjects.get(key)),
+        this.#referencedObjects.update(key, writtenObjects.get(key)),
         this.#refreshObject(key, index.refs.get(key), watches),
         this.#refreshRolloutStatus(key),
-        this.#refreshHistory(key, watches),
+        this.#refreshDeletedJobAndEdits(key, watches),
       ];
       if (!changes.includes(true)) keys.delete(key);
     }
@@ -492,16 +497,18 @@ export class ClusterCache {
     gitRef: ObjectRef | undefined,
     watches: readonly ResourceWatch[],
   ): boolean {
-    const lists = watches.filter(({ selection }) => isMemberSelection(selection));
-    const named = watches.filter(({ selection }) => selection.name !== "");
+    const memberWatches = watches.filter(({ selection }) => isMemberSelection(selection));
+    const namedWatches = watches.filter(({ selection }) => selection.name !== "");
     const ref = gitRef ?? this.#namedRefs.get(key);
     const observed =
       ref &&
       this.#responses.observe(
         key,
-        [...lists, ...named].filter(({ selection }) => selection.apiVersion === ref.apiVersion),
+        [...memberWatches, ...namedWatches].filter(
+          ({ selection }) => selection.apiVersion === ref.apiVersion,
+        ),
       );
-    const member = this.#findMember(key, lists);
+    const member = this.#findMember(key, memberWatches);
     const isOrphan = member !== undefined && gitRef === undefined;
     const observation: Observation | undefined = isOrphan
       ? { kind: "present", object: member }
@@ -517,9 +524,9 @@ export class ClusterCache {
     return setMembership(this.#members, key, member !== undefined) || !isSame;
   }
 
-  #findMember(key: ObjectKey, lists: readonly ResourceWatch[]): JsonObject | undefined {
+  #findMember(key: ObjectKey, memberWatches: readonly ResourceWatch[]): JsonObject | undefined {
     if (this.kinds.removedKinds.has(scopeOfKey(key).kind)) return undefined;
-    const object = this.#responses.findNewest(key, lists);
+    const object = this.#responses.findNewest(key, memberWatches);
     return object !== undefined && this.#isMember(object) ? object : undefined;
   }
 
@@ -541,7 +548,7 @@ export class ClusterCache {
     setMembership(
       this.#referringKeys,
       key,
-      object !== undefined && mayHaveReferences(object, this.#catalogue),
+      object !== undefined && mayHaveReferences(object, this.#associations),
     );
     if (object === undefined) return this.#rolloutStatuses.delete(key);
     const facts = this.#kindFacts.factsOf(object);
@@ -570,10 +577,10 @@ export class ClusterCache {
   }
 
   /**
-   * Copies the data that only a watch provides: the last state of a deleted Job, and the changes of
-   * individual writes.
+   * Copies the data that only a watch provides: the last state of a deleted Job, and what each write
+   * to the object changed.
    */
-  #refreshHistory(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {
+  #refreshDeletedJobAndEdits(key: ObjectKey, watches: readonly ResourceWatch[]): boolean {
     let deletedJob: JsonObject | undefined;
     let history: WatchedHistory | undefined;
     for (const watch of watches) {
@@ -587,15 +594,11 @@ export class ClusterCache {
     }
     return [
       setOrDelete(this.#deletedJobs, key, deletedJob),
-      setOrDelete(this.#edits, key, reuseIfEqual(this.#edits.get(key), history)),
+      setOrDelete(this.#editHistories, key, reuseIfEqual(this.#editHistories.get(key), history)),
     ].includes(true);
   }
 }
 
 function stubObjectOf({ id, apiVersion }: ObjectRef): JsonObject {
-  return {
-    apiVersion,
-    kind: id.kind,
-    metadata: { name: id.name, namespace: id.namespace },
-  };
+  return { apiVersion, kind: id.kind, metadata: { name: id.name, namespace: id.namespace } };
 }

@@ -16,14 +16,14 @@ const RETRY_MS = 60_000;
 
 type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
 
-/** The keys for the content digests of referenced Secrets and ConfigMaps. */
+/** The secret keys with which the content of Secrets and ConfigMaps is hashed for restart marks. */
 export class DigestKeys {
   readonly selection: Selection;
   readonly #ports: StackPorts;
   readonly #secretRef: ObjectRef;
   #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;
   #temporarySecret: JsonObject | undefined;
-  #cachedKeys: { readonly data: Json | undefined; readonly keys: KeysResult } | undefined;
+  #cachedKeys: { readonly data: Json | undefined; readonly result: KeysResult } | undefined;
 
   constructor({ ports, agentNamespace: namespace }: StackSetup) {
     this.#ports = ports;
@@ -84,8 +84,8 @@ export class DigestKeys {
   }
 
   /**
-   * Loads the keys from the Secret. They cache their digests, so they are reused until the Secret's
-   * data changes.
+   * Loads the keys from the Secret. The loaded object caches the digests that it computes, so it is
+   * reused until the Secret's data changes.
    */
   #loadKeys(secret: JsonObject): KeysResult {
     const { data } = secret;
@@ -95,9 +95,9 @@ export class DigestKeys {
         keys === undefined
           ? `${objectKey(this.#secretRef.id)} has no valid digest key (k1: at least 16 bytes); delete it so that Lockstep recreates it`
           : "";
-      this.#cachedKeys = { data, keys: { keys, reason } };
+      this.#cachedKeys = { data, result: { keys, reason } };
     }
-    return this.#cachedKeys.keys;
+    return this.#cachedKeys.result;
   }
 }
 

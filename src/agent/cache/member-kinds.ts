@@ -27,7 +27,7 @@ import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
 
 /** Backoff for looking up a kind that is not served: an aggregated API server may stay down. */
-const BACKOFF: Backoff = { firstMs: 1_000, maxMs: 60_000 };
+const LOOKUP_BACKOFF: Backoff = { firstMs: 1_000, maxMs: 60_000 };
 
 /** The groups of CRDs and APIServices. */
 const API_DEFINITION_GROUPS: ReadonlySet<string> = new Set([
@@ -63,7 +63,7 @@ export class MemberKinds {
     this.#watches = watches;
   }
 
-  /** Recorded kinds that no longer exist. */
+  /** Kinds in the inventory that no longer exist, and wildcards that were replaced with real kinds. */
   get removedKinds(): ReadonlySet<string> {
     return this.#removedKinds;
   }
@@ -115,7 +115,7 @@ export class MemberKinds {
         continue;
       }
       const count = (this.#backoffByKind.get(kind)?.count ?? 0) + 1;
-      const untilMs = nextAttemptAtMs(BACKOFF, { atMs: this.#ports.clock.now(), count });
+      const untilMs = nextAttemptAtMs(LOOKUP_BACKOFF, { atMs: this.#ports.clock.now(), count });
       this.#backoffByKind.set(kind, { untilMs, count });
     }
   }
@@ -152,7 +152,8 @@ export class MemberKinds {
       const kindName = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const isStale =
-        state?.kind === "unreadable" && // A watch over several namespaces has no single resource version.
+        state?.kind === "unreadable" &&
+        // A watch over several namespaces has no resource version, so its objects show that it has listed.
         (state.resourceVersion !== "" || state.objects.size > 0) &&
         this.#kindsInGit.includes(kindName);
       return isStale

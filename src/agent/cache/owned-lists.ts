@@ -42,13 +42,14 @@ export class OwnedLists {
     selections: readonly Selection[],
     cachedStatus: RolloutStatus | undefined,
   ): Promise<OwnedResources | undefined> {
-    const key = [...new Set(selections.map(({ namespace }) => namespace))].join();
+    const namespacesKey = [...new Set(selections.map(({ namespace }) => namespace))].join();
     // Reuse the lists only if the resource is unchanged. An operator updates its workloads before
     // its status, so the lists must not be older than the status.
     const isUnchanged =
       cachedStatus && resourceVersionOf(cachedStatus.object) === resourceVersionOf(object);
-    const listResult = (isUnchanged ? this.#lists.get(key) : undefined) ?? this.#list(selections);
-    this.#lists.set(key, listResult);
+    const listResult =
+      (isUnchanged ? this.#lists.get(namespacesKey) : undefined) ?? this.#list(selections);
+    this.#lists.set(namespacesKey, listResult);
     const { index, failures } = await listResult;
     const templateKey = findTemplateWorkload(object);
     const template =
@@ -93,11 +94,11 @@ export function describeOwned(
   if (descendants.length + builtInFailures.length === 0 && templateWorkload === undefined) {
     return undefined;
   }
-  const failedScopes = new Set(
+  const failedLists = new Set(
     builtInFailures.map(({ selection }) => `${selection.kind} ${selection.namespace}`),
   );
   return {
-    objects: descendants.filter((each) => hasVisiblePods(each, failedScopes)),
+    objects: descendants.filter((each) => hasVisiblePods(each, failedLists)),
     templateWorkload,
     isPartial: builtInFailures.length > 0,
     unreadable: builtInFailures.find(({ isForbidden }) => !isForbidden)?.reason,
@@ -105,14 +106,14 @@ export function describeOwned(
 }
 
 /**
- * Whether the workload's pods could be listed. If not, it is ignored, because it would never count
- * as rolled out.
+ * Whether the workload's pods could be listed. If not, the workload is ignored, because it would never
+ * count as rolled out. `failedLists` holds `<kind> <namespace>`.
  */
-function hasVisiblePods(object: JsonObject, failedScopes: ReadonlySet<string>): boolean {
+function hasVisiblePods(object: JsonObject, failedLists: ReadonlySet<string>): boolean {
   const { kind, namespace } = idOf(object);
   return (
-    !failedScopes.has(`Pod ${namespace}`) &&
-    (kind !== "Deployment" || !failedScopes.has(`ReplicaSet ${namespace}`))
+    !failedLists.has(`Pod ${namespace}`) &&
+    (kind !== "Deployment" || !failedLists.has(`ReplicaSet ${namespace}`))
   );
 }
 

@@ -25,7 +25,9 @@ interface TrackedResource {
   readonly uid: string;
   readonly name: string;
   readonly hasOwner: boolean;
+  /** The namespaces in which its workloads are searched for. */
   readonly namespaces: readonly string[];
+  /** An existing workload from which the resource takes its pod template. */
   readonly templateWorkload: ObjectKey | undefined;
 }
 
@@ -42,7 +44,7 @@ export class OwnedObjects {
   readonly #roots = new Map<ObjectKey, TrackedResource>();
   readonly #rootsByUid = new Map<string, ObjectKey>();
   readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
-  readonly #rootsByTemplate = new Index<ObjectKey>();
+  readonly #rootsByTemplateWorkload = new Index<ObjectKey>();
   /** The watched selections, by namespace. */
   #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
@@ -72,7 +74,7 @@ export class OwnedObjects {
 
   /** The custom resources that take their pod template from a workload. */
   dependentsOf(templateKey: ObjectKey): Iterable<ObjectKey> {
-    return this.#rootsByTemplate.get(templateKey);
+    return this.#rootsByTemplateWorkload.get(templateKey);
   }
 
   /** Starts and stops watches for the tracked resources. */
@@ -135,7 +137,7 @@ export class OwnedObjects {
     if (root === undefined) return undefined;
     const { uid, namespaces, templateWorkload: templateKey } = root;
     const failures = namespaces.flatMap((each) => this.#failures.get(each) ?? []);
-    const template = templateKey && newest(this.#index.get(templateKey), findLive(templateKey));
+    const template = templateKey && newerOf(this.#index.get(templateKey), findLive(templateKey));
     return describeOwned(this.#index.findDescendants(uid), failures, template);
   }
 
@@ -160,16 +162,17 @@ export class OwnedObjects {
       .covering(key)
       .map((each) => each.state().objects.get(key))
       .find((each) => each !== undefined);
-    const previous = this.#index.findAncestors(key);
-    if (this.#index.set(key, object)) {
+    const previousAncestors = this.#index.findAncestors(key);
+    const haveCustomOwnersChanged = this.#index.set(key, object);
+    if (haveCustomOwnersChanged) {
       this.#needsWatchUpdate = true;
       this.#queue.requestPass();
     }
-    for (const uid of [...previous, ...this.#index.findAncestors(key)]) {
+    for (const uid of [...previousAncestors, ...this.#index.findAncestors(key)]) {
       const root = this.#rootsByUid.get(uid);
       if (root !== undefined) this.#queue.add(root);
     }
-    for (const root of this.#rootsByTemplate.get(key)) this.#queue.add(root);
+    for (const root of this.#rootsByTemplateWorkload.get(key)) this.#queue.add(root);
   }
 
   #setRoot(key: ObjectKey, root: TrackedResource | undefined): void {
@@ -177,14 +180,16 @@ export class OwnedObjects {
     setOrDelete(this.#roots, key, root);
     this.#needsWatchUpdate = true;
     if (previous !== undefined) this.#rootsByUid.delete(previous.uid);
-    if (previous?.templateWorkload) this.#rootsByTemplate.delete(previous.templateWorkload, key);
+    if (previous?.templateWorkload) {
+      this.#rootsByTemplateWorkload.delete(previous.templateWorkload, key);
+    }
     for (const namespace of previous?.namespaces ?? []) {
       const keys = this.#rootsByNamespace.get(namespace);
       if (keys?.delete(key) === true && keys.size === 0) this.#rootsByNamespace.delete(namespace);
     }
     if (root === undefined) return;
     this.#rootsByUid.set(root.uid, key);
-    if (root.templateWorkload) this.#rootsByTemplate.add(root.templateWorkload, key);
+    if (root.templateWorkload) this.#rootsByTemplateWorkload.add(root.templateWorkload, key);
     for (const namespace of root.namespaces) {
       const keys = this.#rootsByNamespace.get(namespace) ?? new Set<ObjectKey>();
       this.#rootsByNamespace.set(namespace, keys.add(key));
@@ -220,14 +225,16 @@ export class OwnedObjects {
   }
 
   #describeForbidden(): readonly Warning[] {
-    const forbidden = [...this.#failures].flatMap(([namespace, failures]) =>
+    const forbiddenLists = [...this.#failures].flatMap(([namespace, failures]) =>
       failures
         .filter((each) => each.isForbidden && this.#mayHideWorkloads(each.selection, namespace))
         .map(({ selection }) => ({ kind: kindKeyOf(selection), namespace })),
     );
-    if (forbidden.length === 0) return [];
-    const kinds = [...groupBy(forbidden, ({ kind }) => kind).keys()].toSorted().join(", ");
-    const allNamespaces = [...groupBy(forbidden, ({ namespace }) => namespace).keys()].toSorted();
+    if (forbiddenLists.length === 0) return [];
+    const kinds = [...groupBy(forbiddenLists, ({ kind }) => kind).keys()].toSorted().join(", ");
+    const allNamespaces = [
+      ...groupBy(forbiddenLists, ({ namespace }) => namespace).keys(),
+    ].toSorted();
     const omittedCount = allNamespaces.length - WARNING_NAMESPACES_MAX;
     const namespaces = `${allNamespaces.slice(0, WARNING_NAMESPACES_MAX).join(", ")}${omittedCount > 0 ? ` and ${omittedCount} more` : ""}`;
     const what = `${kinds} cannot be listed in namespace ${namespaces} (forbidden), so a custom resource there may count as rolled out before its pods are; grant list and watch on these kinds, or apply the output of lockstep install again`;
@@ -293,6 +300,6 @@ function isSameRoot(a: TrackedResource | undefined, b: TrackedResource | undefin
   );
 }
 
-function newest(a: JsonObject | undefined, b: JsonObject | undefined): JsonObject | undefined {
+function newerOf(a: JsonObject | undefined, b: JsonObject | undefined): JsonObject | undefined {
   return a === undefined || (b !== undefined && !isNewer(a, b)) ? b : a;
 }

@@ -26,6 +26,7 @@ export function podSelections(object: JsonObject, paths: VersionPaths): readonly
 
 /** Pods and ReplicaSets by label, and the workloads that select them. */
 export class PodIndex {
+  /** The pods and ReplicaSets. */
   readonly #objects = new Map<ObjectKey, JsonObject>();
   readonly #objectsByLabel = new Index<ObjectKey>();
   /** Each workload is indexed under one label that all its pods have. */

@@ -27,9 +27,10 @@ export class ReferencedObjects {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
   readonly #watchedObjects = new Map<ObjectKey, JsonObject>();
+  /** The read results that the planner sees: fresh, reused from an earlier GET, or a watched absence. */
   readonly #reads = new Map<ObjectKey, ConfigSourceRead>();
   /** Results of GETs for objects that no watch covers, without their data. */
-  readonly #cachedReads = new Map<ObjectKey, ConfigSourceRead>();
+  readonly #earlierGetResults = new Map<ObjectKey, ConfigSourceRead>();
   readonly #retryAtMs = new Map<ObjectKey, number>();
   #referencedKeys: ReadonlySet<ObjectKey> = new Set();
   /** Keyed by `listKey`. */
@@ -84,17 +85,18 @@ export class ReferencedObjects {
    * @returns whether it changed.
    */
   update(key: ObjectKey, writtenObject: JsonObject | undefined): boolean {
-    const [namedState, list] = [
+    const [namedState, listState] = [
       this.#namedSelections.get(key),
       this.#listSelections.get(listKey(scopeOfKey(key))),
     ].map((each) => each && this.#watches.stateOf(each));
-    const watchedObject = namedState?.objects.get(key) ?? list?.objects.get(key);
+    const watchedObject = namedState?.objects.get(key) ?? listState?.objects.get(key);
     const object =
       watchedObject && writtenObject && isNewer(writtenObject, watchedObject)
         ? writtenObject
         : watchedObject;
     const isAbsent = namedState?.kind === "synced" && !namedState.objects.has(key);
-    const read = this.#findCachedRead(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
+    const read =
+      this.#findOrExpireGetResult(key, object !== undefined) ?? (isAbsent ? ABSENT : undefined);
     return [
       setOrDelete(this.#watchedObjects, key, object),
       setOrDelete(this.#reads, key, read),
@@ -121,48 +123,52 @@ export class ReferencedObjects {
       key,
       observation.kind === "unreadable" ? ports.clock.now() + RETRY_MS : undefined,
     );
-    if (observation.kind !== "present") this.#cachedReads.set(key, { isFresh: false, observation });
-    else if (observation.object !== undefined && hasWatchLabel(observation.object, rules.manager)) {
-      this.#cachedReads.delete(key);
+    if (observation.kind !== "present") {
+      this.#earlierGetResults.set(key, { isFresh: false, observation });
+    } else if (
+      observation.object !== undefined &&
+      hasWatchLabel(observation.object, rules.manager)
+    ) {
+      this.#earlierGetResults.delete(key);
     } else {
-      this.#cachedReads.set(key, {
+      this.#earlierGetResults.set(key, {
         isFresh: false,
         observation: { kind: "present", object: undefined },
       });
     }
   }
 
-  view(keys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
+  view(digestKeys: Pick<ConfigSourceView, "keys" | "reason">): ConfigSourceView {
     // The error of each list, or "" if it is synced.
-    const lists = new Map(
-      [...this.#listSelections].map(([list, selection]) => {
+    const listErrors = new Map(
+      [...this.#listSelections].map(([key, selection]) => {
         const state = this.#watches.stateOf(selection);
         return [
-          list,
+          key,
           state?.kind === "synced" ? "" : state?.reason || "they have not been listed yet",
         ];
       }),
     );
     return {
-      ...keys,
+      ...digestKeys,
       watched: this.#watchedObjects,
-      lists,
+      lists: listErrors,
       read: this.#reads,
       unwatchedCount: this.#unwatchedCount,
     };
   }
 
-  #findCachedRead(key: ObjectKey, isWatched: boolean): ConfigSourceRead | undefined {
+  #findOrExpireGetResult(key: ObjectKey, isWatched: boolean): ConfigSourceRead | undefined {
     const retryAtMs = this.#retryAtMs.get(key);
     if (
       isWatched ||
       !this.#referencedKeys.has(key) ||
       (retryAtMs !== undefined && retryAtMs <= this.#setup.ports.clock.now())
     ) {
-      this.#cachedReads.delete(key);
+      this.#earlierGetResults.delete(key);
       this.#retryAtMs.delete(key);
     }
-    return this.#cachedReads.get(key);
+    return this.#earlierGetResults.get(key);
   }
 }
 

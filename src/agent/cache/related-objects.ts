@@ -8,8 +8,8 @@ import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
 /**
- * Watches the other objects that are needed to assess a rollout. Which are needed depends on each
- * object's live state.
+ * Watches the other objects that are needed to assess an object's rollout, such as the StorageClass of a
+ * pending PVC. Which are needed depends on the object's live state.
  */
 export class RelatedObjects {
   readonly #watches: Watches;

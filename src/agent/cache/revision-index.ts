@@ -24,7 +24,10 @@ import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { podSelections } from "./pod-index.ts";
 
-/** What a revision needs from the cluster. It stays the same across commits that only change values. */
+/**
+ * What must be watched for a revision. It stays the same across commits that change only
+ * other fields, such as an image tag.
+ */
 export interface RevisionIndex {
   readonly refs: ReadonlyMap<ObjectKey, ObjectRef>;
   readonly kinds: readonly KindAtVersion[];
@@ -38,6 +41,7 @@ export interface RevisionIndex {
    * Dependency targets that are not in Git. They can hold writes, but are never written themselves.
    */
   readonly unmanagedTargets: readonly ObjectId[];
+  /** The objects whose running version decides a gate. */
   readonly versionGatedKeys: ReadonlySet<ObjectKey>;
 }
 
@@ -73,12 +77,12 @@ function indexManifests(
   manifests: readonly Manifest[],
   { rules, stateId }: Setup,
 ): Omit<RevisionIndex, "unmanagedTargets" | "versionGatedKeys"> {
-  const catalogue = indexAssociations(rules.associations);
+  const associations = indexAssociations(rules.associations);
   const kinds = manifests.map(({ id, apiVersion }) => ({ apiVersion, kind: id.kind }));
   return {
     refs: new Map(manifests.map(({ id, apiVersion }) => [objectKey(id), { id, apiVersion }])),
     kinds: uniqueBy(kinds, ({ apiVersion, kind }) => `${apiVersion}/${kind}`),
-    // The Namespace of `createNamespace` never becomes a member.
+    // An implicit manifest is the Namespace that the `createNamespace` setting adds. It is never a member.
     scope: scopeOf(
       manifests.filter(({ isImplicit }) => isImplicit !== true).map(({ id }) => id),
       stateId.namespace,
@@ -97,21 +101,21 @@ function indexManifests(
       ),
       ({ kind, namespace }) => `${kind}/${namespace}`,
     ),
-    references: manifests.flatMap((each) => findReferences(each, rules, catalogue)),
+    references: manifests.flatMap((each) => findReferences(each, rules, associations)),
   };
 }
 
 function findReferences(
   manifest: Manifest,
   { restarts }: Setup["rules"],
-  catalogue: AssociationIndex,
+  associations: AssociationIndex,
 ): readonly Reference[] {
   const { id, body } = manifest;
   const restartSetting = restartSettingOf(manifest);
   if (restarts.watch === "off" || restartSetting === "off") return [];
   const template = podTemplatePathOf(id, restarts);
   const podSources = template === undefined ? [] : findConfigSources(body, template, restarts);
-  return [...podSources, ...findOperatorSources(manifest, catalogue)].map((source) => ({
+  return [...podSources, ...findOperatorSources(manifest, associations)].map((source) => ({
     id: configSourceId(source, id.namespace),
     isOptedIn: restartSetting === "on",
   }));

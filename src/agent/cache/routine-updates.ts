@@ -8,10 +8,10 @@ import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 
 /** How long a routine status update may wait for a pass. */
-const WAIT_MS = 5_000;
+const DEFER_MAX_MS = 5_000;
 
 /** `rollouts` holds the rollout status of each object as of the last pass. */
-interface Parts extends Pick<Snapshot, "rollouts" | "memos"> {
+interface Dependencies extends Pick<Snapshot, "rollouts" | "memos"> {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly isInSync: () => boolean;
 }
@@ -23,13 +23,13 @@ interface Parts extends Pick<Snapshot, "rollouts" | "memos"> {
  */
 export class RoutineUpdates {
   readonly #rules: StackSetup["rules"];
-  readonly #parts: Parts;
+  readonly #dependencies: Dependencies;
   readonly #timer: Timer;
-  readonly #keys = new Set<ObjectKey>();
+  readonly #deferredKeys = new Set<ObjectKey>();
 
-  constructor({ ports, rules }: StackSetup, parts: Parts) {
+  constructor({ ports, rules }: StackSetup, dependencies: Dependencies) {
     this.#rules = rules;
-    this.#parts = parts;
+    this.#dependencies = dependencies;
     this.#timer = new Timer(ports.clock);
   }
 
@@ -38,25 +38,27 @@ export class RoutineUpdates {
    * @returns whether it was deferred.
    */
   defer(key: ObjectKey, object: JsonObject): boolean {
-    const { isInSync, memos, queue, rollouts } = this.#parts;
-    const observed = rollouts.get(key);
-    if (observed === undefined || !isInSync()) return false;
+    const { isInSync, memos, queue, rollouts } = this.#dependencies;
+    const lastStatus = rollouts.get(key);
+    if (lastStatus === undefined || !isInSync()) return false;
     const rule = this.#rules.health.get(kindKey(idOf(object)));
-    const before = rule === undefined ? observed : { rule, ...observed };
-    if (!isRoutineStatusUpdate(before, object, this.#rules.versionPaths, memos)) return false;
-    if (this.#keys.size === 0) this.#timer.set(WAIT_MS, () => queue.requestPass());
-    this.#keys.add(key);
+    const lastStatusWithRule = rule === undefined ? lastStatus : { rule, ...lastStatus };
+    if (!isRoutineStatusUpdate(lastStatusWithRule, object, this.#rules.versionPaths, memos)) {
+      return false;
+    }
+    if (this.#deferredKeys.size === 0) this.#timer.set(DEFER_MAX_MS, () => queue.requestPass());
+    this.#deferredKeys.add(key);
     return true;
   }
 
   take(): readonly ObjectKey[] {
-    const keys = [...this.#keys];
+    const keys = [...this.#deferredKeys];
     this.stop();
     return keys;
   }
 
   stop(): void {
-    this.#keys.clear();
+    this.#deferredKeys.clear();
     this.#timer.stop();
   }
 }

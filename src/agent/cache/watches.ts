@@ -107,6 +107,7 @@ export class Watches {
 
   #onChange(selection: Selection, key: ObjectKey | undefined): void {
     if (key !== undefined) return this.#onObjectChange(selection, key);
+    // Without a key, the watch as a whole has listed or failed.
     this.#listTrigger.fire();
     if (selection.name !== "") return this.#queue.add(keyOfNamedSelection(selection));
     this.#needsResync = true;

@@ -43,15 +43,15 @@ const PASS_LIMITS = { count: 8, slowMs: 5_000, slowMax: 2_000 };
 export class ChildStacks {
   /** Called when the declarations have changed. It must call `expand` before it returns. */
   onChange: (() => void) | undefined;
-  readonly #running: (name: string) => RunningStack | undefined;
+  readonly #findRunningStack: (name: string) => RunningStack | undefined;
   readonly #relays = new Map<string, CommitRelay>();
   readonly #memos = new Memos();
   #tree: StackTree = { stacks: [], children: new Map(), byName: new Map(), lastGood: new Map() };
-  /** The last state of each child that its parent has summarized or was requeued for. */
+  /** Each child's state as its parent last saw it, or was requeued to see it. A change requeues the parent. */
   readonly #reportedStates = new Map<string, ChildState>();
-  /** The newest rollout of each child that its parent was requeued for. */
+  /** Each child's newest rollout when its parent was last requeued. A change requeues the parent. */
   readonly #reportedRollouts = new Map<string, RolloutRecord | undefined>();
-  #slots: Slots | undefined;
+  #passSlots: Slots | undefined;
   readonly #lookup: StackLookup;
   readonly #pruneTotals: PruneTotals;
   /** The watch of all state ConfigMaps. It is open while a parent runs. */
@@ -61,7 +61,7 @@ export class ChildStacks {
     running: (name: string) => RunningStack | undefined,
     isInTransition: (name: string) => boolean,
   ) {
-    this.#running = running;
+    this.#findRunningStack = running;
     this.#lookup = {
       running,
       isInTransition,
@@ -73,6 +73,11 @@ export class ChildStacks {
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
+  }
+
+  /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
+  get #runsChildren(): boolean {
+    return this.onChange !== undefined;
   }
 
   /** The result of the last `expand`. */
@@ -107,12 +112,12 @@ export class ChildStacks {
 
   /** The semaphore that limits how many children render and plan a new commit at once. */
   slotsOf(clock: ClockPort): Slots {
-    this.#slots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
-    return this.#slots;
+    this.#passSlots ??= new Slots(PASS_LIMITS, (...timer) => clock.after(...timer));
+    return this.#passSlots;
   }
 
   /** The recorded owner of each stack name, at least as recent as the last `expand`. */
-  get states(): StateWatch["owners"] | undefined {
+  get nameOwners(): StateWatch["owners"] | undefined {
     return this.#stateWatch?.owners;
   }
 
@@ -122,7 +127,8 @@ export class ChildStacks {
    */
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
-      const child = stack.parent?.lineage[0] === root ? this.#running(stack.name) : undefined;
+      const child =
+        stack.parent?.lineage[0] === root ? this.#findRunningStack(stack.name) : undefined;
       if (child?.ownStatus.inSync === false) child.queue.requestPass();
     }
   }
@@ -130,14 +136,14 @@ export class ChildStacks {
   /** Requeues the descendants of `ancestor` whose status still says that they wait for a manual sync. */
   requeueAwaitingSync(ancestor: string): void {
     for (const stack of this.#tree.stacks) {
-      const child = descendsFrom(stack, ancestor) ? this.#running(stack.name) : undefined;
-      if (child !== undefined && hasMissedSync(child)) child.queue.requestPass();
+      const child = descendsFrom(stack, ancestor) ? this.#findRunningStack(stack.name) : undefined;
+      if (child !== undefined && statusPredatesSync(child)) child.queue.requestPass();
     }
   }
 
   /** Whether a stack has rendered its content of this commit. A child stays at the last commit that touched it. */
-  isAt({ name, parent }: StackConfig, commit: string): boolean {
-    const source = this.#running(name)?.source;
+  hasRendered({ name, parent }: StackConfig, commit: string): boolean {
+    const source = this.#findRunningStack(name)?.source;
     if (source === undefined || source.active?.desired.revision !== source.tip) return false;
     if (source.tip === commit) return true;
     if (parent?.sharesCommit !== true) return false;
@@ -145,17 +151,19 @@ export class ChildStacks {
       this.#relays.get(parent.name),
       this.#tree.byName.get(parent.name),
     ];
-    const isFollowing = relay?.isAtTip === true && relay.tipOf(name) === source.tip;
-    return isFollowing && parentConfig !== undefined && this.isAt(parentConfig, commit);
+    const isUpToDateWithParent = relay?.isAtTip === true && relay.tipOf(name) === source.tip;
+    return (
+      isUpToDateWithParent && parentConfig !== undefined && this.hasRendered(parentConfig, commit)
+    );
   }
 
-  /** Stops watching the states of children. */
+  /** Stops watching the state ConfigMaps. */
   close(): void {
     this.#stateWatch?.stop();
     this.#stateWatch = undefined;
   }
 
-  memberOf(setup: StackSetup, stack: RunningStack): FamilyMember {
+  createFamilyMember(setup: StackSetup, stack: RunningStack): FamilyMember {
     return new FamilyMember({ setup, stack, lookup: this.#lookup, totals: this.#pruneTotals });
   }
 
@@ -163,7 +171,7 @@ export class ChildStacks {
     const relay =
       this.#relays.get(parent) ??
       new CommitRelay(parent, {
-        running: this.#running,
+        running: this.#findRunningStack,
         sameCommitChildren: () =>
           this.#tree.children.get(parent)?.stacks.filter((each) => each.parent.sharesCommit) ?? [],
         allChildren: () => this.#tree.children.get(parent)?.stacks ?? [],
@@ -180,9 +188,7 @@ export class ChildStacks {
    * such as `plan` runs no children, and pins the commit of each stack instead.
    */
   followsParent({ parent }: StackConfig): boolean {
-    return (
-      this.onChange !== undefined && parent?.sharesCommit === true && this.#relays.has(parent.name)
-    );
+    return this.#runsChildren && parent?.sharesCommit === true && this.#relays.has(parent.name);
   }
 
   /**
@@ -190,7 +196,7 @@ export class ChildStacks {
    * `default`. Unlike other projects, `default` need not be in Git, so its absence alone does not hold an
    * Application.
    */
-  findProjectDeclarer(stack: StackConfig): string | undefined {
+  findParentThatMayDeclareDefaultProject(stack: StackConfig): string | undefined {
     const { toolObjects } = this.#tree;
     if (stack.parent?.tool?.name !== "argocd" || toolObjects?.isComplete !== false) {
       return undefined;
@@ -212,13 +218,14 @@ export class ChildStacks {
     stack: RunningStack,
   ): SourceLink {
     return {
-      // An outdated child must not apply its old declaration as a rollback.
+      // An instance that is being replaced still has its old declaration, so it must not follow the
+      // parent's new pin.
       parentPin: () =>
-        this.#running(config.name) === stack
+        this.#findRunningStack(config.name) === stack
           ? this.#relays.get(config.parent?.name ?? "")?.pin
           : undefined,
       ancestorPins: () =>
-        this.#running(config.name) === stack
+        this.#findRunningStack(config.name) === stack
           ? (config.parent?.lineage ?? []).map((name) => this.#relays.get(name)?.pin ?? {})
           : undefined,
       compareChildren: async (before, after, options) =>
@@ -227,17 +234,19 @@ export class ChildStacks {
           : new Set(),
       findTip: async () => {
         const tip = await this.findTip(config, ports.source);
-        // The new commit may be the one that changed or removed the child's declaration.
-        const isOutdated = config.parent !== undefined && this.#running(config.name) !== stack;
-        return isOutdated ? stack.source.tip : tip;
+        // An instance that is being replaced keeps its tip, because the new commit may be the one that
+        // changed or removed its declaration.
+        const isBeingReplaced =
+          config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
+        return isBeingReplaced ? stack.source.tip : tip;
       },
       onActivated: async () => {
         if (!declaresChildren(config)) return;
-        if (this.onChange !== undefined && this.#running(config.name) === stack) {
+        if (this.#runsChildren && this.#findRunningStack(config.name) === stack) {
           this.#stateWatch ??= new StateWatch({ agentNamespace, ports }, (name) =>
             this.#onOwnerChanged(name),
           );
-          await this.#stateWatch.listed;
+          await this.#stateWatch.initialList;
         }
         await this.relayOf(config.name).follow(stack, ports.source);
       },
@@ -252,16 +261,16 @@ export class ChildStacks {
 
   /** `undefined` for a stack without children, and in a process that does not run them. */
   summarize(parent: StackConfig): ChildrenStatus | undefined {
-    if (!declaresChildren(parent) || this.onChange === undefined) return undefined;
+    if (!declaresChildren(parent) || !this.#runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
     const { stacks = [], rejected = [] } = children ?? {};
-    const states = stacks.map((each) => this.#stateOf(each));
+    const states = stacks.map((each) => this.#childStateOf(each));
     for (const state of states) this.#reportedStates.set(state.name, state);
     return summarizeChildren(
       states,
       [
         ...rejected,
-        ...this.#findRemovalBlockers(parent, stacks),
+        ...this.#findProblemsHoldingRemoval(parent, stacks),
         ...[this.#stateWatch?.problem].filter((each) => each !== undefined),
       ],
       children && listConversionWarnings(children),
@@ -269,15 +278,15 @@ export class ChildStacks {
   }
 
   /**
-   * The children that are included in a parent's rollouts. A child that another replica leads has that
-   * replica's records.
+   * The children that are included in a parent's rollouts. For a child that another replica leads,
+   * `newest` is the rollout that the other replica stored.
    */
   listRollouts(parent: StackConfig): readonly ChildRollout[] {
     const { stacks = [] } = this.#tree.children.get(parent.name) ?? {};
     return stacks
       .filter((each) => !["observe", "off"].includes(each.mode))
       .flatMap(({ name, parent: { sharesCommit } }) => {
-        const child = this.#running(name);
+        const child = this.#findRunningStack(name);
         if (!sharesCommit && child === undefined && !this.#lookup.isInTransition(name)) return [];
         const status = child?.state.current && currentStatusOf(child);
         return { name, hasOwnSource: !sharesCommit, status, newest: child?.rollouts.records[0] };
@@ -288,22 +297,24 @@ export class ChildStacks {
    * Makes a child's ancestors store their rollouts before the child begins its own.
    * @throws {ClusterError}
    */
-  async recordAncestorRollouts({ parent }: StackConfig, beginning: RolloutStart): Promise<void> {
+  async recordAncestorRollouts({ parent }: StackConfig, rolloutStart: RolloutStart): Promise<void> {
     if (parent === undefined) return;
-    await this.#running(parent.name)?.rollouts.recordForChildren(
-      parent.sharesCommit ? [beginning] : [],
+    await this.#findRunningStack(parent.name)?.rollouts.recordForChildren(
+      parent.sharesCommit ? [rolloutStart] : [],
     );
   }
 
-  /** The parent's unreadable inputs, if they keep a child that has no declaration from being removed. */
-  #findRemovalBlockers(
+  /** The errors of the parent's unreadable files, if a child is kept only because they may declare it. */
+  #findProblemsHoldingRemoval(
     { name }: StackConfig,
     children: readonly StackConfig[],
   ): readonly Problem[] {
-    const declarations = this.#running(name)?.source.active?.declarations;
+    const declarations = this.#findRunningStack(name)?.source.active?.declarations;
     if (declarations?.isComplete !== false) return [];
-    const declared = new Set(declarations.children.map((each) => each.name));
-    return children.every((each) => declared.has(each.name)) ? [] : (declarations.unreadable ?? []);
+    const declaredNames = new Set(declarations.children.map((each) => each.name));
+    return children.every((each) => declaredNames.has(each.name))
+      ? []
+      : (declarations.unreadable ?? []);
   }
 
   /** For a removed child, why its removal is held; `undefined` if it is not. */
@@ -322,7 +333,7 @@ export class ChildStacks {
     }
     if (!this.followsParent(config) || !isIdle || health.passEndedAtMs === undefined) return health;
     const name = config.parent?.name ?? "";
-    const [parent, parentConfig] = [this.#running(name), this.#tree.byName.get(name)];
+    const [parent, parentConfig] = [this.#findRunningStack(name), this.#tree.byName.get(name)];
     if (parent === undefined || parentConfig === undefined) return health;
     const { fetchedAtMs, passEndedAtMs = 0 } = this.healthOf(parentConfig, parent);
     return { ...health, fetchedAtMs, passEndedAtMs: Math.max(passEndedAtMs, health.passEndedAtMs) };
@@ -335,36 +346,36 @@ export class ChildStacks {
   onStatus(child: StackConfig): void {
     this.#pruneTotals.requeueWaiters(rootNameOf(child));
     if (child.parent === undefined) return;
-    const state = this.#stateOf(child);
-    const rollout = this.#running(child.name)?.rollouts.records[0];
+    const state = this.#childStateOf(child);
+    const rollout = this.#findRunningStack(child.name)?.rollouts.records[0];
     const isSameRollout = dequal(this.#reportedRollouts.get(child.name), rollout);
     if (isSameRollout && dequal(this.#reportedStates.get(child.name), state)) return;
     this.#reportedRollouts.set(child.name, rollout);
     this.#reportedStates.set(child.name, state);
-    this.#running(child.parent.name)?.queue.requestPass();
+    this.#findRunningStack(child.parent.name)?.queue.requestPass();
   }
 
-  /** @param name `undefined` after a list, or when the watch fails. */
+  /** @param name The stack name whose recorded owner changed. `undefined` after a list or a failed watch. */
   #onOwnerChanged(name: string | undefined): void {
     if (name !== undefined && this.#isRecordedAsDeclared(name)) return;
     this.onChange?.();
     if (name !== undefined) return;
-    for (const each of this.#relays.keys()) this.#running(each)?.queue.requestPass();
+    for (const each of this.#relays.keys()) this.#findRunningStack(each)?.queue.requestPass();
   }
 
   /**
-   * Whether a child's state only confirms the current tree, as it does when a child starts and has
-   * not changed parents.
+   * Whether a child's state ConfigMap names the parent that declares the child, so that the tree need
+   * not be rebuilt. This is the usual case when a child starts.
    */
   #isRecordedAsDeclared(name: string): boolean {
     const { parent } = this.#tree.byName.get(name) ?? {};
     const owner = this.#stateWatch?.owners.get(name) ?? "foreign";
     if (owner === "foreign" || owner.parent !== parent?.name) return false;
-    return parent.isRemoved !== true && !this.#lookup.index().hasFormerParents;
+    return parent.isRemoved !== true && !this.#lookup.index().anyStackHasFormerChildren;
   }
 
-  #stateOf({ name }: StackConfig): ChildState {
-    const child = this.#running(name);
+  #childStateOf({ name }: StackConfig): ChildState {
+    const child = this.#findRunningStack(name);
     const state = childStateOf(name, child && currentStatusOf(child));
     const hasFailedToStart = child === undefined && !this.#lookup.isInTransition(name);
     return hasFailedToStart ? { ...state, isProgressing: false } : state;
@@ -376,10 +387,12 @@ export class ChildStacks {
  * manual sync.
  */
 function currentStatusOf(child: RunningStack): StackStatus | undefined {
-  return child.status.tip === child.source.tip && !hasMissedSync(child) ? child.status : undefined;
+  return child.status.tip === child.source.tip && !statusPredatesSync(child)
+    ? child.status
+    : undefined;
 }
 
 /** Whether a manual stack's status is from before the sync that is now running. */
-function hasMissedSync({ state, status }: RunningStack): boolean {
+function statusPredatesSync({ state, status }: RunningStack): boolean {
   return status.suspended?.manual === true && !state.awaitsSync;
 }

@@ -29,7 +29,7 @@ interface RelayParts {
   readonly isInTransition: (name: string) => boolean;
   /** `undefined` for a stack that has not declared children. */
   readonly relayOf: (name: string) => CommitRelay | undefined;
-  /** Starts, restarts and stops children. It returns when the outdated ones no longer count as running. */
+  /** Starts, restarts and stops children. When it returns, `running` no longer finds the stopped ones. */
   readonly onDeclarationsChanged: () => void;
 }
 
@@ -47,14 +47,14 @@ interface CommitChanges {
  * it.
  */
 export class CommitRelay {
-  readonly #name: string;
+  readonly #parentName: string;
   readonly #parts: RelayParts;
   #declarations: Declarations | undefined;
   /**
    * The parent's pinned commit, or its newest valid tip. It is never an older revision that the parent fell
    * back to, because a child may already be ahead of that revision.
    */
-  #commit = "";
+  #parentCommit = "";
   #pin: PassedPin = {};
   /** The commit of each child that has called `findTip`. */
   readonly #tipsByChild = new Map<string, string>();
@@ -62,12 +62,12 @@ export class CommitRelay {
   readonly #heldChildren = new Set<string>();
   /** The last invalid tip that the children were notified of. */
   #rejectedTip = "";
-  readonly #refreshQueue = pLimit(1);
+  readonly #oneRefreshAtATime = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
   #hasStarted = false;
 
-  constructor(name: string, parts: RelayParts) {
-    this.#name = name;
+  constructor(parentName: string, parts: RelayParts) {
+    this.#parentName = parentName;
     this.#parts = parts;
   }
 
@@ -83,8 +83,10 @@ export class CommitRelay {
 
   /** Whether the declarations and the children's commits are those of the parent's tip, or of its pin. */
   get isAtTip(): boolean {
-    const parent = this.#parts.running(this.#name);
-    return parent !== undefined && isTipActive(parent) && parent.source.target === this.#commit;
+    const parent = this.#parts.running(this.#parentName);
+    return (
+      parent !== undefined && isTipActive(parent) && parent.source.target === this.#parentCommit
+    );
   }
 
   /** The parent's pin when it last passed on a commit. */
@@ -100,7 +102,7 @@ export class CommitRelay {
     source: SourcePort,
   ): Promise<Difference> {
     const { running, sameCommitChildren } = this.#parts;
-    const active = running(this.#name)?.source.active;
+    const active = running(this.#parentName)?.source.active;
     return compareChildren({ ...options, before, after, active }, sameCommitChildren(), {
       ...this.#parts,
       source,
@@ -118,31 +120,36 @@ export class CommitRelay {
    */
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
     const { active, target: tip, isTipRejected } = parent.source;
-    const isValid = isTipActive(parent);
-    const isNew = tip !== "" && tip !== this.#commit && tip !== this.#rejectedTip;
+    const isTipValid = isTipActive(parent);
+    const isNew = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
     const commitChanges =
-      (isValid && tip !== this.#commit) || (isTipRejected && isNew)
+      (isTipValid && tip !== this.#parentCommit) || (isTipRejected && isNew)
         ? await this.#readChanges(tip, source)
         : undefined;
-    if (this.#parts.running(this.#name) !== parent || parent.source.active !== active) return;
-    if (isValid) [this.#commit, this.#rejectedTip] = [tip, ""];
+    if (this.#parts.running(this.#parentName) !== parent || parent.source.active !== active) return;
+    if (isTipValid) [this.#parentCommit, this.#rejectedTip] = [tip, ""];
     // A restarted parent may fall back to an older revision, whose declarations must not replace the
     // current ones.
-    const isNewest = active !== undefined && (isValid || this.#declarations === undefined);
-    this.#declare(isNewest ? active.declarations : this.#declarations, hasFailed(parent));
-    if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isValid);
-    if (this.isAtTip) this.#requeueHeld();
-    this.#forwardPin(parent.source.pins.pinForChildren, isValid);
+    const takesActiveDeclarations =
+      active !== undefined && (isTipValid || this.#declarations === undefined);
+    this.#updateDeclarations(
+      takesActiveDeclarations ? active.declarations : this.#declarations,
+      hasSourceFailed(parent),
+    );
+    if (commitChanges !== undefined) this.#forwardCommit(commitChanges, isTipValid);
+    if (this.isAtTip) this.#requeueHeldChildren();
+    this.#forwardPin(parent.source.pins.pinForChildren, isTipValid);
   }
 
   /**
    * Passes the parent's pin (a rollback or a closed window) on to the children, and requeues them if it
-   * changed. The rules of a rollback last for as long as the children stay at its commit.
+   * changed. While the parent has no valid tip, the children stay at their commit, so they keep the previous
+   * pin. Only the end of a rollback is passed on then.
    */
-  #forwardPin(passed: PassedPin, isValid: boolean): void {
+  #forwardPin(parentPin: PassedPin, isTipValid: boolean): void {
     const previous = this.#pin;
-    const rollback = passed.rollback && previous.rollback;
-    this.#pin = isValid ? passed : { ...previous, rollback };
+    const rollback = parentPin.rollback && previous.rollback;
+    this.#pin = isTipValid ? parentPin : { ...previous, rollback };
     const keys = ["rolledBackAt", "rollback", "window", "overrodeWindow"] as const;
     if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined))) {
       return;
@@ -166,8 +173,8 @@ export class CommitRelay {
     }
     this.#heldChildren.delete(child);
     // A child without a tip has just started or become the leader, and may have missed commits.
-    const isFollowing = (this.#parts.running(child)?.source.tip ?? "") !== "";
-    const tip = (isFollowing ? this.#tipsByChild.get(child) : undefined) ?? this.#commit;
+    const hasTip = (this.#parts.running(child)?.source.tip ?? "") !== "";
+    const tip = (hasTip ? this.#tipsByChild.get(child) : undefined) ?? this.#parentCommit;
     this.#tipsByChild.set(child, tip);
     return tip;
   }
@@ -177,11 +184,11 @@ export class CommitRelay {
    * that has already begun, which could miss a newer commit.
    */
   async refresh(): Promise<void> {
-    this.#queuedRefresh ??= this.#refreshQueue(async () => {
+    this.#queuedRefresh ??= this.#oneRefreshAtATime(async () => {
       this.#queuedRefresh = undefined;
-      const parent = this.#parts.running(this.#name);
+      const parent = this.#parts.running(this.#parentName);
       await parent?.source.fetch();
-      if (this.#parts.running(this.#name) !== parent) return;
+      if (this.#parts.running(this.#parentName) !== parent) return;
       await parent?.source.activate().catch((error: unknown) => {
         // The parent's own pass reports API errors.
         if (!(error instanceof ClusterError)) throw error;
@@ -193,8 +200,8 @@ export class CommitRelay {
   async #readChanges(commit: string, source: SourcePort): Promise<CommitChanges> {
     try {
       const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
-      if (this.#commit === "") return { commit, changes: undefined, hasTrailer };
-      const before = await source.readRepositoryTree(this.#commit);
+      if (this.#parentCommit === "") return { commit, changes: undefined, hasTrailer };
+      const before = await source.readRepositoryTree(this.#parentCommit);
       const changes = new TreeChanges(before, await source.readRepositoryTree(commit));
       return { commit, changes, hasTrailer };
     } catch (error) {
@@ -203,17 +210,20 @@ export class CommitRelay {
     }
   }
 
-  #declare(declarations: Declarations | undefined, hasParentFailed: boolean): void {
-    const isFirst = !this.#hasStarted && (declarations !== undefined || hasParentFailed);
-    if (!isFirst && areSameDeclarations(this.#declarations, declarations)) return;
+  #updateDeclarations(declarations: Declarations | undefined, hasParentFailed: boolean): void {
+    const isFirstResult = !this.#hasStarted && (declarations !== undefined || hasParentFailed);
+    if (!isFirstResult && areSameDeclarations(this.#declarations, declarations)) return;
     this.#hasStarted = true;
     this.#declarations = declarations;
     this.#parts.onDeclarationsChanged();
   }
 
-  /** Gives a valid commit to the children that it touches. An invalid one makes them report that they are held. */
-  #forwardCommit(commitChanges: CommitChanges, isValid: boolean): void {
-    if (!isValid) this.#rejectedTip = commitChanges.commit;
+  /**
+   * Gives a valid commit to the children that it touches. For an invalid commit, those children fetch, and
+   * so report that their parent holds them.
+   */
+  #forwardCommit(commitChanges: CommitChanges, isTipValid: boolean): void {
+    if (!isTipValid) this.#rejectedTip = commitChanges.commit;
     const sameCommitChildren = new Map(
       this.#parts.sameCommitChildren().map((each) => [each.name, each]),
     );
@@ -222,7 +232,7 @@ export class CommitRelay {
       const child = this.#parts.running(name);
       if (config === undefined || child === undefined) this.#tipsByChild.delete(name);
       else if (!this.#isTouched(config, commitChanges)) continue;
-      else if (isValid) {
+      else if (isTipValid) {
         this.#tipsByChild.set(name, commitChanges.commit);
         child.source.observeTip(commitChanges.commit);
       } else child.source.fetchTrigger.fire();
@@ -246,13 +256,13 @@ export class CommitRelay {
     return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, commitChanges));
   }
 
-  #requeueHeld(): void {
+  #requeueHeldChildren(): void {
     for (const name of this.#heldChildren) this.#parts.running(name)?.source.fetchTrigger.fire();
     this.#heldChildren.clear();
   }
 
   #explainHold(): SourceError {
-    const parent = this.#parts.running(this.#name);
+    const parent = this.#parts.running(this.#parentName);
     const tip = parent?.source.tip ?? "";
     let cause = "has not read its newest commit yet";
     if (parent?.source.pins.isPinned === true) cause = "has no revision that it may apply";
@@ -260,13 +270,14 @@ export class CommitRelay {
     else if (tip !== "" && parent?.source.isTipRejected === true) {
       cause = `rejects commit ${shortCommit(tip)}`;
     }
-    return new SourceError("held-by-parent", `its parent, stack ${this.#name}, ${cause}`);
+    return new SourceError("held-by-parent", `its parent, stack ${this.#parentName}, ${cause}`);
   }
 }
 
 /**
  * Whether a child needs a commit that changes none of its files. With pending prunes it needs every
- * commit, because a prune confirmation names the parent's tip, as the request for a manual sync does.
+ * commit, because a prune confirmation names the parent's tip. It also needs a commit with a Lockstep
+ * trailer while it is out of sync, and the commit for which a manual sync was requested.
  */
 function needsCommit({ state, status }: RunningStack, commitChanges: CommitChanges): boolean {
   return (
@@ -290,7 +301,7 @@ function areSameDeclarations(a: Declarations | undefined, b: Declarations | unde
 }
 
 /** Whether the stack has rejected its newest commit, or cannot read it. */
-export function hasFailed({ source, errors }: RunningStack): boolean {
+export function hasSourceFailed({ source, errors }: RunningStack): boolean {
   return (source.tip !== "" && source.isTipRejected) || errors.has("source");
 }
 

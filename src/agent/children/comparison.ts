@@ -18,51 +18,56 @@ interface Commits extends CompareOptions {
   readonly active: Checkout | undefined;
 }
 
-interface Parts {
+interface Dependencies {
   readonly running: (name: string) => RunningStack | undefined;
   readonly isInTransition: (name: string) => boolean;
   readonly source: SourcePort;
 }
 
 /**
- * The children whose content differs between two commits of their parent. A child that is not running
- * with the files that `after` declares cannot be rendered, and is judged by those files.
+ * The children whose content differs between two commits of their parent. A child cannot be rendered if
+ * it is not running, or if `after` gives it other paths. It then counts as changed if a file in the paths
+ * that `after` gives it has changed.
  *
  * @throws {SourceError}
  */
 export async function compareChildren(
   { before, after, active, ...options }: Commits,
   children: readonly StackConfig[],
-  { running, isInTransition, source }: Parts,
+  { running, isInTransition, source }: Dependencies,
 ): Promise<Difference> {
   const { revision } = after.desired;
-  const declared = declarationsByName(after);
-  if (before === revision || declared.size + children.length === 0) return new Set();
-  const current = children.filter(({ parent }) => parent?.isRemoved !== true);
+  const declarationsAfter = declarationsByName(after);
+  if (before === revision || declarationsAfter.size + children.length === 0) return new Set();
+  const declaredChildren = children.filter(({ parent }) => parent?.isRemoved !== true);
   if (
     active === undefined ||
-    current.some(({ name }) => isInTransition(name) || isStarting(running(name)))
+    declaredChildren.some(({ name }) => isInTransition(name) || isStarting(running(name)))
   ) {
     return "pending";
   }
-  const tree = await source.readRepositoryTree(before);
-  const changes = new TreeChanges(tree, await source.readRepositoryTree(revision));
+  const treeBefore = await source.readRepositoryTree(before);
+  const changes = new TreeChanges(treeBefore, await source.readRepositoryTree(revision));
   // A child's footprint (the paths that it reads) is known only for the active commit. A change between
   // that commit and `before` may have added paths.
-  const earlier = new TreeChanges(await source.readRepositoryTree(active.desired.revision), tree);
-  const activeDeclared = declarationsByName(active);
-  const changed = [...declared].flatMap(([name, each]) => {
+  const changesSinceActive = new TreeChanges(
+    await source.readRepositoryTree(active.desired.revision),
+    treeBefore,
+  );
+  const activeDeclarations = declarationsByName(active);
+  const childrenWithChangedFiles = [...declarationsAfter].flatMap(([name, each]) => {
     const paths = pathsIn(each);
     const hasRendered = running(name)?.source.active !== undefined;
-    const isSame = hasRendered && paths.join() === pathsIn(activeDeclared.get(name)).join();
-    return !isSame && paths.length > 0 && changes.touches(paths) ? [name] : [];
+    const canRender = hasRendered && paths.join() === pathsIn(activeDeclarations.get(name)).join();
+    return !canRender && paths.length > 0 && changes.touches(paths) ? [name] : [];
   });
-  const results = await pLimit(CONCURRENCY).map(current, async (config) => {
+  const results = await pLimit(CONCURRENCY).map(declaredChildren, async (config) => {
     const child = running(config.name)?.source;
     if (child?.active === undefined) return new Set<string>();
     const { footprint = ["."] } = child.active;
     const isTouched =
-      declaresChildren(config) || [changes, earlier].some((each) => each.touches(footprint));
+      declaresChildren(config) ||
+      [changes, changesSinceActive].some((each) => each.touches(footprint));
     if (!isTouched) return new Set<string>();
     const result = await child.pins.comparer.compareCommits(before, revision, options);
     return typeof result === "string" || result.size === 0
@@ -71,18 +76,19 @@ export async function compareChildren(
   });
   if (results.includes("pending")) return "pending";
   const names = [
-    ...changed,
+    ...childrenWithChangedFiles,
     ...results.flatMap((each) => (typeof each === "string" ? [] : [...each])),
   ];
   return names.length === 0 && results.includes("unknown") ? "unknown" : new Set(names);
 }
 
+/** Whether a running child has no revision yet, but is expected to get one. */
 function isStarting(child: RunningStack | undefined): boolean {
   if (child === undefined) return false;
   const { source, status } = child;
-  const hasStopped =
+  const isBlocked =
     source.pins.isPinned ||
     status.problems.length > 0 ||
     status.refusals.some(({ code }) => code !== "held-by-parent");
-  return source.active === undefined && !hasStopped;
+  return source.active === undefined && !isBlocked;
 }

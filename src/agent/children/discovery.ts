@@ -29,15 +29,18 @@ export async function discoverChildren(
       memos,
       declarationsOf: ({ name }) => declarationsByParent.get(name),
     });
-    const unread = tree.stacks.filter(
+    const unreadParents = tree.stacks.filter(
       (each) => declaresChildren(each) && !declarationsByParent.has(each.name),
     );
-    if (unread.length === 0) return tree;
+    if (unreadParents.length === 0) return tree;
     // Read the valid parents first: an invalid declaration may only lack a source that one of them
     // declares.
-    const valid = unread.filter(({ parent }) => parent?.invalid === undefined);
-    await pLimit(concurrency).map(valid.length > 0 ? valid : unread, async (parent) => {
-      declarationsByParent.set(parent.name, await read(parent));
-    });
+    const validParents = unreadParents.filter(({ parent }) => parent?.invalid === undefined);
+    await pLimit(concurrency).map(
+      validParents.length > 0 ? validParents : unreadParents,
+      async (parent) => {
+        declarationsByParent.set(parent.name, await read(parent));
+      },
+    );
   }
 }

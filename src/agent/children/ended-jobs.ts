@@ -16,18 +16,19 @@ const RETENTION_MS = 3_600_000;
 interface Entry {
   readonly stack: string;
   readonly end: JobEnd;
+  /** `Infinity` while the stack's state ConfigMap still has the outcome. */
   readonly expiresAtMs: number;
 }
 
 /**
- * The outcomes of finished Jobs in the states of all stacks. They are the only record of a Job that
- * was deleted after its TTL, which must not run again when it moves to another stack or its child
- * is renamed.
+ * The outcomes of finished Jobs in the state ConfigMaps of all stacks. They are the only record of a
+ * Job that was deleted after its TTL. Such a Job must not run again when it moves to another stack, or
+ * when its stack is renamed.
  */
 export class EndedJobs {
   readonly #clock: Pick<ClockPort, "now">;
   /** The `endedJobs` text that was last read from each stack's state. */
-  readonly #texts = new Map<string, string>();
+  readonly #textByStack = new Map<string, string>();
   /** By object key. */
   readonly #entries = new Map<string, Entry>();
 
@@ -35,12 +36,12 @@ export class EndedJobs {
     this.#clock = clock;
   }
 
-  /** @param state `undefined` if it was deleted. */
-  update(stack: string, state: JsonObject | undefined): void {
-    const text = textAt(state, "data", "endedJobs");
-    if (text === this.#texts.get(stack)) return;
-    if (text === undefined) this.#texts.delete(stack);
-    else this.#texts.set(stack, text);
+  /** @param stateConfigMap `undefined` if it was deleted. */
+  update(stack: string, stateConfigMap: JsonObject | undefined): void {
+    const text = textAt(stateConfigMap, "data", "endedJobs");
+    if (text === this.#textByStack.get(stack)) return;
+    if (text === undefined) this.#textByStack.delete(stack);
+    else this.#textByStack.set(stack, text);
     const nowMs = this.#clock.now();
     for (const [key, entry] of this.#entries) {
       if (entry.expiresAtMs <= nowMs) this.#entries.delete(key);
@@ -48,7 +49,7 @@ export class EndedJobs {
         this.#entries.set(key, { ...entry, expiresAtMs: nowMs + RETENTION_MS });
       }
     }
-    for (const [key, end] of readStoredState(state ?? {}).endedJobs) {
+    for (const [key, end] of readStoredState(stateConfigMap ?? {}).endedJobs) {
       this.#entries.set(key, { stack, end, expiresAtMs: Infinity });
     }
   }

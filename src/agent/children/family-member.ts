@@ -35,8 +35,8 @@ export class FamilyMember {
     this.#parts = parts;
   }
 
-  /** `undefined` unless the stack is a parent or a child, and may prune. */
-  describe(hasOrphans: boolean): FamilyPrunes | undefined {
+  /** The prunes of the rest of the family. `undefined` unless the stack has a family, and may prune. */
+  describePrunes(hasOrphans: boolean): FamilyPrunes | undefined {
     const { config, previewedPrunes } = this.#parts.setup;
     const { keptSecrets = [] } = this.#parts.stack.state.current?.content ?? {};
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
@@ -45,7 +45,7 @@ export class FamilyMember {
     return { ...this.#parts.totals.describe(config), keptSecrets, waitsUntilSecretsStored: true };
   }
 
-  isConfirmed(revision: string): boolean {
+  isPruneConfirmed(revision: string): boolean {
     const { setup, totals } = this.#parts;
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
   }
@@ -56,29 +56,32 @@ export class FamilyMember {
   }
 
   /**
-   * The recorded hook runs of an undeclared stack that had the same hooks, so that a renamed child
-   * does not run them again. Empty if there is none.
+   * The recorded hook runs of a removed or invalid child that ran one of this stack's hooks, so that a
+   * renamed child does not run them again. Empty if there is none.
    */
   findEarlierHooks({ graph, manifests }: DesiredState): string {
     const { lookup, setup } = this.#parts;
     if (setup.config.parent === undefined || graph.hooks === undefined) return "";
-    const keys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
-    const texts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
+    const hookKeys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
+    const hookStateTexts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
       .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)
       .map(({ name }) => readStoredState(lookup.stateOf(name) ?? {}).hooks);
-    return texts.find((text) => keys.some((key) => parseHookState(text)?.runs.has(key))) ?? "";
+    return (
+      hookStateTexts.find((text) => hookKeys.some((key) => parseHookState(text)?.runs.has(key))) ??
+      ""
+    );
   }
 
   /** The outcomes that other stacks have recorded for this stack's Jobs, by object key. */
   findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobEnd> {
     const { lookup, setup } = this.#parts;
     const endedJobs = lookup.endedJobs();
-    const found = new Map<string, JobEnd>();
-    if (endedJobs === undefined) return found;
+    const outcomes = new Map<string, JobEnd>();
+    if (endedJobs === undefined) return outcomes;
     for (const job of this.#findJobs(manifests)) {
-      setOrDelete(found, objectKey(job.id), endedJobs.find(job, setup));
+      setOrDelete(outcomes, objectKey(job.id), endedJobs.find(job, setup));
     }
-    return found;
+    return outcomes;
   }
 
   /**
@@ -101,7 +104,7 @@ export class FamilyMember {
 
   get #hasFamily(): boolean {
     const { config } = this.#parts.setup;
-    const isRelated = config.parent !== undefined || declaresChildren(config);
-    return isRelated && this.#parts.lookup.tree().byName.has(config.name);
+    const isParentOrChild = config.parent !== undefined || declaresChildren(config);
+    return isParentOrChild && this.#parts.lookup.tree().byName.has(config.name);
   }
 }

@@ -24,6 +24,7 @@ interface PruneCount {
 }
 
 interface Totals extends Omit<PruneCount, "revision"> {
+  /** The stacks that are about to plan, and so are missing from the totals. */
   readonly unplanned: readonly string[];
 }
 
@@ -31,7 +32,7 @@ interface Totals extends Omit<PruneCount, "revision"> {
 interface Waiter {
   readonly config: StackConfig;
   readonly stack: RunningStack;
-  readonly planned: PruneCount;
+  readonly plannedCount: PruneCount;
   /** The stacks that its orphans are moving to. */
   readonly successors: readonly string[];
   /** The facts about other stacks that its plan depends on, as JSON. It is requeued when they change. */
@@ -61,10 +62,13 @@ export class PruneTotals {
     if (config.parent?.isRemoved === true) {
       this.#replacements.set(config, findReplacements(config, this.#lookup));
     }
-    return this.#describe(config, this.#sum(rootNameOf(config)));
+    return this.#describeWithTotals(config, this.#sum(rootNameOf(config)));
   }
 
-  /** Whether a trailer or `--confirm-prune` names the stack, or an ancestor at the same commit. In a rollback no trailer counts. */
+  /**
+   * Whether the user confirmed the prunes of `revision` for the stack, or for an ancestor at the same
+   * commit, with `--confirm-prune` or a commit trailer. Trailers do not count during a rollback.
+   */
   isConfirmed(config: StackConfig, revision: string): boolean {
     const names = [...(config.parent?.lineage ?? []), config.name];
     return names.some((name) => {
@@ -83,36 +87,36 @@ export class PruneTotals {
   onPlanned(config: StackConfig, stack: RunningStack, plan: Plan, snapshot: Snapshot): void {
     const { family, confirmedPrune, members } = snapshot;
     const { revision } = plan;
-    const planned = {
+    const plannedCount = {
       revision,
       orphans: countPlannedPrunes(plan, snapshot),
       members: members.size,
     };
-    this.#counts.set(stack, planned);
+    this.#counts.set(stack, plannedCount);
     const isWaiting =
       family?.removal !== undefined || plan.orphans.some(({ action }) => action === "hold");
     this.#waiters.delete(config.name);
     if (family === undefined || !isWaiting) return;
     const successors = family.removal ? [...new Set(findMoves(plan, snapshot).values())] : [];
-    const waiter = { config, stack, planned, successors };
+    const waiter = { config, stack, plannedCount, successors };
     const fingerprint = this.#fingerprintOf(waiter, family, confirmedPrune === revision);
     this.#waiters.set(config.name, { ...waiter, fingerprint });
   }
 
-  /** Call it when a stack of the root has ended a pass, or the tree has changed. */
+  /** Call it with the root of a stack that has ended a pass, or with `undefined` if the tree has changed. */
   requeueWaiters(root: string | undefined): void {
     const totalsByRoot = new Map<string, Totals>();
     for (const [name, waiter] of this.#waiters) {
-      const { config, stack, planned } = waiter;
+      const { config, stack, plannedCount } = waiter;
       const waiterRoot = rootNameOf(config);
       if (this.#lookup.running(name) !== stack) this.#waiters.delete(name);
       else if (waiterRoot === (root ?? waiterRoot)) {
         const totals = totalsByRoot.get(waiterRoot) ?? this.#sum(waiterRoot);
         totalsByRoot.set(waiterRoot, totals);
-        const isConfirmed = this.isConfirmed(config, planned.revision);
+        const isConfirmed = this.isConfirmed(config, plannedCount.revision);
         const fingerprint = this.#fingerprintOf(
           waiter,
-          this.#describe(config, totals),
+          this.#describeWithTotals(config, totals),
           isConfirmed,
         );
         if (fingerprint !== waiter.fingerprint) stack.queue.requestPass();
@@ -122,27 +126,30 @@ export class PruneTotals {
   }
 
   #fingerprintOf(
-    { config, planned, successors }: Omit<Waiter, "fingerprint">,
+    { config, plannedCount, successors }: Omit<Waiter, "fingerprint">,
     { otherOrphans, otherMembers, unplanned, removal }: FamilyPrunes,
     isConfirmed: boolean,
   ): string {
-    const [orphans, members] = [planned.orphans + otherOrphans, planned.members + otherMembers];
-    const limit = exceedsLimit(orphans, members, config.prune) ? orphans : 0;
+    const [orphans, members] = [
+      plannedCount.orphans + otherOrphans,
+      plannedCount.members + otherMembers,
+    ];
+    const orphansIfOverLimit = exceedsLimit(orphans, members, config.prune) ? orphans : 0;
     return JSON.stringify([
-      unplanned === undefined ? limit : "unplanned",
+      unplanned === undefined ? orphansIfOverLimit : "unplanned",
       isConfirmed,
       removal,
       successors.map((name) => this.#lookup.running(name)?.ownStatus.inSync),
     ]);
   }
 
-  #describe(config: StackConfig, totals: Totals): FamilyPrunes {
-    const own = this.#countOf(config);
+  #describeWithTotals(config: StackConfig, totals: Totals): FamilyPrunes {
+    const ownCount = this.#countOf(config);
     const lineage = [config, ...ancestorsOf(config, this.#lookup.tree())];
     return {
       confirmingStack: (lineage.find(({ parent }) => parent?.sharesCommit !== true) ?? config).name,
-      otherOrphans: totals.orphans - (own?.orphans ?? 0),
-      otherMembers: totals.members - (own?.members ?? 0),
+      otherOrphans: totals.orphans - (ownCount?.orphans ?? 0),
+      otherMembers: totals.members - (ownCount?.members ?? 0),
       unplanned: totals.unplanned.find((name) => name !== config.name),
       removal: config.parent?.isRemoved && {
         keptDependent: findKeptDependent(config, this.#lookup),
@@ -175,13 +182,13 @@ export class PruneTotals {
       return this.#lookup.isInTransition(name) ? undefined : { orphans: 0, members: 0 };
     }
     const { errors, source } = stack;
-    const planned = this.#counts.get(stack);
-    const isAboutToFollow =
+    const plannedCount = this.#counts.get(stack);
+    const isAboutToGetParentCommit =
       errors.get("source")?.code === "held-by-parent" &&
       this.#lookup.relayOf(parent?.name ?? "")?.isAtTip === true;
-    if (isAboutToFollow) return undefined;
-    if (isBroken(stack)) return { orphans: 0, members: planned?.members ?? 0 };
-    return planned?.revision === source.target ? planned : undefined;
+    if (isAboutToGetParentCommit) return undefined;
+    if (isBroken(stack)) return { orphans: 0, members: plannedCount?.members ?? 0 };
+    return plannedCount?.revision === source.target ? plannedCount : undefined;
   }
 }
 

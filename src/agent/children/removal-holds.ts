@@ -7,7 +7,7 @@ import { groupBy } from "../../core/model/base/group-by.ts";
 import type { Memos } from "../../core/model/base/memoize.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import { descendsFrom, StackSet } from "../../core/plan/stacks/stack-set.ts";
-import { type CommitRelay, hasFailed } from "./commit-relay.ts";
+import { type CommitRelay, hasSourceFailed } from "./commit-relay.ts";
 import type { EndedJobs } from "./ended-jobs.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -29,7 +29,7 @@ interface TreeIndex {
   /** The stacks that may declare children. */
   readonly parents: readonly StackConfig[];
   /** Whether a stack waits for the state ConfigMaps of its former children to be deleted. */
-  readonly hasFormerParents: boolean;
+  readonly anyStackHasFormerChildren: boolean;
   /** For each stack, one child or dependent that must be removed before it. */
   readonly dependents: ReadonlyMap<string, string>;
   /**
@@ -40,13 +40,13 @@ interface TreeIndex {
 }
 
 export function indexTree({ stacks }: StackTree): TreeIndex {
-  const set = new StackSet(stacks);
+  const stackSet = new StackSet(stacks);
   const dependents = new Map<string, string>();
   const outsideDependents = new Map<string, string>();
   for (const stack of stacks) {
     const { name, parent, dependsOn = [] } = stack;
     // Removed stacks in a cycle would wait for each other for ever.
-    const targets = parent?.isRemoved === true && set.isInCycle(stack) ? [] : dependsOn;
+    const targets = parent?.isRemoved === true && stackSet.isInCycle(stack) ? [] : dependsOn;
     for (const target of [...targets, parent?.name ?? ""]) dependents.set(target, name);
     for (const target of targets) {
       if (!descendsFrom(stack, target)) outsideDependents.set(target, name);
@@ -55,7 +55,7 @@ export function indexTree({ stacks }: StackTree): TreeIndex {
   return {
     byRoot: groupBy(stacks, rootNameOf),
     parents: stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
-    hasFormerParents: stacks.some(({ parent }) => parent?.hasFormerChildren),
+    anyStackHasFormerChildren: stacks.some(({ parent }) => parent?.hasFormerChildren),
     dependents,
     outsideDependents,
   };
@@ -92,8 +92,8 @@ function findDependent(child: StackConfig, lookup: StackLookup): string | undefi
 }
 
 /**
- * Names a dependent of the removed child that a rollback keeps because it has data. The child's removal
- * would wait for that dependent until the rollback ends.
+ * Names a stack that depends on the removed child, and that still has orphans or children after its
+ * rollback has completed. The child's removal would wait for that stack until the rollback ends.
  */
 export function findKeptDependent(child: StackConfig, lookup: StackLookup): string | undefined {
   const name = findDependent(child, lookup);
@@ -105,31 +105,36 @@ export function findKeptDependent(child: StackConfig, lookup: StackLookup): stri
 
 /** Whether a removed child was running before the rollouts that an ancestor's rollback undoes. */
 export function predatesRollback(child: StackConfig, lookup: StackLookup): boolean {
-  const first = lookup.running(child.name)?.rollouts.records.at(-1);
-  if (first?.end === undefined) return false;
-  const { commit, end } = first;
+  const firstRollout = lookup.running(child.name)?.rollouts.records.at(-1);
+  if (firstRollout?.end === undefined) return false;
+  const { commit, end } = firstRollout;
   return ancestorsOf(child, lookup.tree()).some(({ name }) => {
     const ancestor = lookup.running(name);
     if (ancestor === undefined) return false;
     const { commit: target, pinForChildren } = ancestor.source.pins;
-    const sinceMs = Date.parse(pinForChildren.rolledBackAt ?? "");
-    const records = ancestor.rollouts.records.filter(({ start }) => Date.parse(start) < sinceMs);
+    const rolledBackAtMs = Date.parse(pinForChildren.rolledBackAt ?? "");
+    const records = ancestor.rollouts.records.filter(
+      ({ start }) => Date.parse(start) < rolledBackAtMs,
+    );
     const targetIndex = records.findIndex((each) => each.commit === target);
-    const undone = records.slice(0, Math.max(0, targetIndex));
-    return end < (undone.at(-1)?.start ?? "") && undone.every((each) => each.commit !== commit);
+    const undoneRollouts = records.slice(0, Math.max(0, targetIndex));
+    return (
+      end < (undoneRollouts.at(-1)?.start ?? "") &&
+      undoneRollouts.every((each) => each.commit !== commit)
+    );
   });
 }
 
 /**
  * Whether the stack has activated its newest commit. Until then, a new leader falls back to the recorded
- * revision, and an old confirmation of that revision must not count.
+ * revision, and an old prune confirmation for that revision must not count.
  */
 function isAtTip(stack: RunningStack | undefined): boolean {
   if (stack === undefined || stack.errors.has("source")) return false;
   return stack.source.active?.desired.revision === stack.source.tip;
 }
 
-/** Why the child may still be declared: by its parent, or by one that it may be moving to. */
+/** Why the child may still be declared: by its parent, or by another parent to which it may be moving. */
 function explainPossibleDeclaration(
   child: StackConfig,
   ancestors: readonly StackConfig[],
@@ -139,16 +144,16 @@ function explainPossibleDeclaration(
   const origin = { name: child.name, file: child.parent?.file ?? "" };
   if (parent === undefined) return "its parent is unknown";
   // The removal was decided by the nearest ancestor that is still declared.
-  const unread = ancestors
+  const ancestorBehindTip = ancestors
     .slice(0, ancestors.findIndex((each) => each.parent?.isRemoved !== true) + 1)
     .find((each) => lookup.relayOf(each.name)?.isAtTip !== true);
   const otherParent = lookup.index().parents.find((each) => {
-    // Do not wait for a failed Flux or Argo CD stack. Its files are searched instead, and a match holds the
-    // prune of the object concerned.
-    const running = each.parent?.tool && lookup.running(each.name);
-    if (running && hasFailed(running)) return false;
+    // Do not wait for a failed Flux or Argo CD stack. Instead, its files are searched for each orphan, and a
+    // match holds the prune of that orphan.
+    const runningToolStack = each.parent?.tool && lookup.running(each.name);
+    if (runningToolStack && hasSourceFailed(runningToolStack)) return false;
     const relay = lookup.relayOf(each.name);
-    const isUndeclared =
+    const isKnownNotToDeclare =
       relay?.isAtTip === true &&
       relay.declarations !== undefined &&
       !mayBeUnreadable(relay.declarations, origin) &&
@@ -156,9 +161,9 @@ function explainPossibleDeclaration(
         ({ name, object }) =>
           name === child.name && !isLeftOut(object?.id, lookup.tree().children.get(each.name)),
       );
-    return !isUndeclared && mayExchangeChildren(each, parent);
+    return !isKnownNotToDeclare && mayExchangeChildren(each, parent);
   });
-  const possibleParent = unread ?? otherParent;
+  const possibleParent = ancestorBehindTip ?? otherParent;
   return (
     possibleParent && `waits for stack ${possibleParent.name}, whose newest commit may declare it`
   );

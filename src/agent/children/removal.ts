@@ -18,15 +18,16 @@ import type { RunningStack } from "./running-stack.ts";
 export interface RemovalPass {
   readonly plan: Plan;
   readonly snapshot: Snapshot;
-  /** Whether this process still leads the stack, and the set of stacks is that of the plan. */
+  /** Whether this process still leads the stack, and the set of stacks has not changed since the plan. */
   readonly mayWrite: () => boolean;
 }
 
 /**
- * Takes the next step of a child's removal. Before the prunes, it records the Secrets that are kept with
- * the child's data; this is also done for a child that is only replaced. After the prunes, it releases the
- * kept objects, and then deletes the drift report, the inputs Secret and the state. Each step follows from
- * what is stored, so another replica can take over at any point.
+ * Takes the next step of a child's removal. Before the prunes, it records the Secrets that are kept
+ * because they may hold the password of data that stays; it does so even if the stack is not being removed.
+ * After the prunes, it deletes the drift report, releases the kept objects, and deletes the inputs Secret
+ * and the state ConfigMap. Each step follows from what is stored, so another replica can take over at any
+ * point.
  * @throws {ClusterError}
  */
 export async function continueRemoval(
@@ -71,8 +72,8 @@ function isPruned({ ownStatus: { inSync, rollback, rollout } }: RunningStack): b
 }
 
 /**
- * Releases the objects of Flux or Argo CD that the stack applied before it read them as
- * declarations.
+ * Releases the Flux or Argo CD objects that the stack once applied as ordinary manifests, and now reads as
+ * declarations of children.
  * @throws {ClusterError}
  */
 async function releaseToolObjects(
@@ -94,9 +95,9 @@ async function recordKeptSecrets(
   { plan, snapshot, mayWrite }: RemovalPass,
   { queue, state }: RunningStack,
 ): Promise<boolean> {
-  const recorded = state.current?.content.keptSecrets;
-  const keptSecrets = updateKeptSecrets(recorded ?? [], plan, snapshot);
-  if (dequal(keptSecrets, recorded)) return true;
+  const recordedSecrets = state.current?.content.keptSecrets;
+  const keptSecrets = updateKeptSecrets(recordedSecrets ?? [], plan, snapshot);
+  if (dequal(keptSecrets, recordedSecrets)) return true;
   if (await state.write(() => (mayWrite() ? { keptSecrets } : {}))) queue.requestPass();
   return false;
 }
@@ -136,7 +137,7 @@ async function release(ref: ObjectRef, { config, ports, rules }: StackSetup): Pr
 }
 
 /**
- * Whether the kept orphans may be released: none is about to move or to be pruned after all.
+ * Whether the kept orphans may be released: none is moving to another stack, or may still be pruned.
  * @throws {ClusterError} if Git must be read again to tell.
  */
 function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolean {
@@ -144,8 +145,8 @@ function mayRelease(plan: Plan, snapshot: Snapshot, lookup: StackLookup): boolea
   if ([...earlierManifests.keys()].some((key) => earlierManifests.get(key) === "unreachable")) {
     throw new ClusterError("unreachable", "the modes of its objects cannot be read from Git");
   }
-  // Wait until each stack that receives orphans is in sync, not until it has them all: it never takes over
-  // a hook that has already run.
+  // Wait until each stack that receives orphans is in sync, not until it has taken them all over: a stack
+  // never takes over a hook that has already run.
   const isMoving = [...findMoves(plan, snapshot).values()].some((name) => {
     const { ownStatus, source } = lookup.running(name) ?? {};
     return ownStatus?.inSync !== true || ownStatus.revision !== source?.tip;
@@ -168,11 +169,16 @@ async function deleteState(
   if (live === undefined) return;
   // Delete the inputs Secret first, so that it is not left for another stack that later gets this
   // name.
-  const inputs = await ports.agentCluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
-  if (inputs.kind === "unreadable" && !isDenial(inputs)) {
-    throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputs.reason}`);
+  const inputsSecret = await ports.agentCluster.read({
+    id: inputsSecretId(stateId),
+    apiVersion: "v1",
+  });
+  if (inputsSecret.kind === "unreadable" && !isDenial(inputsSecret)) {
+    throw new ClusterError("unreachable", `cannot read the inputs Secret: ${inputsSecret.reason}`);
   }
-  if (inputs.kind === "present" && isInputsSecret(inputs.object)) await remove(inputs.object);
+  if (inputsSecret.kind === "present" && isInputsSecret(inputsSecret.object)) {
+    await remove(inputsSecret.object);
+  }
   await remove(live);
   if (mayWrite()) ports.log.info("the child stack is removed", { stack: config.name });
 }

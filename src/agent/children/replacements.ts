@@ -6,12 +6,12 @@ import { childStateOf } from "../../core/report/status/children.ts";
 import type { StackLookup } from "./removal-holds.ts";
 
 /**
- * The stacks that are not in sync, and seem to replace a removed child under other ids, as after the
- * rename of a folder: they have most of its objects, by kind and name.
+ * The stacks that seem to replace a removed child, as after the rename of a folder, and are not in sync
+ * yet. Such a stack has most of the child's objects by kind and name, even if their object ids differ.
  */
 export function findReplacements(removed: StackConfig, lookup: StackLookup): readonly string[] {
   const orphans = [...(lookup.running(removed.name)?.cache.orphans ?? [])];
-  const ids = orphans.flatMap((key) => parseObjectId(key) ?? []);
+  const orphanIds = orphans.flatMap((key) => parseObjectId(key) ?? []);
   return (lookup.index().byRoot.get(rootNameOf(removed)) ?? [])
     .filter(({ name, mode, parent }) => {
       const stack = lookup.running(name);
@@ -21,8 +21,10 @@ export function findReplacements(removed: StackConfig, lookup: StackLookup): rea
         return false;
       }
       const names = lookup.memos.call(indexNames, manifests, name);
-      const matches = ids.filter((id) => namesOf(id, removed.name).some((each) => names.has(each)));
-      return matches.length * 2 > ids.length;
+      const matches = orphanIds.filter((id) =>
+        nameVariantsOf(id, removed.name).some((each) => names.has(each)),
+      );
+      return matches.length * 2 > orphanIds.length;
     })
     .map(({ name }) => name);
 }
@@ -36,7 +38,7 @@ export function explainUnreadyReplacement(
   replacements: readonly string[],
   lookup: StackLookup,
 ): string | undefined {
-  const unready = replacements.find((name) => {
+  const unreadyName = replacements.find((name) => {
     const status = lookup.running(name)?.ownStatus;
     if (status === undefined || status.inSync) return false;
     const hasApplied = status.objects.some(
@@ -44,17 +46,17 @@ export function explainUnreadyReplacement(
     );
     return !hasApplied || childStateOf(name, status).isProgressing;
   });
-  return unready && `waits for stack ${unready}, which seems to replace it, to roll out`;
+  return unreadyName && `waits for stack ${unreadyName}, which seems to replace it, to roll out`;
 }
 
 function indexNames(manifests: readonly Manifest[], stack: string): ReadonlySet<string> {
-  return new Set(manifests.flatMap(({ id }) => namesOf(id, stack)));
+  return new Set(manifests.flatMap(({ id }) => nameVariantsOf(id, stack)));
 }
 
 /**
  * The object's name, as it is and without the stack's name. A chart prefixes names with the Helm release,
  * which is named after the stack.
  */
-function namesOf(id: ObjectId, stack: string): readonly string[] {
+function nameVariantsOf(id: ObjectId, stack: string): readonly string[] {
   return [id.name, id.name.replace(`${stack}-`, "*")].map((name) => `${kindKey(id)}/${name}`);
 }

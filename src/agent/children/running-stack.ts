@@ -30,12 +30,14 @@ export interface RunningStack {
     "allowsWrites" | "awaitsSync" | "current" | "read" | "write"
   >;
   readonly cache: Pick<ClusterCache, "orphans">;
+  /** `remove` deletes the stack's drift report, and returns whether that has finished. */
   readonly reports: { remove(): boolean };
   readonly rollouts: {
     readonly records: readonly RolloutRecord[];
     recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void>;
   };
   readonly status: StackStatus;
+  /** The status of the stack's own objects, without its children. */
   readonly ownStatus: StackStatus;
   readonly health: StackHealth;
   readonly isIdle: boolean;

@@ -23,12 +23,13 @@ const FIRST_LIST_MS = 10_000;
  */
 export class StateWatch {
   readonly endedJobs: EndedJobs;
+  /** By stack name. `foreign` means that the ConfigMap exists, but is not the state of a child. */
   readonly #owners = new Map<string, RecordedChild | "foreign">();
   readonly #namespace: string;
   readonly #watch: ResourceWatch;
-  readonly #listing = new AbortController();
+  readonly #initialListWait = new AbortController();
   /** Resolves when the first list has ended, or takes too long. */
-  readonly listed: Promise<void>;
+  readonly initialList: Promise<void>;
 
   /** @param onChange Gets the name whose owner has changed, or `undefined` if any may have. */
   constructor(
@@ -47,13 +48,13 @@ export class StateWatch {
       },
       (key) => {
         const name = key === undefined ? undefined : stackNameOf(key);
-        if (key === undefined) this.#readAll();
-        else if (name === undefined || !this.#read(name)) return;
+        if (key === undefined) this.#updateAllOwners();
+        else if (name === undefined || !this.#updateOwner(name)) return;
         onChange(name);
       },
     );
-    this.#readAll();
-    this.listed = pause(ports.clock, FIRST_LIST_MS, this.#listing.signal);
+    this.#updateAllOwners();
+    this.initialList = pause(ports.clock, FIRST_LIST_MS, this.#initialListWait.signal);
   }
 
   get owners(): StateOwners {
@@ -77,18 +78,18 @@ export class StateWatch {
 
   stop(): void {
     this.#watch.stop();
-    this.#listing.abort();
+    this.#initialListWait.abort();
   }
 
-  #readAll(): void {
+  #updateAllOwners(): void {
     const { kind, objects } = this.#watch.state();
     const names = [...objects.keys()].flatMap((key) => stackNameOf(key) ?? []);
-    for (const name of new Set([...this.#owners.keys(), ...names])) this.#read(name);
-    if (kind !== "syncing") this.#listing.abort();
+    for (const name of new Set([...this.#owners.keys(), ...names])) this.#updateOwner(name);
+    if (kind !== "syncing") this.#initialListWait.abort();
   }
 
-  /** @returns whether the owner has changed. If not, the stored object is kept. */
-  #read(name: string): boolean {
+  /** @returns whether the owner has changed. If not, the map keeps the same object. */
+  #updateOwner(name: string): boolean {
     const state = this.stateOf(name);
     this.endedJobs.update(name, state);
     const owner =

@@ -44,6 +44,7 @@ interface Parts extends RevertParts {
 
 /** The stalls of one rollout that this leader has seen. */
 interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
+  /** Measures how long the objects have been stalled. */
   readonly clock: StallClock;
 }
 
@@ -54,21 +55,22 @@ interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
 export class FailureResponder {
   readonly #parts: Parts;
   readonly #timer: Timer;
-  readonly #revert: RevertPublisher | undefined;
+  readonly #revertPublisher: RevertPublisher | undefined;
   #trackedStalls: TrackedStalls | undefined;
+  /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
-  #term: number | undefined;
-  #announcedState = "";
+  #leadershipTerm: number | undefined;
+  #lastFailureText = "";
 
   constructor(stack: Omit<Parts, "registry">, registry: Parts["registry"]) {
     const { elector, errors, queue, rollouts, setup, source, state } = stack;
     this.#parts = { elector, errors, queue, registry, rollouts, setup, source, state };
     this.#timer = new Timer(setup.ports.clock);
-    this.#revert = setup.config.parent ? undefined : new RevertPublisher(this.#parts);
+    this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#parts);
   }
 
   get status(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
-    const { failure } = this.#stored;
+    const { failure } = this.#storedFailure;
     const { pullRequest, noPullRequest } = this.#describeRevert(failure);
     const noRollback = failure && this.#isRollbackWanted ? failure.noRollback : undefined;
     const onFailure = {
@@ -96,7 +98,7 @@ export class FailureResponder {
     if (setup.config.onFailure?.pullRequest !== true) return {};
     const obstacle = failure && findRevertObstacle(setup, failure);
     if (obstacle !== undefined) return { noPullRequest: obstacle };
-    if (setup.config.parent === undefined) return this.#stored.revert ?? {};
+    if (setup.config.parent === undefined) return this.#storedFailure.revert ?? {};
     const root = failure && registry.get(rootNameOf(setup.config));
     return parseFailure(root?.state.current?.content.failure).revert ?? {};
   }
@@ -110,18 +112,22 @@ export class FailureResponder {
   async respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
     const { elector, queue, setup, state } = this.#parts;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
-    if (!isLeader() || this.#term !== elector.term) {
-      [this.#trackedStalls, this.#actsAtMs, this.#term] = [undefined, undefined, elector.term];
+    if (!isLeader() || this.#leadershipTerm !== elector.term) {
+      [this.#trackedStalls, this.#actsAtMs, this.#leadershipTerm] = [
+        undefined,
+        undefined,
+        elector.term,
+      ];
     }
     if (isLeader()) {
       await this.#respond(snapshot, status, isLeader);
-      await this.#revert?.update(isLeader);
+      await this.#revertPublisher?.update(isLeader);
     }
     const { onFailure, revertPullRequest } = this.status;
     if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
       queue.requestPass();
     }
-    this.#requeueReaders();
+    this.#requeueReadersOfFailure();
   }
 
   /** Why the newest rollout will not be rolled back automatically, even if its stall lasts. */
@@ -131,19 +137,19 @@ export class FailureResponder {
     if (newest === undefined) return undefined;
     const hasChildren = declaresChildren(setup.config);
     const history = { stack: status.name, records: [newest, ...earlier], hasChildren } as const;
-    return this.#findObstacle(status) ?? findHistoryObstacle(history, this.#stored);
+    return this.#findRollbackObstacle(status) ?? findHistoryObstacle(history, this.#storedFailure);
   }
 
   async settle(): Promise<void> {
-    await this.#revert?.settle();
+    await this.#revertPublisher?.settle();
   }
 
   stop(): void {
     this.#timer.stop();
-    this.#revert?.stop();
+    this.#revertPublisher?.stop();
   }
 
-  get #stored(): StoredFailure {
+  get #storedFailure(): StoredFailure {
     return parseFailure(this.#parts.state.current?.content.failure);
   }
 
@@ -154,21 +160,27 @@ export class FailureResponder {
     this.#actsAtMs = undefined;
     if (!isEnabled || this.#hasRecovered(snapshot, status)) {
       this.#trackedStalls = undefined;
-      if (this.#stored.failure === undefined) return;
+      if (this.#storedFailure.failure === undefined) return;
       const cleared = { failure: undefined, rolledBack: undefined };
       await state.write(({ failure }) =>
         isLeader() ? { failure: updateFailure(failure, cleared) } : {},
       );
       return;
     }
-    const failed = this.#findFailed(snapshot, status);
-    if (failed === undefined || !source.isCurrent(status.revision)) return;
+    const failedRollout = this.#findFailedRollout(snapshot, status);
+    if (failedRollout === undefined || !source.isCurrent(status.revision)) return;
     const isWritten = await state.write((newest) => {
       if (!isLeader()) return {};
       const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
-      const obstacle = isRolledBack ? "its rollback was ended" : this.#findObstacle(status);
+      const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
       const response = decideResponse(
-        { ...failed, stack: name, hasChildren: declaresChildren(setup.config), snapshot, obstacle },
+        {
+          ...failedRollout,
+          stack: name,
+          hasChildren: declaresChildren(setup.config),
+          snapshot,
+          obstacle,
+        },
         parseFailure(newest.failure),
       );
       // Store the failure and the rollback in one write, so that a crash can neither lose nor repeat the
@@ -198,11 +210,14 @@ export class FailureResponder {
   }
 
   /** The newest rollout, if one of the stack's own objects has been stalled for long enough. */
-  #findFailed({ isRollback, nowMs }: Snapshot, status: StackStatus): TrackedStalls | undefined {
+  #findFailedRollout(
+    { isRollback, nowMs }: Snapshot,
+    status: StackStatus,
+  ): TrackedStalls | undefined {
     const previous = this.#trackedStalls;
     const trackedStalls = isRollback === true ? previous : this.#trackStalls(status, nowMs);
     this.#trackedStalls = isRollback === true ? undefined : trackedStalls;
-    const isRecorded = trackedStalls?.records[0].number === this.#stored.failure?.number;
+    const isRecorded = trackedStalls?.records[0].number === this.#storedFailure.failure?.number;
     // A user who rolls back a stalled rollout has decided that it failed.
     if (isRollback === true) return isRecorded ? undefined : trackedStalls;
     const dueAtMs = trackedStalls?.clock.dueAtMs;
@@ -222,8 +237,8 @@ export class FailureResponder {
     if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
     const previous =
       this.#trackedStalls?.records[0].number === newest.number ? this.#trackedStalls : undefined;
-    const isLate = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;
-    const reason = isLate ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
+    const isPastDeadline = nowMs >= Date.parse(newest.start) + setup.rules.progressDeadlineMs;
+    const reason = isPastDeadline ? "ProgressDeadlineExceeded" : "HealthCheckFailed";
     const unready = [
       ...withoutReady(objects).filter(({ mode }) => mode !== "observe"),
       ...healthChecks.map(({ target, message, isProgressing }) => ({
@@ -234,14 +249,14 @@ export class FailureResponder {
     ];
     const stalled = unready.filter(({ phase }) => phase === "Stalled");
     const ids = stalled.map(({ id }) => id);
-    const start = previous?.clock ?? restoreStallClock(newest, ids);
+    const previousClock = previous?.clock ?? restoreStallClock(newest, ids);
     const afterMs = setup.config.onFailure?.after ?? DEFAULT_AFTER_MS;
-    const clock = advanceStallClock(start, unready, { nowMs, afterMs });
+    const clock = advanceStallClock(previousClock, unready, { nowMs, afterMs });
     if (stalled.length === 0) return previous && { ...previous, clock };
     return { records: [newest, ...earlier], stalled, clock };
   }
 
-  #findObstacle(status: StackStatus): string | undefined {
+  #findRollbackObstacle(status: StackStatus): string | undefined {
     const { setup, state } = this.#parts;
     const { onFailure, mode } = setup.config;
     if (onFailure?.rollback !== true) return "onFailure.rollback is off";
@@ -252,13 +267,15 @@ export class FailureResponder {
   }
 
   /** Requeues the stacks that read this stack's stored failure, whichever replica changed it. */
-  #requeueReaders(): void {
+  #requeueReadersOfFailure(): void {
     const { registry, setup, state } = this.#parts;
     const { failure = "", rollback = "" } = state.current?.content ?? {};
     const text = failure === "" ? "" : failure + rollback;
-    if (text === this.#announcedState) return;
-    this.#announcedState = text;
-    const readers = setup.config.parent ? [rootNameOf(setup.config)] : this.#stored.revert?.stacks;
+    if (text === this.#lastFailureText) return;
+    this.#lastFailureText = text;
+    const readers = setup.config.parent
+      ? [rootNameOf(setup.config)]
+      : this.#storedFailure.revert?.stacks;
     for (const name of readers ?? []) registry.get(name)?.queue.requestPass();
   }
 }

@@ -39,14 +39,17 @@ interface Search {
 }
 
 /** Ends the work on a stack whose files cannot be restored. The message says why. */
-class Unrestorable extends Error {}
+class UnrestorableError extends Error {}
 
-/** The branch's tip, with the files of failed stacks restored one stack after another. */
+/**
+ * The content of a revert pull request: the branch's tip, with the files of failed stacks restored to their
+ * last good commits, one stack after another.
+ */
 export class RevertDraft {
   readonly #root: StackSetup;
   readonly #stacks: LocalStacks;
   readonly #tip: Commit;
-  readonly #texts = new Map<string, string>();
+  readonly #mergedTextsByOid = new Map<string, string>();
   #tree: Tree;
   #files = new Map<string, FileChange>();
 
@@ -74,8 +77,9 @@ export class RevertDraft {
     const changes = new TreeChanges([...this.#tip.tree.values()], [...this.#tree.values()]);
     return [this.#root.config, ...this.#root.stacksOnBranch()].flatMap((config) => {
       const { footprint = [] } = this.#stacks.get(config.name)?.source.active ?? {};
-      const named = footprint.filter((each) => each !== ".");
-      return !declaresChildren(config) && named.length > 0 && changes.touches(named)
+      // The footprint is the paths that a stack reads. `.` is the whole repository, which would always match.
+      const specificPaths = footprint.filter((each) => each !== ".");
+      return !declaresChildren(config) && specificPaths.length > 0 && changes.touches(specificPaths)
         ? [config.name]
         : [];
     });
@@ -90,14 +94,14 @@ export class RevertDraft {
     const [tree, files] = [this.#tree, new Map(this.#files)];
     try {
       const good = { commit, tree: await readTree(this.#root, commit) };
-      const stack = this.#running(name);
-      const isShared = await this.#restoreOwnFiles(stack, good);
+      const stack = this.#requireRunningStack(name);
+      const wasRestoredForOtherStack = await this.#restoreOwnFiles(stack, good);
       await this.#restoreDeclaration(stack.setup.config, good);
-      if (isShared || differingPaths(tree, this.#tree).length > 0) return undefined;
-      throw new Unrestorable(`its files are the same as in ${shortCommit(commit)}`);
+      if (wasRestoredForOtherStack || differingPaths(tree, this.#tree).length > 0) return undefined;
+      throw new UnrestorableError(`its files are the same as in ${shortCommit(commit)}`);
     } catch (error) {
       [this.#tree, this.#files] = [tree, files];
-      if (error instanceof Unrestorable) return error.message;
+      if (error instanceof UnrestorableError) return error.message;
       const isGone =
         error instanceof SourceError && ["lost-commit", "unverified-commit"].includes(error.code);
       if (!isGone) throw error;
@@ -112,14 +116,17 @@ export class RevertDraft {
   async #restoreOwnFiles(stack: RegisteredStack, good: Commit): Promise<boolean> {
     const { config } = stack.setup;
     const renderer = this.#rendererOf(stack);
-    const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
-    const footprint = [...before.footprint, ...after.footprint];
+    const [goodVersion, newerVersion] = [
+      await renderer.render(good.tree),
+      await renderer.render(this.#tree),
+    ];
+    const footprint = [...goodVersion.footprint, ...newerVersion.footprint];
     const paths = this.#pathsIn(footprint, config, good);
-    const isShared = paths.some((path) => this.#files.has(path));
+    const wasRestoredForOtherStack = paths.some((path) => this.#files.has(path));
     // Restore only the files that change the render: a parent's folder also holds declarations, and the
     // repository's root holds unrelated files.
     if (declaresChildren(config) || footprint.includes(".")) {
-      await this.#restoreNeeded(paths, searchFor(good, renderer, before, objectsOf));
+      await this.#restoreNeeded(paths, createSearch(good, renderer, goodVersion, objectsOf));
     } else {
       // Restore unchanged files too, because a tree entry does not show a change of the executable bit.
       this.#restoreFiles(
@@ -127,7 +134,7 @@ export class RevertDraft {
         good,
       );
     }
-    return isShared;
+    return wasRestoredForOtherStack;
   }
 
   /**
@@ -137,21 +144,28 @@ export class RevertDraft {
   async #restoreDeclaration(child: StackConfig, good: Commit): Promise<void> {
     let refs: readonly DocumentRef[] = [declarationRefOf(child)];
     for (const name of child.parent?.lineage.toReversed() ?? []) {
-      const parent = this.#running(name);
+      const parent = this.#requireRunningStack(name);
       const { config } = parent.setup;
       if (refs.length === 0 || !mayOpenPullRequests(parent.setup)) return;
-      const wanted = refs;
+      const wantedRefs = refs;
       const renderer = this.#rendererOf(parent);
-      const [before, after] = [await renderer.render(good.tree), await renderer.render(this.#tree)];
+      const [goodVersion, newerVersion] = [
+        await renderer.render(good.tree),
+        await renderer.render(this.#tree),
+      ];
       function select(content: Content): readonly ParsedManifest[] {
-        return findDeclaringDocuments(wanted, documentsOf(content)).found;
+        return findDeclaringDocuments(wantedRefs, documentsOf(content)).found;
       }
       // Skip a declaration that did not exist at the good commit, because restoring would remove the child.
-      if (select(before).length > 0) {
-        const paths = this.#pathsIn([...before.footprint, ...after.footprint], config, good);
-        await this.#restoreNeeded(paths, searchFor(good, renderer, before, select));
+      if (select(goodVersion).length > 0) {
+        const paths = this.#pathsIn(
+          [...goodVersion.footprint, ...newerVersion.footprint],
+          config,
+          good,
+        );
+        await this.#restoreNeeded(paths, createSearch(good, renderer, goodVersion, select));
       }
-      const { missing } = findDeclaringDocuments(wanted, documentsOf(before));
+      const { missing } = findDeclaringDocuments(wantedRefs, documentsOf(goodVersion));
       // The template of an ApplicationSet is part of the declaration of its Applications.
       refs = [...missing, ...(config.applicationSet ? [declarationRefOf(config)] : [])];
     }
@@ -172,7 +186,7 @@ export class RevertDraft {
       .toSorted((a, b) => rank(a) - rank(b));
     if (candidates.length === 0 || (await isRestored(tree))) return;
     if (!(await isRestored(withEntries(tree, candidates, good.tree)))) {
-      throw new Unrestorable(`${shortCommit(good.commit)} no longer renders as it did`);
+      throw new UnrestorableError(`${shortCommit(good.commit)} no longer renders as it did`);
     }
     const needed = await findSufficientSubset(candidates, async (kept) =>
       isRestored(withEntries(tree, kept, good.tree)),
@@ -190,15 +204,16 @@ export class RevertDraft {
     newer: Tree,
     { good, isRestored }: Search,
   ): Promise<void> {
-    const [before, after] = [
+    const [goodVersion, newerVersion] = [
       await this.#readText(good.tree, path),
       await this.#readText(newer, path),
     ];
-    const merge = before && after ? compareDocuments(before, after) : undefined;
+    const merge =
+      goodVersion && newerVersion ? compareDocuments(goodVersion, newerVersion) : undefined;
     if (merge === undefined || merge.changed.length < 2) return;
     const treeWith = (text: string): Tree => {
       const oid = this.#root.ports.digest(text);
-      this.#texts.set(oid, text);
+      this.#mergedTextsByOid.set(oid, text);
       return new Map(this.#tree).set(path, { path, kind: "file", oid });
     };
     const needed = await findSufficientSubset(merge.changed, async (kept) =>
@@ -213,7 +228,9 @@ export class RevertDraft {
   async #readText(tree: Tree, path: string): Promise<string | undefined> {
     const entry = tree.get(path);
     if (entry?.kind !== "file") return undefined;
-    return this.#texts.get(entry.oid) ?? readEditable(this.#root.ports.source, entry.oid);
+    return (
+      this.#mergedTextsByOid.get(entry.oid) ?? readEditable(this.#root.ports.source, entry.oid)
+    );
   }
 
   #restoreFiles(paths: Iterable<string>, good: Commit): void {
@@ -226,27 +243,29 @@ export class RevertDraft {
    * this stack.
    */
   #pathsIn(footprint: readonly string[], config: StackConfig, good: Commit): readonly string[] {
-    const own = normalizeFolder(config.source.path);
-    const nested = this.#root.stacksOnBranch().flatMap(({ source, parent, applicationSet }) => {
-      const path = normalizeFolder(source.path);
-      const hasFolder = parent?.isChartOnly !== true && applicationSet === undefined;
-      return hasFolder && path !== own && isWithin(path, own) ? [path] : [];
-    });
+    const ownPath = normalizeFolder(config.source.path);
+    const nestedStackPaths = this.#root
+      .stacksOnBranch()
+      .flatMap(({ source, parent, applicationSet }) => {
+        const path = normalizeFolder(source.path);
+        const hasFolder = parent?.isChartOnly !== true && applicationSet === undefined;
+        return hasFolder && path !== ownPath && isWithin(path, ownPath) ? [path] : [];
+      });
     const entries = entriesOf(
       [...new Set(footprint)],
       [...good.tree.values(), ...this.#tree.values()],
     );
     return [...new Set(entries.map(({ path }) => path))].filter(
-      (path) => !nested.some((each) => isWithin(path, each)),
+      (path) => !nestedStackPaths.some((each) => isWithin(path, each)),
     );
   }
 
   #rendererOf(stack: RegisteredStack): TrialRenderer {
     const { source } = this.#root.ports;
-    return new TrialRenderer(stack, { source, commit: this.#tip.commit }, this.#texts);
+    return new TrialRenderer(stack, { source, commit: this.#tip.commit }, this.#mergedTextsByOid);
   }
 
-  #running(name: string): RegisteredStack {
+  #requireRunningStack(name: string): RegisteredStack {
     const stack = this.#stacks.get(name);
     if (stack?.source.active !== undefined) return stack;
     throw new SourceError("held-by-parent", `stack ${name} has not read its commit yet`);
@@ -282,54 +301,56 @@ function documentsOf({ children, objects }: Content): readonly ParsedManifest[] 
   return [...children.documents, ...children.toolDocuments, ...objects.flat()];
 }
 
-function searchFor(
+function createSearch(
   good: Commit,
   renderer: TrialRenderer,
   goodContent: Content,
   select: (content: Content) => readonly ParsedManifest[],
 ): Search {
   function describe(content: Content): string {
-    // An object with a random value differs in every render.
+    // An object with a random value differs in every render, so only its key is compared.
     const texts = select(content).map(({ id, body, rendering }) =>
       (rendering?.generated.length ?? 0) > 0 ? objectKey(id) : canonicalText(body),
     );
     return texts.toSorted().join("\n");
   }
-  const wanted = describe(goodContent);
+  const goodText = describe(goodContent);
   return {
     good,
     async isRestored(tree) {
-      if (renderer.count >= TRIALS_MAX) {
-        throw new Unrestorable(`too many files have changed since ${shortCommit(good.commit)}`);
+      if (renderer.renderCount >= TRIALS_MAX) {
+        throw new UnrestorableError(
+          `too many files have changed since ${shortCommit(good.commit)}`,
+        );
       }
       const content = await renderer.render(tree);
       const [problem] = content.problems;
       if (content.retryAtMs !== undefined) {
         throw new SourceError("unreachable", problem?.what ?? "");
       }
-      return problem === undefined && describe(content) === wanted;
+      return problem === undefined && describe(content) === goodText;
     },
   };
 }
 
 /**
- * Finds a small subset of `items` for which `holds` is true, by bisection. `holds` must be true for the
+ * Finds a small subset of `items` for which `isSufficient` is true, by bisection. `isSufficient` must be true for the
  * full set.
  */
 async function findSufficientSubset(
   items: readonly string[],
-  holds: (kept: ReadonlySet<string>) => Promise<boolean>,
+  isSufficient: (kept: ReadonlySet<string>) => Promise<boolean>,
 ): Promise<ReadonlySet<string>> {
   let kept: ReadonlySet<string> = new Set(items);
-  async function drop(group: readonly string[]): Promise<void> {
+  async function tryToDrop(group: readonly string[]): Promise<void> {
     const dropped = new Set(group);
     const rest = new Set([...kept].filter((each) => !dropped.has(each)));
-    if (rest.size > 0 && (await holds(rest))) kept = rest;
+    if (rest.size > 0 && (await isSufficient(rest))) kept = rest;
     else if (group.length > 1) {
-      await drop(group.slice(0, group.length >> 1));
-      await drop(group.slice(group.length >> 1));
+      await tryToDrop(group.slice(0, group.length >> 1));
+      await tryToDrop(group.slice(group.length >> 1));
     }
   }
-  await drop(items);
+  await tryToDrop(items);
   return kept;
 }

@@ -38,6 +38,7 @@ export interface RevertParts
 }
 
 interface FailedStack extends Omit<RevertedStack, "good">, Pick<Failure, "good"> {
+  /** Why no pull request can revert the failure. */
   readonly obstacle: string | undefined;
 }
 
@@ -70,23 +71,27 @@ export class RevertPublisher {
     const { revert: stored } = parseFailure(state.current?.content.failure);
     const isEnabled = setup.config.onFailure?.pullRequest === true;
     if (!isEnabled && stored === undefined) return;
-    const failed = isEnabled ? this.#listFailed() : [];
-    const next = isEnabled ? this.#nextRecord(stored, failed) : undefined;
-    if (!dequal(next, stored)) {
+    const failedStacks = isEnabled ? this.#listFailed() : [];
+    const nextRecord = isEnabled ? this.#nextRecord(stored, failedStacks) : undefined;
+    if (!dequal(nextRecord, stored)) {
       // The branch is stored before it is pushed, so that a later leader closes its pull request.
       await state.write(({ failure }) =>
-        isLeader() ? { failure: updateFailure(failure, { revert: next }) } : {},
+        isLeader() ? { failure: updateFailure(failure, { revert: nextRecord }) } : {},
       );
     }
-    const request = this.#pullRequestOf(next);
-    if (next === undefined || request === undefined || !isLeader()) return;
-    const unsettledFailures = failed.filter(({ commit }) => !next.settled.includes(commit));
-    if (!next.stacks.every((name) => this.#isReadOrRemoved(name))) request.watch();
-    else if (this.#hasRecovered(next, failed)) request.close(RECOVERY_COMMENT);
+    const pullRequest = this.#switchToPullRequest(nextRecord);
+    if (nextRecord === undefined || pullRequest === undefined || !isLeader()) return;
+    // `settled` holds the failed commits of earlier pull requests, which were merged or closed.
+    const failuresToRevert = failedStacks.filter(
+      ({ commit }) => !nextRecord.settled.includes(commit),
+    );
+    if (!nextRecord.stacks.every((name) => this.#isStateReadOrStackRemoved(name))) {
+      pullRequest.watch();
+    } else if (this.#hasRecovered(nextRecord, failedStacks)) pullRequest.close(RECOVERY_COMMENT);
     else {
       const { tip } = source;
-      request.propose(JSON.stringify([tip, unsettledFailures]), async () =>
-        this.#build(tip, unsettledFailures),
+      pullRequest.propose(JSON.stringify([tip, failuresToRevert]), async () =>
+        this.#buildProposal(tip, failuresToRevert),
       );
     }
   }
@@ -100,25 +105,30 @@ export class RevertPublisher {
   }
 
   /** The record of the revert pull request that should be stored after this pass. */
-  #nextRecord(stored: Revert | undefined, failed: readonly FailedStack[]): Revert | undefined {
-    const known = [...(stored?.commits ?? []), ...(stored?.settled ?? [])];
-    const eligible = failed.filter(({ obstacle }) => obstacle === undefined);
-    const added = eligible.filter(({ commit }) => !known.includes(commit));
-    const [first] = added;
-    const commits = added.map(({ commit }) => commit);
-    if (first !== undefined && (stored === undefined || this.#isFinished(stored))) {
+  #nextRecord(
+    stored: Revert | undefined,
+    failedStacks: readonly FailedStack[],
+  ): Revert | undefined {
+    const recordedCommits = [...(stored?.commits ?? []), ...(stored?.settled ?? [])];
+    const revertibleFailures = failedStacks.filter(({ obstacle }) => obstacle === undefined);
+    const newFailures = revertibleFailures.filter(
+      ({ commit }) => !recordedCommits.includes(commit),
+    );
+    const [first] = newFailures;
+    const commits = newFailures.map(({ commit }) => commit);
+    if (first !== undefined && (stored === undefined || this.#isMergedOrClosed(stored))) {
       return {
         branch: incidentBranchOf(this.#parts.setup, `revert-${shortCommit(first.commit)}`),
         commits: limitForStorage(commits),
-        stacks: limitForStorage(added.map(({ stack }) => stack)),
-        settled: limitForStorage(known),
+        stacks: limitForStorage(newFailures.map(({ stack }) => stack)),
+        settled: limitForStorage(recordedCommits),
       };
     }
-    return stored && this.#updateRecord(stored, failed, commits);
+    return stored && this.#updateRecord(stored, failedStacks, commits);
   }
 
-  #isFinished(stored: Revert): boolean {
-    return ["merged", "closed"].includes(this.#pullRequestOf(stored)?.current?.state ?? "");
+  #isMergedOrClosed(stored: Revert): boolean {
+    return ["merged", "closed"].includes(this.#switchToPullRequest(stored)?.current?.state ?? "");
   }
 
   /**
@@ -127,14 +137,16 @@ export class RevertPublisher {
    */
   #updateRecord(
     stored: Revert,
-    failed: readonly FailedStack[],
+    failedStacks: readonly FailedStack[],
     commits: readonly string[],
   ): Revert | undefined {
-    const { current, isDone = false } = this.#pullRequestOf(stored) ?? {};
-    if (this.#hasRecovered(stored, failed) && isDone && current?.state !== "open") return undefined;
+    const { current, isDone = false } = this.#switchToPullRequest(stored) ?? {};
+    if (this.#hasRecovered(stored, failedStacks) && isDone && current?.state !== "open") {
+      return undefined;
+    }
     // Wait until the forge has been read, so that a new commit is not added to a closed pull request.
     if (current === undefined) return stored;
-    const stacks = failed.flatMap(({ commit, obstacle, stack }) =>
+    const stacks = failedStacks.flatMap(({ commit, obstacle, stack }) =>
       obstacle !== undefined || stored.settled.includes(commit) ? [] : stack,
     );
     return {
@@ -142,11 +154,11 @@ export class RevertPublisher {
       commits: limitForStorage([...stored.commits, ...commits]),
       stacks: limitForStorage([...stored.stacks, ...stacks]),
       settled: stored.settled,
-      ...this.#describe(current),
+      ...this.#describePullRequest(current),
     };
   }
 
-  #describe(
+  #describePullRequest(
     current: NonNullable<BranchPullRequest["current"]>,
   ): Pick<Revert, "pullRequest" | "noPullRequest"> {
     if (current.state === "none") {
@@ -157,22 +169,22 @@ export class RevertPublisher {
     return { noPullRequest: `number ${number} was ${state}` };
   }
 
-  #hasRecovered({ stacks }: Revert, failed: readonly FailedStack[]): boolean {
+  #hasRecovered({ stacks }: Revert, failedStacks: readonly FailedStack[]): boolean {
     return (
-      stacks.every((name) => this.#isReadOrRemoved(name)) &&
-      !failed.some(({ stack, obstacle }) => obstacle === undefined || stacks.includes(stack))
+      stacks.every((name) => this.#isStateReadOrStackRemoved(name)) &&
+      !failedStacks.some(({ stack, obstacle }) => obstacle === undefined || stacks.includes(stack))
     );
   }
 
   /** Whether a stack's state has been read, or the stack is gone. */
-  #isReadOrRemoved(name: string): boolean {
+  #isStateReadOrStackRemoved(name: string): boolean {
     const { registry, setup } = this.#parts;
     if (registry.get(name)?.state.current !== undefined) return true;
     if (setup.stacks.current.get(name) !== undefined) return false;
-    const { states } = registry.children;
+    const { nameOwners } = registry.children;
     return (
       !declaresChildren(setup.config) ||
-      (states?.has(setup.config.name) === true && !states.has(name))
+      (nameOwners?.has(setup.config.name) === true && !nameOwners.has(name))
     );
   }
 
@@ -185,17 +197,18 @@ export class RevertPublisher {
         )
       : [config];
     return family.flatMap(({ name }) => {
-      const member = registry.get(name);
-      const content = member?.state.current?.content;
+      const stack = registry.get(name);
+      const content = stack?.state.current?.content;
       const { failure } = parseFailure(content?.failure);
-      if (member === undefined || failure === undefined) return [];
-      const rolledBackTo = (parseRollback(content?.rollback) ?? member.status.rollback)?.to;
-      const obstacle = findRevertObstacle(member.setup, failure);
+      if (stack === undefined || failure === undefined) return [];
+      const rolledBackTo = (parseRollback(content?.rollback) ?? stack.status.rollback)?.to;
+      const obstacle = findRevertObstacle(stack.setup, failure);
       return [{ ...failure, stack: name, rolledBackTo, obstacle }];
     });
   }
 
-  #pullRequestOf(revert: Revert | undefined): BranchPullRequest | undefined {
+  /** Returns the pull request of the record's branch, and stops following that of any other branch. */
+  #switchToPullRequest(revert: Revert | undefined): BranchPullRequest | undefined {
     if (this.#pullRequest?.branch !== revert?.branch) {
       this.stop();
       this.#noFilesReason = undefined;
@@ -204,25 +217,34 @@ export class RevertPublisher {
     return this.#pullRequest;
   }
 
-  async #build(tip: string, failed: readonly FailedStack[]): Promise<Proposal | undefined> {
+  async #buildProposal(
+    tip: string,
+    failedStacks: readonly FailedStack[],
+  ): Promise<Proposal | undefined> {
     const { registry, setup } = this.#parts;
     const draft = await RevertDraft.open(setup, registry, tip);
-    const restored: RevertedStack[] = [];
+    const restoredStacks: RevertedStack[] = [];
     const omitted: { stack: string; reason: string }[] = [];
-    for (const [index, { good = "", obstacle, ...each }] of failed.entries()) {
-      const excess = index < STACKS_MAX ? undefined : `more than ${STACKS_MAX} stacks have failed`;
-      const reason = obstacle ?? excess ?? (await draft.restore(each.stack, good));
-      if (reason === undefined) restored.push({ ...each, good });
+    for (const [index, { good = "", obstacle, ...each }] of failedStacks.entries()) {
+      const limitReason =
+        index < STACKS_MAX ? undefined : `more than ${STACKS_MAX} stacks have failed`;
+      const reason = obstacle ?? limitReason ?? (await draft.restore(each.stack, good));
+      if (reason === undefined) restoredStacks.push({ ...each, good });
       else omitted.push({ stack: each.stack, reason });
     }
-    const [first, ...others] = restored;
+    const [first, ...others] = restoredStacks;
     this.#noFilesReason = first === undefined ? omitted[0]?.reason : undefined;
     if (first === undefined) return undefined;
-    const sharing = draft
+    const otherStacksReadingRestoredFiles = draft
       .findReaders()
-      .filter((name) => !failed.some(({ stack }) => stack === name));
+      .filter((name) => !failedStacks.some(({ stack }) => stack === name));
     const cluster = setup.clusterName;
-    const texts = describeRevert({ cluster, stacks: [first, ...others], omitted, sharing });
+    const texts = describeRevert({
+      cluster,
+      stacks: [first, ...others],
+      omitted,
+      sharing: otherStacksReadingRestoredFiles,
+    });
     return { base: tip, files: draft.files, ...texts };
   }
 }

@@ -13,7 +13,7 @@ export class TrialRenderer {
   readonly #options: CheckOutOptions;
   readonly #texts: ReadonlyMap<string, string>;
   readonly #commit: string;
-  #count = 0;
+  #renderCount = 0;
 
   /** @param texts The blobs that are not in the repository, by a hash of their content. */
   constructor(
@@ -32,15 +32,15 @@ export class TrialRenderer {
     this.#commit = commit;
   }
 
-  get count(): number {
-    return this.#count;
+  get renderCount(): number {
+    return this.#renderCount;
   }
 
   /** @throws {AgentError} */
   async render(tree: Tree): Promise<Content> {
     const { source, variables } = this.#options;
     const entries = [...tree.values()];
-    const trial: SourcePort = {
+    const trialSource: SourcePort = {
       findTip: async () => this.#commit,
       readTree: async () => entries,
       readRepositoryTree: async () => entries,
@@ -55,10 +55,10 @@ export class TrialRenderer {
       watch: () => () => undefined,
       close: async () => undefined,
     };
-    this.#count += 1;
+    this.#renderCount += 1;
     const values = variables?.ok === true ? variables.value : undefined;
     // Use an empty failure cache: failures are cached by commit, and all trials use the same commit.
     const cache = { ...this.#options.cache, failures: openSourceCache().failures };
-    return readContent(this.#commit, { ...this.#options, cache, source: trial }, values);
+    return readContent(this.#commit, { ...this.#options, cache, source: trialSource }, values);
   }
 }

@@ -28,8 +28,9 @@ type Parts = Omit<PublisherContext, "currentStatus">;
 
 interface Entry {
   readonly publisher: BranchPullRequest;
+  /** `watch` only reads the pull request's state from the forge. */
   goal: "watch" | "propose" | "close";
-  /** The result of planning the edits. */
+  /** The edited fields that the pull request writes to Git, and a note about those that it cannot. */
   proposal?: HotfixObservation["proposal"];
 }
 
@@ -61,15 +62,15 @@ export class HotfixPullRequests {
     records: readonly HotfixRecord[],
     findEdits: (record: HotfixRecord) => readonly PlannedDrift[] | undefined,
   ): void {
-    const proposed = new Map(
+    const recordsByBranch = new Map(
       records.filter(({ isProposed }) => isProposed).map((each) => [this.#branchOf(each), each]),
     );
     for (const [branch, { publisher }] of this.#entries) {
-      if (proposed.has(branch)) continue;
+      if (recordsByBranch.has(branch)) continue;
       publisher.stop();
       this.#entries.delete(branch);
     }
-    for (const [branch, record] of proposed) {
+    for (const [branch, record] of recordsByBranch) {
       const entry = this.#entries.get(branch) ?? {
         publisher: new BranchPullRequest(this.#parts, branch),
         goal: "watch",
@@ -103,7 +104,7 @@ export class HotfixPullRequests {
       entry.publisher.close(explainClose(record, setup.ports.clock.now()));
     } else if (edits.length > 0) {
       entry.goal = "propose";
-      const key = JSON.stringify([
+      const contentKey = JSON.stringify([
         edits.map(({ drift }) => [driftIdentity(drift), canonicalText(drift.desired ?? null)]),
         record.untilMs,
         record.reason,
@@ -112,12 +113,12 @@ export class HotfixPullRequests {
         // push, because a push may dismiss reviews.
         entry.proposal?.paths.length === 0 ? source.desired?.revision : "",
       ]);
-      entry.publisher.propose(key, async () => this.#build(entry, record, edits));
+      entry.publisher.propose(contentKey, async () => this.#buildProposal(entry, record, edits));
     } else if (entry.goal === "watch") entry.publisher.watch();
   }
 
   /** @throws {AgentError} */
-  async #build(
+  async #buildProposal(
     entry: Entry,
     hotfix: HotfixRecord,
     edits: readonly PlannedDrift[],
@@ -136,8 +137,8 @@ export class HotfixPullRequests {
     if (adoption.edited.length === 0) return undefined;
     const names = { stack: setup.config.name, cluster: setup.clusterName };
     const pin = source.pins.status;
-    // A child's tip is the commit that its parent is pinned to, so an inherited pin also means that it is
-    // behind the branch.
+    // A child's tip is the commit that its parent is pinned to, so with an inherited pin the base
+    // counts as behind the branch even if it is that tip.
     const isBehind =
       base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
     const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehind });
@@ -145,7 +146,7 @@ export class HotfixPullRequests {
   }
 
   /**
-   * Plans the edits of Git. A pinned stack bases them on its tip, so that the pull request merges cleanly.
+   * Plans the changes to the files in Git. A pinned stack bases them on its tip, so that the pull request merges cleanly.
    * If the tip also changes an edited field, they are based on the active revision, so that the user sees a
    * merge conflict.
    */
@@ -156,6 +157,7 @@ export class HotfixPullRequests {
     const { atTip, pins } = this.#parts.source;
     if (pins.isPinned && atTip !== undefined) {
       const adoption = await planOwnEdits(this.#parts, atTip.desired, drifts);
+      // `git-moved` means that Git has changed the field since the edit was detected.
       const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
       if (!hasConflict) return { adoption, base: atTip.desired.revision };
     }

@@ -46,12 +46,12 @@ export class HotfixTracker {
   readonly pullRequests: HotfixPullRequests;
   readonly #parts: Parts;
   readonly #timer: Timer;
-  /** Annotations that are not stored yet, by object. */
+  /** The requests from hot-fix annotations that are not stored yet, by object id. */
   readonly #pendingRequests = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
   readonly #parse = memoize((state: { readonly hotfixes?: string | undefined }) =>
     parseHotfixes(state.hotfixes),
   );
-  #stored = parseHotfixes();
+  #lastKnownHotfixes = parseHotfixes();
   #hasNewRequest = false;
   #leadingSinceMs: number | undefined;
 
@@ -59,26 +59,26 @@ export class HotfixTracker {
     this.#parts = parts;
     this.pullRequests = new HotfixPullRequests(parts);
     this.#timer = new Timer(parts.setup.ports.clock);
-    parts.cache.watches.listen((live) => this.#onWatched(live));
+    parts.cache.watches.listen((live) => this.#onWatchedObject(live));
   }
 
-  /** Whether an annotation has arrived that the current plan may not know about. */
+  /** Whether a hot-fix annotation has arrived that the current plan may not know about. */
   get hasNewRequest(): boolean {
     return this.#hasNewRequest;
   }
 
   get status(): HotfixFields {
-    return describeHotfixes(this.#read().records, this.#now());
+    return describeHotfixes(this.#currentHotfixes().records, this.#now());
   }
 
   /**
-   * Notes the annotation of each version that a watch delivers, because `kubectl rollout undo` may
+   * Checks each version of an object for a hot-fix annotation, because `kubectl rollout undo` may
    * remove it before the next pass.
    */
-  #onWatched(live: JsonObject): void {
+  #onWatchedObject(live: JsonObject): void {
     const request = this.#findRequest(live);
     if (request === undefined) return;
-    const stored = this.#read();
+    const stored = this.#currentHotfixes();
     if (!isNewRequest(request, stored.requests)) {
       if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
       const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: it was used before, or the stack has ${HOTFIXES_MAX}; run lockstep hotfix`;
@@ -103,7 +103,7 @@ export class HotfixTracker {
    */
   beginPlan(orphans: readonly JsonObject[]): HotfixView {
     this.#hasNewRequest = false;
-    const stored = this.#read();
+    const stored = this.#currentHotfixes();
     for (const request of orphans.flatMap((each) => this.#findRequest(each) ?? [])) {
       if (isNewRequest(request, stored.requests)) this.#addPending(request);
     }
@@ -118,12 +118,14 @@ export class HotfixTracker {
   /** Stores what has changed. @param plan `undefined` if no revision is active. @throws {ClusterError} */
   async update(plan: Plan | undefined, isLeader: () => boolean): Promise<void> {
     const { queue, state } = this.#parts;
-    const clock = this.#clock();
+    const clock = this.#hotfixClock();
     this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
     for (const { hotfixRequest } of plan?.active ?? []) {
       if (hotfixRequest !== undefined) this.#addPending(hotfixRequest);
     }
-    if (this.#read().records.length + this.#pendingRequests.size === 0) return this.stop();
+    if (this.#currentHotfixes().records.length + this.#pendingRequests.size === 0) {
+      return this.stop();
+    }
     if (isLeader()) {
       const isWritten = await state.write(({ hotfixes = "" }) => {
         const next = serializeHotfixes(this.#advance(parseHotfixes(hotfixes), plan));
@@ -131,7 +133,7 @@ export class HotfixTracker {
       });
       if (isWritten) queue.requestPass();
     }
-    const { records, requests } = this.#read();
+    const { records, requests } = this.#currentHotfixes();
     this.pullRequests.publish(isLeader() ? records : [], (each) => findEdits(each, plan));
     const nowMs = this.#now();
     for (const [id, { request, seenAtMs }] of this.#pendingRequests) {
@@ -165,7 +167,7 @@ export class HotfixTracker {
   }
 
   #withRequestsAndExpiry(stored: StoredHotfixes): StoredHotfixes {
-    const clock = this.#clock();
+    const clock = this.#hotfixClock();
     const { allowSkip } = this.#parts.setup.rules;
     const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
     return [...this.#pendingRequests.values()].reduce<StoredHotfixes>(
@@ -175,8 +177,8 @@ export class HotfixTracker {
   }
 
   #isPending({ id, fingerprint, at }: AnnotatedRequest): boolean {
-    const known = this.#pendingRequests.get(id)?.request;
-    return known?.fingerprint === fingerprint && known.at === at;
+    const pendingRequest = this.#pendingRequests.get(id)?.request;
+    return pendingRequest?.fingerprint === fingerprint && pendingRequest.at === at;
   }
 
   #addPending(request: AnnotatedRequest): boolean {
@@ -187,14 +189,14 @@ export class HotfixTracker {
     return true;
   }
 
-  /** The last known state is kept while the ConfigMap is being read again. */
-  #read(): StoredHotfixes {
+  /** Returns the last known hot-fixes while the state ConfigMap is being read again. */
+  #currentHotfixes(): StoredHotfixes {
     const content = this.#parts.state.current?.content;
-    if (content !== undefined) this.#stored = this.#parse(content);
-    return this.#stored;
+    if (content !== undefined) this.#lastKnownHotfixes = this.#parse(content);
+    return this.#lastKnownHotfixes;
   }
 
-  #clock(): HotfixClock {
+  #hotfixClock(): HotfixClock {
     return { nowMs: this.#now(), leadingSinceMs: this.#leadingSinceMs ?? this.#now() };
   }
 
@@ -219,6 +221,6 @@ function findEdits(
   // While a merged fix is being applied, the plan does not list the object's edits, and the write may still
   // fail.
   if (object.step?.why === "change" && mergedAtMs !== undefined) return undefined;
-  const isChecked = object.step === undefined && object.nextHistory.verified !== undefined;
-  return edits.length > 0 || isChecked ? edits : undefined;
+  const isKnownToMatchGit = object.step === undefined && object.nextHistory.verified !== undefined;
+  return edits.length > 0 || isKnownToMatchGit ? edits : undefined;
 }

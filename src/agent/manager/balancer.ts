@@ -5,7 +5,7 @@ import type { Membership } from "./membership.ts";
 /** How long a free Lease is left to the other replicas. */
 const FREE_LEASE_WAIT_MS = 12_000;
 /** How long to stop handing stacks over after the other replicas left a stack without a leader. */
-const BACKOFF_MS = 300_000;
+const HANDOVER_PAUSE_MS = 300_000;
 
 /** Keeps the number of Leases that this replica holds at its share of the stacks. */
 export class StackBalancer {
@@ -17,8 +17,8 @@ export class StackBalancer {
    */
   readonly #heldLeases = new Set<string>();
   readonly #freeSinceMs = new Map<string, number>();
-  /** The Leases of the stacks that are shared. That of a stack which is being removed does not count. */
-  #leases: ReadonlySet<string> = new Set();
+  /** The Leases that are divided among the replicas. The Lease of a stack that is being removed is not. */
+  #balancedLeases: ReadonlySet<string> = new Set();
   #handoverPausedUntilMs = 0;
 
   constructor(membership: Membership, clock: ClockPort) {
@@ -27,9 +27,9 @@ export class StackBalancer {
   }
 
   setLeases(names: readonly string[]): void {
-    const previous = this.#leases;
-    this.#leases = new Set(names);
-    for (const name of previous) if (!this.#leases.has(name)) this.drop(name);
+    const previous = this.#balancedLeases;
+    this.#balancedLeases = new Set(names);
+    for (const name of previous) if (!this.#balancedLeases.has(name)) this.drop(name);
   }
 
   /** Stops counting a Lease that the caller releases. */
@@ -43,8 +43,8 @@ export class StackBalancer {
    * others for a while.
    */
   async hold(lease: LeasePort, name: string): Promise<LeaseState> {
-    const state = await lease.hold(name, () => this.#reserve(name));
-    if (state.kind === "held" && this.#leases.has(name)) this.#heldLeases.add(name);
+    const state = await lease.hold(name, () => this.#tryReserve(name));
+    if (state.kind === "held" && this.#balancedLeases.has(name)) this.#heldLeases.add(name);
     else this.#heldLeases.delete(name);
     if (state.kind === "held" || state.holder !== "") this.#freeSinceMs.delete(name);
     return state;
@@ -53,7 +53,7 @@ export class StackBalancer {
   /** Whether a stack should be handed over now. */
   get hasSurplus(): boolean {
     return (
-      this.#heldLeases.size > this.#membership.shareOf(this.#leases.size) &&
+      this.#heldLeases.size > this.#membership.shareOf(this.#balancedLeases.size) &&
       this.#clock.now() >= this.#handoverPausedUntilMs &&
       this.#membership.arePeersReady
     );
@@ -67,15 +67,15 @@ export class StackBalancer {
     return this.hasSurplus && this.#heldLeases.delete(name);
   }
 
-  #reserve(name: string): boolean {
-    if (!this.#leases.has(name)) return false;
+  #tryReserve(name: string): boolean {
+    if (!this.#balancedLeases.has(name)) return false;
     this.#heldLeases.delete(name);
-    if (this.#heldLeases.size >= this.#membership.shareOf(this.#leases.size)) {
+    if (this.#heldLeases.size >= this.#membership.shareOf(this.#balancedLeases.size)) {
       const nowMs = this.#clock.now();
       const sinceMs = this.#freeSinceMs.get(name) ?? nowMs;
       this.#freeSinceMs.set(name, sinceMs);
       if (nowMs - sinceMs < FREE_LEASE_WAIT_MS) return false;
-      this.#handoverPausedUntilMs = nowMs + BACKOFF_MS;
+      this.#handoverPausedUntilMs = nowMs + HANDOVER_PAUSE_MS;
     }
     this.#heldLeases.add(name);
     return true;

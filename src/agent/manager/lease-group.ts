@@ -69,12 +69,12 @@ class LeaseGroup {
   readonly #parts: LeaseGroupParts;
   readonly #balancer: StackBalancer;
   readonly #elector: LeaderElector;
-  readonly #members = new Set<Reconciler>();
+  readonly #joinedStacks = new Set<Reconciler>();
   #claimCount = 0;
   /** Set from the first `join` until the last claim leaves. */
   #loop: { readonly abortController: AbortController; readonly started: Promise<void> } | undefined;
   /** Resolves when the latest renew loop has ended and released the Lease. */
-  #ended = Promise.resolve();
+  #loopEnded = Promise.resolve();
 
   /** @param stack Any stack of the group. */
   constructor(stack: StackConfig, parts: LeaseGroupParts) {
@@ -90,7 +90,7 @@ class LeaseGroup {
       log,
       onChange: () => undefined,
       onHolderChanged: () => {
-        for (const { queue } of this.#members) queue.requestPass();
+        for (const { queue } of this.#joinedStacks) queue.requestPass();
       },
     });
     this.#elector.stepDown();
@@ -101,25 +101,25 @@ class LeaseGroup {
   }
 
   claim(): LeaseClaim {
-    let removeMember: (() => void) | undefined;
+    let removeStack: (() => void) | undefined;
     this.#claimCount += 1;
     return {
       join: async (stack) => {
         const stopFollowing = stack.elector.follow(this.#elector);
-        this.#members.add(stack);
-        removeMember = () => {
+        this.#joinedStacks.add(stack);
+        removeStack = () => {
           stopFollowing();
-          this.#members.delete(stack);
+          this.#joinedStacks.delete(stack);
         };
         await this.#start();
       },
       leave: async () => {
-        removeMember?.();
+        removeStack?.();
         this.#claimCount -= 1;
         if (this.#claimCount > 0) return;
         this.#loop?.abortController.abort();
         this.#loop = undefined;
-        await this.#ended;
+        await this.#loopEnded;
       },
     };
   }
@@ -127,9 +127,11 @@ class LeaseGroup {
   async #start(): Promise<void> {
     if (this.#loop === undefined) {
       const abortController = new AbortController();
-      const started = this.#ended.then(async () => this.#renew());
+      const started = this.#loopEnded.then(async () => this.#renew());
       this.#loop = { abortController, started };
-      this.#ended = this.#run(started, abortController.signal).catch(this.#parts.onInternalError);
+      this.#loopEnded = this.#run(started, abortController.signal).catch(
+        this.#parts.onInternalError,
+      );
     }
     await this.#loop.started;
   }
@@ -158,33 +160,37 @@ class LeaseGroup {
    */
   async #rebalance(): Promise<void> {
     if (!this.#elector.isLeader || !this.#balancer.hasSurplus || !this.#isIdle) return;
-    const statuses = new Map([...this.#members].map((each) => [each, each.status]));
+    const statusesBeforeFlush = new Map([...this.#joinedStacks].map((each) => [each, each.status]));
     await warnOnApiError(this.#parts.log, this.root, async () => {
       // The next leader continues from the stored state, which includes the reports that are still to be written.
-      await this.#forEach(async ({ notifier, recorder }) => {
+      await this.#forEachStack(async ({ notifier, recorder }) => {
         await notifier.settle();
         await recorder.flush();
       });
       if (
         this.#isIdle &&
-        [...this.#members].every((each) => each.status === statuses.get(each)) &&
+        [...this.#joinedStacks].every((each) => each.status === statusesBeforeFlush.get(each)) &&
         this.#balancer.dropIfSurplus(this.#name)
       ) {
         await this.#elector.handOver(this.#parts.lease, async () =>
-          this.#forEach(async (each) => each.flush()),
+          this.#forEachStack(async (each) => each.flush()),
         );
       }
     });
   }
 
-  /** A claim without a member is a stack that is about to start, perhaps with settings that other replicas lack. */
+  /**
+   * False while a stack has claimed the Lease but not joined: it is about to start, perhaps with settings
+   * that other replicas lack.
+   */
   get #isIdle(): boolean {
     return (
-      this.#members.size === this.#claimCount && [...this.#members].every(({ isIdle }) => isIdle)
+      this.#joinedStacks.size === this.#claimCount &&
+      [...this.#joinedStacks].every(({ isIdle }) => isIdle)
     );
   }
 
-  async #forEach(work: (stack: Reconciler) => Promise<void>): Promise<void> {
-    await pLimit(FLUSH_CONCURRENCY).map([...this.#members], work);
+  async #forEachStack(work: (stack: Reconciler) => Promise<void>): Promise<void> {
+    await pLimit(FLUSH_CONCURRENCY).map([...this.#joinedStacks], work);
   }
 }

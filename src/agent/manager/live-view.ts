@@ -28,7 +28,7 @@ export interface LiveView {
 export interface LiveViewStore {
   readonly view: LiveView;
   get(name: string): PageStack | undefined;
-  /** Sets the stacks to show. One whose settings changed keeps only its history of passes. */
+  /** Sets the stacks to show. A stack whose settings changed keeps only its history of passes. */
   setStacks(stacks: readonly StackConfig[]): void;
   showStartError(name: string, error: AgentError): void;
   /** Records the stack's current status, and the outcome of a pass if there is one. */

@@ -17,7 +17,7 @@ const FIRST_FETCH_MS = 10_000;
 export interface RunOptions {
   readonly signal: AbortSignal;
   readonly schedule: SchedulePort;
-  /** If `undefined`, the stack's elector follows a group, or this process is the only writer. */
+  /** `undefined` if a `LeaseGroup` renews the stack's Lease, or this process is the only writer. */
   readonly lease: LeasePort | undefined;
   /** Limits how many stacks render and plan a new commit at once. */
   readonly slots?: Slots | undefined;
@@ -67,8 +67,8 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
    * Helm lookups.
    */
   function startScheduleIfNeeded(): void {
-    const hasChecks = hasVersionRange(setup.config.helm.chart) || source.hasLookups;
-    if (signal.aborted || (stack.followsParent && !hasChecks)) return;
+    const needsSchedule = hasVersionRange(setup.config.helm.chart) || source.hasLookups;
+    if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
     stopSchedule ??= options.schedule.repeat(setup.config.schedule, () => {
       source.chart.check();
       if (stack.followsParent) source.recheckLookups();
@@ -165,20 +165,20 @@ async function passLoop(
   const { clock } = setup.ports;
   const rateLimit = new PassRateLimit();
   const timer = new Timer(clock);
-  let hasApplied = false;
+  let didLastPassApply = false;
   queue.requestPass();
   while (!signal.aborted) {
     await queue.wait();
     timer.stop();
     if (signal.aborted) break;
     // A pass over a new commit waits for a slot. So does the next pass, which checks its writes: it then
-    // runs after the other stacks' writes, and handles all events since in one go. A pass that only reverts
-    // does not wait.
-    const needsSlot = hasApplied || !stack.source.isCurrent(stack.status.revision);
+    // runs after the other stacks' writes, and handles all watch events up to then together. A pass that
+    // only reverts does not wait.
+    const needsSlot = didLastPassApply || !stack.source.isCurrent(stack.status.revision);
     const slots: Slots | undefined = needsSlot ? options.slots : undefined;
     const outcome = await runPass(stack, { ...options, signal, slots });
     if (outcome === undefined) break;
-    hasApplied = outcome.steps.some(({ why }) => why === "create" || why === "change");
+    didLastPassApply = outcome.steps.some(({ why }) => why === "create" || why === "change");
     options.onStatus(outcome.status, outcome);
     if (options.isDone?.(outcome) === true) break;
     rateLimit.recordPass(outcome, clock.now());
@@ -251,21 +251,22 @@ const NO_PROGRESS_PASSES_MAX = 5;
 const NO_PROGRESS_DELAY_MS_MAX = 10_000;
 
 /**
- * The number of passes per window that may only repeat earlier reverts before the loop slows down.
+ * The number of passes within `REVERT_WINDOW_MS` that may only repeat earlier reverts before
+ * the loop slows down.
  */
 const REPEATED_REVERTS_MAX = 60;
 
-const WINDOW_MS = 60_000;
+const REVERT_WINDOW_MS = 60_000;
 
 /** Slows the loop down in a fight. Edits of many different objects are all reverted at full speed. */
 class PassRateLimit {
   /** When each object was last reverted, oldest first. */
   readonly #revertedAtMs = new Map<string, number>();
-  #repeatsAtMs: readonly number[] = [];
+  #repeatedRevertsAtMs: readonly number[] = [];
   #noProgressPasses = 0;
 
   get pauseMs(): number {
-    return this.#repeatsAtMs.length > REPEATED_REVERTS_MAX ||
+    return this.#repeatedRevertsAtMs.length > REPEATED_REVERTS_MAX ||
       this.#noProgressPasses > NO_PROGRESS_PASSES_MAX
       ? CONTENDED_PAUSE_MS
       : PAUSE_MS;
@@ -287,7 +288,7 @@ class PassRateLimit {
     this.#noProgressPasses =
       needsRequeue && writtenSteps.length === 0 ? this.#noProgressPasses + 1 : 0;
     for (const [id, atMs] of this.#revertedAtMs) {
-      if (nowMs - atMs < WINDOW_MS) break;
+      if (nowMs - atMs < REVERT_WINDOW_MS) break;
       this.#revertedAtMs.delete(id);
     }
     const reverts = writtenSteps.filter(({ why }) => why === "revert");
@@ -300,8 +301,8 @@ class PassRateLimit {
       this.#revertedAtMs.delete(id);
       this.#revertedAtMs.set(id, nowMs);
     }
-    this.#repeatsAtMs = [...this.#repeatsAtMs, ...(isRepeat ? [nowMs] : [])].filter(
-      (atMs) => nowMs - atMs < WINDOW_MS,
+    this.#repeatedRevertsAtMs = [...this.#repeatedRevertsAtMs, ...(isRepeat ? [nowMs] : [])].filter(
+      (atMs) => nowMs - atMs < REVERT_WINDOW_MS,
     );
   }
 }

@@ -51,15 +51,15 @@ export class ManagedStack {
   readonly #abortController = new AbortController();
   #reconciler: Reconciler | undefined;
   /**
-   * Claimed in the constructor, so that a predecessor that is stopping leaves the Lease to this
-   * stack, and no replica with the old settings takes it in between.
+   * Claimed in the constructor, so that the Lease is not released when the instance with the old
+   * settings stops. Otherwise a replica with the old settings could take it in between.
    */
-  #claim: LeaseClaim | undefined;
+  #leaseClaim: LeaseClaim | undefined;
 
   constructor(config: StackConfig, parts: ManagedStackParts) {
     this.config = config;
     this.#parts = parts;
-    this.#claim = parts.leases.claim(config);
+    this.#leaseClaim = parts.leases.claim(config);
   }
 
   /** `undefined` until the stack has started. */
@@ -81,10 +81,10 @@ export class ManagedStack {
     );
   }
 
-  /** Runs the stack from `ready` until `stop`. When this resolves, it writes nothing more. */
-  async run(ready: Promise<unknown>): Promise<void> {
+  /** Runs the stack once `mayStart` resolves, until `stop`. Afterwards the stack writes nothing more. */
+  async run(mayStart: Promise<unknown>): Promise<void> {
     try {
-      await ready;
+      await mayStart;
       const opened = await this.#open();
       if (opened !== undefined) await this.#run(opened);
     } finally {
@@ -130,13 +130,13 @@ export class ManagedStack {
   async #run({ stack, previews }: OpenStack): Promise<void> {
     const { clock, leases, onStatus, registry, schedule, webhooks } = this.#parts;
     this.#reconciler = stack;
-    this.#claim ??= leases.claim(this.config);
+    this.#leaseClaim ??= leases.claim(this.config);
     const { signal } = this.#abortController;
     if (signal.aborted) stack.elector.stepDown();
-    const joined = signal.aborted ? undefined : this.#claim.join(stack);
+    const firstLeaseAttempt = signal.aborted ? undefined : this.#leaseClaim.join(stack);
     const stopPreviews = previews?.start(schedule);
     const { name, parent } = this.config;
-    const stopRetries =
+    const stopRequeuingChildren =
       parent === undefined && declaresChildren(this.config)
         ? schedule.repeat(this.config.schedule, () => registry.children.requeueOutOfSync(name))
         : undefined;
@@ -144,8 +144,8 @@ export class ManagedStack {
       ? undefined
       : webhooks.add(stack, () => previews?.refresh());
     try {
-      await joined;
-      const { ended } = await yieldToEarlierLease(stack, leases, signal);
+      await firstLeaseAttempt;
+      const { standbyEnded } = await yieldToEarlierLease(stack, leases, signal);
       const run = runStack(stack, {
         signal,
         schedule,
@@ -158,11 +158,11 @@ export class ManagedStack {
           previews?.onPassEnded();
         },
       });
-      await Promise.all([run, ended]);
+      await Promise.all([run, standbyEnded]);
     } finally {
       removeRoute?.();
-      stopRetries?.();
-      // Release first: the publishers may take longer than a shutdown is given.
+      stopRequeuingChildren?.();
+      // Release the Lease first: stopping the publishers may take longer than the pod's grace period.
       await this.#leaveLease();
       await stopPreviews?.();
       await stack.close();
@@ -170,8 +170,8 @@ export class ManagedStack {
   }
 
   async #leaveLease(): Promise<void> {
-    const claim = this.#claim;
-    this.#claim = undefined;
+    const claim = this.#leaseClaim;
+    this.#leaseClaim = undefined;
     await claim?.leave();
   }
 }

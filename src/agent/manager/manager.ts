@@ -30,7 +30,7 @@ interface ManagerOptions
   readonly signal: AbortSignal;
   /** Opens a stack whose setup reads `stacks`. @throws {AgentError} */
   readonly open: (config: StackConfig, stacks: ConfiguredStacks) => Promise<RunnableStack>;
-  /** Calls `setStacks` if a change is due. See `ConfiguredStacks.refresh`. */
+  /** Calls `setStacks` if the configuration has changed. See `ConfiguredStacks.refresh`. */
   readonly refresh: () => Promise<void>;
   /** Called when a changed or removed stack has made its last write. */
   readonly onStopped: (name: string) => void;
@@ -47,7 +47,8 @@ export class StackManager {
   readonly webhooks = new WebhookRouter();
   readonly #options: ManagerOptions;
   readonly #parts: ManagedStackParts;
-  readonly #configured: ConfiguredStacks;
+  /** The configured stacks and their children, including those that this process does not run. */
+  readonly #allStacks: ConfiguredStacks;
   readonly #replica: Replica;
   readonly #liveView: LiveViewStore;
   readonly #stacks = new Map<string, ManagedStack>();
@@ -56,27 +57,30 @@ export class StackManager {
   /**
    * For each stack name, a promise that resolves when no stopped run can still write its objects or state.
    */
-  readonly #lastWrites = new Map<string, Promise<unknown>>();
-  readonly #failure = new AbortController();
+  readonly #writesEndedByName = new Map<string, Promise<unknown>>();
+  readonly #internalError = new AbortController();
   readonly #signal: AbortSignal;
   /** The stacks that read a repository themselves. The others get their commits from a parent. */
-  #fetchingStacks: readonly string[] = [];
+  #fetchingStackNames: readonly string[] = [];
   #wasReady = false;
-  #declared: { readonly configs: readonly StackConfig[]; readonly selected: ReadonlySet<string> } =
-    {
-      configs: [],
-      selected: new Set(),
-    };
+  /** The arguments of the last `setStacks`. */
+  #configuration: {
+    readonly configs: readonly StackConfig[];
+    readonly selected: ReadonlySet<string>;
+  } = {
+    configs: [],
+    selected: new Set(),
+  };
 
   constructor(options: ManagerOptions) {
     this.#options = options;
-    this.#signal = AbortSignal.any([options.signal, this.#failure.signal]);
-    this.#configured = new ConfiguredStacks([], options.refresh);
+    this.#signal = AbortSignal.any([options.signal, this.#internalError.signal]);
+    this.#allStacks = new ConfiguredStacks([], options.refresh);
     this.#liveView = openLiveViewStore(options.clusterName);
     this.#replica = new Replica({
       ...options,
       countReadableSources: () =>
-        this.#fetchingStacks
+        this.#fetchingStackNames
           .flatMap((name) => this.#stacks.get(name)?.reconciler ?? [])
           .filter(({ errors, source }) => source.desired !== undefined && !errors.has("source"))
           .length,
@@ -86,7 +90,7 @@ export class StackManager {
         }
         this.webhooks.refreshPreviews();
       },
-      onInternalError: (error) => this.#failure.abort(error),
+      onInternalError: (error) => this.#internalError.abort(error),
     });
     options.registry.children.onChange = () => this.#update();
     this.webhooks.onAccepted = () => this.#replica.relayWebhook();
@@ -95,10 +99,10 @@ export class StackManager {
       leases: new LeaseGroups({
         ...options,
         balancerOf: (name) => this.#replica.balancerOf(name),
-        onInternalError: (error) => this.#failure.abort(error),
+        onInternalError: (error) => this.#internalError.abort(error),
       }),
       webhooks: this.webhooks,
-      open: async (config) => options.open(config, this.#configured),
+      open: async (config) => options.open(config, this.#allStacks),
       onStatus: (stack, status, outcome) => {
         const isCurrent = this.#stacks.get(status.name)?.reconciler === stack;
         if (isCurrent) this.#liveView.update(stack, outcome);
@@ -131,12 +135,14 @@ export class StackManager {
 
   /**
    * Whether each configured stack has read its source, has an active revision, or failed to start.
-   * It stays true, because an unready pod gets no webhooks, so a new stack would block the webhooks
-   * of all others.
+   * Once true, it stays true: an unready pod gets no webhooks, so adding a stack would otherwise block
+   * the webhooks of all others.
    */
   get isReady(): boolean {
     if (this.#wasReady) return true;
-    const stacks = [...this.#declared.selected].flatMap((name) => this.#liveView.get(name) ?? []);
+    const stacks = [...this.#configuration.selected].flatMap(
+      (name) => this.#liveView.get(name) ?? [],
+    );
     return (
       stacks.length > 0 &&
       stacks.every(
@@ -149,15 +155,16 @@ export class StackManager {
   }
 
   /**
-   * Declares the stacks. From this call on, every stack sees the new set, and no prune that was
+   * Sets the configured stacks. From this call on, every stack sees the new set, and no prune that was
    * planned without it is sent. Only the stacks that differ start or stop, in the background.
    * Stopping a stack deletes nothing.
    *
-   * @param selected The stacks that this process runs, with their children. The others are only taken into account.
+   * @param selected The stacks that this process runs, with their children. The others do not run here, but
+   * still count for dependencies and prunes.
    */
   setStacks(configs: readonly StackConfig[], selected = configs): void {
     this.#wasReady = this.isReady;
-    this.#declared = { configs, selected: new Set(selected.map(({ name }) => name)) };
+    this.#configuration = { configs, selected: new Set(selected.map(({ name }) => name)) };
     this.#update();
   }
 
@@ -166,32 +173,32 @@ export class StackManager {
     const { registry } = this.#options;
     if (registry.isConfigRejected === isRejected) return;
     registry.isConfigRejected = isRejected;
-    for (const name of this.#declared.selected) registry.get(name)?.queue.requestPass();
+    for (const name of this.#configuration.selected) registry.get(name)?.queue.requestPass();
   }
 
   /** Runs the configured stacks, and the children that they declare now. */
   #update(): void {
     const { agentNamespace, onChanges, registry } = this.#options;
-    const { configs, selected } = this.#declared;
-    const previous = this.#configured.current;
-    this.#configured.replace(registry.children.expand(configs, agentNamespace));
-    const { current } = this.#configured;
+    const { configs, selected } = this.#configuration;
+    const previous = this.#allStacks.current;
+    this.#allStacks.replace(registry.children.expand(configs, agentNamespace));
+    const { current } = this.#allStacks;
     if (this.#signal.aborted) return;
-    const wanted = current.all.filter(({ name, parent }) =>
+    const stacksToRun = current.all.filter(({ name, parent }) =>
       [name, ...(parent?.lineage ?? [])].some((each) => selected.has(each)),
     );
-    const changes = this.#compare(wanted);
+    const changes = this.#compareWithRunning(stacksToRun);
     onChanges?.(changes);
     for (const { name } of [...changes.removed, ...changes.changed]) this.#stop(name);
     if (current !== previous) {
-      const hasLostStack = previous.all.some(({ name }) => current.get(name) === undefined);
-      for (const stack of this.#reconcilers) stack.onStacksChanged(hasLostStack);
+      const wasStackRemoved = previous.all.some(({ name }) => current.get(name) === undefined);
+      for (const stack of this.#reconcilers) stack.onStacksChanged(wasStackRemoved);
     }
-    this.#fetchingStacks = wanted
+    this.#fetchingStackNames = stacksToRun
       .filter(({ parent }) => parent?.sharesCommit !== true)
       .map(({ name }) => name);
-    this.#replica.setStacks(wanted);
-    this.#liveView.setStacks(wanted);
+    this.#replica.setStacks(stacksToRun);
+    this.#liveView.setStacks(stacksToRun);
     for (const config of [...changes.changed, ...changes.added]) this.#start(config);
   }
 
@@ -205,23 +212,23 @@ export class StackManager {
     }
     await Promise.all([
       ...this.#runs.values(),
-      ...this.#lastWrites.values(),
+      ...this.#writesEndedByName.values(),
       this.#replica.leave(),
     ]);
     for (const name of this.#stacks.keys()) registry.setInTransition(name, false);
     registry.children.close();
-    this.#failure.signal.throwIfAborted();
+    this.#internalError.signal.throwIfAborted();
   }
 
   get #reconcilers(): readonly Reconciler[] {
     return [...this.#stacks.values()].flatMap(({ reconciler }) => reconciler ?? []);
   }
 
-  #compare(wanted: readonly StackConfig[]): StackChanges {
-    const names = new Set(wanted.map(({ name }) => name));
+  #compareWithRunning(stacksToRun: readonly StackConfig[]): StackChanges {
+    const names = new Set(stacksToRun.map(({ name }) => name));
     return {
-      added: wanted.filter(({ name }) => !this.#stacks.has(name)),
-      changed: wanted.filter((each) => (this.#stacks.get(each.name)?.config ?? each) !== each),
+      added: stacksToRun.filter(({ name }) => !this.#stacks.has(name)),
+      changed: stacksToRun.filter((each) => (this.#stacks.get(each.name)?.config ?? each) !== each),
       removed: [...this.#stacks.values()]
         .map(({ config }) => config)
         .filter(({ name }) => !names.has(name)),
@@ -230,12 +237,14 @@ export class StackManager {
 
   #start(config: StackConfig): void {
     const stack = new ManagedStack(config, this.#parts);
-    const lastWrites = namesOf(config).map(async (name) => this.#lastWrites.get(name));
+    const earlierWritesEnded = namesOf(config).map(async (name) =>
+      this.#writesEndedByName.get(name),
+    );
     this.#options.registry.setInTransition(config.name, true);
     this.#stacks.set(config.name, stack);
     const run = stack
-      .run(Promise.all([...lastWrites, this.#replica.joined]))
-      .catch((error: unknown) => this.#failure.abort(error))
+      .run(Promise.all([...earlierWritesEnded, this.#replica.joined]))
+      .catch((error: unknown) => this.#internalError.abort(error))
       .finally(() => this.#runs.delete(stack));
     this.#runs.set(stack, run);
   }
@@ -249,12 +258,12 @@ export class StackManager {
     stack.stop();
     const run = Promise.resolve(this.#runs.get(stack)).finally(() => onStopped(name));
     for (const each of namesOf(stack.config)) {
-      const lastWrite = Promise.all([this.#lastWrites.get(each), run]).finally(() => {
-        if (this.#lastWrites.get(each) !== lastWrite) return;
-        this.#lastWrites.delete(each);
+      const writesEnded = Promise.all([this.#writesEndedByName.get(each), run]).finally(() => {
+        if (this.#writesEndedByName.get(each) !== writesEnded) return;
+        this.#writesEndedByName.delete(each);
         if (!this.#stacks.has(each)) registry.setInTransition(each, false);
       });
-      this.#lastWrites.set(each, lastWrite);
+      this.#writesEndedByName.set(each, writesEnded);
     }
   }
 }

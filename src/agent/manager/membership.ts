@@ -17,7 +17,7 @@ export interface MembershipOptions {
   readonly lease: Pick<LeasePort, "replicaId" | "writeHeartbeats">;
   readonly clock: ClockPort;
   readonly log: LogPort;
-  /** Identifies the set of stacks. Only replicas of the same group share them. */
+  /** Identifies the set of stacks. Stacks are balanced only among replicas with the same value. */
   readonly findGroup: () => string;
   readonly countReadableSources: () => number;
   readonly onPeerWebhook: () => void;
@@ -65,8 +65,10 @@ export class Membership {
     const { clock, countReadableSources } = this.#options;
     const localSourceCount = countReadableSources();
     return this.#livePeers().every(
-      ({ hasAdvanced, seenAtMs, readable }) =>
-        hasAdvanced && clock.now() - seenAtMs < 2 * HEARTBEAT_MS && readable >= localSourceCount,
+      ({ hasAdvanced, seenAtMs, readable: peerSourceCount }) =>
+        hasAdvanced &&
+        clock.now() - seenAtMs < 2 * HEARTBEAT_MS &&
+        peerSourceCount >= localSourceCount,
     );
   }
 
@@ -85,7 +87,7 @@ export class Membership {
       await pause(clock, this.#peers.length === 0 ? LONE_HEARTBEAT_MS : HEARTBEAT_MS, signal);
       if (!signal.aborted) await this.sendHeartbeat();
     }
-    await this.#write(new Map([[lease.replicaId, undefined]]));
+    await this.#writeHeartbeats(new Map([[lease.replicaId, undefined]]));
   }
 
   async sendHeartbeat(): Promise<void> {
@@ -103,7 +105,7 @@ export class Membership {
       readable: countReadableSources(),
       webhooks: this.#webhookCount,
     });
-    const heartbeats = await this.#write(changes);
+    const heartbeats = await this.#writeHeartbeats(changes);
     if (heartbeats === undefined) return;
     this.#readAtMs = clock.now();
     const previousPeers = new Map(this.#peers.map((peer) => [peer.id, peer]));
@@ -130,7 +132,7 @@ export class Membership {
     );
   }
 
-  async #write(
+  async #writeHeartbeats(
     changes: ReadonlyMap<string, Heartbeat | undefined>,
   ): Promise<ReadonlyMap<string, Heartbeat> | undefined> {
     try {

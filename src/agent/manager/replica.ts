@@ -24,20 +24,20 @@ export class Replica {
    * Balances the Leases of groups of children separately, or one replica could lead a parent and another
    * all its children.
    */
-  readonly #groupBalancer: StackBalancer;
+  readonly #childGroupBalancer: StackBalancer;
   readonly #options: ReplicaOptions;
   readonly #membership: Membership;
-  #group = "";
+  #stackSetDigest = "";
   /** Set while heartbeats are sent. */
-  #heartbeats: AbortController | undefined;
+  #heartbeatAbortController: AbortController | undefined;
   #joined = Promise.resolve();
-  #left = Promise.resolve();
+  #heartbeatsEnded = Promise.resolve();
 
   constructor(options: ReplicaOptions) {
     this.#options = options;
-    this.#membership = new Membership({ ...options, findGroup: () => this.#group });
+    this.#membership = new Membership({ ...options, findGroup: () => this.#stackSetDigest });
     this.#stackBalancer = new StackBalancer(this.#membership, options.clock);
-    this.#groupBalancer = new StackBalancer(this.#membership, options.clock);
+    this.#childGroupBalancer = new StackBalancer(this.#membership, options.clock);
   }
 
   /** Resolves once the other replicas are known, so that a stack takes no Lease beyond our share. */
@@ -46,7 +46,7 @@ export class Replica {
   }
 
   balancerOf(leaseName: string): StackBalancer {
-    return isGroupLeaseName(leaseName) ? this.#groupBalancer : this.#stackBalancer;
+    return isGroupLeaseName(leaseName) ? this.#childGroupBalancer : this.#stackBalancer;
   }
 
   /**
@@ -56,14 +56,15 @@ export class Replica {
   setStacks(stacks: readonly StackConfig[]): void {
     const configured = stacks.filter(({ parent }) => parent === undefined);
     const names = configured.map(({ name }) => name);
-    const roots = new Set(
+    const rootsWithChildren = new Set(
       stacks.filter((each) => each.parent !== undefined || declaresChildren(each)).map(rootNameOf),
     );
-    this.#group = this.#options.digest(names.toSorted().join(" ")).slice(0, 16);
+    this.#stackSetDigest = this.#options.digest(names.toSorted().join(" ")).slice(0, 16);
     this.#stackBalancer.setLeases(configured.map(leaseNameOf));
-    this.#groupBalancer.setLeases([...roots].flatMap(groupLeaseNamesOf));
-    if (names.length > 1 || roots.size > 0) this.#heartbeats ??= this.#join();
-    else void this.leave();
+    this.#childGroupBalancer.setLeases([...rootsWithChildren].flatMap(groupLeaseNamesOf));
+    if (names.length > 1 || rootsWithChildren.size > 0) {
+      this.#heartbeatAbortController ??= this.#join();
+    } else void this.leave();
   }
 
   relayWebhook(): void {
@@ -71,18 +72,18 @@ export class Replica {
   }
 
   async leave(): Promise<void> {
-    this.#heartbeats?.abort();
-    this.#heartbeats = undefined;
-    await this.#left;
+    this.#heartbeatAbortController?.abort();
+    this.#heartbeatAbortController = undefined;
+    await this.#heartbeatsEnded;
   }
 
   #join(): AbortController {
     const { onInternalError } = this.#options;
     const abortController = new AbortController();
-    this.#joined = this.#left
+    this.#joined = this.#heartbeatsEnded
       .then(async () => this.#membership.sendHeartbeat())
       .catch(onInternalError);
-    this.#left = this.#joined
+    this.#heartbeatsEnded = this.#joined
       .then(async () => this.#membership.run(abortController.signal))
       .catch(onInternalError);
     return abortController;

@@ -61,10 +61,10 @@ export class WebhookRouter {
    * number of stacks triggered.
    */
   trigger(repositories: readonly string[]): number {
-    const keys = new Set(repositories.map(repositoryKey));
-    keys.delete(undefined);
+    const repositoryKeys = new Set(repositories.map(repositoryKey));
+    repositoryKeys.delete(undefined);
     const routes = [...this.#routes].filter(
-      ({ repository }) => keys.size === 0 || keys.has(repository),
+      ({ repository }) => repositoryKeys.size === 0 || repositoryKeys.has(repository),
     );
     for (const trigger of routes.flatMap(({ triggers }) => triggers)) trigger();
     if (routes.length > 0) this.onAccepted?.();

@@ -73,10 +73,20 @@ async function blameLive(
   const { rules } = stack.setup;
   const isManaged = manifest !== undefined || isMember(live, rules);
   if (!isManaged) return { kind: "unmanaged", id: objectKey(id) };
-  const gitState = manifest === undefined ? undefined : await readDesired(stack, live, manifest);
-  const input = { id, live, manifest, git: gitState, rules, secrets: stack.source.inputs.secrets };
+  const desiredInGit =
+    manifest === undefined ? undefined : await readDesired(stack, live, manifest);
+  const input = {
+    id,
+    live,
+    manifest,
+    git: desiredInGit,
+    rules,
+    secrets: stack.source.inputs.secrets,
+  };
   const { fields } = describeBlame(input);
-  if (fields.some((each) => !each.setByGit || each.desired !== undefined)) await readSecrets(stack);
+  if (fields.some((each) => !each.setByGit || each.desired !== undefined)) {
+    await collectSecretValues(stack);
+  }
   return { kind: "found", blame: describeBlame(input) };
 }
 
@@ -84,7 +94,11 @@ async function blameLive(
  * Collects secret values for masking. A value that is not from Git may have been pasted from any
  * Secret that the agent watches.
  */
-async function readSecrets({ cache, otherStacks, source: { active } }: Reconciler): Promise<void> {
+async function collectSecretValues({
+  cache,
+  otherStacks,
+  source: { active },
+}: Reconciler): Promise<void> {
   try {
     if (active !== undefined) {
       const { desired, unknownKinds } = active;
@@ -111,8 +125,8 @@ async function readDesired(
   const autoscalers = await listAutoscalers(ports.cluster, live, rules.autoscalers);
   const desired = { manifests: stack.source.desired?.manifests ?? [] };
   const inputs = findUnmanagedPathInputs({ autoscalers, desired, nowMs: ports.clock.now(), rules });
-  const fields = applied.rendering?.generated ?? [];
-  const { body } = keepLiveValues({ body: applied.body, fields, live: [live] });
+  const generatedFields = applied.rendering?.generated ?? [];
+  const { body } = keepLiveValues({ body: applied.body, fields: generatedFields, live: [live] });
   const buildOptions = { rules, revision, digest: ports.digest, memos: new Memos() };
   return {
     desired: buildDesiredObject({ ...applied, body }, buildOptions).body,

@@ -30,13 +30,13 @@ export async function suspendStack(
 export async function confirmPrune(stack: Reconciler, revision: string): Promise<boolean> {
   await stack.source.fetch();
   const { rollback, status } = (await stack.state.read()).content;
-  const stored = readStatus(status);
-  const commits = [
+  const storedStatus = readStatus(status);
+  const confirmableCommits = [
     stack.source.tip,
     parseRollback(rollback)?.to,
-    stored?.rollback && stored.revision,
+    storedStatus?.rollback && storedStatus.revision,
   ];
-  const confirmedPrune = commits.find((each) => each?.startsWith(revision));
+  const confirmedPrune = confirmableCommits.find((each) => each?.startsWith(revision));
   if (confirmedPrune === undefined) return false;
   await stack.state.write(() => ({ confirmedPrune }));
   return true;

@@ -25,7 +25,8 @@ type OlderRollouts = Pick<StackHistory, "incomplete"> & {
 };
 
 /**
- * The newest rollouts of a stack. It reads Git only for more than the state holds.
+ * The newest rollouts of a stack. It reads the report branch only if the state ConfigMap has no rollouts,
+ * or `limit` is more than it can hold.
  * @throws {ClusterError}
  */
 export async function readHistory(
@@ -34,7 +35,7 @@ export async function readHistory(
 ): Promise<StackHistory> {
   const { config, stacks } = setup;
   const stored = parseRollouts((await state.read()).content.rollouts);
-  const { records: older, ...gap } = await readOlder(setup, stored, request);
+  const { records: older, ...incompleteness } = await readOlder(setup, stored, request);
   const records = older.length === 0 ? stored : mergeRollouts([...older, ...stored]);
   const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
   function withLinks(record: RolloutRecord, index: number): ListedRollout {
@@ -48,7 +49,7 @@ export async function readHistory(
     name: config.name,
     ...(lastGood && { lastGood: withLinks(lastGood, records.indexOf(lastGood)) }),
     rollouts: records.slice(0, request.limit).map(withLinks),
-    ...gap,
+    ...incompleteness,
   };
 }
 
@@ -60,14 +61,17 @@ async function readOlder(
   // Read the report branch also if the state has no records, because the cluster may have been rebuilt.
   if (stored.length > 0 && limit <= ROLLOUTS_MAX) return { records: [] };
   const hasOlder = (stored[0]?.number ?? 0) > stored.length;
-  function missing(code: string, message: string): OlderRollouts {
+  function withoutOlder(code: string, message: string): OlderRollouts {
     return { records: [], ...(hasOlder && { incomplete: { code, message } }) };
   }
   if (setup.config.reports.history !== true) {
-    return missing("not-recorded", "older rollouts are recorded only with reports.history: true");
+    return withoutOlder(
+      "not-recorded",
+      "older rollouts are recorded only with reports.history: true",
+    );
   }
   if (!mayReadGit) {
-    return missing("no-repository", "reading the report branch needs the configuration file");
+    return withoutOlder("no-repository", "reading the report branch needs the configuration file");
   }
   try {
     return { records: await openHistoryBranch(setup).read(limit + 1) };

@@ -45,8 +45,8 @@ function changeOf(before: HotfixRecord | undefined, after: HotfixRecord | undefi
 }
 
 /**
- * Waits until the leader lists the hot-fix, after which an edit is not reverted. The leader lists it only
- * when all plans made without it have been executed, and a later leader reads the state first.
+ * Waits until the leader's status lists the hot-fix. From then on an edit is not reverted: the leader has
+ * executed every plan that it made without the hot-fix, and a later leader reads the state before it plans.
  * @returns the leader's entry, `no-agent` if there is no leader, or `undefined` after the timeout.
  * @throws {ClusterError}
  */

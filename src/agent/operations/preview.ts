@@ -26,8 +26,9 @@ export async function previewStack(
   await stack.source.fetch();
   const { status: previewStatus, planned } = await stack.pass({ isPreview: true });
   const { notEnforcing: _, ...status } = previewStatus;
-  const isReadable = !isRefRequested || !stack.errors.has("source");
-  const hasPlan = stack.source.desired !== undefined && !stack.errors.has("cluster") && isReadable;
+  const isRefReadable = !isRefRequested || !stack.errors.has("source");
+  const hasPlan =
+    stack.source.desired !== undefined && !stack.errors.has("cluster") && isRefReadable;
   if (hasPlan && hasDiffs && planned !== undefined) {
     return addDiffs(status, planned, stack.setup, stack.source.inputs.secrets);
   }
@@ -90,6 +91,10 @@ export async function findAdoptableDrifts(stack: Reconciler): Promise<AdoptableD
       !CLASSES_WITHOUT_DIFFERENCE.has(drift.class) &&
       !isAdopted(stack, objectKey(drift.id), drift),
   );
-  const isReadable = !stack.errors.has("cluster");
-  return { status, manifests, drifts: isReadable ? adoptableDrifts.map(({ drift }) => drift) : [] };
+  const isClusterReadable = !stack.errors.has("cluster");
+  return {
+    status,
+    manifests,
+    drifts: isClusterReadable ? adoptableDrifts.map(({ drift }) => drift) : [],
+  };
 }

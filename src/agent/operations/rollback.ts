@@ -73,7 +73,7 @@ export async function followRollback(
     try {
       stack.state.invalidate();
       status = (await readStatusWithLiveness(stack)) ?? status;
-      const isWatched = (status.watch?.state ?? "unwatched") !== "unwatched";
+      const isAgentRunning = (status.watch?.state ?? "unwatched") !== "unwatched";
       const stored = parseRollback(stack.state.current?.content.rollback);
       const outcome = isSameRequest(stored, rollback) ? assessRollback(status, rollback) : "ended";
       if (signal.aborted) break;
@@ -82,8 +82,9 @@ export async function followRollback(
         return await withUnfinishedDescendants(stack, { outcome, status });
       }
       // Keep waiting if an agent was running earlier, because it may only be restarting.
-      if (!isWatched && !hasSeenAgent)
+      if (!isAgentRunning && !hasSeenAgent) {
         return { outcome: "no-agent", status, descendantStatuses: [] };
+      }
       hasSeenAgent = true;
     } catch (error) {
       if (!(error instanceof AgentError) || error.retry !== "after-wait") throw error;
@@ -98,13 +99,15 @@ async function withUnfinishedDescendants(
   { outcome, status }: Omit<RollbackProgress, "descendantStatuses">,
 ): Promise<RollbackProgress> {
   const { notInSync = [] } = outcome === "failed" ? (status.children ?? {}) : {};
+  // `below` names a child's descendants that are not in sync.
   const names = notInSync.flatMap(({ name, below = [] }) => [name, ...below]);
   const refs = names.map((name) => ({
     id: stateConfigMapId(name, setup.agentNamespace),
     apiVersion: "v1",
   }));
-  const states = refs.length === 0 ? [] : (await setup.ports.agentCluster.readMany(refs)).values();
-  const unfinished = [...states]
+  const stateConfigMaps =
+    refs.length === 0 ? [] : (await setup.ports.agentCluster.readMany(refs)).values();
+  const unfinished = [...stateConfigMaps]
     .flatMap(
       (each) => (each.kind === "present" && readStatus(readStoredState(each.object).status)) || [],
     )
@@ -112,9 +115,9 @@ async function withUnfinishedDescendants(
   return { outcome, status, descendantStatuses: unfinished.slice(0, DESCENDANTS_MAX) };
 }
 
-type Identity = Pick<StoredRollback, "to" | "since">;
+type RollbackIdentity = Pick<StoredRollback, "to" | "since">;
 
-function isSameRequest(a: Identity | undefined, b: Identity): boolean {
+function isSameRequest(a: RollbackIdentity | undefined, b: RollbackIdentity): boolean {
   return a?.since === b.since && a.to === b.to;
 }
 

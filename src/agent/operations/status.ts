@@ -37,8 +37,9 @@ interface ListedChild {
 }
 
 /**
- * Like `readStatusWithLiveness` for the stacks below `top`, with one request for each Lease.
- * @param children Each after its parent. `top` must have read its state.
+ * Like `readStatusWithLiveness` for the descendants of a stack, with one request for each Lease. That
+ * stack must have read its state.
+ * @param children Each child must come after its parent.
  */
 export async function readChildStatuses(
   { setup, state }: Reconciler,
@@ -48,10 +49,12 @@ export async function readChildStatuses(
   const leases = new Map<string, Observation>();
   const nowMs = ports.clock.now();
   const ownSuspension = activeSuspension(state.current?.content, nowMs);
-  const top = setup.config.name;
-  /** The suspension that each stack passes on to its descendants. */
-  const inherited = new Map([
-    [top, ownSuspension === undefined ? state.suspension : inheritSuspension(ownSuspension, top)],
+  const topName = setup.config.name;
+  const suspensionForDescendants = new Map([
+    [
+      topName,
+      ownSuspension === undefined ? state.suspension : inheritSuspension(ownSuspension, topName),
+    ],
   ]);
   const statuses: StackStatus[] = [];
   for (const { config, live } of children) {
@@ -64,8 +67,11 @@ export async function readChildStatuses(
     leases.set(leaseName, lease);
     const content = readStoredState(live);
     const suspension = activeSuspension(content, nowMs);
-    const inheritedSuspension = inherited.get(parent);
-    inherited.set(name, inheritedSuspension ?? (suspension && inheritSuspension(suspension, name)));
+    const inheritedSuspension = suspensionForDescendants.get(parent);
+    suspensionForDescendants.set(
+      name,
+      inheritedSuspension ?? (suspension && inheritSuspension(suspension, name)),
+    );
     const status = readStatus(content.status) ?? { ...emptyStatus(name), parent };
     const watch = assessAgentLiveness({
       lease,

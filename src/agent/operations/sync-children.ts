@@ -29,15 +29,15 @@ interface Progress {
   /** `undefined` until it has finished a pass. */
   readonly stack?: Reconciler;
   readonly needsRequeue?: boolean;
-  readonly startError?: StackStatus;
+  readonly startErrorStatus?: StackStatus;
 }
 
 /** Runs stacks with their children as an agent does, until none can make more progress. */
 export class ManagedSync {
   readonly #options: Options;
   readonly #manager: StackManager;
-  readonly #stop = new AbortController();
-  readonly #selected: StackConfig[] = [];
+  readonly #abortController = new AbortController();
+  readonly #startedStacks: StackConfig[] = [];
   readonly #progress = new Map<string, Progress>();
   readonly #run: Promise<void>;
 
@@ -47,7 +47,7 @@ export class ManagedSync {
       ...options,
       clusterName: "",
       lease: withoutHeartbeats(options.lease),
-      signal: AbortSignal.any([options.signal, this.#stop.signal]),
+      signal: AbortSignal.any([options.signal, this.#abortController.signal]),
       // Previews and promotion need a long-running agent.
       open: async (config, stacks) => ({
         stack: (await options.open({ ...config, promote: undefined }, stacks)).stack,
@@ -66,58 +66,58 @@ export class ManagedSync {
       },
       onStartError: (config, { code, message }) => {
         const refusals = [{ id: "", code, message }];
-        const startError = { ...emptyStatus(config.name), refusals };
-        this.#progress.set(config.name, { config, startError });
+        const startErrorStatus = { ...emptyStatus(config.name), refusals };
+        this.#progress.set(config.name, { config, startErrorStatus });
       },
     });
-    this.#run = this.#manager.run().finally(() => this.#stop.abort());
+    this.#run = this.#manager.run().finally(() => this.#abortController.abort());
     // Avoid an unhandled rejection here. `finish` awaits the run and throws its error.
     this.#run.catch(() => undefined);
   }
 
   /**
    * Starts one of `stacks`.
-   * @param probe The reconciler that acquired the stack's Lease. It is closed, and the manager opens a new
+   * @param leaseHolder The reconciler that acquired the stack's Lease. It is closed, and the manager opens a new
    * one.
    */
-  async start(probe: Reconciler): Promise<void> {
+  async start(leaseHolder: Reconciler): Promise<void> {
     const { registry, stacks } = this.#options;
-    const { config } = probe.setup;
+    const { config } = leaseHolder.setup;
     registry.setInTransition(config.name, true);
-    await probe.close();
-    this.#selected.push(config);
-    this.#manager.setStacks(stacks, this.#selected);
+    await leaseHolder.close();
+    this.#startedStacks.push(config);
+    this.#manager.setStacks(stacks, this.#startedStacks);
   }
 
   /** Waits for the stacks, and stops them. @returns their statuses, each after its parent's. */
   async finish(): Promise<readonly StackStatus[]> {
     const { clock, deadlineMs } = this.#options;
-    const signal = AbortSignal.any([this.#options.signal, this.#stop.signal]);
+    const signal = AbortSignal.any([this.#options.signal, this.#abortController.signal]);
     // Check twice, because one check could fall between a child's pass and the parent's pass that
     // follows it.
-    let finishedChecks = this.#selected.length === 0 ? 2 : 0;
-    while (finishedChecks < 2 && clock.now() < deadlineMs && !signal.aborted) {
+    let consecutiveFinishedChecks = this.#startedStacks.length === 0 ? 2 : 0;
+    while (consecutiveFinishedChecks < 2 && clock.now() < deadlineMs && !signal.aborted) {
       await pause(clock, POLL_MS, signal);
       const isFinished = [...this.#progress.values()].every((each) => this.#hasFinished(each));
-      finishedChecks = isFinished ? finishedChecks + 1 : 0;
+      consecutiveFinishedChecks = isFinished ? consecutiveFinishedChecks + 1 : 0;
     }
-    const hasTimedOut = finishedChecks < 2 && !signal.aborted;
+    const hasTimedOut = consecutiveFinishedChecks < 2 && !signal.aborted;
     const statuses = [...this.#progress.values()].map((each): StackStatus => {
-      const status = each.stack?.status ?? each.startError ?? emptyStatus(each.config.name);
-      const isLate = hasTimedOut && !status.inSync && !this.#hasFinished(each);
-      return isLate ? { ...status, timedOut: true } : status;
+      const status = each.stack?.status ?? each.startErrorStatus ?? emptyStatus(each.config.name);
+      const isUnfinished = hasTimedOut && !status.inSync && !this.#hasFinished(each);
+      return isUnfinished ? { ...status, timedOut: true } : status;
     });
     await this.close();
     return statuses;
   }
 
   async close(): Promise<void> {
-    this.#stop.abort();
+    this.#abortController.abort();
     await this.#run;
   }
 
-  #hasFinished({ config, stack, needsRequeue, startError }: Progress): boolean {
-    if (stack === undefined) return startError !== undefined;
+  #hasFinished({ config, stack, needsRequeue, startErrorStatus }: Progress): boolean {
+    if (stack === undefined) return startErrorStatus !== undefined;
     const { isOnePass, registry } = this.#options;
     const { elector, errors, status } = stack;
     if (!stack.isIdle) return false;
@@ -125,8 +125,8 @@ export class ManagedSync {
     const isHeld = errors.get("source")?.code === "held-by-parent";
     if (isHeld && registry.children.relayOf(config.parent?.name ?? "").isAtTip) return false;
     if (isOnePass) {
-      const hasWorked = status.reconciling !== true && status.tip === stack.source.tip;
-      return hasWorked && (elector.otherHolder === undefined || stack.hasFinished);
+      const hasReconciledTip = status.reconciling !== true && status.tip === stack.source.tip;
+      return hasReconciledTip && (elector.otherHolder === undefined || stack.hasFinished);
     }
     return needsRequeue !== true && stack.hasFinished && !stack.isWaitingForOtherStack;
   }

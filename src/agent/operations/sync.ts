@@ -36,8 +36,11 @@ export interface SyncOptions {
  *
  * @throws {ClusterError} for an API error that affects the whole stack.
  */
-export async function syncStack(stack: Reconciler, given: SyncOptions): Promise<StackStatus> {
-  const options = withoutStaleConfirmations(stack, given);
+export async function syncStack(
+  stack: Reconciler,
+  callerOptions: SyncOptions,
+): Promise<StackStatus> {
+  const options = hideStaleConfirmationPrompts(stack, callerOptions);
   const holderStatus = await waitForHolder(stack, options);
   if (holderStatus !== undefined) return holderStatus;
   const finalStatus = options.isOnePass ? undefined : await syncUntilSettled(stack, options);
@@ -56,16 +59,16 @@ export async function waitForAgent(
   stack: Reconciler,
   options: SyncOptions,
 ): Promise<StackStatus | undefined> {
-  return waitForHolder(stack, withoutStaleConfirmations(stack, options));
+  return waitForHolder(stack, hideStaleConfirmationPrompts(stack, options));
 }
 
-function withoutStaleConfirmations(stack: Reconciler, given: SyncOptions): SyncOptions {
+function hideStaleConfirmationPrompts(stack: Reconciler, callerOptions: SyncOptions): SyncOptions {
   return {
-    ...given,
+    ...callerOptions,
     // Hide a status from before the prune confirmation, which would ask the user to confirm again.
     onStatus: (status, outcome) => {
-      if (outcome !== undefined || !isConfirmationPending(stack, status, given)) {
-        given.onStatus(status, outcome);
+      if (outcome !== undefined || !isConfirmationPending(stack, status, callerOptions)) {
+        callerOptions.onStatus(status, outcome);
       }
     },
   };
@@ -134,16 +137,20 @@ async function waitForHolder(
   let holder = "";
   let firstExpiryMs = 0;
   while (holder === "" || (clock.now() < deadlineMs && !options.signal.aborted)) {
-    const state = await withTimeout(
+    const leaseState = await withTimeout(
       stack.elector.acquire(options.lease),
       deadlineMs - clock.now(),
       stack.setup,
     );
-    if (state.kind === "held") return undefined;
-    if (holder === "") await startWaiting(stack, state.holder);
-    if (holder === "") firstExpiryMs = state.expiresAtMs;
-    holder = state.holder;
-    const finalStatus = await readHolderStatus(stack, options, state.expiresAtMs > firstExpiryMs);
+    if (leaseState.kind === "held") return undefined;
+    if (holder === "") await startWaiting(stack, leaseState.holder);
+    if (holder === "") firstExpiryMs = leaseState.expiresAtMs;
+    holder = leaseState.holder;
+    const finalStatus = await readHolderStatus(
+      stack,
+      options,
+      leaseState.expiresAtMs > firstExpiryMs,
+    );
     if (finalStatus !== undefined) return finalStatus;
     await pause(clock, HOLDER_POLL_MS);
   }
@@ -190,12 +197,12 @@ export async function withTimeout<Result>(
 
 /**
  * Returns the Lease holder's status if it is final. A killed holder leaves a status too, so it
- * counts only if the Lease has been renewed since (`isAlive`).
+ * counts only if the Lease has been renewed since this process began to wait.
  */
 async function readHolderStatus(
   stack: Reconciler,
   options: SyncOptions,
-  isAlive: boolean,
+  hasRenewedLease: boolean,
 ): Promise<StackStatus | undefined> {
   stack.state.invalidate();
   const status = (await stack.state.readStatus()) ?? stack.status;
@@ -207,13 +214,13 @@ async function readHolderStatus(
   const isOutdated =
     stack.state.current?.content.revision === stack.source.tip &&
     status.refusals.some(({ code }) => code === "behind-cluster");
-  const isRequestOpen =
+  const isManualSyncPending =
     stack.state.current?.content.requestedSync === stack.source.tip &&
     !isTipRejected(status) &&
     (status.rollback ?? status.window) === undefined;
   const isDone =
-    isAlive &&
-    !isRequestOpen &&
+    hasRenewedLease &&
+    !isManualSyncPending &&
     !isOutdated &&
     isAtRest(status) &&
     !isConfirmationPending(stack, status, options) &&
@@ -221,6 +228,7 @@ async function readHolderStatus(
   return isDone ? status : undefined;
 }
 
+/** Whether the status is current for the tip. A child stays at the last commit that changed it. */
 async function describesTip({ setup, source }: Reconciler, status: StackStatus): Promise<boolean> {
   if (status.tip === source.tip) return true;
   if (setup.config.parent === undefined) return false;

@@ -37,7 +37,7 @@ export class ManualSync {
   get isRunning(): boolean {
     const { registry, setup, state } = this.#parts;
     const commit = state.current?.content.requestedSync;
-    return commit !== undefined && registry.children.isAt(setup.config, commit);
+    return commit !== undefined && registry.children.hasRendered(setup.config, commit);
   }
 
   get retryAtMs(): number | undefined {

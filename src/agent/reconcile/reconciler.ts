@@ -152,7 +152,7 @@ export class Reconciler {
     this.planning = new PlannerState(setup, {
       ...parts,
       hotfixes: this.hotfixes,
-      family: registry.children.memberOf(setup, this),
+      family: registry.children.createFamilyMember(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
       dependencies: this.#dependencies,
       planner: overrides.planner ?? new Planner(),

@@ -123,7 +123,7 @@ export class StackDependencies {
   #findProjectWaits(): readonly StackWait[] {
     const { registry, setup } = this.#parts;
     if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
-    const name = registry.children.findProjectDeclarer(setup.config);
+    const name = registry.children.findParentThatMayDeclareDefaultProject(setup.config);
     const have = "it is starting, and may declare the AppProject default";
     return name === undefined ? [] : [waitForStack(name, "NotObserved", have)];
   }

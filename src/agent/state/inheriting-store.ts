@@ -20,7 +20,7 @@ import { readStateObject, StateStore } from "./store.ts";
 const REUSE_MS = 2_000;
 
 interface RunningStacks {
-  readonly children: { isAt(stack: StackConfig, commit: string): boolean };
+  readonly children: { hasRendered(stack: StackConfig, commit: string): boolean };
   get(name: string): RunningStack | undefined;
 }
 
@@ -88,7 +88,7 @@ export class InheritingStateStore extends StateStore {
       if (!sharesCommit) subject = stack;
       const content = stack === config ? this.#lastSeen : this.#contentOf(stack.name);
       const commit = content?.requestedSync;
-      if (commit !== undefined && this.#running.children.isAt(subject, commit)) return false;
+      if (commit !== undefined && this.#running.children.hasRendered(subject, commit)) return false;
       sharesCommit = stack.parent?.sharesCommit === true;
       stack = stack.parent && stacks.current.get(stack.parent.name);
     }

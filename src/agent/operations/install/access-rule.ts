@@ -9,6 +9,7 @@ export interface AccessRule extends Kind {
   readonly verbs: readonly string[];
   readonly namespace?: string;
   readonly name?: string;
+  /** Syncing works without this access, but reports less. */
   readonly isOptional?: boolean;
 }
 

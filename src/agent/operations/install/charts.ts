@@ -37,15 +37,16 @@ export async function checkOutAllRevisions(
 ): Promise<Parsed<ChartReads & Rendered>> {
   const reader = new LookupReader(stack, cluster);
   const lookups = new Lookups({ reader, where: stack.source.path, toleratesDenials: true }, []);
-  const revisions = new Set<number>();
-  async function checkOutAt(revision: number): Promise<CheckOutResult> {
+  const renderedHelmRevisions = new Set<number>();
+  async function checkOutAt(helmRevision: number): Promise<CheckOutResult> {
     return checkOut(async () => {
-      revisions.add(revision);
-      return { revision, lookups };
+      renderedHelmRevisions.add(helmRevision);
+      return { revision: helmRevision, lookups };
     });
   }
   const install = await checkOutAt(1);
-  if (revisions.size === 0) {
+  // Only a stack with a chart asks for the Helm revision.
+  if (renderedHelmRevisions.size === 0) {
     if (!install.ok) return install;
     const { desired, declarations } = install.value;
     return { ok: true, value: { desired, declarations } };

@@ -49,10 +49,10 @@ export async function findOrphans(
   { manifests }: Pick<DesiredState, "manifests">,
   { agent, cluster, sha256 }: Options,
 ): Promise<StackOrphans> {
-  const ids = [stack.name, ...stack.renamedFrom].map((name) =>
+  const stateIds = [stack.name, ...stack.renamedFrom].map((name) =>
     stateConfigMapId(name, agent.namespace),
   );
-  const observations = await cluster.readMany(ids.map((id) => ({ id, apiVersion: "v1" })));
+  const observations = await cluster.readMany(stateIds.map((id) => ({ id, apiVersion: "v1" })));
   const states = [...observations.values()].flatMap((each) =>
     each.kind === "present" ? [readStoredState(each.object)] : [],
   );
@@ -60,11 +60,11 @@ export async function findOrphans(
     .flatMap(({ status }) => readStatus(status) ?? [])
     .flatMap(({ objects, orphans }) => [...objects, ...orphans])
     .flatMap(({ id }) => parseObjectId(id) ?? []);
-  const [currentSetId = "", ...earlierSetIds] = ids.map((id) => applySetId(id, sha256));
+  const [currentSetId = "", ...earlierSetIds] = stateIds.map((id) => applySetId(id, sha256));
   const labelSelector = memberLabelSelector(currentSetId, ...earlierSetIds);
   const recordedKinds = [...new Set(states.flatMap(({ scope }) => scope.kinds))];
-  // Use only the recorded kinds for a child, even a new one: searching every kind for each child would take
-  // thousands of requests.
+  // Without a state ConfigMap, search every kind for members. Children skip this search, because it would
+  // take thousands of requests for all of them.
   const kinds =
     states.length > 0 || stack.parent !== undefined
       ? recordedKinds
@@ -74,7 +74,7 @@ export async function findOrphans(
   );
   // Ignore members in unrelated namespaces: their labels could be forged to widen the generated
   // roles.
-  const namespaces = new Set([
+  const trustedNamespaces = new Set([
     "",
     agent.namespace,
     stack.namespace,
@@ -82,7 +82,7 @@ export async function findOrphans(
     ...states.flatMap(({ scope }) => scope.namespaces),
   ]);
   const { name: manager, renamedFrom } = agent;
-  const owner = {
+  const membershipRules = {
     applySetId: currentSetId,
     earlierApplySetIds: new Set(earlierSetIds),
     manager,
@@ -90,7 +90,9 @@ export async function findOrphans(
   };
   const listedMembers = lists
     .flat()
-    .filter((live) => namespaces.has(idOf(live).namespace) && isMember(live, owner))
+    .filter(
+      (live) => trustedNamespaces.has(idOf(live).namespace) && isMember(live, membershipRules),
+    )
     .map((live) => ({ ...idOf(live), ownMode: modeInManifest(live) }));
   const members = new Map(
     [...statusObjects, ...listedMembers].map((each) => [objectKey(each), each]),

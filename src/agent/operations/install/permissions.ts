@@ -173,7 +173,7 @@ function crdAccess(
 }
 
 function isCustomKind(kind: Kind): boolean {
-  return !isBuiltInKind(stubOf({ ...kind, namespace: "", name: "" }));
+  return !isBuiltInKind(stubObjectOf({ ...kind, namespace: "", name: "" }));
 }
 
 /**
@@ -183,19 +183,20 @@ function isCustomKind(kind: Kind): boolean {
 function objectAccess(manifest: Manifest, stack: StackConfig): readonly AccessRule[] {
   const { id } = manifest;
   const mode = modeInStack(id, modeInManifest(manifest.body), stack);
+  // An implicit manifest is the Namespace that `createNamespace` adds. It is never deleted.
   const deletes = manifest.isImplicit === true ? [] : deleteVerbs(id, { ...stack, mode });
   const writes = [...(mode === "off" ? [] : APPLY), ...deletes];
-  const isNamed = ["Namespace", kindKey(CRD)].includes(kindKey(id));
+  const isLimitedByName = ["Namespace", kindKey(CRD)].includes(kindKey(id));
   return [
     ...readAccess(id),
-    { ...id, name: isNamed ? id.name : "", verbs: writes },
+    { ...id, name: isLimitedByName ? id.name : "", verbs: writes },
     { ...parseKind("Event"), namespace: id.namespace || "default", verbs: APPLY, isOptional: true },
   ];
 }
 
-/** An object's effective mode. `own` is the mode in its annotation. */
-function modeInStack(id: ObjectId, own: Mode | undefined, stack: StackConfig): Mode {
-  return chooseMode(id, own, modeRulesOf(stack)).mode;
+/** An object's effective mode. */
+function modeInStack(id: ObjectId, annotatedMode: Mode | undefined, stack: StackConfig): Mode {
+  return chooseMode(id, annotatedMode, modeRulesOf(stack)).mode;
 }
 
 /**
@@ -270,7 +271,7 @@ function ownedWorkloadAccess(
   }));
   const byGroup = groupBy([...resources.keys()].map(parseKind), ({ group }) => group);
   return uniqueBy([...ids, ...targets], (id) => `${kindKey(id)} ${id.namespace}`).flatMap((id) =>
-    findWorkloadNamespaces(stubOf(id), namespaces, health).flatMap((namespace) => {
+    findWorkloadNamespaces(stubObjectOf(id), namespaces, health).flatMap((namespace) => {
       const intermediateOwners = (byGroup.get(id.group) ?? []).filter(
         ({ kind }) => kind !== id.kind,
       );
@@ -292,7 +293,7 @@ function watchAccess({ namespace }: ObjectId, kinds: readonly Kind[]): readonly 
     : kinds.map(({ group, kind }) => ({ group, kind, namespace, verbs: WATCH }));
 }
 
-function stubOf({ group, kind, namespace, name }: ObjectId): JsonObject {
+function stubObjectOf({ group, kind, namespace, name }: ObjectId): JsonObject {
   return {
     apiVersion: apiVersionOf({ group, version: "v1" }),
     kind,
@@ -338,15 +339,15 @@ function orphanAccess({ stack, orphans }: StackContent): readonly AccessRule[] {
   return orphans.flatMap(({ ownMode, ...id }) => {
     const mode = modeInStack(id, ownMode, stack);
     const verbs = deleteVerbs(id, { ...stack, mode });
-    // When a child is removed, it releases the orphans that it keeps. So does any stack with
-    // the objects of Flux or Argo CD.
-    const isReleasing = stack.parent !== undefined || toolsOf(stack).length > 0;
-    const mayRelease = isReleasing && !["off", "observe"].includes(stack.mode);
-    const releases = mayRelease ? ["patch"] : [];
+    // A removed child releases the orphans that it keeps, and any stack releases orphans that are Flux or
+    // Argo CD objects.
+    const releasesOrphans = stack.parent !== undefined || toolsOf(stack).length > 0;
+    const mayRelease = releasesOrphans && !["off", "observe"].includes(stack.mode);
+    const releaseVerbs = mayRelease ? ["patch"] : [];
     return [
       ...readAccess(id),
-      ...podAccess(id, stubOf(id)),
-      { ...id, verbs: [...verbs, ...releases] },
+      ...podAccess(id, stubObjectOf(id)),
+      { ...id, verbs: [...verbs, ...releaseVerbs] },
     ];
   });
 }
@@ -366,9 +367,9 @@ function readAccess(id: ObjectId): readonly AccessRule[] {
 }
 
 function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule[] {
-  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  const keysInGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   const targets = desired.graph.edges.filter(
-    ({ informational, target }) => !informational && !inGit.has(objectKey(target)),
+    ({ informational, target }) => !informational && !keysInGit.has(objectKey(target)),
   );
   return [
     ...targets.flatMap(({ target }) => readinessAccess(target, stack)),
@@ -380,10 +381,10 @@ function dependencyAccess({ stack, desired }: StackContent): readonly AccessRule
 /** Access to what the charts look up, and to Helm's records of a release that is taken over. */
 function chartAccess({ stack, lookups = [], hasHelmRecords }: StackContent): readonly AccessRule[] {
   const namespace = stack.helm.storageNamespace ?? stack.namespace;
-  const records = { ...SECRET, namespace, verbs: ["list"], isOptional: true };
+  const helmRecordsRule = { ...SECRET, namespace, verbs: ["list"], isOptional: true };
   return [
     ...lookups.map(lookupId).map((id) => ({ ...id, verbs: [id.name === "" ? "list" : "get"] })),
-    ...(hasHelmRecords === true ? [records] : []),
+    ...(hasHelmRecords === true ? [helmRecordsRule] : []),
   ];
 }
 
@@ -405,12 +406,11 @@ function unreadyResourceAccess({ desired, orphans }: StackContent): readonly Acc
  */
 function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   if (!stack.prune.isEnabled) return [];
-  // The objects that a pod can refer to.
-  const used = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
+  const idsUsableByPods = [...desired.manifests.map(({ id }) => id), ...orphans].filter((id) =>
     USED_BY_PODS.has(kindKey(id)),
   );
   const kinds = ["Pod", ...POD_CONTROLLERS.map(kindKeyOf)].map(parseKind);
-  return [...new Set(used.map(({ namespace }) => namespace))].flatMap((namespace) =>
+  return [...new Set(idsUsableByPods.map(({ namespace }) => namespace))].flatMap((namespace) =>
     kinds.map((kind) => ({ ...kind, namespace, verbs: ["list"], isOptional: true })),
   );
 }
@@ -421,14 +421,15 @@ function pruneCheckAccess({ stack, desired, orphans }: StackContent): readonly A
  */
 function downgradeAccess({ stack, desired, orphans }: StackContent): readonly AccessRule[] {
   const ids = desired.manifests.map(({ id }) => id);
-  // The namespaces in which the stack has objects.
-  const used = new Set([...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace));
+  const usedNamespaces = new Set(
+    [...ids, ...orphans].map(({ namespace }) => namespace || stack.namespace),
+  );
   const allowedNamespaces = stack.allow?.namespaces ?? [];
   return [...new Set(ids.map(kindKey))]
     .flatMap((kind) => findDependentKinds(kind, stack.associations))
     .map((kind) => ({ ...parseKind(kind), verbs: READ }))
     .flatMap((rule) => [
-      ...[...used].map((namespace) => ({ ...rule, namespace })),
+      ...[...usedNamespaces].map((namespace) => ({ ...rule, namespace })),
       ...(allowedNamespaces.length > 0 ? allowedNamespaces : [""]).map((namespace) => ({
         ...rule,
         namespace,
@@ -447,19 +448,20 @@ function tenantDependentAccess(
       other.serviceAccount !== undefined && other.name !== stack.name && mayReadStack(stack, other),
   );
   if (tenants.length === 0) return [];
-  const inGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
+  const keysInGit = new Set(desired.manifests.map(({ id }) => objectKey(id)));
   return tenants
     .flatMap((each) => each.desired.graph.edges)
-    .filter(({ informational, target }) => !informational && inGit.has(objectKey(target)))
+    .filter(({ informational, target }) => !informational && keysInGit.has(objectKey(target)))
     .flatMap(({ dependent }) => readinessAccess(dependent, stack));
 }
 
 /** The permissions to assess the readiness of an object outside the stack. */
 function readinessAccess(id: ObjectId, { health }: StackConfig): readonly AccessRule[] {
-  const hasPods = podSelectionOf(stubOf(id), compileHealth(health).versionPaths) !== undefined;
+  const hasPods =
+    podSelectionOf(stubObjectOf(id), compileHealth(health).versionPaths) !== undefined;
   return [
     { ...id, verbs: READ },
-    ...podAccess(id, stubOf(id)),
+    ...podAccess(id, stubObjectOf(id)),
     ...(hasPods ? watchAccess(id, [parseKind("Pod")]) : []),
   ];
 }
@@ -477,13 +479,13 @@ function policyParameterAccess({ desired }: StackContent): readonly AccessRule[]
     const kind = textAt(body, "spec", "paramKind", "kind");
     if (kind === undefined) return [];
     const group = groupOf(textAt(body, "spec", "paramKind", "apiVersion") ?? "");
-    const refs = admissionManifests
+    const paramRefs = admissionManifests
       .filter((each) => each.id.kind === `${id.kind}Binding`)
       .filter((each) => textAt(each.body, "spec", "policyName") === id.name)
       .flatMap((each) => objectAt(each.body, "spec", "paramRef") ?? []);
     return [
       { group, kind, name: "*", verbs: ["get"] },
-      ...refs.map((ref) => {
+      ...paramRefs.map((ref) => {
         const [namespace = "", name = ""] = [textAt(ref, "namespace"), textAt(ref, "name")];
         return { group, kind, namespace, name, verbs: [name === "" ? "list" : "get"] };
       }),

@@ -20,23 +20,25 @@ interface StateInputs extends ChartReads {
 export function stateAccess(
   { stack, desired, lookups }: StateInputs,
   namespace: string,
-  hasRestarts: boolean,
+  needsDigestKeys: boolean,
 ): readonly AccessRule[] {
-  const state = stateConfigMapId(stack.name, namespace);
-  const hasInputs =
+  const stateId = stateConfigMapId(stack.name, namespace);
+  const needsInputsSecret =
     stack.substitute !== undefined ||
     lookups !== undefined ||
     desired.manifests.some(({ rendering }) => rendering !== undefined);
   const accessRules: AccessRule[] = [
-    { ...state, verbs: [...READ, ...APPLY] },
+    { ...stateId, verbs: [...READ, ...APPLY] },
     { ...LEASE, namespace, verbs: ["get", ...APPLY] },
   ];
-  if (hasRestarts) {
+  if (needsDigestKeys) {
     accessRules.push({ ...SECRET, namespace, name: "lockstep-digest-keys", verbs: READ });
   }
-  if (hasInputs) accessRules.push({ ...inputsSecretId(state), verbs: ["get", "patch"] });
+  if (needsInputsSecret) accessRules.push({ ...inputsSecretId(stateId), verbs: ["get", "patch"] });
   // RBAC cannot limit a POST by name.
-  if (hasRestarts || hasInputs) accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
+  if (needsDigestKeys || needsInputsSecret) {
+    accessRules.push({ ...SECRET, namespace, verbs: ["create"] });
+  }
   for (const earlierStateId of stack.renamedFrom.map((name) => stateConfigMapId(name, namespace))) {
     const ids = [earlierStateId, inputsSecretId(earlierStateId), { ...earlierStateId, ...LEASE }];
     accessRules.push(...ids.map((id) => ({ ...id, verbs: ["get", "delete"] })));

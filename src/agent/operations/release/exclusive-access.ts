@@ -42,20 +42,24 @@ export async function withExclusiveAccess<Result>(
       );
     }
   }
-  async function start(assert: () => void): Promise<Result> {
+  async function workUnlessAborted(assert: () => void): Promise<Result> {
     if (!options.signal.aborted) return work(assert);
     throw new ClusterError("conflict", `stack ${stack.name}: interrupted, so nothing was released`);
   }
   const deadlineMs = clock.now() + options.timeoutMs;
   for (;;) {
-    const state = await elector.acquire(lease);
-    if (state.kind === "held") return elector.whileLeading(lease, async () => start(assertLeader));
+    const leaseState = await elector.acquire(lease);
+    if (leaseState.kind === "held") {
+      return elector.whileLeading(lease, async () => workUnlessAborted(assertLeader));
+    }
     const status = readStatus(await readStatusJson(stack));
-    if (status !== undefined && options.isIgnoredByAgent(status)) return start(() => undefined);
+    if (status !== undefined && options.isIgnoredByAgent(status)) {
+      return workUnlessAborted(() => undefined);
+    }
     if (clock.now() >= deadlineMs || options.signal.aborted) {
       throw new ClusterError(
         "conflict",
-        `stack ${stack.name}: nothing was released, because ${state.holder} still syncs the stack and would manage the objects again; set their mode to off, or stop that agent`,
+        `stack ${stack.name}: nothing was released, because ${leaseState.holder} still syncs the stack and would manage the objects again; set their mode to off, or stop that agent`,
       );
     }
     await pause(clock, POLL_MS, options.signal);

@@ -25,6 +25,7 @@ export interface StackToRelease extends Pick<StackConfig, "name" | "parent"> {
   /** The stack's earlier names, whose state may still exist. */
   readonly earlierNames: readonly string[];
   readonly manager: string;
+  /** The earlier names of the field manager `manager`. */
   readonly renamedFrom: readonly string[];
   readonly ports: Pick<StackPorts, "cluster" | "agentCluster" | "clock"> & {
     readonly lease: LeasePort;

@@ -161,7 +161,7 @@ export class FamilyPreview {
       agentNamespace: root.setup.agentNamespace,
       memos,
       previous,
-      states: children.states,
+      states: children.nameOwners,
       declarationsOf: ({ name }) => this.#declarationsOf(name, rendered),
     });
   }

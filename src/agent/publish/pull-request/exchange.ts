@@ -47,12 +47,12 @@ export class ProposalExchange {
       proposalsByChild.set(name, proposalsByText.get(text) ?? []);
     }
     this.#proposalsByText = proposalsByText;
-    const { tree, states } = this.#localStacks.children;
+    const { tree, nameOwners } = this.#localStacks.children;
     const areAllChildrenKnown = family.every(
       (each) => !declaresChildren(each) || tree.children.get(each.name)?.isComplete === true,
     );
     const { current } = this.#setup.stacks;
-    const areStatesListed = states?.has(this.#setup.config.name) === true;
+    const areStatesListed = nameOwners?.has(this.#setup.config.name) === true;
     // Keep the proposals of a child that may still exist. While a parent's declarations are not all known,
     // that is any child, unless it is known to have no state ConfigMap.
     return copyChildProposals(
@@ -60,7 +60,7 @@ export class ProposalExchange {
       proposalsByChild,
       (name) =>
         current.get(name) !== undefined ||
-        (!areAllChildrenKnown && (!areStatesListed || states.has(name))),
+        (!areAllChildrenKnown && (!areStatesListed || nameOwners.has(name))),
     );
   }
 
@@ -101,9 +101,9 @@ export class ProposalExchange {
       const names = lineage
         ? [...lineage, name]
         : this.#family.flatMap((each) => (declaresChildren(each) ? [each.name] : []));
-      const states = new Set(names.map((each) => findTipState(each, this.#localStacks)));
-      if (lineage !== undefined && states.has("broken")) continue;
-      if (states.has("behind")) return undefined;
+      const nameOwners = new Set(names.map((each) => findTipState(each, this.#localStacks)));
+      if (lineage !== undefined && nameOwners.has("broken")) continue;
+      if (nameOwners.has("behind")) return undefined;
       if (child !== undefined) editable.set(name, child);
     }
     return editable;

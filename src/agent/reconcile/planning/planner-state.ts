@@ -307,10 +307,10 @@ export class PlannerState {
       isRollback,
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#parts.dependencies.beginPass(desired, isRollback),
-      family: family.describe(cache.orphans.size > 0),
+      family: family.describePrunes(cache.orphans.size > 0),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
-        family.isConfirmed(desired.revision)
+        family.isPruneConfirmed(desired.revision)
           ? desired.revision
           : await this.#fetchIfNewConfirmation(content.confirmedPrune),
       hooks: {
