@@ -115,8 +115,9 @@ export function classifyDrifts<D extends AdoptableDrift>(
       findUnadoptableReason(drift, { manifest, includesRights }) ?? findPrivateReason(drift);
     if (reason === undefined) {
       classified[isBuilt(manifest) ? "built" : "plain"].push({ drift, file });
-    } else
+    } else {
       classified.unadopted.push({ drift, reason, file, ...(isBuilt(manifest) ? {} : { line }) });
+    }
   }
   return classified;
 }

@@ -28,8 +28,9 @@ export function mapIgnoreDifferences(
   if (NEVER_APPLIED.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
   const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
     const path = convertJqPath(expression.trim());
-    if (path === undefined)
+    if (path === undefined) {
       diagnostics.refuse("spec.ignoreDifferences.jqPathExpressions", expression);
+    }
     return path === undefined ? [] : [path];
   });
   const fields: readonly JsonObject[] = [
