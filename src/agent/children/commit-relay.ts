@@ -6,7 +6,6 @@ import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
-import { destinationStackOf } from "../../core/plan/policy/keep.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions, Difference } from "../source/comparer.ts";
@@ -281,9 +280,7 @@ export class CommitRelay {
  */
 function needsCommit({ state, status }: RunningStack, commitChanges: CommitChanges): boolean {
   return (
-    status.orphans.some(
-      (each) => each.action !== "keep" || destinationStackOf(each) !== undefined,
-    ) ||
+    status.orphans.some((each) => each.action !== "keep" || each.movingTo !== undefined) ||
     (commitChanges.hasTrailer && !status.inSync) ||
     state.current?.content.requestedSync === commitChanges.commit
   );

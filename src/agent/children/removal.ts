@@ -8,7 +8,6 @@ import { inputsSecretId, isInputsSecret } from "../../core/plan/inventory/inputs
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
-import { OWNED_BY_FLUX_OR_ARGO_CD_REASON } from "../../core/plan/policy/keep.ts";
 import { findMoves, updateKeptSecrets } from "../../core/plan/prune/removal.ts";
 import { releaseObject } from "../apply/release.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -81,8 +80,8 @@ async function releaseToolObjects(
   { plan, snapshot, mayWrite }: RemovalPass,
 ): Promise<void> {
   if (["observe", "off"].includes(snapshot.rules.mode)) return;
-  for (const { ref, reason } of plan.orphans) {
-    if (reason === OWNED_BY_FLUX_OR_ARGO_CD_REASON && mayWrite()) await release(ref, setup);
+  for (const { ref, keptAs } of plan.orphans) {
+    if (keptAs === "flux-or-argo-cd-object" && mayWrite()) await release(ref, setup);
   }
 }
 

@@ -69,7 +69,7 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
     return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
   if (keepReason === undefined) return undefined;
-  return { ...plan, action: "keep", reason: keepReason, isActiveHook: isActiveHook(object) };
+  return { ...plan, action: "keep", ...keepReason, isActiveHook: isActiveHook(object) };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {

@@ -243,6 +243,13 @@ export interface OrphanPlan {
   readonly action: "prune" | "hold" | "keep";
   /** One sentence: what it waits for, why it stays, or why it is deleted. */
   readonly reason: string;
+  /**
+   * The stack that a kept orphan is moving to. The orphan is pruned after all if that stack removes it from Git
+   * before taking it over.
+   */
+  readonly movingTo?: string;
+  /** Set if the agent must do more than keep the orphan: record the Secret as kept, or release the object. */
+  readonly keptAs?: "possible-password" | "flux-or-argo-cd-object";
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /**
@@ -280,6 +287,8 @@ export interface OrphanPlan {
   /** The delete. It is `undefined` if the orphan is held, kept or already terminating. */
   readonly step: DeleteStep | undefined;
 }
+
+export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs">;
 
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";

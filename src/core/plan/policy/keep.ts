@@ -8,38 +8,35 @@ import { isCrd } from "../../model/object/kind-family.ts";
 import { annotationOf, idOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { explainSkip } from "../../report/messages/outcomes.ts";
+import type { KeepReason } from "../model/plan.ts";
 import { findSkip } from "../model/skip.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findOtherAgent } from "./owner.ts";
 
-const MOVING_REASON_PREFIX = "it is moving to stack ";
-
-/**
- * The stack that a kept orphan is moving to. The orphan is pruned after all if that stack removes it from Git
- * before taking it over.
- */
-export function destinationStackOf({ reason }: { readonly reason: string }): string | undefined {
-  return reason.startsWith(MOVING_REASON_PREFIX)
-    ? reason.slice(MOVING_REASON_PREFIX.length)
-    : undefined;
-}
-
-/** The reason for keeping an object of Flux or Argo CD. Deleting it would uninstall an application. */
-export const OWNED_BY_FLUX_OR_ARGO_CD_REASON =
-  "it belongs to Flux or Argo CD, so it is released instead";
-
 /** Why an orphan is kept instead of pruned; `undefined` if it may be pruned. */
-export function findKeepReason(
-  object: JsonObject,
-  { desired, history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
-): string | undefined {
+export function findKeepReason(object: JsonObject, snapshot: Snapshot): KeepReason | undefined {
+  const { desired, rules, otherStacks } = snapshot;
   const key = objectKey(idOf(object));
   if (desired.skipped?.has(key) === true) {
-    return "Git marks it with argocd.argoproj.io/hook: Skip";
+    return { reason: "Git marks it with argocd.argoproj.io/hook: Skip" };
   }
-  const otherStack = otherStacks.all().find(({ keys }) => keys?.has(key) === true);
-  if (otherStack !== undefined) return MOVING_REASON_PREFIX + otherStack.name;
-  if (rules.tools?.owns(object) === true) return OWNED_BY_FLUX_OR_ARGO_CD_REASON;
+  const movingTo = otherStacks.all().find(({ keys }) => keys?.has(key) === true)?.name;
+  if (movingTo !== undefined) return { reason: `it is moving to stack ${movingTo}`, movingTo };
+  // Deleting an object of Flux or Argo CD would uninstall an application.
+  if (rules.tools?.owns(object) === true) {
+    const reason = "it belongs to Flux or Argo CD, so it is released instead";
+    return { reason, keptAs: "flux-or-argo-cd-object" };
+  }
+  const reason = explainProtection(object, snapshot);
+  return reason === undefined ? undefined : { reason };
+}
+
+/** The mark or setting that forbids pruning the object, if there is one. */
+function explainProtection(
+  object: JsonObject,
+  { history, hotfixes, nowMs, rules, otherStacks }: Snapshot,
+): string | undefined {
+  const key = objectKey(idOf(object));
   const { skip } = findSkip(object, rules, nowMs);
   if (skip !== undefined) return `it is skipped, ${explainSkip(skip)}`;
   if (hotfixes?.objects.get(key) === "active") {

@@ -20,6 +20,7 @@ import { type GraphObject, indexObjects } from "../../rollout/graph/model/object
 import type { PodTemplates } from "../../rollout/references/pod-references.ts";
 import { isOrderOnly, withoutForeignOrderAnnotations } from "../context/live-edges.ts";
 import type { PlanContext } from "../context/plan-context.ts";
+import type { KeepReason } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 
 /** A member of the stack that Git no longer has. */
@@ -28,7 +29,7 @@ export interface Orphan {
   readonly ref: ObjectRef;
   readonly object: JsonObject;
   /** Why it is kept; `undefined` if it may be pruned. */
-  readonly keepReason: string | undefined;
+  readonly keepReason: KeepReason | undefined;
 }
 
 /** An object that depends on an orphan. */

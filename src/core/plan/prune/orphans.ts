@@ -29,9 +29,10 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
       ref: { id: idOf(object), apiVersion: textAt(object, "apiVersion") ?? "" },
       object,
     };
-    const reason = findKeepReason(object, context.snapshot);
-    const { value: keepReason, queries } =
-      reason === undefined ? explainKeptByMode(orphan, context) : withoutQueries(reason);
+    const protection = findKeepReason(object, context.snapshot);
+    const { value: reason, queries } =
+      protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(undefined);
+    const keepReason = reason === undefined ? protection : { reason };
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);

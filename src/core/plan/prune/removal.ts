@@ -5,7 +5,7 @@ import { claimTemplatesOf } from "../../model/object/claim-templates.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { createdAt } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
-import type { Plan } from "../model/plan.ts";
+import type { KeepReason, Plan } from "../model/plan.ts";
 import { findLive, type Snapshot } from "../model/snapshot.ts";
 import { findDataLoss, holdsData } from "../policy/data-loss.ts";
 import type { Orphan } from "./dependents.ts";
@@ -67,7 +67,10 @@ function leavesData({ ref, object, keepReason }: Orphan, { rules }: Snapshot): b
   return keepReason !== undefined || findDataLoss(object, rules) === undefined;
 }
 
-const PASSWORD_REASON = "it may have the password of data that stays in the cluster";
+const PASSWORD_REASON: KeepReason = {
+  reason: "it may have the password of data that stays in the cluster",
+  keptAs: "possible-password",
+};
 
 /**
  * Keeps the rendered Secrets of a child that leaves data behind. A generated password exists only
@@ -97,7 +100,7 @@ export function hasUnrecordedPassword(orphans: readonly Orphan[], { family }: Sn
     family?.waitsUntilSecretsStored === true &&
     orphans.some(
       ({ key, keepReason }) =>
-        keepReason === PASSWORD_REASON && family.keptSecrets?.includes(key) !== true,
+        keepReason?.keptAs === "possible-password" && family.keptSecrets?.includes(key) !== true,
     )
   );
 }
@@ -111,7 +114,7 @@ export function updateKeptSecrets(
   plan: Plan,
   { desired }: Snapshot,
 ): readonly string[] | undefined {
-  const kept = plan.orphans.filter(({ reason }) => reason === PASSWORD_REASON);
+  const kept = plan.orphans.filter(({ keptAs }) => keptAs === "possible-password");
   const inGit: ReadonlyMap<string, number> = desired.graph.tiers;
   const keys = new Set([
     ...recorded.filter((key) => !inGit.has(key)),

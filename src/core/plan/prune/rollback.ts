@@ -49,7 +49,10 @@ export function keepRollbackData(
   if (reasons.size + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
   // The rollback's reason replaces any other. Another reason would tell the user how to prune the object,
   // although the newest commit still declares it.
-  return orphans.map((each) => ({ ...each, keepReason: reasons.get(each.key) ?? each.keepReason }));
+  return orphans.map((each) => {
+    const reason = reasons.get(each.key);
+    return reason === undefined ? each : { ...each, keepReason: { reason } };
+  });
 }
 
 /**

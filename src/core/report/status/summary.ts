@@ -218,6 +218,7 @@ function summarizeOrphan(orphan: OrphanPlan, pass: PassResult): OrphanStatus {
       ...hook,
       ...dataLossField,
       ...unappliedMarkOf(orphan),
+      ...(orphan.movingTo !== undefined && { movingTo: orphan.movingTo }),
       ...(orphan.endsByItself === true && { endsByItself: true }),
       ...(orphan.isActiveHook === true && { activeHook: true }),
     };

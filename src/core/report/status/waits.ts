@@ -9,7 +9,6 @@ import {
 } from "../../model/object/object-id.ts";
 import type { Plan } from "../../plan/model/plan.ts";
 import { belongsToStack, findLive, keysOf, type Snapshot } from "../../plan/model/snapshot.ts";
-import { destinationStackOf } from "../../plan/policy/keep.ts";
 import { findOwner } from "../../plan/policy/owner.ts";
 
 /**
@@ -28,7 +27,7 @@ export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<s
     }),
   );
   return new Set([
-    ...plan.orphans.flatMap((orphan) => destinationStackOf(orphan) ?? orphan.blockingStacks),
+    ...plan.orphans.flatMap((orphan) => orphan.movingTo ?? orphan.blockingStacks),
     ...blockingStacks.map(({ name }) => name),
   ]);
 }
