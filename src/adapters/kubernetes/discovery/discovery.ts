@@ -63,7 +63,7 @@ export class Discovery {
   }
 
   /**
-   * Looks up a kind, or returns `undefined` if it is not served.
+   * Looks up a kind, or returns `undefined` if it is not currently served, as while its APIService is down.
    * @throws {ClusterError} if discovery fails, entirely or for the kind's group. A failure does not
    * prove that the kind is missing.
    */
