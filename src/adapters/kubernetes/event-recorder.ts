@@ -19,6 +19,7 @@ const SERIES_MAX = 2_000;
 /** The API's size limit for an Event's message. */
 const MESSAGE_BYTES_MAX = 1_024;
 
+/** One Event object, whose `count` rises with each repeat. `path` is its URL path. */
 interface Series {
   readonly path: string;
   readonly count: number;
@@ -27,25 +28,26 @@ interface Series {
 /** Writes Kubernetes Events: one object per series, as `kubectl get events` expects them. */
 export class EventRecorder {
   readonly #client: ApiClient;
-  readonly #manager: string;
+  readonly #fieldManager: string;
   readonly #series = new LRUCache<string, Promise<Series>>({ max: SERIES_MAX, ttl: SERIES_MS });
 
-  constructor(client: ApiClient, manager: string) {
+  constructor(client: ApiClient, fieldManager: string) {
     this.#client = client;
-    this.#manager = manager;
+    this.#fieldManager = fieldManager;
   }
 
   /** @throws {ClusterError} */
   async record(event: ClusterEvent): Promise<void> {
     const key = seriesKey(event);
-    const last = this.#series.get(key);
+    const previousWrite = this.#series.get(key);
     // Writes to one series are chained, so that no count is lost and no duplicate is created.
-    const next = last === undefined ? this.#create(event) : this.#increment(event, last);
-    this.#series.set(key, next, { ttl: event.isSeries === true ? LONG_SERIES_MS : SERIES_MS });
+    const write =
+      previousWrite === undefined ? this.#create(event) : this.#increment(event, previousWrite);
+    this.#series.set(key, write, { ttl: event.isSeries === true ? LONG_SERIES_MS : SERIES_MS });
     try {
-      await next;
+      await write;
     } catch (error) {
-      if (this.#series.peek(key) === next) this.#series.delete(key);
+      if (this.#series.peek(key) === write) this.#series.delete(key);
       throw error;
     }
   }
@@ -75,7 +77,7 @@ export class EventRecorder {
    */
   #nameSuffix(event: ClusterEvent): string {
     if (event.isSeries !== true) return randomUUID().slice(0, 18);
-    const parts = [this.#manager, seriesKey(event)];
+    const parts = [this.#fieldManager, seriesKey(event)];
     return sha256Hex(JSON.stringify(parts)).slice(0, 18);
   }
 
@@ -92,8 +94,8 @@ export class EventRecorder {
     );
   }
 
-  async #increment(event: ClusterEvent, last: Promise<Series>): Promise<Series> {
-    const series = await last.catch(() => undefined);
+  async #increment(event: ClusterEvent, previousWrite: Promise<Series>): Promise<Series> {
+    const series = await previousWrite.catch(() => undefined);
     if (series === undefined) return this.#create(event);
     const count = series.count + 1;
     const body = { count, lastTimestamp: now(), message: messageOf(event) };
@@ -124,9 +126,9 @@ export class EventRecorder {
       type: event.type,
       reason: event.reason,
       message: messageOf(event),
-      source: { component: this.#manager },
-      reportingComponent: this.#manager,
-      reportingInstance: this.#manager,
+      source: { component: this.#fieldManager },
+      reportingComponent: this.#fieldManager,
+      reportingInstance: this.#fieldManager,
       firstTimestamp: timestamp,
       lastTimestamp: timestamp,
       count: 1,
@@ -134,7 +136,7 @@ export class EventRecorder {
   }
 
   #withFieldManager(path: string): string {
-    return `${path}?fieldManager=${encodeURIComponent(this.#manager)}`;
+    return `${path}?fieldManager=${encodeURIComponent(this.#fieldManager)}`;
   }
 }
 

@@ -37,8 +37,8 @@ const TIMEOUT_MS = 7_000;
 const REPLICAS_LEASE = "lockstep.replicas";
 const HEARTBEAT_PREFIX = "lockstep.dev/replica-";
 /**
- * A heartbeat: an id for the replica's set of stacks, a counter, the number of stacks whose source
- * it can read, and the number of webhooks that it has accepted.
+ * A heartbeat. `group` identifies the replica's set of stacks, `sequence` is a counter, `readable`
+ * is the number of stacks whose source it can read, and `webhooks` the number that it has accepted.
  */
 const HEARTBEAT = /^group=(\S+) sequence=(\d+) readable=(\d+) webhooks=(\d+)/;
 
@@ -59,8 +59,8 @@ export interface KubernetesLeaseOptions {
  */
 interface ObservedLease {
   /** The Lease's uid and spec as JSON. */
-  readonly record: string;
-  readonly atMs: number;
+  readonly fingerprint: string;
+  readonly changedAtMs: number;
 }
 
 /**
@@ -118,14 +118,15 @@ export class KubernetesLease implements LeasePort {
       ]),
     );
     for (let tries = 1; ; tries += 1) {
-      const response = await this.#merge(REPLICAS_LEASE, { metadata: { annotations } });
+      const response = await this.#mergePatch(REPLICAS_LEASE, { metadata: { annotations } });
       if (response.status !== 404 || tries === TRIES_MAX) {
         this.#throwOnError(response, REPLICAS_LEASE);
         return readHeartbeats(response.body);
       }
-      const created = await this.#create(REPLICAS_LEASE, {});
-      if (isMissingNamespace(created)) await this.#createNamespace(created, REPLICAS_LEASE);
-      else if (created.status !== 409) this.#throwOnError(created, REPLICAS_LEASE);
+      const createResponse = await this.#create(REPLICAS_LEASE, {});
+      if (isMissingNamespace(createResponse)) {
+        await this.#createNamespace(createResponse, REPLICAS_LEASE);
+      } else if (createResponse.status !== 409) this.#throwOnError(createResponse, REPLICAS_LEASE);
     }
   }
 
@@ -133,7 +134,7 @@ export class KubernetesLease implements LeasePort {
     const lease = await this.#read(name);
     this.#lastLeases.delete(name);
     if (lease === undefined || holderOf(lease) !== this.#options.holder) return;
-    const response = await this.#patch(name, lease, {
+    const response = await this.#patchIfUnchanged(name, lease, {
       holderIdentity: "",
       leaseDurationSeconds: 1,
     });
@@ -166,15 +167,15 @@ export class KubernetesLease implements LeasePort {
     const holder = holderOf(lease);
     if (holder !== this.#options.holder) {
       const expiresAtMs =
-        lease === undefined || holder === "" ? startedAtMs : this.#expiryOf(name, lease);
+        lease === undefined || holder === "" ? startedAtMs : this.#observeExpiry(name, lease);
       if (startedAtMs < expiresAtMs) return { kind: "not-held", holder, expiresAtMs };
       if (mayAcquire?.() === false) return { kind: "not-held", holder: "", expiresAtMs };
       this.#unreportedAcquisitions.add(name);
     }
     const response =
       lease === undefined
-        ? await this.#create(name, { ...this.#freshSpec(), leaseTransitions: 0 })
-        : await this.#patch(name, lease, this.#nextSpec(lease));
+        ? await this.#create(name, { ...this.#acquisitionSpec(), leaseTransitions: 0 })
+        : await this.#patchIfUnchanged(name, lease, this.#nextSpec(lease));
     if (isMissingNamespace(response)) return this.#createNamespace(response, name);
     if (response.status === 409 || response.status === 404) return undefined;
     this.#throwOnError(response, name);
@@ -184,24 +185,27 @@ export class KubernetesLease implements LeasePort {
     return { kind: "held", renewBeforeMs: startedAtMs + RENEW_WITHIN_MS, isAcquired };
   }
 
-  #expiryOf(name: string, lease: JsonObject): number {
+  /** Records when another holder's Lease last changed, and returns the time at which it expires. */
+  #observeExpiry(name: string, lease: JsonObject): number {
     const spec = objectAt(lease, "spec");
-    const record = JSON.stringify([textAt(lease, "metadata", "uid"), spec]);
+    const fingerprint = JSON.stringify([textAt(lease, "metadata", "uid"), spec]);
     const previousObservation = this.#observedLeases.get(name);
-    const atMs =
-      previousObservation?.record === record ? previousObservation.atMs : this.#options.clock.now();
-    this.#observedLeases.set(name, { record, atMs });
+    const changedAtMs =
+      previousObservation?.fingerprint === fingerprint
+        ? previousObservation.changedAtMs
+        : this.#options.clock.now();
+    this.#observedLeases.set(name, { fingerprint, changedAtMs });
     const [, deadlineMs, holder] =
       /^(\d+) (.+)$/.exec(
         textAt(lease, "metadata", "annotations", RENEW_DEADLINE_ANNOTATION) ?? "",
       ) ?? [];
-    if (holder === holderOf(lease)) return atMs + Number(deadlineMs) + SAFETY_MARGIN_MS;
-    return atMs + (numberAt(spec, "leaseDurationSeconds") ?? DURATION_SECONDS) * 1_000;
+    if (holder === holderOf(lease)) return changedAtMs + Number(deadlineMs) + SAFETY_MARGIN_MS;
+    return changedAtMs + (numberAt(spec, "leaseDurationSeconds") ?? DURATION_SECONDS) * 1_000;
   }
 
   #nextSpec(lease: JsonObject): JsonObject {
     const isRenewal = holderOf(lease) === this.#options.holder;
-    const spec = { ...this.#freshSpec(), renewTime: this.#microTime() };
+    const spec = { ...this.#acquisitionSpec(), renewTime: this.#nowAsMicroTime() };
     if (!isRenewal) {
       const transitions = numberAt(lease, "spec", "leaseTransitions") ?? 0;
       return { ...spec, leaseTransitions: transitions + 1 };
@@ -210,16 +214,16 @@ export class KubernetesLease implements LeasePort {
     return acquireTime === undefined ? spec : { ...spec, acquireTime };
   }
 
-  #annotations(): JsonObject {
+  #deadlineAnnotation(): JsonObject {
     return { [RENEW_DEADLINE_ANNOTATION]: `${RENEW_WITHIN_MS} ${this.#options.holder}` };
   }
 
-  #freshSpec(): JsonObject {
+  #acquisitionSpec(): JsonObject {
     return {
       holderIdentity: this.#options.holder,
       leaseDurationSeconds: DURATION_SECONDS,
-      acquireTime: this.#microTime(),
-      renewTime: this.#microTime(),
+      acquireTime: this.#nowAsMicroTime(),
+      renewTime: this.#nowAsMicroTime(),
     };
   }
 
@@ -249,21 +253,24 @@ export class KubernetesLease implements LeasePort {
         metadata: {
           name,
           namespace,
-          ...("holderIdentity" in spec && { annotations: this.#annotations() }),
+          ...("holderIdentity" in spec && { annotations: this.#deadlineAnnotation() }),
         },
         spec,
       },
     });
   }
 
-  async #patch(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiResponse> {
-    return this.#merge(name, {
-      metadata: { resourceVersion: resourceVersionOf(lease), annotations: this.#annotations() },
+  async #patchIfUnchanged(name: string, lease: JsonObject, spec: JsonObject): Promise<ApiResponse> {
+    return this.#mergePatch(name, {
+      metadata: {
+        resourceVersion: resourceVersionOf(lease),
+        annotations: this.#deadlineAnnotation(),
+      },
       spec,
     });
   }
 
-  async #merge(name: string, body: JsonObject): Promise<ApiResponse> {
+  async #mergePatch(name: string, body: JsonObject): Promise<ApiResponse> {
     return this.#send({
       method: "PATCH",
       path: this.#withFieldManager(this.#path(name)),
@@ -286,7 +293,7 @@ export class KubernetesLease implements LeasePort {
    * Creates the agent's namespace, which may be missing because the Lease is the first write.
    * Returns `undefined`, so that the caller retries.
    */
-  async #createNamespace(notFoundResponse: ApiResponse, lease: string): Promise<undefined> {
+  async #createNamespace(notFoundResponse: ApiResponse, leaseName: string): Promise<undefined> {
     const { namespace } = this.#options;
     const response = await this.#options.client.send({
       method: "POST",
@@ -294,7 +301,7 @@ export class KubernetesLease implements LeasePort {
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: namespace } },
     });
     if (response.status >= 400 && response.status !== 409) {
-      this.#throwOnError(notFoundResponse, lease);
+      this.#throwOnError(notFoundResponse, leaseName);
     }
   }
 
@@ -322,7 +329,7 @@ export class KubernetesLease implements LeasePort {
   }
 
   /** The current time as a `metav1.MicroTime`, which requires exactly six fractional digits. */
-  #microTime(): string {
+  #nowAsMicroTime(): string {
     return new Date(this.#options.clock.now()).toISOString().replace("Z", "000Z");
   }
 }

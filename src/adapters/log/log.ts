@@ -107,10 +107,10 @@ class SecretMask {
   #encodings: readonly string[] = [];
 
   add(values: readonly string[]): void {
-    const usable = values
+    const maskableValues = values
       .map((value) => value.trim())
       .filter((value) => value.length >= SECRET_LENGTH_MIN);
-    this.#secrets = [...new Set([...this.#secrets, ...usable])].slice(-SECRETS_MAX);
+    this.#secrets = [...new Set([...this.#secrets, ...maskableValues])].slice(-SECRETS_MAX);
     this.#encodings = [...new Set(this.#secrets.flatMap(encodingsOf))].toSorted(
       (a, b) => b.length - a.length,
     );
@@ -147,14 +147,14 @@ interface LogSink {
 
 /** @param write Receives the lines while there is no redirect. */
 export function createLogSink(write: (line: string) => void): LogSink {
-  let current = write;
+  let currentWriter = write;
   return {
-    write: (line) => current(line),
+    write: (line) => currentWriter(line),
     redirect(print) {
-      const previousWriter = current;
-      current = print;
+      const previousWriter = currentWriter;
+      currentWriter = print;
       return () => {
-        current = previousWriter;
+        currentWriter = previousWriter;
       };
     },
   };

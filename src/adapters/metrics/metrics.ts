@@ -26,21 +26,21 @@ export function createMetrics(): ScrapedMetrics {
   let readStacks: (() => readonly StackHealth[]) | undefined;
   registerStackGauges(registry, () => readStacks?.() ?? []);
   const contestedLabelsByStack = new Map<string, readonly ContestedLabels[]>();
-  const phasesByStack = new Map<string, ReadonlySet<string>>();
+  const reportedPhasesByStack = new Map<string, ReadonlySet<string>>();
   const passStartMsByStack = new Map<string, number>();
   const passAge = registerPassAge(registry, passStartMsByStack);
-  const measuredStacks = new Set<string>();
+  const stacksWithSeries = new Set<string>();
 
   async function removeStoppedStacks(runningStacks: readonly StackHealth[]): Promise<void> {
     const running = new Set(runningStacks.map(({ name }) => name));
-    const stopped = new Set([...measuredStacks].filter((name) => !running.has(name)));
+    const stopped = new Set([...stacksWithSeries].filter((name) => !running.has(name)));
     if (stopped.size === 0) return;
     const { duration, ...others } = instruments;
     for (const stack of stopped) {
       for (const each of [
-        measuredStacks,
+        stacksWithSeries,
         contestedLabelsByStack,
-        phasesByStack,
+        reportedPhasesByStack,
         passStartMsByStack,
       ]) {
         each.delete(stack);
@@ -52,11 +52,11 @@ export function createMetrics(): ScrapedMetrics {
 
   return {
     passStarted(stack) {
-      measuredStacks.add(stack);
+      stacksWithSeries.add(stack);
       passStartMsByStack.set(stack, performance.now());
     },
     passEnded({ stack, outcome, durationMs }) {
-      measuredStacks.add(stack);
+      stacksWithSeries.add(stack);
       passStartMsByStack.delete(stack);
       passAge.set({ stack }, 0);
       instruments.passes.inc({ stack, outcome });
@@ -67,13 +67,17 @@ export function createMetrics(): ScrapedMetrics {
       instruments.drift.inc({ stack, class: driftClass, action }),
     phases(stack, counts) {
       // Reset the phases that have become empty, which would otherwise keep their last value.
-      for (const phase of phasesByStack.get(stack) ?? []) {
+      for (const phase of reportedPhasesByStack.get(stack) ?? []) {
         if (!counts.has(phase)) instruments.objects.set({ stack, phase }, 0);
       }
       for (const [phase, count] of counts) instruments.objects.set({ stack, phase }, count);
-      phasesByStack.set(stack, new Set([...(phasesByStack.get(stack) ?? []), ...counts.keys()]));
+      reportedPhasesByStack.set(
+        stack,
+        new Set([...(reportedPhasesByStack.get(stack) ?? []), ...counts.keys()]),
+      );
     },
-    // A contested field is one in a fight.
+    // A field is contested while another field manager changes it again after every revert (a
+    // fight).
     contested(stack, fights) {
       for (const labels of contestedLabelsByStack.get(stack) ?? []) {
         instruments.contested.remove(labels);
@@ -87,7 +91,7 @@ export function createMetrics(): ScrapedMetrics {
     },
     webhookHandled: (outcome) => instruments.webhooks.inc({ outcome }),
     notified(labels) {
-      measuredStacks.add(labels.stack);
+      stacksWithSeries.add(labels.stack);
       instruments.notifications.inc(labels);
     },
     observeStacks(read) {

@@ -37,7 +37,8 @@ interface ReceiverOptions extends NetworkSettings {
 
 interface QueuedDelivery {
   readonly delivery: Delivery;
-  readonly finish: (isAccepted: boolean) => void;
+  /** Resolves the promise that `send` returned. */
+  readonly resolveSend: (isAccepted: boolean) => void;
 }
 
 interface Failure {
@@ -73,8 +74,8 @@ export class Receiver implements NotificationPort {
       ...notification,
       time,
     };
-    return new Promise((finish) => {
-      this.#queue.push({ delivery, finish });
+    return new Promise((resolveSend) => {
+      this.#queue.push({ delivery, resolveSend });
       const oldest = this.#queue.length > QUEUE_LENGTH_MAX ? this.#queue.shift() : undefined;
       if (oldest !== undefined) this.#recordOutcome(oldest, { reason: "the queue is full" });
       this.#drainPromise ??= this.#drain();
@@ -130,7 +131,7 @@ export class Receiver implements NotificationPort {
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     });
     await response.discard();
-    return findFailure(response);
+    return failureOf(response);
   }
 
   async #readSecret(file: string | undefined, variable = ""): Promise<string> {
@@ -152,10 +153,10 @@ export class Receiver implements NotificationPort {
   }
 
   #recordOutcome(
-    { delivery: { stack, event }, finish }: QueuedDelivery,
+    { delivery: { stack, event }, resolveSend }: QueuedDelivery,
     failure: Failure | undefined,
   ): void {
-    finish(failure === undefined);
+    resolveSend(failure === undefined);
     const { log, metrics, name } = this.#options;
     metrics.notified({ stack, outcome: failure === undefined ? "sent" : "dropped" });
     if (failure === undefined) return;
@@ -163,7 +164,7 @@ export class Receiver implements NotificationPort {
   }
 }
 
-function findFailure({ status, headers }: HttpResponse): Failure | undefined {
+function failureOf({ status, headers }: HttpResponse): Failure | undefined {
   if (status < 300) return undefined;
   const reason = `the receiver returned HTTP ${status}`;
   if (status < 500 && status !== 408 && status !== 429) return { reason };
@@ -194,13 +195,13 @@ function idOf({ time, event, stack, summary, details }: Notification, cluster: s
  * @see https://api.slack.com/reference/surfaces/formatting#escaping
  */
 function slackBody(delivery: Delivery): string {
-  const { cluster, stack, summary, commit, subject, details, next, url = "" } = delivery;
+  const { cluster, stack, summary, commit, subject, details, next: nextStep, url = "" } = delivery;
   const lines = subject === undefined ? details : [`${shortCommit(commit)} ${subject}`, ...details];
   const block = ["```", ...lines.map((line) => line.replaceAll("`", "'")), "```"];
   const escaped = [
     `${stack} on ${cluster}: ${summary}`,
     ...(lines.length === 0 ? [] : block),
-    ...(next === undefined ? [] : [`Next: ${next}`]),
+    ...(nextStep === undefined ? [] : [`Next: ${nextStep}`]),
   ]
     .join("\n")
     .replaceAll("&", "&amp;")

@@ -115,9 +115,11 @@ function downloadFolderOf(
   workDir: string,
   { secretRef, certSecretRef }: SecretRefs = {},
 ): string {
-  const refs = (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
-  if (stack.parent === undefined && refs === "") return join(workDir, "downloads");
-  const access = sha256Hex(JSON.stringify(stack.remotes) + refs).slice(0, 32);
-  const owner = stack.parent === undefined ? workDir : join(dirname(workDir), rootNameOf(stack));
-  return join(owner, `downloads-${access}`);
+  const secretRefsKey =
+    (secretRef ?? certSecretRef) ? JSON.stringify([secretRef, certSecretRef]) : "";
+  if (stack.parent === undefined && secretRefsKey === "") return join(workDir, "downloads");
+  const accessDigest = sha256Hex(JSON.stringify(stack.remotes) + secretRefsKey).slice(0, 32);
+  const rootWorkDir =
+    stack.parent === undefined ? workDir : join(dirname(workDir), rootNameOf(stack));
+  return join(rootWorkDir, `downloads-${accessDigest}`);
 }

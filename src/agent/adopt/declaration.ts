@@ -35,9 +35,9 @@ import { openSourceCache } from "../source/render/source-cache.ts";
 import { type DraftCommit, readEditable } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
 
-/** The maximum number of renders of the declaring stack for one change of a value. */
+/** The most edits that are tried for one change of a value. Each takes a render of the parent stack. */
 const TRIALS_MAX = 8;
-/** The maximum number of files that are searched for the declarations of other clusters. */
+/** The most files that are searched for a second declaration of the parent stack. */
 const FILES_MAX = 5_000;
 
 interface Request {
@@ -47,7 +47,7 @@ interface Request {
 }
 
 /** The file or kustomization in the parent stack that renders the HelmRelease or Application. */
-interface Build {
+interface ParentBuild {
   readonly setup: StackSetup;
   readonly options: CheckOutOptions;
   readonly file: SelectedFile;
@@ -55,7 +55,7 @@ interface Build {
   readonly paths: readonly string[];
 }
 
-interface Rendered extends InlineValues {
+interface RenderedDeclaration extends InlineValues {
   readonly objects: readonly ParsedManifest[];
 }
 
@@ -63,8 +63,8 @@ interface Rendered extends InlineValues {
 export class Declaration {
   readonly #request: Request;
   readonly #draft: DraftCommit;
-  readonly #build: Build;
-  #rendered: Rendered;
+  readonly #parentBuild: ParentBuild;
+  #rendered: RenderedDeclaration;
 
   /**
    * Returns `undefined` unless the HelmRelease or Application is a manifest in the stack's commit, or comes
@@ -72,48 +72,60 @@ export class Declaration {
    * @throws {AgentError}
    */
   static async open(request: Request, draft: DraftCommit): Promise<Declaration | undefined> {
-    const found = await findBuild(request);
-    if (found === undefined) return undefined;
-    const outputs = await draft.renderRaw([found.file], undefined, found.options);
+    const build = await findParentBuild(request);
+    if (build === undefined) return undefined;
+    const outputs = await draft.renderUnparsed([build.file], undefined, build.options);
     const rendered = findRenderedValues(
-      await draft.parse(outputs, found.options),
+      await draft.parse(outputs, build.options),
       request.setup.config,
     );
     if (rendered === undefined) return undefined;
-    const folder = folderOf(found.file.path);
-    const paths = [...new Set([found.file.path, ...outputs.accessedPaths])].toSorted(
+    const folder = folderOf(build.file.path);
+    const paths = [...new Set([build.file.path, ...outputs.accessedPaths])].toSorted(
       (a, b) => Number(isWithin(b, folder)) - Number(isWithin(a, folder)),
     );
-    return new Declaration(request, draft, { ...found, paths }, rendered);
+    return new Declaration(request, draft, { ...build, paths }, rendered);
   }
 
-  private constructor(request: Request, draft: DraftCommit, build: Build, rendered: Rendered) {
+  private constructor(
+    request: Request,
+    draft: DraftCommit,
+    build: ParentBuild,
+    rendered: RenderedDeclaration,
+  ) {
     this.#request = request;
     this.#draft = draft;
-    this.#build = build;
+    this.#parentBuild = build;
     this.#rendered = rendered;
   }
 
-  /** The values, with the accepted edits. */
+  /** The declaration's inline Helm values, with the accepted edits. */
   get values(): JsonObject {
     return this.#rendered.values;
   }
 
   /** The settings to render the chart with, after a change of the values. @throws {ClusterError} */
-  async helmWith(applied: HelmSettings, change?: TextChange): Promise<HelmSettings> {
+  async helmSettingsWith(
+    appliedSettings: HelmSettings,
+    change?: TextChange,
+  ): Promise<HelmSettings> {
     const { config, ports } = this.#request.setup;
-    const changed = change === undefined ? this.values : withChange(this.values, change);
-    const values = isJsonObject(changed) ? changed : {};
-    const helm = { ...config.helm, chart: applied.chart, values };
+    const changedValues = change === undefined ? this.values : withChange(this.values, change);
+    const values = isJsonObject(changedValues) ? changedValues : {};
+    const helm = { ...config.helm, chart: appliedSettings.chart, values };
     return (await new InputSources(config, ports.cluster).read(helm)).helm;
   }
 
-  /** Finds the edit with which the declaring stack renders this change and no other, and accepts it. */
+  /**
+   * Finds the edit with which the parent stack renders this change and no other, and adds it to the
+   * draft commit. Returns the reason `rendered` if the value comes from a variable, and
+   * `declaration` if no edit works.
+   */
   async edit(change: TextChange): Promise<SourceEdit | UnadoptedReason> {
     const before = this.#rendered;
     if (overlapsVariable(before, change)) return "rendered";
-    const { file, options } = this.#build;
-    const files = await this.#openOwnFiles();
+    const { file, options } = this.#parentBuild;
+    const files = await this.#openUnsharedFiles();
     const overlay = files.find(({ path }) => path === file.path && KUSTOMIZATION_FILE.test(path));
     const triedTexts = new Set<string>();
     for (const edit of inlineValuesEdits(before, change, files, overlay)) {
@@ -131,25 +143,31 @@ export class Declaration {
   }
 
   /** The build's files that are neither encrypted, nor read by any other stack. */
-  async #openOwnFiles(): Promise<readonly SourceText[]> {
-    const { setup, paths } = this.#build;
+  async #openUnsharedFiles(): Promise<readonly SourceText[]> {
+    const { setup, paths } = this.#parentBuild;
     const { source } = this.#request;
-    if (await this.#isDeclaredTwice()) return [];
+    if (await this.#isParentDeclaredTwice()) return [];
     const entries = [...this.#draft.entries.values()];
-    const shared = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
+    const sharedFiles = await SharedFiles.read(
+      entries,
+      source,
+      setup.stacksOnBranch(),
+      setup.config,
+    );
     const { kind } = this.#rendered.object.id;
     const files: SourceText[] = [];
-    for (const path of paths.filter((each) => !shared.isInputShared(each, paths))) {
-      const isWanted = KUSTOMIZATION_FILE.test(path) || (await this.#read(path)).includes(kind);
-      const file = isWanted ? await this.#draft.open(path) : undefined;
+    for (const path of paths.filter((each) => !sharedFiles.isInputShared(each, paths))) {
+      const mayHoldValues =
+        KUSTOMIZATION_FILE.test(path) || (await this.#read(path)).includes(kind);
+      const file = mayHoldValues ? await this.#draft.open(path) : undefined;
       if (file !== undefined) files.push(file);
     }
     return files;
   }
 
-  /** Whether a second Kustomization or Application, such as another cluster's, names the declaring stack's folder. */
-  async #isDeclaredTwice(): Promise<boolean> {
-    const { source, parent } = this.#build.setup.config;
+  /** Whether a second Kustomization or Application, such as another cluster's, names the parent stack's folder. */
+  async #isParentDeclaredTwice(): Promise<boolean> {
+    const { source, parent } = this.#parentBuild.setup.config;
     if (parent?.tool === undefined) return false;
     const folder = normalizeFolder(source.path);
     let count = 0;
@@ -175,11 +193,11 @@ export class Declaration {
   }
 }
 
-async function findBuild({
+async function findParentBuild({
   setup: child,
   source,
   revision,
-}: Request): Promise<Omit<Build, "paths"> | undefined> {
+}: Request): Promise<Omit<ParentBuild, "paths"> | undefined> {
   const { parent } = child.config;
   const config = child.stacks.current.get(parent?.name ?? "");
   if (parent?.tool === undefined || !parent.sharesCommit) return undefined;
@@ -208,14 +226,22 @@ async function findBuild({
 function findRenderedValues(
   objects: readonly ParsedManifest[] | undefined,
   { name, parent }: StackConfig,
-): Rendered | undefined {
+): RenderedDeclaration | undefined {
   if (objects === undefined || parent?.tool === undefined) return undefined;
   const inline = findInlineValues(objects, parent.tool.id, name);
   return inline && { ...inline, objects };
 }
 
-function changesOnlyValues(before: Rendered, after: Rendered, change: TextChange): boolean {
-  function withoutValues({ objects, object, steps }: Rendered): readonly ParsedManifest[] {
+function changesOnlyValues(
+  before: RenderedDeclaration,
+  after: RenderedDeclaration,
+  change: TextChange,
+): boolean {
+  function withoutValues({
+    objects,
+    object,
+    steps,
+  }: RenderedDeclaration): readonly ParsedManifest[] {
     const body = withChange(object.body, { kind: "set", steps, value: null });
     return objects.map((each) =>
       each === object && isJsonObject(body) ? { ...each, body } : each,

@@ -57,7 +57,7 @@ export class DraftCommit {
   }
 
   /** Renders with other Helm settings from now on. */
-  acceptHelm(helm: HelmSettings): void {
+  acceptHelmSettings(helm: HelmSettings): void {
     this.#options = { ...this.#options, helm };
   }
 
@@ -66,15 +66,15 @@ export class DraftCommit {
   }
 
   /**
-   * Renders and parses the builds, with the `trial` edit and `settings` applied to this render only.
+   * Renders and parses the builds, with `trialEdit` and `settings` applied to this render only.
    * Returns `undefined` if a build fails.
    */
   async render(
     builds: readonly SelectedFile[],
-    trial?: FileText,
+    trialEdit?: FileText,
     settings?: Partial<CheckOutOptions>,
   ): Promise<readonly ParsedManifest[] | undefined> {
-    return this.parse(await this.renderRaw(builds, trial, settings), settings);
+    return this.parse(await this.renderUnparsed(builds, trialEdit, settings), settings);
   }
 
   async parse(
@@ -92,13 +92,13 @@ export class DraftCommit {
       : undefined;
   }
 
-  async renderRaw(
+  async renderUnparsed(
     builds: readonly SelectedFile[],
-    trial?: FileText,
+    trialEdit?: FileText,
     settings?: Partial<CheckOutOptions>,
   ): Promise<Outputs> {
     const texts = new Map(this.#editedFiles);
-    if (trial !== undefined) texts.set(trial.path, trial.text);
+    if (trialEdit !== undefined) texts.set(trialEdit.path, trialEdit.text);
     const entries = new Map(this.entries);
     const blobs = new Map<string, Uint8Array>();
     for (const [path, text] of texts) {
@@ -106,7 +106,8 @@ export class DraftCommit {
       entries.set(path, { path, kind: "file", oid });
       blobs.set(oid, Buffer.from(text));
     }
-    // A plain file is read through its own entry.
+    // A plain manifest is read through its `entry` and not through the tree, so point that at the
+    // edit too.
     const files = builds.map((each) => {
       const entry = texts.has(each.path) ? entries.get(each.path) : undefined;
       return entry === undefined ? each : { ...each, entry };

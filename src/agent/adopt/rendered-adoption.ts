@@ -48,7 +48,7 @@ const TRIALS_PER_FIELD_MAX = 12;
 /** The time limit for the search. No new render starts after it. */
 const SEARCH_MS_MAX = 120_000;
 
-const VALUES_TEMPLATE = {
+const PRINT_VALUES_TEMPLATE = {
   path: "templates/zz-lockstep-values.yaml",
   text: "values: {{ toJson .Values | b64enc }}\n",
 };
@@ -91,8 +91,11 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const hasChart = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
   const declaration = hasChart ? await Declaration.open(request, draft) : undefined;
-  // A working tree may declare other values than the running stack has.
-  if (declaration !== undefined) draft.acceptHelm(await declaration.helmWith(options.helm));
+  // Start from the inline values in `source`: in a working tree, they may differ from those of the
+  // running stack.
+  if (declaration !== undefined) {
+    draft.acceptHelmSettings(await declaration.helmSettingsWith(options.helm));
+  }
   const search = new EditSearch<D>(
     { draft, sharedFiles, declaration, tool: setup.config.parent?.tool?.name },
     () => options.now() > deadlineMs || request.isCancelled?.() === true,
@@ -107,8 +110,9 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const unadopted: UnadoptedDrift<D>[] = [];
   for (const { drift, file } of drifts) {
     const outcome = search.outcomes.get(drift) ?? "render-failed";
-    if (typeof outcome === "string") unadopted.push({ drift, ...locate(outcome, file, setup) });
-    else {
+    if (typeof outcome === "string") {
+      unadopted.push({ drift, ...locateFailure(outcome, file, setup) });
+    } else {
       edited.push({
         drift,
         file: outcome.path,
@@ -127,8 +131,11 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
 /** `stack-setting`: the stack's own `kustomize` settings set the field. */
 type SearchFailure = UnadoptedReason | "stack-setting";
 
-/** Points to a child's declaration if its settings or inline values may be what sets the field. */
-function locate(
+/**
+ * The reason and file to report for a drift that was not adopted. The file is the child's
+ * declaration if the settings or inline values there may be what sets the field.
+ */
+function locateFailure(
   reason: SearchFailure,
   file: string,
   { config: { helm, parent } }: StackSetup,
@@ -136,11 +143,13 @@ function locate(
   if (reason === "stack-setting") return { reason: "kustomize", file: parent?.file ?? file };
   if (parent === undefined) return { reason, file };
   if (reason === "declaration") return { reason, file: parent.file };
-  const isInline =
+  const mayComeFromInlineValues =
     parent.tool === undefined &&
     ["no-value", "no-values-file"].includes(reason) &&
     Object.keys(helm.values).length > 0;
-  return isInline ? { reason: "inline-values", file: parent.file } : { reason, file };
+  return mayComeFromInlineValues
+    ? { reason: "inline-values", file: parent.file }
+    : { reason, file };
 }
 
 /**
@@ -151,6 +160,7 @@ function renderUnitOf(file: string): string {
   return KUSTOMIZATION_FILE.test(file) ? file : "charts";
 }
 
+/** Builds that are rendered together (see `renderUnitOf`), with the drifts of their objects. */
 interface RenderUnit<D> {
   readonly builds: readonly SelectedFile[];
   readonly drifts: readonly D[];
@@ -158,6 +168,7 @@ interface RenderUnit<D> {
   objects: readonly ParsedManifest[];
 }
 
+/** Searches, for each drift, an edit that makes the build render the live value. */
 class EditSearch<D extends AdoptableDrift> {
   readonly outcomes = new Map<D, SourceEdit | SearchFailure>();
   readonly #context: EditContext;
@@ -188,7 +199,9 @@ class EditSearch<D extends AdoptableDrift> {
     const { file } = field.object.location;
     const build = unit.builds.find(({ path }) => isWithin(file, folderOf(path))) ?? unit.builds[0];
     if (build === undefined) return "no-file";
-    if (await isSetByStack(field, drift, build, this.#context.draft)) return "stack-setting";
+    if (await isSetByStackSettings(field, drift, build, this.#context.draft)) {
+      return "stack-setting";
+    }
     if (!KUSTOMIZATION_FILE.test(file)) return this.#adoptInValues(drift, field, build, unit);
     const candidates = await findOverlayEdits(field, build, this.#context);
     if (typeof candidates === "string") return candidates;
@@ -203,7 +216,7 @@ class EditSearch<D extends AdoptableDrift> {
     unit: RenderUnit<D>,
   ): Promise<SourceEdit | SearchFailure> {
     const { draft, declaration, tool } = this.#context;
-    // A HelmRelease's values files belong to its chart.
+    // A HelmRelease's values files are part of its chart, so they are not edited.
     const file = tool === "flux" ? undefined : await findValuesFile(chartFile, this.#context);
     if ((file ?? declaration) === undefined) return tool ? "declaration" : "no-values-file";
     const values = await readValues(chartFile, draft);
@@ -217,7 +230,7 @@ class EditSearch<D extends AdoptableDrift> {
     return (await this.#tryEdits(drift, changes, unit)) ?? "no-value";
   }
 
-  async #openTrial(candidate: SourceEdit | TextChange): Promise<Trial> {
+  async #prepareTrial(candidate: SourceEdit | TextChange): Promise<Trial> {
     const { draft, declaration } = this.#context;
     if ("text" in candidate) {
       return {
@@ -230,7 +243,7 @@ class EditSearch<D extends AdoptableDrift> {
       };
     }
     invariant(declaration !== undefined, "only a declaration has changes of inline values");
-    const helm = await declaration.helmWith(draft.helm, candidate);
+    const helm = await declaration.helmSettingsWith(draft.helm, candidate);
     return { helm, accept: async () => declaration.edit(candidate) };
   }
 
@@ -252,17 +265,17 @@ class EditSearch<D extends AdoptableDrift> {
       const text = textOf(candidate);
       if (triedTexts.has(text)) continue;
       triedTexts.add(text);
-      const { edit, helm, accept } = await this.#openTrial(candidate);
+      const { edit, helm, accept } = await this.#prepareTrial(candidate);
       const renderedObjects = await draft.render(unit.builds, edit, { helm });
       if (renderedObjects === undefined) continue;
       const { adopted, isExact } = compareRenders(unit.objects, renderedObjects, unit.drifts);
       if (adopted.includes(drift) && isExact) {
-        const accepted = await accept();
-        if (typeof accepted === "string") return accepted;
-        draft.acceptHelm(helm);
+        const editOrReason = await accept();
+        if (typeof editOrReason === "string") return editOrReason;
+        draft.acceptHelmSettings(helm);
         unit.objects = renderedObjects;
-        for (const each of adopted) this.outcomes.set(each, accepted);
-        return accepted;
+        for (const each of adopted) this.outcomes.set(each, editOrReason);
+        return editOrReason;
       }
       if (
         adopted.includes(drift) ||
@@ -302,7 +315,7 @@ interface EditContext {
  * Whether the stack's `kustomize` patches or images set the field. An edit in Git would then either
  * have no effect or defeat the setting.
  */
-async function isSetByStack(
+async function isSetByStackSettings(
   { object, change }: RenderedField,
   drift: AdoptableDrift,
   build: SelectedFile,
@@ -312,10 +325,10 @@ async function isSetByStack(
   if (overlay === undefined) return false;
   const settings = { ...overlay.settings, patches: [], images: [] };
   const objects = await draft.render([{ ...build, overlay: { ...overlay, settings } }]);
-  const inGit = objects && findRenderedField(objects, drift);
-  if (typeof inGit !== "object") return false;
+  const fieldWithoutSettings = objects && findRenderedField(objects, drift);
+  if (typeof fieldWithoutSettings !== "object") return false;
   return !isJsonEqual(
-    valueAt(inGit.object.body, ...inGit.change.steps),
+    valueAt(fieldWithoutSettings.object.body, ...fieldWithoutSettings.change.steps),
     valueAt(object.body, ...change.steps),
   );
 }
@@ -351,19 +364,21 @@ async function findValuesFile(
 ): Promise<SourceText | undefined> {
   const { valuesFiles } = draft.helm;
   const folder = published?.valuesFolder ?? folderOf(chartFile);
-  const defaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
+  const chartDefaultsPaths = published === undefined ? [posix.join(folder, "values.yaml")] : [];
   const configuredPaths = valuesFiles.map((configuredPath) => valuesPath(folder, configuredPath));
   const hasOtherEnvironments = [...draft.entries.keys()].some(
     (path) =>
       folderOf(path) === folder &&
       /values[^/]*\.ya?ml$/.test(path) &&
-      !defaultsPaths.includes(path) &&
+      !chartDefaultsPaths.includes(path) &&
       !configuredPaths.includes(path),
   );
-  for (const path of configuredPaths.length === 0 ? defaultsPaths : configuredPaths.toReversed()) {
+  for (const path of configuredPaths.length === 0
+    ? chartDefaultsPaths
+    : configuredPaths.toReversed()) {
     const isShared =
       sharedFiles.isFileShared(path, chartFile) ||
-      (defaultsPaths.includes(path) &&
+      (chartDefaultsPaths.includes(path) &&
         (hasOtherEnvironments || sharedFiles.isBuildShared(chartFile)));
     const file = isShared ? undefined : await draft.open(path);
     if (file !== undefined) return file;
@@ -379,14 +394,14 @@ async function readValues(
   chartFile: SelectedFile,
   draft: DraftCommit,
 ): Promise<ChartValues | undefined> {
-  const path = posix.join(folderOf(chartFile.path), VALUES_TEMPLATE.path);
+  const path = posix.join(folderOf(chartFile.path), PRINT_VALUES_TEMPLATE.path);
   const { published } = chartFile;
   // The template's output is not a Kubernetes object, so a post-renderer would reject it.
   const settings = { helm: { ...draft.helm, postRenderers: [] } };
   const { files } = await (published === undefined
-    ? draft.renderRaw([chartFile], { ...VALUES_TEMPLATE, path }, settings)
-    : draft.renderRaw(
-        [{ ...chartFile, published: { ...published, addedTemplate: VALUES_TEMPLATE } }],
+    ? draft.renderUnparsed([chartFile], { ...PRINT_VALUES_TEMPLATE, path }, settings)
+    : draft.renderUnparsed(
+        [{ ...chartFile, published: { ...published, addedTemplate: PRINT_VALUES_TEMPLATE } }],
         undefined,
         settings,
       ));

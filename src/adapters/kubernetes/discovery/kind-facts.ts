@@ -33,7 +33,7 @@ export class KindFactsReader {
   readonly #client: ApiClient;
   readonly #facts = new Map<string, Promise<KindFacts>>();
   /** The keys of `#facts` whose CRD could not be read for lack of permission. */
-  readonly #forbidden = new Set<string>();
+  readonly #forbiddenKeys = new Set<string>();
 
   constructor(client: ApiClient) {
     this.#client = client;
@@ -56,7 +56,7 @@ export class KindFactsReader {
   /** Drops the cache, after a CRD has changed. */
   invalidate(): void {
     this.#facts.clear();
-    this.#forbidden.clear();
+    this.#forbiddenKeys.clear();
   }
 
   /**
@@ -64,25 +64,25 @@ export class KindFactsReader {
    * granted together with access to its kind.
    */
   retryForbidden(kind: Pick<DiscoveredKind, "group" | "version" | "kind">): void {
-    if (this.#forbidden.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
+    if (this.#forbiddenKeys.delete(keyOf(kind))) this.#facts.delete(keyOf(kind));
   }
 
   async #readCrd(kind: DiscoveredKind): Promise<KindFacts> {
     const { hasStatusSubresource } = kind;
-    const withoutCrd = {
+    const factsWithoutCrd = {
       hasStatusSubresource,
       declaresObservedGeneration:
         hasStatusSubresource && KINDS_WITH_OBSERVED_GENERATION.has(kindKey(kind)),
     };
-    if (BUILT_IN_GROUP.test(kind.group)) return withoutCrd;
+    if (BUILT_IN_GROUP.test(kind.group)) return factsWithoutCrd;
     const name = `${kind.plural}.${kind.group}`;
     const response = await this.#client.send({
       method: "GET",
       path: `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${encodeURIComponent(name)}`,
     });
-    if (response.status === 403) this.#forbidden.add(keyOf(kind));
+    if (response.status === 403) this.#forbiddenKeys.add(keyOf(kind));
     // A 404 means that an aggregated API serves the kind.
-    if (response.status === 404 || response.status === 403) return withoutCrd;
+    if (response.status === 404 || response.status === 403) return factsWithoutCrd;
     if (response.status !== 200) {
       throw translateApiError(response, {
         what: `CustomResourceDefinition.apiextensions.k8s.io/${name}`,

@@ -23,7 +23,7 @@ interface Cause {
 const MESSAGE_LENGTH_MAX = 400;
 const CAUSE_LENGTH_MAX = 160;
 /** Starts a list of strict decoding errors, one per line. */
-const STRICT_ERRORS = /^errors:\s*\n/;
+const STRICT_ERRORS_HEADER = /^errors:\s*\n/;
 const STRICT_ERRORS_MAX = 10;
 const CAUSES_SHOWN_MAX = 3;
 
@@ -31,7 +31,7 @@ const CAUSES_SHOWN_MAX = 3;
  * Messages about immutable fields. Each comes from the validation of a built-in kind, or is common
  * in CRD rules.
  */
-const IMMUTABLE = new RegExp(
+const IMMUTABLE_MESSAGE = new RegExp(
   [
     "immutable",
     "set once",
@@ -68,7 +68,7 @@ export function translateApiError(response: ApiResponse, subject: ErrorSubject):
 }
 
 /** A denial by an admission webhook or policy, which may use any status. */
-const DENIED =
+const ADMISSION_DENIAL =
   /^admission webhook "[^"]*" denied the request|ValidatingAdmissionPolicy '[^']*' with binding '[^']*' denied request/;
 
 /** Statuses that determine the code by themselves. */
@@ -82,7 +82,7 @@ const CODE_BY_STATUS: ReadonlyMap<number, ClusterErrorCode> = new Map([
 
 function codeOf(response: ApiResponse): ClusterErrorCode {
   const message = messageOf(response.body);
-  if (DENIED.test(message)) return "invalid";
+  if (ADMISSION_DENIAL.test(message)) return "invalid";
   const statusErrorCode = CODE_BY_STATUS.get(response.status);
   if (statusErrorCode !== undefined) return statusErrorCode;
   if (response.status === 403) return codeOfForbidden(response.body, message);
@@ -135,7 +135,7 @@ function codeOfInvalid(body: JsonObject, message: string): ClusterErrorCode {
  * <value>: <why>", because the value may contain any text.
  */
 function isImmutableMessage(message: string): boolean {
-  return IMMUTABLE.test(firstLine(message).split(": ").at(-1) ?? "");
+  return IMMUTABLE_MESSAGE.test(firstLine(message).split(": ").at(-1) ?? "");
 }
 
 function codeOfServerError(message: string): ClusterErrorCode {
@@ -145,7 +145,7 @@ function codeOfServerError(message: string): ClusterErrorCode {
 }
 
 /** Errors whose message may repeat what was sent. */
-const MAY_ECHO_VALUES: ReadonlySet<ClusterErrorCode> = new Set([
+const CODES_THAT_MAY_ECHO_VALUES: ReadonlySet<ClusterErrorCode> = new Set([
   "invalid",
   "immutable",
   "too-large",
@@ -158,7 +158,7 @@ function describeError(
   code: ClusterErrorCode,
   subject: ErrorSubject,
 ): string {
-  if (subject.isSecret && MAY_ECHO_VALUES.has(code)) {
+  if (subject.isSecret && CODES_THAT_MAY_ECHO_VALUES.has(code)) {
     return describeWithoutValues(response.body, code);
   }
   const message = messageOf(response.body);
@@ -167,11 +167,11 @@ function describeError(
     response.status === 422 && causes.length > 0
       ? joinCauses(causes)
       : message.replace(TYPED_PATCH_ERROR, "");
-  return truncateLine(withFallback(text, response.status, code));
+  return truncateLine(replaceUnhelpfulMessage(text, response.status, code));
 }
 
 /** Replaces a terse or empty server message with a useful one. */
-function withFallback(text: string, status: number, code: ClusterErrorCode): string {
+function replaceUnhelpfulMessage(text: string, status: number, code: ClusterErrorCode): string {
   if (code === "unauthorized") return "the API server rejected the credentials";
   return text === "" ? `the server returned HTTP ${status}` : text;
 }
@@ -237,7 +237,7 @@ function joinStrictErrors(message: string): string {
 
 /** One line of bounded length: some validations append a whole diff. */
 function truncateLine(text: string): string {
-  const line = STRICT_ERRORS.test(text) ? joinStrictErrors(text) : firstLine(text);
+  const line = STRICT_ERRORS_HEADER.test(text) ? joinStrictErrors(text) : firstLine(text);
   return line.length > MESSAGE_LENGTH_MAX ? cutAt(line, MESSAGE_LENGTH_MAX) : line;
 }
 

@@ -37,10 +37,11 @@ interface ApiClientOptions {
 /** What a client shares with the clients derived from it. */
 interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
-  readonly closed: AbortController;
+  readonly closeController: AbortController;
   transport?: Transport;
 }
 
+/** What `impersonating` and `forLeases` pass to the client that they create. */
 interface DerivedOptions {
   readonly connection: SharedConnection;
   readonly slots?: RequestSlots;
@@ -66,7 +67,7 @@ export class ApiClient {
   readonly #options: ApiClientOptions;
   readonly #connection: SharedConnection;
   readonly #slots: RequestSlots;
-  readonly #user: string | undefined;
+  readonly #impersonatedUser: string | undefined;
   readonly #retriesWritesLikeReads: boolean;
   /**
    * The 429 and 503 responses whose Retry-After has not passed, by request. A repeat of the request
@@ -81,12 +82,12 @@ export class ApiClient {
     this.#options = options;
     this.#connection = derivedOptions?.connection ?? {
       counts: { reads: 0, writes: 0, watches: 0 },
-      closed: new AbortController(),
+      closeController: new AbortController(),
     };
     this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
-    this.#user = derivedOptions?.user;
+    this.#impersonatedUser = derivedOptions?.user;
     this.#retriesWritesLikeReads = derivedOptions?.retriesWritesLikeReads ?? false;
-    setMaxListeners(0, this.#connection.closed.signal);
+    setMaxListeners(0, this.#connection.closeController.signal);
   }
 
   /** A client on the same connections that acts as another user. */
@@ -136,7 +137,7 @@ export class ApiClient {
         }
         return response;
       }
-      const { signal } = this.#connection.closed;
+      const { signal } = this.#connection.closeController;
       await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
       if (signal.aborted) return response;
     }
@@ -150,10 +151,10 @@ export class ApiClient {
   }): Promise<ApiStream> {
     const { path, idleMs, signal } = request;
     const credentials = await this.#options.credentials.get();
-    const transport = this.#transportFor(credentials);
+    const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;
     const stream = await transport.open(
-      this.#encode({ method: "GET", path }, credentials),
+      this.#toHttpRequest({ method: "GET", path }, credentials),
       signal,
       idleMs,
     );
@@ -169,7 +170,7 @@ export class ApiClient {
 
   /** Closes this client and those derived from it. */
   async close(): Promise<void> {
-    this.#connection.closed.abort();
+    this.#connection.closeController.abort();
     this.#options.credentials.close();
     await this.#connection.transport?.destroy();
   }
@@ -193,12 +194,12 @@ export class ApiClient {
   }
 
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
-    const transport = this.#transportFor(credentials);
+    const transport = this.#ensureTransport(credentials);
     this.#connection.counts[isRead(request) ? "reads" : "writes"] += 1;
-    return transport.send(this.#encode(request, credentials), request);
+    return transport.send(this.#toHttpRequest(request, credentials), request);
   }
 
-  #encode(
+  #toHttpRequest(
     { method, path, body, accept, contentType }: ApiRequest,
     credentials: Credentials,
   ): HttpRequest {
@@ -208,16 +209,19 @@ export class ApiClient {
     };
     for (const [name, value] of Object.entries(credentials.headers)) {
       // The kubeconfig's `as-groups` must not add to the rights of a stack's service account.
-      if (this.#user === undefined || !name.startsWith("impersonate-")) headers[name] = value;
+      if (this.#impersonatedUser === undefined || !name.startsWith("impersonate-")) {
+        headers[name] = value;
+      }
     }
-    if (this.#user !== undefined) headers["impersonate-user"] = this.#user;
+    if (this.#impersonatedUser !== undefined) headers["impersonate-user"] = this.#impersonatedUser;
     if (body !== undefined) headers["content-type"] = contentType ?? "application/json";
     return { method, path, headers, body: body === undefined ? null : JSON.stringify(body) };
   }
 
-  #transportFor(credentials: Credentials): Transport {
-    const { closed, transport } = this.#connection;
-    if (closed.signal.aborted) {
+  /** Returns the transport, after replacing it if the server, certificates or proxy have changed. */
+  #ensureTransport(credentials: Credentials): Transport {
+    const { closeController, transport } = this.#connection;
+    if (closeController.signal.aborted) {
       throw new ClusterError("unreachable", "the cluster connection is closed");
     }
     if (transport?.isCompatibleWith(credentials) === true) return transport;
@@ -268,18 +272,18 @@ class RequestSlots {
       let isSlow = false;
       const timer = setTimeout(() => {
         isSlow = true;
-        this.#countSlow(1);
+        this.#adjustSlowCount(1);
       }, SLOW_MS).unref();
       try {
         return await send();
       } finally {
         clearTimeout(timer);
-        if (isSlow) this.#countSlow(-1);
+        if (isSlow) this.#adjustSlowCount(-1);
       }
     });
   }
 
-  #countSlow(change: number): void {
+  #adjustSlowCount(change: number): void {
     this.#slowCount += change;
     this.#limit.concurrency = this.#concurrency + Math.min(this.#slowCount, SLOW_REQUESTS_MAX);
   }

@@ -6,8 +6,8 @@ import { openPool } from "../../http/proxy.ts";
 import type { Credentials } from "../credentials/credentials.ts";
 
 /**
- * An API server response with any status. A body that is not a JSON object is wrapped as `{ message
- * }`.
+ * An API server response with any status. A body that is not a JSON object is put into
+ * `body.message`.
  */
 export interface ApiResponse {
   readonly status: number;
@@ -147,7 +147,7 @@ export class Transport {
         },
         onResponseEnd() {
           cleanUp();
-          resolve(new UnparsedResponse(status, Buffer.concat(chunks).toString(), retryAfterMs));
+          resolve(new LazilyParsedResponse(status, Buffer.concat(chunks).toString(), retryAfterMs));
         },
         onResponseError(_, error) {
           activeController = undefined;
@@ -157,6 +157,7 @@ export class Transport {
     });
   }
 
+  /** Starts a watch. It fails when no data arrives for `idleMs`. */
   async open(request: HttpRequest, signal: AbortSignal, idleMs: number): Promise<ApiStream> {
     try {
       const {
@@ -222,7 +223,7 @@ async function* readChunks(body: AsyncIterable<unknown>, server: string): AsyncI
 }
 
 /** A response whose body is parsed on first use, because the body of most dry runs is never read. */
-class UnparsedResponse implements ApiResponse {
+class LazilyParsedResponse implements ApiResponse {
   readonly status: number;
   readonly retryAfterMs: number | undefined;
   #body: string | JsonObject;

@@ -30,39 +30,42 @@ export async function readMany(
 ): Promise<ReadonlyMap<ObjectKey, Observation>> {
   const limit = pLimit(reader.concurrency);
   const namespaceReads = new Map<string, Promise<Observation>>();
-  async function read(ref: ObjectRef, names: Promise<Names>): Promise<Observation> {
+  async function read(ref: ObjectRef, names: Promise<ExistingNames>): Promise<Observation> {
     if ((await names)?.has(ref.id.name) === false) return { kind: "absent" };
     return limit(async () => readOrUnreadable(ref, reader));
   }
-  async function findNamesIfUseful(group: readonly ObjectRef[]): Promise<Names> {
+  async function listNamesIfCheaper(group: readonly ObjectRef[]): Promise<ExistingNames> {
     const [sample] = group;
     if (sample === undefined || group.length < NEW_NAMESPACE_LIST_THRESHOLD) return undefined;
-    // A missing namespace still needs the list: its objects survive if its finalizer was removed by
-    // hand.
-    const isUseful =
+    // Even a missing namespace is listed instead of assumed empty: its objects survive if its
+    // finalizer was removed by hand.
+    const isListCheaper =
       group.length >= LIST_THRESHOLD ||
       (await namespaceReads.get(sample.id.namespace))?.kind === "absent";
-    return isUseful ? limit(async () => findNames(sample, reader)) : undefined;
+    return isListCheaper ? limit(async () => findNames(sample, reader)) : undefined;
   }
   const groups = groupBy(refs, ({ apiVersion, id }) => `${apiVersion} ${id.kind} ${id.namespace}`);
-  const namespaces = groups.get("v1 Namespace ") ?? [];
-  const reads = [namespaces, ...[...groups.values()].filter((each) => each !== namespaces)].flatMap(
-    (group) => {
-      const names = findNamesIfUseful(group);
-      return group.map(async (ref) => {
-        const observation = read(ref, names);
-        if (group === namespaces) namespaceReads.set(ref.id.name, observation);
-        return [objectKey(ref.id), await observation] as const;
-      });
-    },
-  );
+  const namespaceRefs = groups.get("v1 Namespace ") ?? [];
+  // Namespaces are read first, because the other groups look up their namespace in
+  // `namespaceReads`.
+  const reads = [
+    namespaceRefs,
+    ...[...groups.values()].filter((each) => each !== namespaceRefs),
+  ].flatMap((group) => {
+    const names = listNamesIfCheaper(group);
+    return group.map(async (ref) => {
+      const observation = read(ref, names);
+      if (group === namespaceRefs) namespaceReads.set(ref.id.name, observation);
+      return [objectKey(ref.id), await observation] as const;
+    });
+  });
   return new Map(await Promise.all(reads));
 }
 
-type Names = ReadonlySet<string> | undefined;
+type ExistingNames = ReadonlySet<string> | undefined;
 
 /** The names of the existing objects. `undefined` if the list fails; each object is then read by itself. */
-async function findNames(sample: ObjectRef, reader: BulkReader): Promise<Names> {
+async function findNames(sample: ObjectRef, reader: BulkReader): Promise<ExistingNames> {
   try {
     return await reader.listNames(sample);
   } catch (error) {

@@ -37,9 +37,10 @@ export class KindSearch {
   /** @param labelSelector `label=value` or `label in (values)`. */
   async find(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
     if (scope.group !== undefined) return findKindsWithLabel(labelSelector, scope);
-    if (this.#runningSearch === undefined) return this.#run(labelSelector, scope);
+    if (this.#runningSearch === undefined) return this.#runAndTrack(labelSelector, scope);
     const label = labelSelector.replace(/[= ].*/, "");
-    const sharedSearch = this.#queuedSearches.get(label) ?? this.#findEmptyKinds(label, scope);
+    const sharedSearch =
+      this.#queuedSearches.get(label) ?? this.#findEmptyKindsAfterRunningSearch(label, scope);
     this.#queuedSearches.set(label, sharedSearch);
     const emptyKinds = await sharedSearch;
     const kinds = scope.discovered.kinds.filter((each) => !emptyKinds.has(kindKey(each)));
@@ -49,10 +50,13 @@ export class KindSearch {
     });
   }
 
-  async #findEmptyKinds(label: string, scope: SearchScope): Promise<ReadonlySet<string>> {
+  async #findEmptyKindsAfterRunningSearch(
+    label: string,
+    scope: SearchScope,
+  ): Promise<ReadonlySet<string>> {
     await Promise.allSettled([this.#runningSearch]);
     this.#queuedSearches.delete(label);
-    const { kinds, forbiddenKinds, unavailableKinds } = await this.#run(label, {
+    const { kinds, forbiddenKinds, unavailableKinds } = await this.#runAndTrack(label, {
       ...scope,
       namespaces: [],
     });
@@ -60,7 +64,7 @@ export class KindSearch {
     return new Set(scope.discovered.kinds.map(kindKey).filter((kind) => !possibleKinds.has(kind)));
   }
 
-  async #run(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
+  async #runAndTrack(labelSelector: string, scope: SearchScope): Promise<KindSearchResult> {
     const search = findKindsWithLabel(labelSelector, scope).finally(() => {
       this.#runningSearch = undefined;
     });
@@ -79,8 +83,8 @@ async function findKindsWithLabel(
   labelSelector: string,
   { client, discovered, group, namespaces = [], concurrency }: SearchScope,
 ): Promise<KindSearchResult> {
-  function isInScope(each: string): boolean {
-    return group === undefined || each === group;
+  function isInScope(kindGroup: string): boolean {
+    return group === undefined || kindGroup === group;
   }
   const kinds = discovered.kinds.filter((each) => each.isManageable && isInScope(each.group));
   const query = new URLSearchParams({ labelSelector, limit: "1" }).toString();
@@ -124,8 +128,8 @@ async function searchKind(
     namespaces.map(async (each) => probeKind(client, kind, query, each)),
   );
   return (
-    (["has-objects", "unavailable", "empty"] as const).find((response) =>
-      namespaceResults.includes(response),
+    (["has-objects", "unavailable", "empty"] as const).find((result) =>
+      namespaceResults.includes(result),
     ) ?? clusterWide
   );
 }

@@ -38,26 +38,31 @@ const EMPTY = Object.freeze({});
  * newly parsed, and never `similar`.
  */
 export function shareEqualParts(fresh: JsonObject, similar: JsonObject | undefined): JsonObject {
-  const shared = share(fresh, similar);
+  const shared = shareValue(fresh, similar);
   return isJsonObject(shared) ? shared : fresh;
 }
 
-function share(fresh: unknown, similar: unknown): unknown {
+function shareValue(fresh: unknown, similar: unknown): unknown {
   // Return `similar`, because two equal strings may still be separate copies in memory.
   if (fresh === similar) return similar;
   if (!isMapOrList(fresh)) return fresh;
   const keys = Object.keys(fresh);
   if (keys.length === 0 && !Array.isArray(fresh)) return EMPTY;
-  const other =
+  const similarCollection =
     isMapOrList(similar) && Array.isArray(similar) === Array.isArray(fresh) ? similar : undefined;
-  let isEqual = other !== undefined;
+  let isEqual = similarCollection !== undefined;
   for (const key of keys) {
-    const counterpart = other !== undefined && Object.hasOwn(other, key) ? other[key] : undefined;
-    const fieldValue = share(fresh[key], counterpart);
+    const counterpart =
+      similarCollection !== undefined && Object.hasOwn(similarCollection, key)
+        ? similarCollection[key]
+        : undefined;
+    const fieldValue = shareValue(fresh[key], counterpart);
     fresh[key] = fieldValue;
     isEqual &&= fieldValue === counterpart;
   }
-  return isEqual && Object.keys(other ?? {}).length === keys.length ? other : fresh;
+  return isEqual && Object.keys(similarCollection ?? {}).length === keys.length
+    ? similarCollection
+    : fresh;
 }
 
 function isMapOrList(value: unknown): value is Record<string, unknown> {

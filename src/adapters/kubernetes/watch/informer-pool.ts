@@ -28,16 +28,18 @@ interface PooledInformer {
  * watch without that filter can serve them all.
  */
 interface InformerGroup {
-  size: number;
+  informerCount: number;
+  /** False if a shared watch would cover all Secrets, or if RBAC or the server has ruled it out. */
   isShareable: boolean;
-  watch?: SharedWatch;
-  /** The object that the group cached last. The next one shares its equal parts, to save memory. */
-  readonly lastStored: { object?: JsonObject };
+  sharedWatch?: SharedWatch;
+  /** The object that the group cached last. The next object reuses its equal parts, to save memory. */
+  readonly lastCached: { object?: JsonObject };
 }
 
 /**
- * A group of up to this many informers uses separate watches, by the filter in which they differ. A
- * shared watch also receives events that no informer needs, so only larger groups use one.
+ * The most informers of a group that each keep their own watch. The limit depends on the filter in
+ * which they differ. A shared watch also receives events that no informer needs, so only larger
+ * groups use one.
  */
 const SEPARATE_WATCHES_MAX = { applySet: 4, name: 8, namespace: 16 };
 
@@ -105,13 +107,13 @@ export class InformerPool {
     const { by, value, wideSelection } = partition;
     const groupKey = `${by} ${keyOf(wideSelection)}`;
     const group = this.#groups.get(groupKey) ?? {
-      size: 0,
-      lastStored: {},
+      informerCount: 0,
+      lastCached: {},
       // Never widen a watch to all Secrets: those that no stack uses should not reach this process.
       isShareable: wideSelection.kind !== "Secret" || wideSelection.labelSelector !== "",
     };
     this.#groups.set(groupKey, group);
-    group.size += 1;
+    group.informerCount += 1;
     const handlers: PooledInformer["handlers"] = new Set();
     const informer = new Informer({
       client,
@@ -123,7 +125,7 @@ export class InformerPool {
           ? this.#openSharedWatch(group, kind, selection)
           : undefined,
       partition: value,
-      lastStored: group.lastStored,
+      lastCached: group.lastCached,
       onChange(key) {
         for (const { onChange } of handlers) notify(onChange, key, log);
       },
@@ -134,9 +136,9 @@ export class InformerPool {
       handlers.clear();
       informer.stop();
       this.#informersBySelection.delete(keyOf(selection));
-      group.size -= 1;
-      if (group.size > 0) return;
-      group.watch?.stop();
+      group.informerCount -= 1;
+      if (group.informerCount > 0) return;
+      group.sharedWatch?.stop();
       this.#groups.delete(groupKey);
     };
     const entry = { informer, handlers, stop };
@@ -145,13 +147,16 @@ export class InformerPool {
   }
 
   #isWorthSharing(
-    { size, watch }: InformerGroup,
+    { informerCount, sharedWatch }: InformerGroup,
     { by, value, wideSelection }: Partition,
     kind: DiscoveredKind,
   ): boolean {
     if (by === "namespace" && (value === "" || !kind.isNamespaced)) return false;
-    if (size > SEPARATE_WATCHES_MAX[by] || watch?.isStopped === false) return true;
-    if (size <= SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES || !isWorthListing(by, wideSelection)) {
+    if (informerCount > SEPARATE_WATCHES_MAX[by] || sharedWatch?.isStopped === false) return true;
+    if (
+      informerCount <= SEPARATE_WATCHES_MAX_WITH_MANY_NAMESPACES ||
+      !isWorthListing(by, wideSelection)
+    ) {
       return false;
     }
     return (this.#options.countNamespaces?.() ?? 0) > SEPARATE_WATCHES_MAX.namespace;
@@ -163,15 +168,15 @@ export class InformerPool {
     selection: Selection,
   ): Promise<SharedWatch | undefined> {
     if (!group.isShareable) return undefined;
-    if (group.watch === undefined || group.watch.isStopped) {
+    if (group.sharedWatch === undefined || group.sharedWatch.isStopped) {
       const { by, wideSelection } = partitionOf(selection);
       const { client } = this.#options;
       const target = { client, kind, selection: wideSelection, times: WATCH_TIMES };
-      group.watch = new SharedWatch(target, by, selection);
+      group.sharedWatch = new SharedWatch(target, by, selection);
     }
-    const { watch } = group;
-    group.isShareable = await watch.opened;
-    return group.isShareable ? watch : undefined;
+    const { sharedWatch } = group;
+    group.isShareable = await sharedWatch.opened;
+    return group.isShareable ? sharedWatch : undefined;
   }
 }
 

@@ -52,10 +52,10 @@ interface InformerOptions {
   /** The ApplySet, name or namespace whose events this informer takes from the shared watch. */
   readonly partition?: string;
   /**
-   * Holds the object that was cached last, by any informer with the same holder. The next object
-   * shares its equal parts with it, to save memory.
+   * A slot that similar informers share, with the object that any of them cached last. The next
+   * object reuses its equal parts, to save memory.
    */
-  readonly lastStored?: { object?: JsonObject };
+  readonly lastCached?: { object?: JsonObject };
 }
 
 /** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
@@ -72,19 +72,19 @@ export class Informer implements ResourceWatch {
    * Replaces `#resourceVersion` while a shared watch is used. That watch delivers only the events
    * of our selection, so it may have reached a newer version than our last event.
    */
-  #readSharedVersion: (() => string) | undefined;
+  #readSharedWatchVersion: (() => string) | undefined;
   /**
    * Set by `relist`. The next list must then come from the server and not from a shared watch's
    * cache, because that watch may be dead.
    */
   #needsFreshList = false;
   /** The resource version of our newest write to the selection since the last list. */
-  #writtenVersion = "";
+  #ownWriteVersion = "";
   #stream: WatchStream | undefined;
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
-  readonly #lastStored: { object?: JsonObject };
+  readonly #lastCached: { object?: JsonObject };
   #isStopped = false;
   #backoffCount = 0;
   #consecutiveErrors = 0;
@@ -92,7 +92,7 @@ export class Informer implements ResourceWatch {
   constructor(options: InformerOptions) {
     this.#options = options;
     this.#times = options.times ?? WATCH_TIMES;
-    this.#lastStored = options.lastStored ?? {};
+    this.#lastCached = options.lastCached ?? {};
     this.selection = options.selection;
     this.#state = {
       kind: "syncing",
@@ -109,7 +109,7 @@ export class Informer implements ResourceWatch {
   }
 
   state(): WatchState {
-    const resourceVersion = this.#readSharedVersion?.() ?? this.#resourceVersion;
+    const resourceVersion = this.#readSharedWatchVersion?.() ?? this.#resourceVersion;
     return { ...this.#state, resourceVersion };
   }
 
@@ -125,9 +125,13 @@ export class Informer implements ResourceWatch {
     this.#attemptController.abort();
   }
 
+  /**
+   * Remembers the version of our own write, so that a list calls the handlers if its event was
+   * missed.
+   */
   recordWrite(object: JsonObject): void {
     const version = resourceVersionOf(object);
-    if (isAfter(version, this.#writtenVersion)) this.#writtenVersion = version;
+    if (isAfter(version, this.#ownWriteVersion)) this.#ownWriteVersion = version;
   }
 
   /** Ends the back-off of a kind that was not served. */
@@ -142,7 +146,7 @@ export class Informer implements ResourceWatch {
       const waitMs = await this.#listAndWatch(signal).catch((error: unknown) =>
         signal.aborted ? 0 : this.#onFailure(error),
       );
-      this.#startReconnectTimer();
+      this.#markSyncingUnlessReconnected();
       if (waitMs > 0) await delay(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
     }
     clearTimeout(this.#reconnectTimer);
@@ -177,9 +181,9 @@ export class Informer implements ResourceWatch {
           partition,
           version: this.state().resourceVersion,
           list: async () => this.#list(kind, signal),
-          take: this.#needsFreshList ? undefined : (...list) => this.#replaceAll(...list),
+          onSharedList: this.#needsFreshList ? undefined : (...list) => this.#replaceAll(...list),
           onOpen: (readVersion) => {
-            this.#readSharedVersion = readVersion;
+            this.#readSharedWatchVersion = readVersion;
             onOpen();
           },
           onEvent: (event, isSelected) => this.#handleEvent(event, isSelected),
@@ -189,7 +193,7 @@ export class Informer implements ResourceWatch {
     } finally {
       if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
     }
-    return Date.now() >= healthyAtMs ? 0 : this.#backOff();
+    return Date.now() >= healthyAtMs ? 0 : this.#nextBackoffMs();
   }
 
   async #list(kind: DiscoveredKind, signal: AbortSignal): Promise<string> {
@@ -198,7 +202,7 @@ export class Informer implements ResourceWatch {
       query: selectionQuery(this.selection),
       what: describeSelection(this.selection),
       signal,
-      transform: (item) => this.#compact(item),
+      transform: (item) => this.#compactForCache(item),
     });
     signal.throwIfAborted();
     this.#needsFreshList = false;
@@ -207,11 +211,11 @@ export class Informer implements ResourceWatch {
   }
 
   #replaceAll(objects: ReadonlyMap<ObjectKey, JsonObject>, resourceVersion: string): void {
-    const hasChanges = !this.#isUpToDate(objects);
-    this.#readSharedVersion = undefined;
+    const hasChanges = !this.#matchesCache(objects);
+    this.#readSharedWatchVersion = undefined;
     this.#resourceVersion = resourceVersion;
-    this.#writtenVersion = "";
-    this.#startReconnectTimer();
+    this.#ownWriteVersion = "";
+    this.#markSyncingUnlessReconnected();
     // The watch of a kind that rarely changes may time out and list again repeatedly. An unchanged
     // list must not trigger a pass.
     if (!hasChanges) return;
@@ -227,17 +231,18 @@ export class Informer implements ResourceWatch {
    * Whether a list matches the cache, so that handlers need not be called. Returns false if no
    * event has confirmed our latest write yet, even when the objects are equal.
    */
-  #isUpToDate(objects: ReadonlyMap<ObjectKey, JsonObject>): boolean {
+  #matchesCache(objects: ReadonlyMap<ObjectKey, JsonObject>): boolean {
     const { kind, resourceVersion } = this.state();
     return (
       kind === "synced" &&
-      !isAfter(this.#writtenVersion, resourceVersion) &&
+      !isAfter(this.#ownWriteVersion, resourceVersion) &&
       objects.size === this.#objects.size &&
       [...objects].every(([key, object]) => isSameVersion(this.#objects.get(key), object))
     );
   }
 
-  #startReconnectTimer(): void {
+  /** Marks the cache as syncing after `RECONNECT_MS`, unless a watch opens before then. */
+  #markSyncingUnlessReconnected(): void {
     this.#reconnectTimer ??= setTimeout(() => {
       this.#reconnectTimer = undefined;
       this.#markSyncing("the watch is reconnecting");
@@ -255,14 +260,18 @@ export class Informer implements ResourceWatch {
     if (this.#state.kind !== "synced") this.#updateState(SYNCED);
   }
 
+  /**
+   * @param isSelected False if the object has just left the selection, as a shared watch reports
+   * it.
+   */
   #handleEvent({ type, key, object, resourceVersion }: WatchEvent, isSelected: boolean): void {
     this.#resourceVersion = resourceVersion;
     if (type === "BOOKMARK") return;
     const current = this.#objects.get(key);
     if (isSelected && type !== "DELETED") {
-      const stored = this.#compact(object, key);
-      this.#edits.record(key, type === "MODIFIED" ? current : undefined, stored);
-      this.#objects.set(key, stored);
+      const cachedObject = this.#compactForCache(object, key);
+      this.#edits.record(key, type === "MODIFIED" ? current : undefined, cachedObject);
+      this.#objects.set(key, cachedObject);
     } else {
       if (isSelected) this.#rememberDeletedJob(key, object);
       // Ignore the deletion of an earlier object with the same name.
@@ -273,12 +282,12 @@ export class Informer implements ResourceWatch {
     this.#updateState({}, key);
   }
 
-  #compact(item: JsonObject, key?: ObjectKey): JsonObject {
+  #compactForCache(item: JsonObject, key?: ObjectKey): JsonObject {
     const trimmedObject = trimForCache(item, this.selection);
     const similar =
-      this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastStored.object;
-    this.#lastStored.object = shareEqualParts(trimmedObject, similar);
-    return this.#lastStored.object;
+      this.#objects.get(key ?? objectKey(idOf(trimmedObject))) ?? this.#lastCached.object;
+    this.#lastCached.object = shareEqualParts(trimmedObject, similar);
+    return this.#lastCached.object;
   }
 
   #rememberDeletedJob(key: ObjectKey, object: JsonObject): void {
@@ -292,14 +301,16 @@ export class Informer implements ResourceWatch {
     }
   }
 
+  /** Empties the cache, and returns the milliseconds to wait before the next attempt. */
   #onNotServed(): number {
     this.#stream = undefined;
     this.#objects.clear();
     const reason = `the cluster does not serve ${this.selection.kind} in ${this.selection.apiVersion}`;
     if (this.#state.kind !== "not-served") this.#updateState({ kind: "not-served", reason });
-    return Math.min(this.#backOff(), this.#times.notServedMsMax);
+    return Math.min(this.#nextBackoffMs(), this.#times.notServedMsMax);
   }
 
+  /** Records a failed list or watch, and returns the milliseconds to wait before the next attempt. */
   #onFailure(error: unknown): number {
     const { code, retryAfterMs = 0 }: Partial<ClusterError> =
       error instanceof ClusterError ? error : {};
@@ -312,17 +323,17 @@ export class Informer implements ResourceWatch {
     if (code === "unknown-kind") return this.#onNotServed();
     this.#consecutiveErrors += 1;
     const reason = error instanceof Error ? error.message : String(error);
-    const isStale =
+    const isCacheUnreliable =
       this.#state.kind !== "synced" ||
       code === "forbidden" ||
       this.#consecutiveErrors > TOLERATED_FAILURES;
-    const isChanged = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
-    if (isStale && isChanged) this.#updateState({ kind: "unreadable", reason, code });
-    return this.#backOff() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
+    const isNewFailure = this.#state.kind !== "unreadable" || this.#state.reason !== reason;
+    if (isCacheUnreliable && isNewFailure) this.#updateState({ kind: "unreadable", reason, code });
+    return this.#nextBackoffMs() + Math.min(retryAfterMs, RETRY_AFTER_MS_MAX);
   }
 
   /** Exponential backoff with jitter, so that informers do not all retry at once. */
-  #backOff(): number {
+  #nextBackoffMs(): number {
     const { backOffMs, backOffMsMax } = this.#times;
     const fullMs = Math.min(backOffMs * 2 ** this.#backoffCount, backOffMsMax);
     this.#backoffCount = Math.min(this.#backoffCount + 1, 30);
@@ -348,13 +359,13 @@ export function notify(handler: WatchHandler, key: ObjectKey | undefined, log: L
   }
 }
 
-function isSameVersion(cachedObject: JsonObject | undefined, listed: JsonObject): boolean {
-  const version = resourceVersionOf(listed);
+function isSameVersion(cachedObject: JsonObject | undefined, listedObject: JsonObject): boolean {
+  const version = resourceVersionOf(listedObject);
   return (
     cachedObject !== undefined &&
     version !== "" &&
     resourceVersionOf(cachedObject) === version &&
-    uidOf(cachedObject) === uidOf(listed)
+    uidOf(cachedObject) === uidOf(listedObject)
   );
 }
 

@@ -18,40 +18,48 @@ const KEEP_MS = 60_000;
 export class SharedList {
   readonly #partitionBy: Partition["by"];
   /** The selection of one of the informers. It determines which fields of an object are cached. */
-  readonly #selection: Selection;
-  /** The objects by partition. `undefined` after `drop`. */
-  #partitions: Map<string, Map<ObjectKey, JsonObject>> | undefined = new Map();
+  readonly #sampleSelection: Selection;
+  /** `undefined` after `drop`. */
+  #objectsByPartition: Map<string, Map<ObjectKey, JsonObject>> | undefined = new Map();
   readonly #takenPartitions = new Set<string>();
-  #lastStored: JsonObject | undefined;
+  #lastCached: JsonObject | undefined;
   #dropTimer: NodeJS.Timeout | undefined;
 
   constructor(by: Partition["by"], selection: Selection) {
     this.#partitionBy = by;
-    this.#selection = selection;
+    this.#sampleSelection = selection;
   }
 
   set(object: JsonObject): void {
-    const value = partitionValueOf(object, this.#partitionBy);
-    if (this.#partitions === undefined || this.#takenPartitions.has(value)) return;
-    const stored = shareEqualParts(trimForCache(object, this.#selection), this.#lastStored);
-    const objects = this.#partitions.get(value) ?? new Map<ObjectKey, JsonObject>();
-    this.#partitions.set(value, objects.set(objectKey(idOf(stored)), stored));
-    this.#lastStored = stored;
+    const partition = partitionValueOf(object, this.#partitionBy);
+    if (this.#objectsByPartition === undefined || this.#takenPartitions.has(partition)) return;
+    const cachedObject = shareEqualParts(
+      trimForCache(object, this.#sampleSelection),
+      this.#lastCached,
+    );
+    const objects = this.#objectsByPartition.get(partition) ?? new Map<ObjectKey, JsonObject>();
+    this.#objectsByPartition.set(
+      partition,
+      objects.set(objectKey(idOf(cachedObject)), cachedObject),
+    );
+    this.#lastCached = cachedObject;
   }
 
-  delete(value: string, key: ObjectKey): void {
-    this.#partitions?.get(value)?.delete(key);
+  delete(partition: string, key: ObjectKey): void {
+    this.#objectsByPartition?.get(partition)?.delete(key);
   }
 
   /**
    * Removes and returns the objects of a partition. Returns `undefined` if they were already taken
    * or dropped, and the caller must then list them itself.
    */
-  take(value: string): ReadonlyMap<ObjectKey, JsonObject> | undefined {
-    if (this.#partitions === undefined || this.#takenPartitions.has(value)) return undefined;
-    const objects = this.#partitions.get(value) ?? new Map<ObjectKey, JsonObject>();
-    this.#partitions.delete(value);
-    this.#takenPartitions.add(value);
+  take(partition: string): ReadonlyMap<ObjectKey, JsonObject> | undefined {
+    if (this.#objectsByPartition === undefined || this.#takenPartitions.has(partition)) {
+      return undefined;
+    }
+    const objects = this.#objectsByPartition.get(partition) ?? new Map<ObjectKey, JsonObject>();
+    this.#objectsByPartition.delete(partition);
+    this.#takenPartitions.add(partition);
     this.dropLater();
     return objects;
   }
@@ -63,8 +71,8 @@ export class SharedList {
 
   drop(): void {
     clearTimeout(this.#dropTimer);
-    this.#partitions = undefined;
-    this.#lastStored = undefined;
+    this.#objectsByPartition = undefined;
+    this.#lastCached = undefined;
     this.#takenPartitions.clear();
   }
 }

@@ -31,7 +31,7 @@ export interface Subscriber {
    * Receives the subscriber's part of the shared list, which saves a call of `list`. Absent if the
    * subscriber needs a fresh list from the server.
    */
-  readonly take?:
+  readonly onSharedList?:
     | ((objects: ReadonlyMap<ObjectKey, JsonObject>, version: string) => void)
     | undefined;
   /** @param readVersion Returns the resource version up to which all its events were delivered. */
@@ -64,21 +64,21 @@ export class SharedWatch {
   /** Resolves to false if RBAC or the server rules out this watch. Rejects on other errors. */
   readonly opened: Promise<boolean>;
   readonly #partitionBy: Partition["by"];
-  readonly #subscriptions = new Index<Subscription>();
+  readonly #subscriptionsByPartition = new Index<Subscription>();
   readonly #allSubscriptions = new Set<Subscription>();
   /** The ApplySet of each object. Unlike a name or a namespace, it can change. */
   readonly #applySetByObject = new Map<ObjectKey, string>();
   readonly #stopController = new AbortController();
   #sharedList: SharedList | undefined;
-  /** The version of the last event that was delivered. */
-  #version = "0";
+  /** The resource version of the last event that was delivered. */
+  #deliveredVersion = "0";
   #error: Error | undefined;
 
-  /** @param sample The selection of any one subscriber. It determines which fields are cached. */
-  constructor(target: WatchTarget, by: Partition["by"], sample: Selection) {
+  /** @param sampleSelection The selection of any one subscriber. It determines which fields are cached. */
+  constructor(target: WatchTarget, by: Partition["by"], sampleSelection: Selection) {
     this.#partitionBy = by;
     this.opened = new Promise((resolve, reject) => {
-      this.#run(target, sample, resolve).then(
+      this.#run(target, sampleSelection, resolve).then(
         () => this.stop(),
         (error: Error) => {
           if (error instanceof ClusterError && error.code === "forbidden") resolve(false);
@@ -109,7 +109,7 @@ export class SharedWatch {
    */
   async feed(subscriber: Subscriber, signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
-    const watchVersion = this.#version;
+    const watchVersion = this.#deliveredVersion;
     const backlog: Parameters<Subscriber["onEvent"]>[] = [];
     let listVersion: string | undefined;
     let endVersion: string | undefined;
@@ -123,20 +123,20 @@ export class SharedWatch {
         }
       },
       onEnd: () => {
-        endVersion ??= this.#version;
+        endVersion ??= this.#deliveredVersion;
         endFeed?.();
       },
     };
-    this.#subscriptions.add(subscriber.partition, subscription);
+    this.#subscriptionsByPartition.add(subscriber.partition, subscription);
     this.#allSubscriptions.add(subscription);
     signal.addEventListener("abort", subscription.onEnd);
     try {
       const objects = this.#sharedList?.take(subscriber.partition);
       const usesSharedList =
         objects !== undefined &&
-        subscriber.take !== undefined &&
+        subscriber.onSharedList !== undefined &&
         !isAfter(subscriber.version, watchVersion);
-      if (usesSharedList) subscriber.take(objects, watchVersion);
+      if (usesSharedList) subscriber.onSharedList(objects, watchVersion);
       const startVersion = usesSharedList ? watchVersion : await subscriber.list();
       listVersion = startVersion;
       // A fresh list that is older than the watch means that the cluster was rebuilt or restored.
@@ -146,14 +146,14 @@ export class SharedWatch {
           endFeed = resolve;
           for (const each of backlog.splice(0)) subscription.onEvent(...each);
           subscriber.onOpen(() => {
-            const version = endVersion ?? this.#version;
+            const version = endVersion ?? this.#deliveredVersion;
             return isAfter(version, startVersion) ? version : startVersion;
           });
         });
       }
       if (this.#error !== undefined) throw this.#error;
     } finally {
-      this.#subscriptions.delete(subscriber.partition, subscription);
+      this.#subscriptionsByPartition.delete(subscriber.partition, subscription);
       this.#allSubscriptions.delete(subscription);
       signal.removeEventListener("abort", subscription.onEnd);
     }
@@ -161,14 +161,14 @@ export class SharedWatch {
 
   async #run(
     target: WatchTarget,
-    sample: Selection,
+    sampleSelection: Selection,
     onOpened: (isUsable: boolean) => void,
   ): Promise<void> {
     const { signal } = this.#stopController;
-    const startVersion = await this.#start(target, sample);
+    const startVersion = await this.#listInitialObjects(target, sampleSelection);
     // Aggregated APIs need not use versions that can be ordered.
     if (!/^\d+$/.test(startVersion)) return onOpened(false);
-    this.#version = startVersion;
+    this.#deliveredVersion = startVersion;
     const stream = new WatchStream(target, startVersion);
     let reconnectTimer: NodeJS.Timeout | undefined;
     const listener: WatchListener = {
@@ -195,7 +195,7 @@ export class SharedWatch {
    *
    * @returns the resource version from which to watch.
    */
-  async #start(target: WatchTarget, sample: Selection): Promise<string> {
+  async #listInitialObjects(target: WatchTarget, sampleSelection: Selection): Promise<string> {
     const { client, kind, selection } = target;
     const { signal } = this.#stopController;
     if (this.#partitionBy !== "applySet") {
@@ -210,12 +210,12 @@ export class SharedWatch {
       what: describeSelection(selection),
       signal,
       onStart: () => {
-        this.#sharedList = new SharedList(this.#partitionBy, sample);
+        this.#sharedList = new SharedList(this.#partitionBy, sampleSelection);
         this.#applySetByObject.clear();
       },
       transform: (item) => {
         const object = { apiVersion: selection.apiVersion, kind: selection.kind, ...item };
-        this.#recordApplySet(objectKey(idOf(object)), partitionValueOf(object, this.#partitionBy));
+        this.#swapApplySet(objectKey(idOf(object)), partitionValueOf(object, this.#partitionBy));
         this.#sharedList?.set(object);
         return STORED_ELSEWHERE;
       },
@@ -227,20 +227,23 @@ export class SharedWatch {
   #deliver(event: WatchEvent): void {
     const { type, key, object } = event;
     if (type !== "BOOKMARK") {
-      const value = partitionValueOf(object, this.#partitionBy);
-      const previous = this.#recordApplySet(key, type === "DELETED" ? undefined : value) ?? value;
-      this.#sharedList?.delete(previous, key);
+      const partition = partitionValueOf(object, this.#partitionBy);
+      const previousPartition =
+        this.#swapApplySet(key, type === "DELETED" ? undefined : partition) ?? partition;
+      this.#sharedList?.delete(previousPartition, key);
       if (type !== "DELETED") this.#sharedList?.set(object);
-      if (previous !== value) {
-        for (const { onEvent } of this.#subscriptions.get(previous)) onEvent(event, false);
+      if (previousPartition !== partition) {
+        for (const { onEvent } of this.#subscriptionsByPartition.get(previousPartition)) {
+          onEvent(event, false);
+        }
       }
-      for (const { onEvent } of this.#subscriptions.get(value)) onEvent(event, true);
+      for (const { onEvent } of this.#subscriptionsByPartition.get(partition)) onEvent(event, true);
     }
-    this.#version = event.resourceVersion;
+    this.#deliveredVersion = event.resourceVersion;
   }
 
   /** Records an object's current ApplySet, and returns its previous one. */
-  #recordApplySet(key: ObjectKey, applySet: string | undefined): string | undefined {
+  #swapApplySet(key: ObjectKey, applySet: string | undefined): string | undefined {
     if (this.#partitionBy !== "applySet") return undefined;
     const previous = this.#applySetByObject.get(key);
     if (applySet === undefined) this.#applySetByObject.delete(key);

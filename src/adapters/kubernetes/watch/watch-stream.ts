@@ -65,7 +65,7 @@ export class WatchStream {
   readonly #target: WatchTarget;
   #resourceVersion: string;
   #lastDataAtMs = Date.now();
-  #isExpired = false;
+  #needsNewList = false;
 
   constructor(target: WatchTarget, resourceVersion: string) {
     this.#target = target;
@@ -83,7 +83,7 @@ export class WatchStream {
    */
   get canResume(): boolean {
     // undici's idle timer is coarse, and may fire slightly early.
-    return !this.#isExpired && Date.now() - this.#lastDataAtMs < this.#target.times.idleMs * 0.9;
+    return !this.#needsNewList && Date.now() - this.#lastDataAtMs < this.#target.times.idleMs * 0.9;
   }
 
   /** Runs one watch request to its end. @throws {ClusterError} */
@@ -92,10 +92,10 @@ export class WatchStream {
     const stream = await client
       .open({ path: this.#path(), idleMs: times.idleMs, signal })
       .catch((error: unknown) => {
-        this.#isExpired = true;
+        this.#needsNewList = true;
         throw error;
       });
-    if (stream.kind === "refused") return this.#fail(stream.response);
+    if (stream.kind === "refused") return this.#handleErrorResponse(stream.response);
     onOpen();
     const lines = new JsonLines();
     for await (const chunk of stream.chunks) {
@@ -103,7 +103,7 @@ export class WatchStream {
       for (const line of lines.push(chunk)) {
         signal.throwIfAborted();
         const event = this.#parse(line);
-        if (event.type === "ERROR") return this.#fail(responseOf(event.object));
+        if (event.type === "ERROR") return this.#handleErrorResponse(responseOf(event.object));
         this.#resourceVersion = event.resourceVersion;
         onEvent(event);
       }
@@ -135,8 +135,9 @@ export class WatchStream {
     return { type, key: objectKey(idOf(object)), object, resourceVersion };
   }
 
-  #fail(response: ApiResponse): void {
-    this.#isExpired = response.status !== 429;
+  /** Throws, except for a 410: an expired resource version only calls for a new list. */
+  #handleErrorResponse(response: ApiResponse): void {
+    this.#needsNewList = response.status !== 429;
     if (response.status === 410) return;
     throw translateApiError(response, {
       what: describeSelection(this.#target.selection),

@@ -7,7 +7,7 @@ import { Downloader } from "../remote/downloader.ts";
 import { Registry } from "../remote/registry.ts";
 import { ArtifactSource } from "./source.ts";
 
-const WHERE = "source.artifact";
+const CONFIG_KEY = "source.artifact";
 const TIMEOUT_MS = 60_000;
 
 /** Opens a stack's OCI artifact, or else its Git repository. Sends no request. */
@@ -20,13 +20,13 @@ export function openArtifactOrRepository(
   if (artifact === undefined) return openSource(config, options);
   const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;
   const { remotes = { allowHosts: [], credentials: [] } } = options;
-  const server = describeServer(WHERE, artifact.url, artifact, options);
+  const server = describeServer(CONFIG_KEY, artifact.url, artifact, options);
   const access = new RemoteAccess({ ...remotes, server }, configFolder, variables);
   const http = new Downloader(access, { httpsProxy, noProxy, extraCaFile, timeoutMs: TIMEOUT_MS });
   const url = access.registryUrl(new URL(artifact.url.replace(/^oci:/, "https:")));
   function openRegistry(): Registry {
-    access.check(url, WHERE);
-    return new Registry(http, { url, where: WHERE });
+    access.check(url, CONFIG_KEY);
+    return new Registry(http, { url, where: CONFIG_KEY });
   }
   return new ArtifactSource({ artifact, path, workDir, openRegistry });
 }

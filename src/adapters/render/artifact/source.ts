@@ -58,7 +58,7 @@ export class ArtifactSource implements SourcePort {
   }
 
   async findTip(): Promise<string> {
-    const digest = await withSourceErrors(async () => this.#resolve());
+    const digest = await withSourceErrors(async () => this.#resolveDigest());
     const commit = digest.slice(digest.indexOf(":") + 1);
     await this.#load(commit);
     return commit;
@@ -66,8 +66,8 @@ export class ArtifactSource implements SourcePort {
 
   async readTree(commit: string, path = this.#options.path): Promise<readonly TreeEntry[]> {
     const folder = normalizeFolder(path);
-    const all = await this.readRepositoryTree(commit);
-    const entries = all.filter((entry) => isWithin(entry.path, folder));
+    const allEntries = await this.readRepositoryTree(commit);
+    const entries = allEntries.filter((entry) => isWithin(entry.path, folder));
     if (entries.length > 0) return entries;
     const message = `${this.#options.artifact.url} has no folder or file ${path}: check source.path of the stack`;
     throw new SourceError("not-found", message);
@@ -109,13 +109,13 @@ export class ArtifactSource implements SourcePort {
     return Promise.resolve();
   }
 
-  async #resolve(): Promise<string> {
+  async #resolveDigest(): Promise<string> {
     const { url, digest, semver, tag = "latest" } = this.#options.artifact;
     const registry = this.#options.openRegistry();
     if (digest !== undefined) return digest;
     if (semver === undefined) return registry.resolve(tag);
-    const highest = highestTag(await registry.listTags(), semver);
-    if (highest !== undefined) return registry.resolve(highest);
+    const matchingTag = highestTag(await registry.listTags(), semver);
+    if (matchingTag !== undefined) return registry.resolve(matchingTag);
     throw new SourceError("not-found", `${url}: no tag matches ${semver}`);
   }
 
@@ -130,7 +130,7 @@ export class ArtifactSource implements SourcePort {
     const key = JSON.stringify([url, commit, mediaType, secretRef, certSecretRef]);
     const archive = await this.#cache.get(key, async () => {
       const layers = await registry.readLayers(`sha256:${commit}`);
-      const layer = layers.find((each) => each.mediaType === (mediaType ?? each.mediaType));
+      const layer = layers.find((each) => mediaType === undefined || each.mediaType === mediaType);
       if (layer !== undefined) return registry.readBlob(layer);
       const type = mediaType === undefined ? "" : ` of the type ${mediaType}`;
       throw new SourceError("not-found", `${url}: the artifact has no layer${type}`);

@@ -24,7 +24,7 @@ export function unpackCharts(
   const entries = [...files].flatMap(([path, bytes]): readonly (readonly [string, Buffer])[] => {
     if (!DEPENDENCY_ARCHIVE.test(path) || depth === NESTING_MAX) return [[path, bytes]];
     const content = [...unpackChart(bytes, path)].map(
-      ([name, part]) => [`${path}/${name}`, part] as const,
+      ([name, fileBytes]) => [`${path}/${name}`, fileBytes] as const,
     );
     return [...unpackCharts(new Map(content), depth + 1)];
   });
@@ -90,7 +90,7 @@ export function unpackArtifact(archive: Buffer, where: string): ReadonlyMap<stri
 
 function unpack(
   archive: Buffer,
-  subject: string,
+  archiveKind: string,
   segmentsOf: (path: string) => readonly string[],
 ): ReadonlyMap<string, Buffer> {
   const files = new Map<string, Buffer>();
@@ -98,7 +98,7 @@ function unpack(
     strict: true,
     onReadEntry(entry) {
       const segments = segmentsOf(entry.path);
-      if (segments.includes("..")) throw new Error(`a path leaves the ${subject}`);
+      if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
       const chunks: Buffer[] = [];
       entry.on("end", () => {
         if (entry.type === "File") files.set(segments.join("/"), Buffer.concat(chunks));
@@ -111,8 +111,13 @@ function unpack(
   return files;
 }
 
-function archiveError(error: unknown, where: string, subject: string, maker: string): RenderError {
-  const what = `invalid ${subject} archive: ${error instanceof Error ? error.message : "unreadable"}`;
-  const expected = `the output of ${maker}, at most ${UNPACKED_MIB_MAX} MiB unpacked`;
+function archiveError(
+  error: unknown,
+  where: string,
+  archiveKind: string,
+  packCommand: string,
+): RenderError {
+  const what = `invalid ${archiveKind} archive: ${error instanceof Error ? error.message : "unreadable"}`;
+  const expected = `the output of ${packCommand}, at most ${UNPACKED_MIB_MAX} MiB unpacked`;
   return new RenderError({ where, what, expected });
 }

@@ -49,7 +49,7 @@ interface Build {
    * each render, such as random passwords.
    */
   readonly hasTemplates: boolean;
-  /** Whether the inputs are the output of a build that had secrets. */
+  /** Whether the inputs are the output of an earlier build that had secrets, as in post-rendering. */
   readonly holdsSecrets?: boolean;
   /** Edits the inputs once they are loaded. */
   readonly editFiles?: ((files: Files) => Promise<Files>) | undefined;
@@ -92,7 +92,7 @@ export class Builder {
   readonly #host: Host;
   readonly #sops: Pick<Sops, "decrypt">;
   readonly #versionByProgram = new Map<string, string>();
-  readonly #queue = pLimit(CONCURRENT_BUILDS_MAX);
+  readonly #limitBuilds = pLimit(CONCURRENT_BUILDS_MAX);
 
   constructor(host: Host, sops: Pick<Sops, "decrypt">) {
     this.#host = host;
@@ -117,17 +117,20 @@ export class Builder {
   }
 
   async build(build: Build): Promise<RenderedFile> {
-    return this.#queue(async () => {
+    return this.#limitBuilds(async () => {
       const { lfsPointers, ...loaded } = await this.#load(build);
-      const { results, connection } = await this.#runConnected({ ...build, ...loaded }, false);
+      const { results, connection } = await this.#runWithClusterAccess(
+        { ...build, ...loaded },
+        false,
+      );
       if (connection?.error !== undefined) throw connection.error;
-      const secretFields = describeSecrets(loaded, connection);
+      const secretUsage = describeSecrets(loaded, connection);
       const texts: string[] = [];
       for (const result of results) {
         if (!result.ok) {
           const mayShowMessage =
             build.holdsSecrets !== true &&
-            (!secretFields ||
+            (!secretUsage ||
               (await this.#failsTheSameWithoutSecrets(build, loaded.files, result.stderr)));
           throw buildError(build, result.stderr, mayShowMessage);
         }
@@ -139,14 +142,14 @@ export class Builder {
         path: build.where,
         text,
         isBuilt: true,
-        hasExternalInputs: secretFields !== undefined || build.hasTemplates,
+        hasExternalInputs: secretUsage !== undefined || build.hasTemplates,
         ...(secondText === text ? {} : { secondText }),
         hashInputs: findHashInputs(
           new Map([...loaded.files, ...loaded.decrypted]),
-          secretFields?.areSecretsGenerated === true ? [] : (secretFields?.secrets ?? []),
+          secretUsage?.areSecretsGenerated === true ? [] : (secretUsage?.secrets ?? []),
           texts,
         ),
-        ...secretFields,
+        ...secretUsage,
       };
     });
   }
@@ -164,12 +167,18 @@ export class Builder {
     const args = build.args.map((each) =>
       each.startsWith("--set") ? build.inputs.withoutSecrets(each) : each,
     );
-    const withoutSecrets = { ...build, args, hasTemplates: false, files, decrypted: new Map() };
-    const [result] = (await this.#runConnected(withoutSecrets, true)).results;
+    const buildWithoutSecrets = {
+      ...build,
+      args,
+      hasTemplates: false,
+      files,
+      decrypted: new Map(),
+    };
+    const [result] = (await this.#runWithClusterAccess(buildWithoutSecrets, true)).results;
     return result?.ok === false && result.stderr === message;
   }
 
-  async #runConnected(
+  async #runWithClusterAccess(
     build: LoadedBuild,
     hidesSecrets: boolean,
   ): Promise<Pick<LoadedBuild, "connection"> & { readonly results: readonly ProgramResult[] }> {
@@ -177,14 +186,14 @@ export class Builder {
     return PROCESS_SLOTS.run(async () => {
       const connection = await build.connect?.(files, hidesSecrets);
       try {
-        return { results: await this.#runAll({ ...build, connection }), connection };
+        return { results: await this.#runInScratchFolder({ ...build, connection }), connection };
       } finally {
         await connection?.close();
       }
     });
   }
 
-  async #runAll(build: LoadedBuild): Promise<readonly ProgramResult[]> {
+  async #runInScratchFolder(build: LoadedBuild): Promise<readonly ProgramResult[]> {
     const { decrypted } = build;
     const { secretScratchParents, scratchParents } = this.#host;
     const files = new Map([...build.files, ...decrypted]);
@@ -195,7 +204,7 @@ export class Builder {
         await mkdir(join(folder, "home"));
         const firstRun = this.#run(build, folder, "UTC");
         const runs = build.hasTemplates
-          ? [firstRun, this.#runAgain(build, folder, files, firstRun)]
+          ? [firstRun, this.#runAtDifferentTime(build, folder, files, firstRun)]
           : [firstRun];
         // Both runs must end before their folder is removed.
         await Promise.allSettled(runs);
@@ -208,7 +217,7 @@ export class Builder {
    * Runs the build a second time. If a template reads the clock, it gets a different time, so that
    * timestamps are detected as generated values.
    */
-  async #runAgain(
+  async #runAtDifferentTime(
     build: LoadedBuild,
     folder: string,
     files: Files,
@@ -218,6 +227,7 @@ export class Builder {
     if (clockUse === "none") return this.#run(build, folder, "UTC");
     if (clockUse === "absolute") {
       await firstRun;
+      // Wait until the clock reaches the next second.
       await setTimeout(1_001 - (Date.now() % 1_000));
     }
     await writeFile(join(folder, "zone"), shiftedTimeZoneFile());

@@ -4,14 +4,16 @@ import { findEmbedded, HASH } from "../../../core/manifests/inputs/kept/embedded
 import { unpackCharts } from "./archive.ts";
 import type { Files } from "./inputs.ts";
 
-const TEMPLATE = /\/templates\//;
-const VALUES = /(?<!\/Chart)\.(?:ya?ml|json)$/;
+const TEMPLATE_PATH = /\/templates\//;
+const VALUES_PATH = /(?<!\/Chart)\.(?:ya?ml|json)$/;
 const CALLS_HASH = /\b(?:htpasswd|bcrypt)\b/;
 
 /**
  * Collects the strings that may be the password behind a salted hash (bcrypt) in a chart's output.
  * They are the chart's values and the literals of templates that call a hash function. Values that
  * override others come first. Returns `undefined` if both renders are equal or have no such hash.
+ *
+ * The last argument has the output of the first and second render.
  *
  * @param secrets The values that were decrypted or looked up.
  */
@@ -24,8 +26,10 @@ export function findHashInputs(
   const inputs = [...unpackCharts(files)]
     .toSorted(([a], [b]) => a.split("/").length - b.split("/").length || (a < b ? -1 : 1))
     .flatMap(([path, bytes]) => {
-      if (TEMPLATE.test(path)) return findLiterals(bytes.toString());
-      return VALUES.test(path) && !path.includes("/crds/") ? findScalars(bytes.toString()) : [];
+      if (TEMPLATE_PATH.test(path)) return findLiterals(bytes.toString());
+      return VALUES_PATH.test(path) && !path.includes("/crds/")
+        ? findScalars(bytes.toString())
+        : [];
     });
   return [...inputs, ...secrets.toSorted().map((secret) => ["secret", secret] as const)];
 }

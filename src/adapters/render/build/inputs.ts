@@ -38,6 +38,10 @@ interface LoadedInputs {
    * replaced by placeholders.
    */
   readonly files: Files;
+  /**
+   * The files that contain secret values, in plaintext. They replace those in `files` for the
+   * build.
+   */
   readonly decrypted: Files;
   readonly secrets: readonly string[];
   /**
@@ -55,9 +59,9 @@ export class BuildInputs {
     { readonly file: TreeFile; readonly handling: InputHandling }
   >();
   readonly #decryptedRepositoryPaths = new Set<string>();
-  readonly #links = new Map<string, string>();
-  readonly #textPaths = new Set<string>();
-  readonly #secrets: readonly string[];
+  readonly #symlinks = new Map<string, string>();
+  readonly #generatedTextPaths = new Set<string>();
+  readonly #settingsSecrets: readonly string[];
 
   /**
    * @param secrets Secret values in the stack's settings, which may occur in generated files and
@@ -65,13 +69,13 @@ export class BuildInputs {
    */
   constructor(where: string, secrets: readonly string[] = []) {
     this.#where = where;
-    this.#secrets = secrets;
+    this.#settingsSecrets = secrets;
   }
 
   /** Replaces the secret values from the stack's settings with placeholders. */
   withoutSecrets(text: string): string {
-    const escaped = this.#secrets.map((each) => JSON.stringify(each).slice(1, -1));
-    return hideSecrets(text, [...this.#secrets, ...escaped]);
+    const escaped = this.#settingsSecrets.map((each) => JSON.stringify(each).slice(1, -1));
+    return hideSecrets(text, [...this.#settingsSecrets, ...escaped]);
   }
 
   add(path: string, file: TreeFile, handling: InputHandling = "copy"): void {
@@ -82,8 +86,9 @@ export class BuildInputs {
     if (this.#files.size > FILES_MAX) throw this.#tooLargeError(`${FILES_MAX} files`);
   }
 
+  /** Adds a file that Lockstep generated, in place of any other at this path. */
   addText(path: string, text: string): void {
-    this.#textPaths.add(path);
+    this.#generatedTextPaths.add(path);
     this.replace(path, { path, id: text, read: async () => Buffer.from(text) });
   }
 
@@ -97,7 +102,7 @@ export class BuildInputs {
   }
 
   addLink(path: string, target: string): void {
-    this.#links.set(path, posix.relative(posix.dirname(path), target) || ".");
+    this.#symlinks.set(path, posix.relative(posix.dirname(path), target) || ".");
   }
 
   /** The path in the repository of the file that the build sees at `path`. */
@@ -117,7 +122,7 @@ export class BuildInputs {
   /** Identifies the inputs together with the arguments of the build. */
   digest(args: readonly string[]): string {
     const files = Array.from(this.#files, ([path, { file }]) => [path, file.path, file.id]);
-    return sha256Hex(JSON.stringify([args, files, [...this.#links]]));
+    return sha256Hex(JSON.stringify([args, files, [...this.#symlinks]]));
   }
 
   async load(sops: Pick<Sops, "decrypt">): Promise<LoadedInputs> {
@@ -132,14 +137,14 @@ export class BuildInputs {
         if (handling !== "copy" || !isNonManifestFile(file.path)) {
           rejectLfsPointer(file.path, bytes);
         } else if (isLfsPointer(bytes)) lfsPointers.set(file.path, bytes);
-        const parts =
+        const bytesByName =
           handling === "unpack" ? unpackChart(bytes, file.path) : new Map([[".", bytes]]);
-        for (const [name, part] of parts) {
-          totalBytes += part.length;
+        for (const [name, fileBytes] of bytesByName) {
+          totalBytes += fileBytes.length;
           if (totalBytes > MIB_MAX * 2 ** 20) throw this.#tooLargeError(`${MIB_MAX} MiB`);
-          const partPath = posix.join(path, name);
+          const filePath = posix.join(path, name);
           // A file that was added separately overrides the file at the same path in the archive.
-          if (partPath === path || !this.#files.has(partPath)) files.set(partPath, part);
+          if (filePath === path || !this.#files.has(filePath)) files.set(filePath, fileBytes);
         }
         const plaintext = handling.startsWith("decrypt")
           ? await sops.decrypt(file.path, bytes)
@@ -155,8 +160,8 @@ export class BuildInputs {
     );
     // After all have settled, the first failure in input order wins, so a retry reports the same error.
     await Promise.allSettled(reads);
-    const secrets = [...new Set([...(await Promise.all(reads)).flat(), ...this.#secrets])];
-    for (const path of this.#secrets.length === 0 ? [] : this.#textPaths) {
+    const secrets = [...new Set([...(await Promise.all(reads)).flat(), ...this.#settingsSecrets])];
+    for (const path of this.#settingsSecrets.length === 0 ? [] : this.#generatedTextPaths) {
       const bytes = files.get(path);
       if (bytes === undefined || decrypted.has(path)) continue;
       decrypted.set(path, bytes);
@@ -166,7 +171,7 @@ export class BuildInputs {
   }
 
   async write(folder: string, files: Files): Promise<void> {
-    const paths = new Set([...files.keys(), ...this.#links.keys()]);
+    const paths = new Set([...files.keys(), ...this.#symlinks.keys()]);
     const conflictingPath = [...paths].find((path) =>
       ancestorsOf(path).some((each) => each === ".." || paths.has(each)),
     );
@@ -182,7 +187,7 @@ export class BuildInputs {
       if (index % WRITES_PER_TURN === 0) await setImmediate();
     }
     // Links come last, so nothing is written through one.
-    for (const [path, target] of this.#links) {
+    for (const [path, target] of this.#symlinks) {
       if (!files.has(path)) symlinkSync(target, join(folder, path));
     }
   }
@@ -198,13 +203,13 @@ export class BuildInputs {
  * encrypted keep their template actions.
  */
 function escapeTemplate(encrypted: Buffer, plaintext: Buffer): Buffer {
-  const storedLines = new Set(
+  const linesInGit = new Set(
     String(encrypted)
       .split("\n")
       .map((line) => line.trim()),
   );
   const lines = String(plaintext)
     .split("\n")
-    .map((line) => (storedLines.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
+    .map((line) => (linesInGit.has(line.trim()) ? line : line.replaceAll("{{", '{{"{{"}}')));
   return Buffer.from(lines.join("\n"));
 }

@@ -24,7 +24,7 @@ export interface ResolvedPath {
   readonly links: ReadonlyMap<string, string>;
 }
 
-interface Lookup {
+interface PathLookup {
   readonly where: string;
   readonly requestedPath: string;
   readonly links: Map<string, string>;
@@ -34,20 +34,20 @@ interface Lookup {
 type Blobs = Pick<SourcePort, "readBytes">;
 
 interface Index {
-  readonly entries: ReadonlyMap<string, TreeEntry>;
-  readonly folders: ReadonlyMap<string, ReadonlySet<string>>;
+  readonly entriesByPath: ReadonlyMap<string, TreeEntry>;
+  readonly namesByFolder: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
 function indexEntries(entries: readonly TreeEntry[]): Index {
-  const folders = new Map<string, Set<string>>();
+  const namesByFolder = new Map<string, Set<string>>();
   for (const entry of entries) {
     for (let path = entry.path; path !== "."; path = folderOf(path)) {
-      const names = folders.get(folderOf(path));
-      folders.set(folderOf(path), (names ?? new Set<string>()).add(posix.basename(path)));
+      const names = namesByFolder.get(folderOf(path));
+      namesByFolder.set(folderOf(path), (names ?? new Set<string>()).add(posix.basename(path)));
       if (names !== undefined) break;
     }
   }
-  return { entries: new Map(entries.map((entry) => [entry.path, entry])), folders };
+  return { entriesByPath: new Map(entries.map((entry) => [entry.path, entry])), namesByFolder };
 }
 
 /** One commit as a read-only file system that no path or symlink can leave. */
@@ -60,19 +60,19 @@ export class Tree {
    */
   readonly accessedPaths = new Set<string>();
   readonly #blobs: Blobs;
-  readonly #entries: Index["entries"];
-  readonly #folders: Index["folders"];
+  readonly #entriesByPath: Index["entriesByPath"];
+  readonly #namesByFolder: Index["namesByFolder"];
 
   constructor(entries: readonly TreeEntry[], blobs: Blobs) {
     const index = Tree.#indexOf(entries);
     this.#blobs = blobs;
-    this.#entries = index.entries;
-    this.#folders = index.folders;
+    this.#entriesByPath = index.entriesByPath;
+    this.#namesByFolder = index.namesByFolder;
   }
 
   namesIn(folder: string): readonly string[] {
     this.accessedPaths.add(folder);
-    return [...(this.#folders.get(folder) ?? [])];
+    return [...(this.#namesByFolder.get(folder) ?? [])];
   }
 
   /**
@@ -93,7 +93,7 @@ export class Tree {
       symlinkCount: 0,
     });
     if (path === undefined) return undefined;
-    const id = this.#entries.get(path)?.oid;
+    const id = this.#entriesByPath.get(path)?.oid;
     const file = id === undefined ? undefined : { path, id, read: async () => this.#read(id) };
     return { path, file, links };
   }
@@ -118,15 +118,15 @@ export class Tree {
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   }
 
-  async #walk(folder: string, relative: string, lookup: Lookup): Promise<string | undefined> {
+  async #walk(folder: string, relative: string, lookup: PathLookup): Promise<string | undefined> {
     if (relative.startsWith("/")) throw invalidPathError(lookup, "leaves the repository");
     let path = folder;
     for (const name of relative.split("/")) {
       path = posix.join(path, name);
       if (path === "..") throw invalidPathError(lookup, "leaves the repository");
-      const entry = this.#entries.get(path);
-      if (!this.#folders.has(path)) this.accessedPaths.add(path);
-      if (entry === undefined && !this.#folders.has(path)) return undefined;
+      const entry = this.#entriesByPath.get(path);
+      if (!this.#namesByFolder.has(path)) this.accessedPaths.add(path);
+      if (entry === undefined && !this.#namesByFolder.has(path)) return undefined;
       if (entry?.kind === "submodule") {
         throw invalidPathError(lookup, "is in a Git submodule, which is not fetched");
       }
@@ -143,7 +143,7 @@ export class Tree {
 }
 
 function invalidPathError(
-  { where, requestedPath }: Pick<Lookup, "where" | "requestedPath">,
+  { where, requestedPath }: Pick<PathLookup, "where" | "requestedPath">,
   reason: string,
 ): RenderError {
   const what = `${JSON.stringify(requestedPath.slice(0, 200))} ${reason}`;

@@ -21,11 +21,13 @@ const API_PATH =
   /^\/(?:api\/(v1)|apis\/([^/]+\/[^/]+))(?:(?:\/namespaces\/([^/]+))?\/([^/]+)(?:\/([^/]+))?)?$/;
 
 interface Options {
+  /** The flags that make Helm use this server. */
   readonly args: readonly string[];
   readonly capabilities: Capabilities;
   readonly lookups: LookupPort;
   /** Whether a value occurs in the chart or its values files, and so need not be masked. */
   readonly isInChart: (value: string) => boolean;
+  /** Whether to serve placeholders instead of the data of Secrets. */
   readonly hidesSecrets: boolean;
 }
 
@@ -45,15 +47,15 @@ export class HelmApiServer implements Connection {
    * A random path prefix that keeps out other local processes. It replaces a token, which Helm does
    * not send over plain HTTP.
    */
-  readonly #prefix = `/${randomUUID()}`;
+  readonly #secretPathPrefix = `/${randomUUID()}`;
   readonly #server = createServer(({ method, url = "" }, response) => {
     const [path = ""] = url.split("?");
-    const isAllowed = method === "GET" && path.startsWith(`${this.#prefix}/`);
+    const isAllowed = method === "GET" && path.startsWith(`${this.#secretPathPrefix}/`);
     function send(status: number, body?: JsonObject): void {
       response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
     }
     if (!isAllowed) return send(403);
-    this.#respond(path.slice(this.#prefix.length)).then(
+    this.#respond(path.slice(this.#secretPathPrefix.length)).then(
       (body) => send(body === undefined ? 404 : 200, body),
       (error: Error) => {
         this.error ??= error;
@@ -68,7 +70,7 @@ export class HelmApiServer implements Connection {
     const address = api.#server.address();
     const port = typeof address === "object" ? address?.port : undefined;
     api.env = {
-      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#prefix}`,
+      HELM_KUBEAPISERVER: `http://127.0.0.1:${port}${api.#secretPathPrefix}`,
       // Helm sends one discovery request for each API version, and would throttle them.
       HELM_BURST_LIMIT: "10000",
       HELM_QPS: "10000",
@@ -94,13 +96,13 @@ export class HelmApiServer implements Connection {
 
   /** The body of the response to a GET, or `undefined` for "not found". */
   async #respond(path: string): Promise<JsonObject | undefined> {
-    if (path === "/version") return describeVersion(this.#options.capabilities.kubeVersion);
+    if (path === "/version") return versionResponse(this.#options.capabilities.kubeVersion);
     if (path === "/api") return { kind: "APIVersions", versions: ["v1"] };
-    if (path === "/apis") return describeGroups([...this.#kindsByVersion.keys()]);
+    if (path === "/apis") return groupListResponse([...this.#kindsByVersion.keys()]);
     const [, coreVersion, apiVersion = coreVersion ?? "", namespace = "", resource, name = ""] =
       API_PATH.exec(path) ?? [];
     const kinds = this.#kindsByVersion.get(apiVersion);
-    if (resource === undefined) return kinds && describeResources(apiVersion, kinds);
+    if (resource === undefined) return kinds && resourceListResponse(apiVersion, kinds);
     const kind = kinds?.find((each) => each.toLowerCase() === resource);
     if (kind === undefined) return undefined;
     const objects = await this.#options.lookups.read({
@@ -113,19 +115,22 @@ export class HelmApiServer implements Connection {
     return name === "" ? { apiVersion, kind: `${kind}List`, metadata: {}, items } : items[0];
   }
 
+  /** Returns the Secret as Helm may see it, and adds the values that must be masked to `secrets`. */
   #serveSecret(secret: JsonObject): JsonObject {
     const entries = dataEntriesOf(secret);
     const { hidesSecrets, lookups, isInChart } = this.#options;
     if (hidesSecrets) {
       return { ...secret, data: Object.fromEntries(entries.map(([key]) => [key, PLACEHOLDER])) };
     }
-    const isOwn = lookups.isOwn(secret);
-    this.hasForeignSecrets ||= !isOwn;
+    const belongsToRelease = lookups.isOwn(secret);
+    this.hasForeignSecrets ||= !belongsToRelease;
     for (const [, value] of entries) {
       // Binary data stays in base64, because it does not survive decoding as text.
       const encoded = value.slice(0, SECRET_LENGTH_MAX);
       const text = Buffer.from(encoded, "base64").toString();
-      if (!isOwn || !isInChart(text)) this.secrets.add(text.includes("\uFFFD") ? encoded : text);
+      if (!belongsToRelease || !isInChart(text)) {
+        this.secrets.add(text.includes("\uFFFD") ? encoded : text);
+      }
     }
     return secret;
   }
@@ -141,12 +146,12 @@ function indexKinds(names: readonly string[]): ReadonlyMap<string, readonly stri
   return kindsByVersion;
 }
 
-function describeVersion(gitVersion: string): JsonObject {
+function versionResponse(gitVersion: string): JsonObject {
   const [, major = "", minor = ""] = /(\d+)\.(\d+)/.exec(gitVersion) ?? [];
   return { gitVersion, major, minor };
 }
 
-function describeGroups(apiVersions: readonly string[]): JsonObject {
+function groupListResponse(apiVersions: readonly string[]): JsonObject {
   const byGroup = groupBy(
     apiVersions.filter((each) => groupOf(each) !== ""),
     groupOf,
@@ -162,7 +167,7 @@ function describeGroups(apiVersions: readonly string[]): JsonObject {
  * Serves each kind as a namespaced resource that is named after the kind. The path of Helm's
  * request then contains exactly the kind, namespace and name that were passed to `lookup`.
  */
-function describeResources(groupVersion: string, kinds: readonly string[]): JsonObject {
+function resourceListResponse(groupVersion: string, kinds: readonly string[]): JsonObject {
   const resources = kinds.map((kind) => ({ kind, name: kind.toLowerCase(), namespaced: true }));
   return { kind: "APIResourceList", apiVersion: "v1", groupVersion, resources };
 }

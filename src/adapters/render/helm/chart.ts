@@ -16,7 +16,7 @@ import { parseIgnoreRules } from "./ignore-rules.ts";
 /** A chart name that is safe as a file name and as an argument. */
 export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
 
-interface Collector {
+interface CollectionContext {
   readonly tree: Tree;
   readonly inputs: BuildInputs;
   readonly downloads: Downloads;
@@ -27,6 +27,7 @@ interface ChartLocation {
   readonly folder: string;
   /** The chart's folder in the build. */
   readonly buildPath: string;
+  /** Whether `folder` is a `templates` folder, or is inside one. */
   readonly isInTemplates?: boolean;
   /** The folders that led here, to detect cycles. */
   readonly ancestors?: readonly string[];
@@ -39,27 +40,30 @@ interface Entry {
 }
 
 /** Adds a chart's files, and the dependencies that `helm dependency build` would put into `charts/`. Returns Chart.yaml. */
-export async function addChart(collector: Collector, location: ChartLocation): Promise<Json> {
-  const chart = await readChartFile(collector.tree, location.folder, "Chart.yaml");
-  await addWithDependencies(collector, location, chart);
+export async function addChart(context: CollectionContext, location: ChartLocation): Promise<Json> {
+  const chart = await readChartFile(context.tree, location.folder, "Chart.yaml");
+  await addWithDependencies(context, location, chart);
   return chart.value;
 }
 
 /** Adds a chart and its dependencies. Returns the files and folders that came from the repository. */
 async function addWithDependencies(
-  collector: Collector,
+  context: CollectionContext,
   location: ChartLocation,
   chart: ChartFile,
 ): Promise<readonly Entry[]> {
-  const { tree, inputs } = collector;
-  const ancestors = extendAncestors(location);
+  const { tree, inputs } = context;
+  const ancestors = extendAncestorsOrRejectCycle(location);
   const ignoreFile = (await tree.find(location.folder, ".helmignore", location.folder))?.file;
-  const rules = parseIgnoreRules(String((await ignoreFile?.read()) ?? ""), ignoreFile?.path ?? "");
+  const matchesIgnoreRule = parseIgnoreRules(
+    String((await ignoreFile?.read()) ?? ""),
+    ignoreFile?.path ?? "",
+  );
   function isIgnored({ buildPath, isFolder }: Entry): boolean {
-    return rules(buildPath.slice(location.buildPath.length + 1), isFolder);
+    return matchesIgnoreRule(buildPath.slice(location.buildPath.length + 1), isFolder);
   }
-  const ownEntries = await addFolder(collector, { ...location, ancestors: [] }, isIgnored);
-  const local = await addDependencies(collector, { ...location, ancestors }, chart);
+  const ownEntries = await addFolder(context, { ...location, ancestors: [] }, isIgnored);
+  const localDependencyEntries = await addDependencies(context, { ...location, ancestors }, chart);
   // `helm dependency build` would pack a `file://` dependency, which hides its files from the top
   // chart's .helmignore. Here the dependency stays a folder, so if a rule matches one of its files,
   // Helm gets an empty .helmignore. Otherwise the original is kept, because templates can read it.
@@ -69,20 +73,20 @@ async function addWithDependencies(
     isTopChart &&
     inputs.repositoryPathOf(ignorePath) !== undefined &&
     ignoreFile !== undefined &&
-    local.some(isIgnored)
+    localDependencyEntries.some(isIgnored)
   ) {
     inputs.add(ignorePath, { ...ignoreFile, read: async () => Buffer.alloc(0) });
   }
-  return [...ownEntries, ...local];
+  return [...ownEntries, ...localDependencyEntries];
 }
 
 /** @returns the files and folders of the `file://` dependencies. */
 async function addDependencies(
-  collector: Collector,
+  context: CollectionContext,
   { folder, buildPath: chartPath, ancestors = [] }: ChartLocation,
   chart: ChartFile,
 ): Promise<readonly Entry[]> {
-  const { tree, inputs, downloads } = collector;
+  const { tree, inputs, downloads } = context;
   const localCharts: LocalChart[] = [];
   const entries: (readonly Entry[])[] = [];
   for (const dependency of await listMissingDependencies(tree, folder, chart)) {
@@ -102,19 +106,19 @@ async function addDependencies(
     const location = { folder: local.folder, buildPath, ancestors };
     entries.push(
       [{ buildPath, isFolder: true }],
-      await addWithDependencies(collector, location, local.file),
+      await addWithDependencies(context, location, local.file),
     );
   }
   return entries.flat();
 }
 
 async function addFolder(
-  collector: Collector,
+  context: CollectionContext,
   location: ChartLocation,
   isIgnored: (entry: Entry) => boolean,
 ): Promise<readonly Entry[]> {
-  const { tree, inputs } = collector;
-  const ancestors = extendAncestors(location);
+  const { tree, inputs } = context;
+  const ancestors = extendAncestorsOrRejectCycle(location);
   const entries: (readonly Entry[])[] = [];
   for (const name of tree.namesIn(location.folder)) {
     const buildPath = posix.join(location.buildPath, name);
@@ -127,11 +131,7 @@ async function addFolder(
     if (file === undefined) {
       const isInTemplates = location.isInTemplates === true || name === "templates";
       entries.push(
-        await addFolder(
-          collector,
-          { folder: path, buildPath, ancestors, isInTemplates },
-          isIgnored,
-        ),
+        await addFolder(context, { folder: path, buildPath, ancestors, isInTemplates }, isIgnored),
       );
     } else {
       inputs.add(buildPath, file, handlingOf(name, location, tree));
@@ -153,7 +153,10 @@ function handlingOf(
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";
 }
 
-function extendAncestors({ folder, ancestors = [] }: ChartLocation): readonly string[] {
+function extendAncestorsOrRejectCycle({
+  folder,
+  ancestors = [],
+}: ChartLocation): readonly string[] {
   if (!ancestors.includes(folder)) return [...ancestors, folder];
   const what = "the chart includes itself through a symlink or a file:// dependency";
   throw new RenderError({ where: folder, what, expected: "no cycle" });

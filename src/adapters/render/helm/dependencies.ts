@@ -52,6 +52,7 @@ export async function listMissingDependencies(
   const vendoredCharts = dependencies.length === 0 ? [] : await listVendored(tree, folder);
   return dependencies.filter((dependency) => {
     const { name, range, repository, hasAlias, where } = dependency;
+    // `isInRange` returns `undefined` for an invalid range, whatever the version.
     if (hasAlias && isInRange("0.0.0", range) === undefined) {
       const what = `dependency ${name} has an alias, but its version ${JSON.stringify(range)} is invalid`;
       throw new RenderError({ where, what, expected: "a version or a range" });
@@ -82,7 +83,7 @@ export async function findLocalChart(
   const { path: folder } = await tree.get(parentFolder, repository.slice("file://".length), where);
   await tree.getFile(folder, "Chart.yaml", where);
   const file = await readChartFile(tree, folder, "Chart.yaml");
-  const { name, version } = versionOf(file.value);
+  const { name, version } = nameAndVersionOf(file.value);
   if (name !== dependency.name || isInRange(version, range) === false) {
     const what = `${repository} has ${name} ${version}, not ${dependency.name} ${range}`;
     const expected = `a dependency whose name and version match ${file.path}`;
@@ -118,15 +119,15 @@ async function readDependencies(
     file === chart ? "Chart.lock" : "requirements.lock",
   );
   return listAt(file.value, "dependencies").map((entry) => {
-    const { name, version: range } = versionOf(entry);
+    const { name, version: range } = nameAndVersionOf(entry);
     const repository = textAt(entry, "repository") ?? "";
-    const locked = listAt(lock.value, "dependencies")
+    const lockedChart = listAt(lock.value, "dependencies")
       .filter((each) => textAt(each, "repository") === repository)
-      .map(versionOf)
+      .map(nameAndVersionOf)
       .find((each) => each.name === name && isInRange(each.version, range) !== false);
     const hasAlias = (textAt(entry, "alias") ?? "") !== "";
     const where = locateText(file.path, file.text, `name: ${name}`);
-    return { name, repository, range, version: locked?.version ?? range, hasAlias, where };
+    return { name, repository, range, version: lockedChart?.version ?? range, hasAlias, where };
   });
 }
 
@@ -137,11 +138,13 @@ async function listVendored(tree: Tree, folder: string): Promise<readonly ChartV
     tree.namesIn(charts.path).map(async (entry) => {
       const [, name, version] = /^(.+?)-(v?\d+\.\d+\.\d+.*)\.tgz$/.exec(entry) ?? [];
       if (name !== undefined && version !== undefined) return { name, version };
-      return versionOf((await readChartFile(tree, charts.path, `${entry}/Chart.yaml`)).value);
+      return nameAndVersionOf(
+        (await readChartFile(tree, charts.path, `${entry}/Chart.yaml`)).value,
+      );
     }),
   );
 }
 
-function versionOf(value: Json): ChartVersion {
+function nameAndVersionOf(value: Json): ChartVersion {
   return { name: textAt(value, "name") ?? "", version: textAt(value, "version") ?? "" };
 }

@@ -62,8 +62,8 @@ function checkFolder(names: readonly string[], folder: string): void {
     const what = `${folder} has no Chart.yaml`;
     throw new RenderError({ where, what, expected: "the folder of a chart" });
   }
-  const overrides = names.find((each) => each.startsWith(".argocd-source"));
-  if (overrides === undefined) return;
-  const what = `${folder} has ${overrides}, which is not read from another repository`;
+  const argoOverrideFile = names.find((each) => each.startsWith(".argocd-source"));
+  if (argoOverrideFile === undefined) return;
+  const what = `${folder} has ${argoOverrideFile}, which is not read from another repository`;
   throw new RenderError({ where, what, expected: "the chart and its values in one repository" });
 }

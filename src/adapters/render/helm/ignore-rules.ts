@@ -41,12 +41,14 @@ function compileGlob(glob: string): RegExp | undefined {
   if (glob.includes("**")) return undefined;
   const source = glob.replace(
     PATTERN_PART,
-    (part, escaped?: string, negation?: string, members?: string) => {
-      if (members !== undefined) return `[${negation}${members.replace(/\\.|[^-]/gsu, literal)}]`;
-      if (escaped !== undefined) return literal(part);
+    (part, escaped?: string, negation?: string, classCharacters?: string) => {
+      if (classCharacters !== undefined) {
+        return `[${negation}${classCharacters.replace(/\\.|[^-]/gsu, characterPattern)}]`;
+      }
+      if (escaped !== undefined) return characterPattern(part);
       // An unmatched bracket or backslash is an error in Go. It becomes "(", so that the regular
       // expression is invalid too.
-      return { "*": "[^/]*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? literal(part);
+      return { "*": "[^/]*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? characterPattern(part);
     },
   );
   try {
@@ -57,6 +59,6 @@ function compileGlob(glob: string): RegExp | undefined {
 }
 
 /** A regular expression for one character, which may follow a backslash. */
-function literal(character: string): string {
+function characterPattern(character: string): string {
   return `\\u{${character.replace(/^\\/, "").codePointAt(0)?.toString(16)}}`;
 }

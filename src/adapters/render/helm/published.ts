@@ -60,8 +60,8 @@ export async function resolveVersion(
     return await resolveRange(chart, downloads);
   } catch (error) {
     if (!(error instanceof RenderError) || !chart.repository.startsWith("oci:")) throw error;
-    const prefixed = await findPrefixedTag(chart, downloads);
-    if (prefixed !== undefined) return prefixed;
+    const prefixedTag = await findPrefixedTag(chart, downloads);
+    if (prefixedTag !== undefined) return prefixedTag;
     // A name such as `1.2` or `20260101` is also a valid range. No version matched it, so try it as
     // a tag.
     if (!/^v?\d[\d.]*(?:-|$)/.test(chart.version)) throw error;
@@ -69,7 +69,10 @@ export async function resolveVersion(
   }
 }
 
-/** The highest tag in the range that starts with `v`. Flux reads such tags, and Helm skips them. */
+/**
+ * The highest tag that starts with `v` and is in the range. Flux reads such tags, and Helm skips
+ * them.
+ */
 async function findPrefixedTag(
   chart: PublishedChart,
   downloads: Downloads,

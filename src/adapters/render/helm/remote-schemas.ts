@@ -31,13 +31,13 @@ const SCHEMA_MAPS: ReadonlySet<string> = new Set([
   "properties",
 ]);
 
-interface Source {
+interface SchemaSource {
   readonly downloads: Pick<Downloads, "schema">;
   readonly where: string;
 }
 
 /** The URLs that schemas refer to, and those that they define. */
-interface Links {
+interface SchemaUrls {
   readonly referenced: Set<string>;
   readonly defined: Set<string>;
 }
@@ -48,28 +48,31 @@ interface Links {
  *
  * @see https://json-schema.org/understanding-json-schema/structuring#bundling
  */
-export async function embedRemoteSchemas(files: Files, source: Source): Promise<Files> {
+export async function embedRemoteSchemas(files: Files, source: SchemaSource): Promise<Files> {
   return replaceChartFiles(files, "values.schema.json", async (bytes) => {
     const schema = parseJson(String(bytes));
     if (!isJsonObject(schema)) return bytes;
-    const embedded = await downloadReferenced(schema, source);
-    if (embedded.size === 0) return bytes;
-    const definitions = { ...objectAt(schema, "definitions"), ...Object.fromEntries(embedded) };
+    const downloadedSchemas = await downloadReferenced(schema, source);
+    if (downloadedSchemas.size === 0) return bytes;
+    const definitions = {
+      ...objectAt(schema, "definitions"),
+      ...Object.fromEntries(downloadedSchemas),
+    };
     return Buffer.from(JSON.stringify({ ...withRefInAllOf(schema), definitions }));
   });
 }
 
 async function downloadReferenced(
   root: JsonObject,
-  { downloads, where }: Source,
+  { downloads, where }: SchemaSource,
 ): Promise<ReadonlyMap<string, JsonObject>> {
-  const links: Links = { referenced: new Set(), defined: new Set() };
-  const embedded = new Map<string, JsonObject>();
-  collectLinks(root, CHART_SCHEMA_URL, links);
-  for (const url of links.referenced) {
-    if (links.defined.has(url)) continue;
+  const urls: SchemaUrls = { referenced: new Set(), defined: new Set() };
+  const downloadedSchemas = new Map<string, JsonObject>();
+  collectUrls(root, CHART_SCHEMA_URL, urls);
+  for (const url of urls.referenced) {
+    if (urls.defined.has(url)) continue;
     const schema = parseJson(String(await downloads.schema(url, where).read()));
-    if (!isJsonObject(schema) || embedded.size === SCHEMAS_MAX) {
+    if (!isJsonObject(schema) || downloadedSchemas.size === SCHEMAS_MAX) {
       const what = `the chart's values.schema.json cannot use ${url.replace(/\?.*/, "")}`;
       const expected = `at most ${SCHEMAS_MAX} JSON schemas, or helm.skipSchemaValidation: true`;
       throw new RenderError({ where, what, expected });
@@ -78,19 +81,19 @@ async function downloadReferenced(
       ...rebaseReferences(url, schema),
       [idKeyOf(schema)]: url,
     });
-    collectLinks(schemaWithId, url, links);
-    embedded.set(`lockstep-${embedded.size}`, schemaWithId);
+    collectUrls(schemaWithId, url, urls);
+    downloadedSchemas.set(`lockstep-${downloadedSchemas.size}`, schemaWithId);
   }
-  return embedded;
+  return downloadedSchemas;
 }
 
-function collectLinks(schema: JsonObject, parentBase: string, links: Links): void {
+function collectUrls(schema: JsonObject, parentBase: string, urls: SchemaUrls): void {
   const base = baseOf(schema, parentBase);
-  links.defined.add(base);
+  urls.defined.add(base);
   const reference = withoutFragment(resolve(textAt(schema, "$ref") ?? "", base));
-  if (REMOTE_URL.test(reference)) links.referenced.add(reference);
+  if (REMOTE_URL.test(reference)) urls.referenced.add(reference);
   mapSubschemas(schema, (each) => {
-    collectLinks(each, base, links);
+    collectUrls(each, base, urls);
     return each;
   });
 }
@@ -103,11 +106,11 @@ function rebaseReferences(url: string, root: JsonObject): JsonObject {
   const base = baseOf(root, url);
   function visit(schema: JsonObject): JsonObject {
     const reference = textAt(schema, "$ref");
-    const moved = mapSubschemas(schema, (each) => ("$id" in each ? each : visit(each)));
-    if (reference === undefined) return moved;
+    const rebasedSchema = mapSubschemas(schema, (each) => ("$id" in each ? each : visit(each)));
+    if (reference === undefined) return rebasedSchema;
     const target = resolve(reference, base);
-    const isOwn = withoutFragment(target) === base;
-    return { ...moved, $ref: isOwn ? url + target.slice(base.length) : target };
+    const isSelfReference = withoutFragment(target) === base;
+    return { ...rebasedSchema, $ref: isSelfReference ? url + target.slice(base.length) : target };
   }
   return base === url ? root : visit(root);
 }
@@ -133,8 +136,8 @@ function mapSubschemas(schema: JsonObject, change: (each: JsonObject) => JsonObj
   const entries = Object.entries(schema).map(([key, value]): [string, Json] => {
     if (DATA_KEYWORDS.has(key)) return [key, value];
     if (!SCHEMA_MAPS.has(key) || !isJsonObject(value)) return [key, visit(value)];
-    const members = Object.entries(value).map(([name, each]) => [name, visit(each)] as const);
-    return [key, Object.fromEntries(members)];
+    const namedSchemas = Object.entries(value).map(([name, each]) => [name, visit(each)] as const);
+    return [key, Object.fromEntries(namedSchemas)];
   });
   return Object.fromEntries(entries);
 }

@@ -62,7 +62,8 @@ async function prepare(
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);
   const collector = { ...tools, tree, inputs };
-  const chart =
+  // For a published chart this is a function, because reading its Chart.yaml may need a download.
+  const chartYaml =
     published && context.helm.chart
       ? await addPublishedChart(
           collector,
@@ -81,7 +82,7 @@ async function prepare(
     clusterCapabilities ??
     assumeCapabilities(
       context.assumedApiVersions,
-      textAt(typeof chart === "function" ? await chart() : chart, "kubeVersion"),
+      textAt(typeof chartYaml === "function" ? await chartYaml() : chartYaml, "kubeVersion"),
     );
   const capabilities = withOverrides(baseCapabilities, context.helm);
   const args = argumentsOf(context, chartBuildPath, values.args);
@@ -90,9 +91,10 @@ async function prepare(
    * its folder.
    */
   function pathOf(template: string): string {
-    const inChart = template.slice(template.indexOf("/") + 1);
+    const pathInChart = template.slice(template.indexOf("/") + 1);
     return (
-      inputs.repositoryPathOf(posix.join(chartBuildPath, inChart)) ?? posix.join(folder, inChart)
+      inputs.repositoryPathOf(posix.join(chartBuildPath, pathInChart)) ??
+      posix.join(folder, pathInChart)
     );
   }
   function locate(message: string): string | undefined {
@@ -104,7 +106,7 @@ async function prepare(
         : pathOf(template);
     return path !== undefined && inputs.repositoryPaths().has(path) ? path + line : undefined;
   }
-  const chartFile = inputs.repositoryPathOf(`${chartBuildPath}/Chart.yaml`);
+  const chartYamlPath = inputs.repositoryPathOf(`${chartBuildPath}/Chart.yaml`);
   const isOffline = clusterCapabilities === undefined;
   const build = {
     where,
@@ -116,13 +118,13 @@ async function prepare(
     pathOf,
     locate,
   };
-  const chartKey = inputs.digest([...args, ...describeOtherSettings(context.helm)]);
+  const chartKey = inputs.digest([...args, ...serializeNonArgumentSettings(context.helm)]);
   return {
     key: sha256Hex(JSON.stringify([chartKey, capabilities.kubeVersion, capabilities.apiVersions])),
     chartKey,
     // A chart in `includedPaths` is not rendered on its own. Omit Chart.yaml, because two Helm releases may
     // share it through a symlink, and both must be rendered.
-    includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartFile)),
+    includedPaths: new Set([...inputs.repositoryPaths()].filter((path) => path !== chartYamlPath)),
     accessedPaths: context.helm.versionSuffix === "commit" ? new Set(["."]) : tree.accessedPaths,
     run: async (release = { revision: 1 }) => render(build, release, context.helm, tools),
   };
@@ -149,7 +151,7 @@ function argumentsOf(
  * The settings that change the output without being arguments of `helm`, for the chart's key. Empty
  * if none is set, so that keys stored by earlier Lockstep releases stay valid.
  */
-function describeOtherSettings(settings: HelmSettings): readonly string[] {
+function serializeNonArgumentSettings(settings: HelmSettings): readonly string[] {
   const { postRenderers, postRenderStrategy, crds, templateOnly, versionCounter } = settings;
   const text = JSON.stringify({
     postRenderers,
@@ -173,13 +175,15 @@ async function render(
   // When Helm is connected to a server for `lookup`, it also takes the API versions from there. So
   // overriding `apiVersions` disables lookups.
   const lookups = settings.apiVersions === undefined ? release.lookups : undefined;
+  // With `templateOnly`, the chart renders as in Argo CD: always as a first install, without
+  // lookups.
   const releaseForTemplates =
     settings.templateOnly === true ? { revision: 1 } : { ...release, lookups };
   // A chart from a Helm repository may refer to schemas on that server, which may need the chart's
   // credentials.
   const { repository } = settings.chart ?? {};
-  const hasServer = repository !== undefined && gitUrlOf(repository) === undefined;
-  const downloads = hasServer ? tools.downloadsFrom(repository) : tools.downloads;
+  const isFromChartServer = repository !== undefined && gitUrlOf(repository) === undefined;
+  const downloads = isFromChartServer ? tools.downloadsFrom(repository) : tools.downloads;
   const files = await new TemplateRun({ ...build, args }, releaseForTemplates, {
     ...tools,
     downloads,

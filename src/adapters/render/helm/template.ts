@@ -58,8 +58,11 @@ export class TemplateRun {
   readonly #chart: ChartBuild;
   readonly #release: Release;
   readonly #tools: TemplateTools;
-  /** The files of the chart and its dependencies, if any of them reads the cluster. */
-  #files: Files | undefined;
+  /**
+   * The files of the chart and its dependencies. `#connect` sets it if one has a word of
+   * `CLUSTER_WORDS`.
+   */
+  #filesIfChartReadsCluster: Files | undefined;
   /**
    * Set once Helm has failed to load a values schema by URL. Schemas are downloaded only after
    * that.
@@ -73,27 +76,32 @@ export class TemplateRun {
   }
 
   /**
-   * Renders the chart with the APIs of its own `crds/` counted as served, because they are applied
-   * first. Only the output shows which dependencies are enabled, so this can take several runs.
+   * Renders the chart as if the cluster already served the APIs of the chart's own `crds/`, because
+   * those are applied first. The CRDs of a dependency count only if it is enabled, and only Helm's
+   * output shows that, so this can take several runs.
    */
   async render(): Promise<readonly RenderedFile[]> {
     let addedApis: readonly string[] = [];
-    const output = await this.#run(addedApis).catch(async (error: unknown) => {
+    const output = await this.#runWithSchemaRetry(addedApis).catch(async (error: unknown) => {
       if (!(error instanceof RenderError) || error.isTransient) throw error;
       addedApis = this.#findUnservedApis(this.#crdTexts());
-      if (addedApis.length === 0) throw this.#withAdvice(error);
-      return this.#run(addedApis).catch((secondError: unknown) => {
-        throw secondError instanceof RenderError ? this.#withAdvice(secondError) : secondError;
+      if (addedApis.length === 0) throw this.#withOfflineAdvice(error);
+      return this.#runWithSchemaRetry(addedApis).catch((secondError: unknown) => {
+        throw secondError instanceof RenderError
+          ? this.#withOfflineAdvice(secondError)
+          : secondError;
       });
     });
-    if (this.#files === undefined) return output;
-    const ownApis = this.#findUnservedApis(
+    if (this.#filesIfChartReadsCluster === undefined) return output;
+    const renderedCrdApis = this.#findUnservedApis(
       output.filter(({ isChartCrd }) => isChartCrd === true).map(({ text }) => text),
     );
-    return haveSameItems(ownApis, addedApis) ? output : this.#run(ownApis);
+    return haveSameItems(renderedCrdApis, addedApis)
+      ? output
+      : this.#runWithSchemaRetry(renderedCrdApis);
   }
 
-  async #run(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
+  async #runWithSchemaRetry(addedApis: readonly string[]): Promise<readonly RenderedFile[]> {
     return this.#runHelm(addedApis).catch(async (error: unknown) => {
       if (!(error instanceof RemoteSchemaError) || this.#hasRemoteSchemas) throw error;
       this.#hasRemoteSchemas = true;
@@ -140,12 +148,12 @@ export class TemplateRun {
     capabilities: Capabilities,
     hidesSecrets: boolean,
   ): Promise<Connection | undefined> {
-    const files = this.#files ?? unpackCharts(packedFiles);
+    const files = this.#filesIfChartReadsCluster ?? unpackCharts(packedFiles);
     function isInChart(text: string): boolean {
       return [...files.values()].some((bytes) => bytes.includes(text));
     }
     if (!CLUSTER_WORDS.some(isInChart)) return undefined;
-    this.#files = files;
+    this.#filesIfChartReadsCluster = files;
     const { lookups } = this.#release;
     if (lookups === undefined) return undefined;
     const args = await this.#serverArgs();
@@ -169,19 +177,19 @@ export class TemplateRun {
 
   #crdTexts(): readonly string[] {
     if (!this.#chart.args.includes("--include-crds")) return [];
-    return [...(this.#files ?? [])]
+    return [...(this.#filesIfChartReadsCluster ?? [])]
       .filter(([path]) => /\/crds\/.*\.(?:ya?ml|json)$/.test(path))
       .map(([, bytes]) => String(bytes));
   }
 
   #findUnservedApis(crdTexts: readonly string[]): readonly string[] {
-    const served = new Set(this.#chart.capabilities.apiVersions);
-    return this.#tools.crdApis.definedIn(crdTexts).filter((each) => !served.has(each));
+    const servedApis = new Set(this.#chart.capabilities.apiVersions);
+    return this.#tools.crdApis.definedIn(crdTexts).filter((each) => !servedApis.has(each));
   }
 
   /** Points out that an error may be caused by the missing cluster. */
-  #withAdvice(error: RenderError): RenderError {
-    if (!this.#chart.isOffline || this.#files === undefined) return error;
+  #withOfflineAdvice(error: RenderError): RenderError {
+    if (!this.#chart.isOffline || this.#filesIfChartReadsCluster === undefined) return error;
     const advice =
       "there is no cluster here: name the APIs that the chart needs with --api-versions, or run lockstep plan if it needs lookup";
     return new RenderError({ ...error.problem, what: `${error.problem.what} (${advice})` }, error);

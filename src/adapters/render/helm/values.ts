@@ -74,9 +74,9 @@ async function findFile(
   const path = reference.slice(isInChart ? CHART_PREFIX.length : 0).replace(/^\//, "");
   const archive = isInChart ? inputs.fileAt(buildPath) : undefined;
   if (archive !== undefined) return fileInArchive(archive, path, where, isOptional);
-  const base = reference.startsWith("/") ? "." : folder;
-  if (isOptional && (await tree.find(base, path, where)) === undefined) return undefined;
-  return tree.getFile(base, path, where);
+  const baseFolder = reference.startsWith("/") ? "." : folder;
+  if (isOptional && (await tree.find(baseFolder, path, where)) === undefined) return undefined;
+  return tree.getFile(baseFolder, path, where);
 }
 
 /**

@@ -17,12 +17,14 @@ export function isInRange(version: string, range: string): boolean | undefined {
     if (conditions.length === 0 || /[^\s,]/.test(text.replace(CONDITION, ""))) return undefined;
     if (parsed === null) return false;
     if (parsed.prerelease.length > 0 && !/[\dxX*]-\w/.test(text)) return false;
-    return conditions.every(([, operator = "", bound = ""]) => meets(parsed, operator, bound));
+    return conditions.every(([, operator = "", bound = ""]) =>
+      meetsCondition(parsed, operator, bound),
+    );
   });
   return results.includes(undefined) ? undefined : results.includes(true);
 }
 
-function meets(version: semver.SemVer, operator: string, bound: string): boolean {
+function meetsCondition(version: semver.SemVer, operator: string, bound: string): boolean {
   // npm accepts a prerelease only after three numbers, and `>=1.19-0` is common.
   const fullBound = bound.replace(/^v?\d+(\.\d+)?(?=-)/, (start, minor?: string) =>
     minor === undefined ? `${start}.x.x` : `${start}.x`,

@@ -73,20 +73,26 @@ export function chartFileOf(archive: TreeFile): TreeFile {
  *
  * @param metadataOf Receives the first part of the current metadata, and returns the new metadata.
  */
-function withBuildMetadata(file: TreeFile, metadataOf: (first: string) => string): TreeFile {
+function withBuildMetadata(
+  file: TreeFile,
+  metadataOf: (firstMetadataPart: string) => string,
+): TreeFile {
   async function read(): Promise<Buffer> {
     const document = parseDocument(String(await file.read()), {
       schema: "failsafe",
       uniqueKeys: false,
     });
     const node = document.errors.length === 0 ? document.get("version", true) : undefined;
-    const [, major, minor = 0, patch = 0, prerelease = "", first = ""] =
+    const [, major, minor = 0, patch = 0, prerelease = "", firstMetadataPart = ""] =
       (isScalar(node) ? VERSION.exec(String(node.value)) : undefined) ?? [];
     if (major === undefined) {
       const what = "helm.versionSuffix cannot be added to the chart's version";
       throw new RenderError({ where: file.path, what, expected: "a version such as 1.2.3" });
     }
-    document.set("version", `${major}.${minor}.${patch}${prerelease}+${metadataOf(first)}`);
+    document.set(
+      "version",
+      `${major}.${minor}.${patch}${prerelease}+${metadataOf(firstMetadataPart)}`,
+    );
     return Buffer.from(String(document));
   }
   return { path: file.path, id: file.id, read };

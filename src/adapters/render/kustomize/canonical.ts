@@ -21,7 +21,7 @@ const MAY_BE_TYPED = /^(?:[-+]?\.?\d[\w.+-]*|[-+]?\.(?:inf|nan)|y|n|yes|no|on|of
 const STRING_TAG = "tag:yaml.org,2002:str";
 const BINARY_TAG = "tag:yaml.org,2002:binary";
 /** The slash, and the characters that Go's YAML parser rejects or reads as line breaks. */
-const ESCAPED = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
+const CHARACTERS_TO_ESCAPE = /[/\u007F-\u009F\u2028\u2029\uFEFF\uFFFE\uFFFF]/g;
 /** Inline configurations are padded to this length, which no file name can have. */
 const INLINE_LENGTH_MIN = 256;
 
@@ -58,23 +58,23 @@ interface ReadContext {
 
 const DEPTH_MAX = 200;
 
-function valueOf(node: unknown, outer: ReadContext): Json {
-  const reading = { ...outer, depth: outer.depth + 1 };
-  if (reading.depth > DEPTH_MAX) {
+function valueOf(node: unknown, parentContext: ReadContext): Json {
+  const context = { ...parentContext, depth: parentContext.depth + 1 };
+  if (context.depth > DEPTH_MAX) {
     const what = `the YAML is nested more than ${DEPTH_MAX} levels deep`;
     throw new RenderError({
-      where: reading.path,
+      where: context.path,
       what,
       expected: "no alias inside its own anchor",
     });
   }
-  if (isAlias(node)) return valueOf(node.resolve(reading.document), reading);
-  if (isSeq(node)) return node.items.map((item) => valueOf(item, reading));
-  if (!isMap(node)) return isScalar(node) ? scalarOf(node, reading) : null;
+  if (isAlias(node)) return valueOf(node.resolve(context.document), context);
+  if (isSeq(node)) return node.items.map((item) => valueOf(item, context));
+  if (!isMap(node)) return isScalar(node) ? scalarOf(node, context) : null;
   return Object.fromEntries(
     node.items.flatMap(({ key, value }): (readonly [string, Json])[] => {
-      const child = valueOf(value, reading);
-      const name = valueOf(key, reading);
+      const child = valueOf(value, context);
+      const name = valueOf(key, context);
       // Even a quoted key merges, because kustomize drops the quotes in a plugin's configuration.
       if (name === "<<") {
         const merged = isJsonList(child) ? child.toReversed() : [child];
@@ -97,12 +97,12 @@ function scalarOf({ value, source = "", type, tag }: Scalar, { path }: ReadConte
 function write(value: Json): string {
   if (isJsonList(value)) return `[${value.map(write).join(", ")}]`;
   if (isJsonObject(value)) {
-    const members = Object.entries(value).map(([key, child]) => `${write(key)}: ${write(child)}`);
-    return `{${members.join(", ")}}`;
+    const fields = Object.entries(value).map(([key, child]) => `${write(key)}: ${write(child)}`);
+    return `{${fields.join(", ")}}`;
   }
   if (typeof value === "string" && textOf(value) !== value) return textOf(value);
   return JSON.stringify(value).replace(
-    ESCAPED,
+    CHARACTERS_TO_ESCAPE,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
 }

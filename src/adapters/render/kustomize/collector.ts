@@ -44,6 +44,7 @@ interface Folder {
 /** A file that names other files, and the folder that their paths are relative to. */
 interface Referrer {
   readonly folder: Folder;
+  /** Returns `file:line` of an entry, for error messages. */
   readonly locate: (entry: string) => string;
 }
 
@@ -98,13 +99,13 @@ export class Collector {
     const overlay =
       configuredOverlay &&
       (await withoutMissingComponents(configuredOverlay, root.tree, root.path));
-    const written =
+    const kustomization =
       overlay?.resources === undefined
         ? await readKustomization(root, where)
         : { path: where, text: "", value: await generateKustomization(overlay, root.tree, where) };
-    const value = overlay ? withSettings(written.value, overlay) : written.value;
+    const value = overlay ? withSettings(kustomization.value, overlay) : kustomization.value;
     this.#visitedFolders.add(visitKey(root, undefined));
-    await this.#addKustomization(root, { ...written, value }, undefined);
+    await this.#addKustomization(root, { ...kustomization, value }, undefined);
     if (this.#hasCharts && this.#pluginModifierPath !== undefined) {
       const what = "a folder of plugin configurations cannot modify them in a build that uses Helm";
       throw new RenderError({ where: this.#pluginModifierPath, what, expected: "only resources" });
@@ -122,8 +123,8 @@ export class Collector {
   }
 
   /**
-   * @param pluginOwner The folder whose generators, transformers or validators this folder
-   * configures, if any.
+   * @param pluginOwner Set if this folder holds plugin configurations: the folder whose
+   * kustomization lists it under `generators`, `transformers` or `validators`.
    */
   async #addFolder(folder: Folder, where: string, pluginOwner: Folder | undefined): Promise<void> {
     const key = visitKey(folder, pluginOwner);
@@ -189,7 +190,7 @@ export class Collector {
     }
     const found = await folder.tree.get(folder.path, entry, where);
     const { path, file } = found;
-    const { localEntry, buildPath } = this.#add(folder, entry, found);
+    const { localEntry, buildPath } = this.#addResolvedPath(folder, entry, found);
     if (file === undefined) await this.#addFolder({ ...folder, path }, where, pluginOwner);
     else if (pluginOwner !== undefined) await this.#addPluginFile(pluginOwner, file, buildPath);
     return localEntry;
@@ -276,12 +277,12 @@ export class Collector {
     // Helm would load plugins from `configHome`.
     rejectField(referrer, globals, "configHome");
     const chartHome = singleString(referrer, globals, "chartHome") || "charts";
-    const inHome = posix.join(
+    const pathInChartHome = posix.join(
       repository === "" || version === "" ? "" : `${name}-${version}`,
       name,
     );
-    const path = posix.join(chartHome, inHome);
-    const buildPath = buildPathOf(folder, posix.join(localChartHome(chartHome), inHome));
+    const path = posix.join(chartHome, pathInChartHome);
+    const buildPath = buildPathOf(folder, posix.join(localChartHome(chartHome), pathInChartHome));
     const { downloads } = this.#remotes;
     if ((await folder.tree.find(folder.path, path, where)) === undefined && repository !== "") {
       this.#inputs.add(buildPath, downloads.chart({ repository, name, version }, where), "unpack");
@@ -293,7 +294,7 @@ export class Collector {
     const isCopied =
       localChartHome(chartHome) !== chartHome ||
       (!isWithin(found.path, folder.path) && singleString(referrer, chart, "valuesFile") === "");
-    if (!isCopied) this.#add(folder, path, found);
+    if (!isCopied) this.#addResolvedPath(folder, path, found);
     await addChart(
       { tree: folder.tree, inputs: this.#inputs, downloads },
       {
@@ -310,11 +311,11 @@ export class Collector {
   async #addChartFiles(
     referrer: Referrer,
     value: Json,
-    [chart, globals]: readonly [string, string],
+    [chartPrefix, globalsPrefix]: readonly [string, string],
   ): Promise<Json> {
-    const files = [`${chart}valuesFile`, `${chart}additionalValuesFiles`];
+    const files = [`${chartPrefix}valuesFile`, `${chartPrefix}additionalValuesFiles`];
     const rewrittenValue = await this.#addFiles(referrer, value, { files, keyedFiles: [] });
-    return replaceStrings(rewrittenValue, [`${globals}chartHome`], async (home) =>
+    return replaceStrings(rewrittenValue, [`${globalsPrefix}chartHome`], async (home) =>
       localChartHome(home),
     );
   }
@@ -341,10 +342,14 @@ export class Collector {
       throw new RenderError({ where, what, expected: "a file in the repository" });
     }
     const found = await folder.tree.find(folder.path, entry, where);
-    return found === undefined ? entry : this.#add(folder, entry, found).localEntry;
+    return found === undefined ? entry : this.#addResolvedPath(folder, entry, found).localEntry;
   }
 
-  #add(
+  /**
+   * Adds a file, or the symlinks that lead to a folder. `localEntry` is what the rewritten
+   * kustomization must list: the path of the copy if one was made, or else `entry`.
+   */
+  #addResolvedPath(
     folder: Folder,
     entry: string,
     { path, file, links }: ResolvedPath,
@@ -397,6 +402,7 @@ function copyFolderOf(entry: string): string {
   return `copy-${sha256Hex(entry).slice(0, 16)}`;
 }
 
+/** Replaces a `chartHome` outside the kustomization's folder with the folder of its copy. */
 function localChartHome(chartHome: string): string {
   return /^\.\.(?:\/|$)/.test(posix.normalize(chartHome)) ? copyFolderOf(chartHome) : chartHome;
 }

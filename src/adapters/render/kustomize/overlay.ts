@@ -78,7 +78,10 @@ export function withSettings(
     patches: [...listOf(kustomization, "patches"), ...patches],
     images: settings.images
       .map(withoutUndefined)
-      .reduce(usesKustomizeEdit ? withReplacedImage : withImage, listOf(kustomization, "images")),
+      .reduce(
+        usesKustomizeEdit ? withReplacedImage : withMergedImage,
+        listOf(kustomization, "images"),
+      ),
     replicas: [...listOf(kustomization, "replicas"), ...replicas],
     labels: [...listOf(kustomization, "labels"), ...otherLabels],
     commonLabels: mergeMaps(kustomization, "commonLabels", selectorLabels),
@@ -103,10 +106,10 @@ function mergeMaps(
   added: readonly JsonObject[],
 ): JsonObject | undefined {
   const entries = added.flatMap((each) => Object.entries(each));
-  const own = valuesAt(kustomization, field)
+  const existingEntries = valuesAt(kustomization, field)
     .filter(isJsonObject)
     .flatMap((each) => Object.entries(each));
-  return entries.length === 0 ? undefined : Object.fromEntries([...own, ...entries]);
+  return entries.length === 0 ? undefined : Object.fromEntries([...existingEntries, ...entries]);
 }
 
 function listOf(kustomization: JsonObject, field: string): readonly Json[] {
@@ -117,7 +120,7 @@ function listOf(kustomization: JsonObject, field: string): readonly Json[] {
  * Merges an image into the entry of the same name. A new tag or digest clears both the entry's tag
  * and its digest.
  */
-function withImage(images: readonly Json[], image: JsonObject): readonly Json[] {
+function withMergedImage(images: readonly Json[], image: JsonObject): readonly Json[] {
   const index = images.findIndex((each) => nameOf(each) === nameOf(image));
   const entry = images[index];
   if (!isJsonObject(entry)) return [...images, image];

@@ -12,9 +12,9 @@ import { writeCanonical } from "./canonical.ts";
 import { withSettings } from "./overlay.ts";
 import { buildCommandOf, KUSTOMIZE } from "./program.ts";
 
-const WHERE = "helm.postRenderers";
+const CONFIG_KEY = "helm.postRenderers";
 const SEPARATOR = /^---\n/m;
-const HOOK = "helm.sh/hook";
+const HOOK_ANNOTATION = "helm.sh/hook";
 
 /**
  * Matches the origin annotation, in which kustomize names the file that an object came from. If it
@@ -25,12 +25,12 @@ const ORIGIN =
 
 /** One YAML document of a chart's output. */
 interface Document {
-  /** The index of its template's file. */
-  readonly file: number;
+  /** The position of its template among the chart's rendered files. */
+  readonly fileIndex: number;
   readonly text: string;
 }
 
-interface Run {
+interface PostRenderContext {
   readonly settings: HelmOptions;
   readonly builder: Builder;
   readonly holdsSecrets: boolean;
@@ -45,15 +45,15 @@ export async function postRender(
   if ((settings.postRenderers ?? []).length === 0) return files;
   const templates = files.filter(({ isChartCrd }) => isChartCrd !== true);
   const holdsSecrets = files.some(({ secrets }) => secrets !== undefined);
-  const run = { settings, builder, holdsSecrets };
-  const texts = await renderTexts(
+  const context = { settings, builder, holdsSecrets };
+  const texts = await postRenderTexts(
     templates.map(({ text }) => text),
-    run,
+    context,
   );
   const secondTexts = templates.some(({ secondText }) => secondText !== undefined)
-    ? await renderTexts(
+    ? await postRenderTexts(
         templates.map(({ text, secondText }) => secondText ?? text),
-        run,
+        context,
       )
     : texts;
   return [
@@ -66,17 +66,20 @@ export async function postRender(
   ];
 }
 
-async function renderTexts(texts: readonly string[], run: Run): Promise<readonly string[]> {
-  const documents = texts.flatMap((each, file) =>
-    each.split(SEPARATOR).map((text) => ({ file, text })),
+async function postRenderTexts(
+  texts: readonly string[],
+  context: PostRenderContext,
+): Promise<readonly string[]> {
+  const documents = texts.flatMap((each, fileIndex) =>
+    each.split(SEPARATOR).map((text) => ({ fileIndex, text })),
   );
   const results: (readonly Document[])[] = [];
-  const documentsByRun = groupBy(documents, ({ text }) => kustomizeRunOf(text, run.settings));
+  const documentsByRun = groupBy(documents, ({ text }) => kustomizeRunOf(text, context.settings));
   for (const [runName, runDocuments] of documentsByRun) {
-    results.push(runName === "none" ? runDocuments : await runKustomize(runDocuments, run));
+    results.push(runName === "none" ? runDocuments : await runKustomize(runDocuments, context));
   }
-  const joined = joinByFile(results.flat());
-  return texts.map((_, file) => joined.get(file) ?? "");
+  const textsByFile = joinByFile(results.flat());
+  return texts.map((_, fileIndex) => textsByFile.get(fileIndex) ?? "");
 }
 
 /**
@@ -86,49 +89,55 @@ async function renderTexts(texts: readonly string[], run: Run): Promise<readonly
 function kustomizeRunOf(text: string, settings: HelmOptions): "main" | "hooks" | "none" {
   const { postRenderStrategy: strategy = "combined" } = settings;
   if (!/\bkind["']?\s*:/.test(text)) return "none";
-  if (strategy === "combined" || !text.includes(HOOK)) return "main";
+  if (strategy === "combined" || !text.includes(HOOK_ANNOTATION)) return "main";
   const [document] = parseYaml(text);
-  if (textAt(document?.value, "metadata", "annotations", HOOK) === undefined) return "main";
+  if (textAt(document?.value, "metadata", "annotations", HOOK_ANNOTATION) === undefined) {
+    return "main";
+  }
   return strategy === "separate" ? "hooks" : "none";
 }
 
 function joinByFile(documents: readonly Document[]): ReadonlyMap<number, string> {
   const texts = new Map<number, string>();
-  for (const { file, text } of documents) {
-    const earlier = texts.get(file);
-    texts.set(file, earlier === undefined ? text : `${earlier}---\n${text}`);
+  for (const { fileIndex, text } of documents) {
+    const earlierText = texts.get(fileIndex);
+    texts.set(fileIndex, earlierText === undefined ? text : `${earlierText}---\n${text}`);
   }
   return texts;
 }
 
 async function runKustomize(
   documents: readonly Document[],
-  { settings: { postRenderers = [] }, builder, holdsSecrets }: Run,
+  { settings: { postRenderers = [] }, builder, holdsSecrets }: PostRenderContext,
 ): Promise<readonly Document[]> {
-  const inputs = new BuildInputs(WHERE);
-  const resources = Array.from(joinByFile(documents), ([file, text]) => {
-    inputs.addText(`0/helm-template-${file}.yaml`, text);
-    return `helm-template-${file}.yaml`;
+  const inputs = new BuildInputs(CONFIG_KEY);
+  const resources = Array.from(joinByFile(documents), ([fileIndex, text]) => {
+    inputs.addText(`0/helm-template-${fileIndex}.yaml`, text);
+    return `helm-template-${fileIndex}.yaml`;
   });
-  const last = postRenderers.length - 1;
+  // Each post-renderer gets a numbered folder, whose kustomization builds on the previous folder.
+  const lastIndex = postRenderers.length - 1;
   for (const [index, renderer] of postRenderers.entries()) {
     const entries = index === 0 ? resources : [`../${index - 1}`];
     inputs.addText(
       `${index}/kustomization.yaml`,
-      kustomizationOf(renderer, entries, index === last),
+      kustomizationOf(renderer, entries, index === lastIndex),
     );
   }
-  const program = await builder.find(KUSTOMIZE, WHERE);
-  const args = [buildCommandOf(program), `./${last}`];
-  const build = { where: WHERE, program, args, inputs, hasTemplates: false, holdsSecrets };
+  const program = await builder.find(KUSTOMIZE, CONFIG_KEY);
+  const args = [buildCommandOf(program), `./${lastIndex}`];
+  const build = { where: CONFIG_KEY, program, args, inputs, hasTemplates: false, holdsSecrets };
   const { text: output } = await builder.build(build);
   return output
     .split(SEPARATOR)
     .filter((text) => text !== "")
     .map((text) => {
-      const [, file] = ORIGIN.exec(text) ?? [];
+      const [, fileIndex] = ORIGIN.exec(text) ?? [];
       // A patch that replaces all annotations removes the origin too.
-      return { file: Number(file ?? documents[0]?.file), text: text.replace(ORIGIN, "") };
+      return {
+        fileIndex: Number(fileIndex ?? documents[0]?.fileIndex),
+        text: text.replace(ORIGIN, ""),
+      };
     });
 }
 
@@ -141,7 +150,7 @@ function kustomizationOf(
   resources: readonly string[],
   isLast: boolean,
 ): string {
-  const output = { buildMetadata: ["originAnnotations"], sortOptions: { order: "fifo" } };
+  const outputOptions = { buildMetadata: ["originAnnotations"], sortOptions: { order: "fifo" } };
   const settings = { components: [], patches, images };
-  return writeCanonical([withSettings({ resources, ...(isLast && output) }, { settings })]);
+  return writeCanonical([withSettings({ resources, ...(isLast && outputOptions) }, { settings })]);
 }

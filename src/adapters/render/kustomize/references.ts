@@ -42,11 +42,11 @@ export async function replaceStrings(
       return replacement === textOf(node) ? node : replacement;
     }
     if (!isJsonObject(node)) return node;
-    const members: [string, Json][] = [];
+    const fields: [string, Json][] = [];
     for (const [key, child] of Object.entries(node)) {
-      members.push([key, foldCase(key) === field ? await visit(child, rest) : child]);
+      fields.push([key, foldCase(key) === field ? await visit(child, rest) : child]);
     }
-    return Object.fromEntries(members);
+    return Object.fromEntries(fields);
   }
   let result = value;
   for (const path of paths) result = await visit(result, path.split(".").map(foldCase));
@@ -67,7 +67,7 @@ export interface FileFields {
 
 const GENERATORS = ["configMapGenerator", "secretGenerator"];
 
-/** The fields of a kustomization, other than resources, plugins and Helm values. */
+/** The fields of a kustomization that name files, other than resources, plugins and Helm values. */
 export const KUSTOMIZATION_FIELDS: FileFields = {
   files: [
     "crds",
@@ -83,7 +83,7 @@ export const KUSTOMIZATION_FIELDS: FileFields = {
   keyedFiles: GENERATORS.map((each) => `${each}.files`),
 };
 
-/** The fields of the configuration of a built-in generator or transformer. */
+/** The fields that name files in the configuration of a built-in generator or transformer. */
 export const BUILT_IN_PLUGIN_FIELDS: FileFields = {
   files: ["path", "paths", "replacements.path", "targetFilePath", "envs", "env"],
   keyedFiles: ["files"],

@@ -36,20 +36,20 @@ async function prepare(
     overlay,
   );
   const hasExternalInputs = hasRemotes || overlay !== undefined;
-  const options = [
+  const buildFlags = [
     posix.join(REPOSITORY_FOLDER, root.path),
     "--load-restrictor=LoadRestrictionsRootOnly",
-    ...(hasCharts ? await helmOptions(context) : []),
+    ...(hasCharts ? await helmFlags(context) : []),
   ];
   return {
-    key: inputs.digest([...options, String(hasExternalInputs)]),
+    key: inputs.digest([...buildFlags, String(hasExternalInputs)]),
     includedPaths,
     accessedPaths: tree.accessedPaths,
     async run() {
       const program = await builder.find(KUSTOMIZE, where);
       const args = [
         buildCommandOf(program),
-        ...options,
+        ...buildFlags,
         ...(hasCharts ? [`--helm-command=${await builder.find(HELM, where)}`] : []),
       ];
       const file = await builder.build({ where, program, args, inputs, hasTemplates: hasCharts });
@@ -58,7 +58,7 @@ async function prepare(
   };
 }
 
-async function helmOptions(context: RenderContext): Promise<readonly string[]> {
+async function helmFlags(context: RenderContext): Promise<readonly string[]> {
   const { kubeVersion, apiVersions } = withOverrides(
     (await context.capabilities()) ?? assumeCapabilities(context.assumedApiVersions),
     context.helm,

@@ -35,17 +35,17 @@ interface Server {
 }
 
 export function describeServer(
-  section: string,
+  configKey: string,
   address: string,
   settings: SecretRefs & { readonly insecure?: boolean | undefined },
   options: SecretOptions,
 ): Server {
-  const isPlain = settings.insecure === true;
-  const url = new URL(address.replace(/^oci:/, isPlain ? "http:" : "https:"));
+  const isPlainHttp = settings.insecure === true;
+  const url = new URL(address.replace(/^oci:/, isPlainHttp ? "http:" : "https:"));
   return {
     host: withApiHost(url).host,
-    secrets: new ServerSecrets(section, address, settings, options),
-    protocol: isPlain ? "http:" : settings.certSecretRef && "https:",
+    secrets: new ServerSecrets(configKey, address, settings, options),
+    protocol: isPlainHttp ? "http:" : settings.certSecretRef && "https:",
   };
 }
 
@@ -87,13 +87,13 @@ export class RemoteAccess {
    * @param via The allowed URLs whose redirects and links led to `url`.
    */
   allows(url: URL, via: readonly URL[] = []): boolean {
-    if (this.#isListed(url)) return true;
+    if (this.#isListedByName(url)) return true;
     const host = hostOf(url);
     if (isIP(host) === 0 ? /(?:^|\.)localhost$/.test(host) : !isPublicAddress(host)) return false;
     return (
       this.#settings.allowHosts.some(
         (each) => matchesGlob(each.host, url) && matchesPort(each, url),
-      ) || this.#belongsToService(url, via)
+      ) || this.#belongsToAllowedService(url, via)
     );
   }
 
@@ -107,7 +107,7 @@ export class RemoteAccess {
     url: URL,
     route: "direct" | "proxy",
   ): Promise<readonly PinnedAddress[] | undefined> {
-    if (this.#isListed(url)) return undefined;
+    if (this.#isListedByName(url)) return undefined;
     const host = url.hostname.replace(/^\[|\]$/g, "");
     const family = isIP(host);
     const addresses =
@@ -122,6 +122,7 @@ export class RemoteAccess {
     throw new SourceError("unreachable", `cannot resolve ${host}`);
   }
 
+  /** @throws {RenderError} unless `allows` accepts the URL. */
   check(url: URL, where: string, via: readonly URL[] = []): void {
     if (this.allows(url, via)) return;
     this.onDenied?.(url.host);
@@ -135,7 +136,7 @@ export class RemoteAccess {
   }
 
   credentialsFor(url: URL): HostCredentials | undefined {
-    const entries = this.#settings.credentials.filter(({ host }) => matches(host, url));
+    const entries = this.#settings.credentials.filter(({ host }) => matchesHostAndPort(host, url));
     return entries.find(({ host }) => host.port !== undefined) ?? entries[0];
   }
 
@@ -151,8 +152,8 @@ export class RemoteAccess {
   registryUrl(httpsUrl: URL): URL {
     const protocol = this.#server?.host === httpsUrl.host ? this.#server.protocol : undefined;
     const isLocal = isLoopback(httpsUrl.hostname) && this.caFileFor(httpsUrl) === undefined;
-    const isPlain = protocol === undefined ? isLocal : protocol === "http:";
-    return isPlain ? new URL(httpsUrl.href.replace(/^https:/, "http:")) : httpsUrl;
+    const isPlainHttp = protocol === undefined ? isLocal : protocol === "http:";
+    return isPlainHttp ? new URL(httpsUrl.href.replace(/^https:/, "http:")) : httpsUrl;
   }
 
   /**
@@ -167,22 +168,24 @@ export class RemoteAccess {
     return tokenEnv === undefined ? undefined : this.#variables[tokenEnv]?.trim();
   }
 
-  #isListed(url: URL): boolean {
-    return this.#settings.allowHosts.some((each) => !each.host.includes("*") && matches(each, url));
+  #isListedByName(url: URL): boolean {
+    return this.#settings.allowHosts.some(
+      (each) => !each.host.includes("*") && matchesHostAndPort(each, url),
+    );
   }
 
-  #belongsToService(url: URL, via: readonly URL[]): boolean {
+  #belongsToAllowedService(url: URL, via: readonly URL[]): boolean {
     if (url.protocol !== "https:" || url.port !== "") return false;
     return DOWNLOAD_SERVICES.some(({ names, leadsTo }) =>
       names.includes(url.hostname)
-        ? names.some((name) => this.#isListed(new URL(`https://${name}`)))
+        ? names.some((name) => this.#isListedByName(new URL(`https://${name}`)))
         : leadsTo.some((glob) => matchesGlob(glob, url)) &&
-          via.some((earlier) => names.some((glob) => matchesGlob(glob, earlier))),
+          via.some((earlierUrl) => names.some((glob) => matchesGlob(glob, earlierUrl))),
     );
   }
 }
 
-function matches(entry: RemoteHost, url: URL): boolean {
+function matchesHostAndPort(entry: RemoteHost, url: URL): boolean {
   return (
     entry.host === url.hostname.replace(/^\[|\]$/g, "").toLowerCase() && matchesPort(entry, url)
   );
@@ -205,6 +208,7 @@ async function resolveWithSystem(host: string): Promise<readonly PinnedAddress[]
   ]);
 }
 
+/** @param urlKind The words before "URL" in the message, such as "an HTTPS or SSH". */
 export function invalidUrlError(where: string, urlKind: string): RenderError {
   const expected = `${urlKind} URL, with credentials in source.credentials`;
   return new RenderError({ where, what: "the URL is invalid or contains credentials", expected });

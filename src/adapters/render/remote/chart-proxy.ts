@@ -37,14 +37,14 @@ export async function withProxy<Result>(
   use: (proxyUrl: string) => Promise<Result>,
 ): Promise<Result> {
   const login = `helm:${randomUUID()}`;
-  const finished = new AbortController();
+  const helmExited = new AbortController();
   const errors: unknown[] = [];
   async function respond(request: IncomingMessage): Promise<ProxyResponse> {
     const { accept, authorization, "proxy-authorization": proxyLogin } = request.headers;
     if (proxyLogin !== `Basic ${btoa(login)}`) return { status: 407 };
     const url = new URL(request.url ?? "");
     if (url.host !== PROXIED_HOST || errors.length > 0) return { status: 403 };
-    return relay({ url, accept, authorization, signal: finished.signal });
+    return relay({ url, accept, authorization, signal: helmExited.signal });
   }
   async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
@@ -66,7 +66,7 @@ export async function withProxy<Result>(
     if (errors.length > 0) throw errors[0];
     return result;
   } finally {
-    finished.abort();
+    helmExited.abort();
     server.close().closeAllConnections();
   }
 }

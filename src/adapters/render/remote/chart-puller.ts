@@ -35,13 +35,13 @@ export interface RemoteChart extends Download {
  */
 export class ChartPuller {
   readonly #helm: Program;
-  readonly #host: Host;
+  readonly #programHost: Host;
   readonly #access: RemoteAccess;
   readonly #http: Downloader;
 
   constructor(helm: Program, host: Host, access: RemoteAccess, http: Downloader) {
     this.#helm = helm;
-    this.#host = host;
+    this.#programHost = host;
     this.#access = access;
     this.#http = http;
   }
@@ -65,8 +65,8 @@ export class ChartPuller {
     if (chart.isRegistry !== true) return (await this.#chooseIndexEntry(chart)).entry.version;
     let tag: string | undefined;
     try {
-      await this.#pullFromRegistry(chart, (requested) => {
-        tag ??= requested;
+      await this.#pullFromRegistry(chart, (requestedTag) => {
+        tag ??= requestedTag;
       });
     } catch (error) {
       if (tag === undefined) throw error;
@@ -93,27 +93,28 @@ export class ChartPuller {
   }
 
   /**
-   * Lets Helm choose an entry of the repository's index. The proxy answers Helm's download with the
-   * requested path, which identifies the entry. Also returns the URLs that led to the index.
+   * Lets Helm choose an entry of the repository's index. When Helm downloads the chosen chart, the
+   * proxy sends the request's own path as the content, so the saved file identifies the entry.
+   * `via` has the URLs that led to the index.
    */
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {
     const { name, version, where } = chart;
     const download = { url: new URL("index.yaml", chart.url), where };
     const response = await this.#http.get(download);
     const index = filterIndex(bodyOf(response, where), name, download);
-    const chosen = await this.#run(
+    const pullResult = await this.#runHelmPull(
       chart,
       [`--repo=http://${PROXIED_HOST}`, "--", name],
       async ({ url }) => ({
         body: url.pathname === "/index.yaml" ? index.text : url.pathname,
       }),
     );
-    const entry = chosen.ok ? index.entries.get(String(chosen.file)) : undefined;
+    const entry = pullResult.ok ? index.entries.get(String(pullResult.file)) : undefined;
     if (entry !== undefined) return { entry, via: [...response.via, response.url] };
-    const isUnlisted = chosen.ok || chosen.message.includes("not found");
+    const isUnlisted = pullResult.ok || pullResult.message.includes("not found");
     throw downloadError(
       download,
-      isUnlisted ? `it does not list ${name} ${version}` : chosen.message,
+      isUnlisted ? `it does not list ${name} ${version}` : pullResult.message,
     );
   }
 
@@ -123,7 +124,7 @@ export class ChartPuller {
     const download = { url, where: chart.where, via: chart.via ?? [] };
     const relay = new RegistryRelay(this.#http, download);
     const args = ["--plain-http", "--", `oci://${PROXIED_HOST}${url.pathname}`];
-    const result = await this.#run(chart, args, async (request) => {
+    const result = await this.#runHelmPull(chart, args, async (request) => {
       const [, tag] = /\/manifests\/([^/]+)$/.exec(request.url.pathname) ?? [];
       if (stopAtTag === undefined || tag === undefined) return relay.respond(request);
       stopAtTag(tag);
@@ -137,12 +138,12 @@ export class ChartPuller {
   }
 
   /** Runs `helm pull`, and returns the file that it saved. */
-  async #run(
+  async #runHelmPull(
     { version, where }: RemoteChart,
     args: readonly string[],
     relay: Relay,
   ): Promise<{ ok: true; file: Buffer } | { ok: false; message: string }> {
-    const { variables, scratchParents, timeoutMs } = this.#host;
+    const { variables, scratchParents, timeoutMs } = this.#programHost;
     const path = await findProgram(this.#helm, variables, where);
     return withScratchFolder(scratchParents, async (home) => {
       const cwd = join(home, "pulled");

@@ -46,7 +46,7 @@ export interface DownloadResponse {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>;
   readonly body: Buffer;
   /** A description of the server's credentials Secret, for error messages. */
-  readonly login?: string | undefined;
+  readonly secretDescription?: string | undefined;
 }
 
 /**
@@ -84,15 +84,15 @@ export class Downloader {
   async #sendAuthorized(download: Download): Promise<DownloadResponse> {
     const { url, token, isRegistry } = download;
     if (token?.origin === url.origin) return this.#send(download, token.authorization);
-    if (isRegistry !== true) return this.#send(download, await this.#authorization(download));
+    if (isRegistry !== true) return this.#send(download, await this.#readAuthorization(download));
     const response = await this.#send(download, undefined);
     const isRefused = [401, 403, 404].includes(response.status);
     if (!isRefused || bearerChallengeOf(response) !== undefined) return response;
-    const authorization = await this.#authorization(download);
+    const authorization = await this.#readAuthorization(download);
     return authorization === undefined ? response : this.#send(download, authorization);
   }
 
-  async #authorization(download: Download): Promise<string | undefined> {
+  async #readAuthorization(download: Download): Promise<string | undefined> {
     const { url, where, tokenRequestedBy = url } = download;
     const secrets = this.#access.secretsFor(tokenRequestedBy);
     const authorization =
@@ -137,9 +137,10 @@ export class Downloader {
       if (body === undefined) {
         throw downloadError({ url, where }, `larger than ${BODY_MIB_MAX} MiB`);
       }
-      const { status, headers: received } = response;
-      const login = secrets?.credentialsSecret && describeUse(secrets.credentialsSecret);
-      return { url, via, status, headers: received, body, login };
+      const { status, headers: responseHeaders } = response;
+      const secretDescription =
+        secrets?.credentialsSecret && describeUse(secrets.credentialsSecret);
+      return { url, via, status, headers: responseHeaders, body, secretDescription };
     } catch (error) {
       throw translateError(error, { url, where }, caFile, timeout);
     } finally {
@@ -201,10 +202,11 @@ export function bodyOf(response: DownloadResponse, where: string): Buffer {
 }
 
 export function statusError(
-  { url, status, login = "source.credentials" }: DownloadResponse,
+  { url, status, secretDescription = "source.credentials" }: DownloadResponse,
   where: string,
 ): RenderError {
-  const advice = status === 401 || status === 403 ? `; check ${login} for ${url.host}` : "";
+  const advice =
+    status === 401 || status === 403 ? `; check ${secretDescription} for ${url.host}` : "";
   return downloadError({ url, where }, `HTTP ${status}${advice}`);
 }
 

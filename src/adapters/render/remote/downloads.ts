@@ -30,7 +30,7 @@ export class Downloads {
   readonly #http: Downloader;
   readonly #cache: DownloadCache;
   readonly #puller: ChartPuller;
-  readonly #pulls = pLimit(CONCURRENT_PULLS_MAX);
+  readonly #limitPulls = pLimit(CONCURRENT_PULLS_MAX);
 
   constructor(access: RemoteAccess, http: Downloader, cache: DownloadCache, puller: ChartPuller) {
     this.#access = access;
@@ -42,15 +42,18 @@ export class Downloads {
   chart(reference: ChartReference, where: string): TreeFile {
     const { name, version } = reference;
     const { digest } = splitDigest(version);
-    if (digest !== undefined) return this.#chartAt(this.#locate(reference, where), digest);
+    if (digest !== undefined) {
+      return this.#chartByDigest(this.#toAllowedChart(reference, where), digest);
+    }
     if (semver.valid(version) === null) {
       const what = `chart ${name} is not pinned: its version is ${JSON.stringify(version)}`;
       const expected = "an exact version, or for a dependency an up-to-date Chart.lock";
       throw new RenderError({ where, what, expected });
     }
-    const chart = this.#locate(reference, where);
-    return this.#cached(`${chart.url.origin}${chart.url.pathname}${name}:${version}`, async () =>
-      this.#pulls(async () => this.#puller.pull(chart)),
+    const chart = this.#toAllowedChart(reference, where);
+    return this.#cachedFile(
+      `${chart.url.origin}${chart.url.pathname}${name}:${version}`,
+      async () => this.#limitPulls(async () => this.#puller.pull(chart)),
     );
   }
 
@@ -59,24 +62,26 @@ export class Downloads {
    * For an exact version, a registry is not asked whether it exists.
    */
   async resolveVersion(reference: ChartReference, where: string): Promise<string> {
-    const chart = this.#locate(reference, where);
-    return this.#pulls(async () => this.#puller.resolve(chart));
+    const chart = this.#toAllowedChart(reference, where);
+    return this.#limitPulls(async () => this.#puller.resolve(chart));
   }
 
   async listTags(reference: ChartReference, where: string): Promise<readonly string[]> {
-    const registry = this.#registryOf(this.#locate(reference, where));
-    return this.#pulls(async () => registry.listTags());
+    const registry = this.#registryOf(this.#toAllowedChart(reference, where));
+    return this.#limitPulls(async () => registry.listTags());
   }
 
   /** Asks a registry for the digest of a chart's tag. The answer for an exact version is remembered. */
   async resolveDigest(reference: ChartReference, where: string): Promise<string> {
-    const chart = this.#locate(reference, where);
+    const chart = this.#toAllowedChart(reference, where);
     const { url, name, version } = chart;
     const registry = this.#registryOf(chart);
-    const digest = this.#cached(`digest of ${url.href}${name}:${version}`, async () =>
-      Buffer.from(await this.#pulls(async () => registry.resolve(version))),
+    const cachedDigest = this.#cachedFile(`digest of ${url.href}${name}:${version}`, async () =>
+      Buffer.from(await this.#limitPulls(async () => registry.resolve(version))),
     );
-    return semver.valid(version) === null ? registry.resolve(version) : String(await digest.read());
+    return semver.valid(version) === null
+      ? registry.resolve(version)
+      : String(await cachedDigest.read());
   }
 
   file(address: string, where: string): TreeFile {
@@ -86,7 +91,7 @@ export class Downloads {
       const expected = "a URL that contains a version number or a commit";
       throw new RenderError({ where, what: `${path} is not pinned`, expected });
     }
-    return { ...this.#cached(url.href, async () => this.#http.read({ url, where })), path };
+    return { ...this.#cachedFile(url.href, async () => this.#http.read({ url, where })), path };
   }
 
   /**
@@ -95,10 +100,10 @@ export class Downloads {
    */
   schema(address: string, where: string): TreeFile {
     const url = this.#allowedUrl(address, where);
-    return this.#cached(url.href, async () => this.#http.read({ url, where }));
+    return this.#cachedFile(url.href, async () => this.#http.read({ url, where }));
   }
 
-  #chartAt(chart: RemoteChart, digest: string): TreeFile {
+  #chartByDigest(chart: RemoteChart, digest: string): TreeFile {
     const registry = this.#registryOf(chart);
     async function pull(): Promise<Buffer> {
       const layers = await registry.readLayers(digest);
@@ -106,7 +111,9 @@ export class Downloads {
       if (layer !== undefined) return registry.readBlob(layer);
       throw downloadError(chart, `${chart.name}@${digest} is not a chart`);
     }
-    return this.#cached(`${chart.url.href}${chart.name}@${digest}`, async () => this.#pulls(pull));
+    return this.#cachedFile(`${chart.url.href}${chart.name}@${digest}`, async () =>
+      this.#limitPulls(pull),
+    );
   }
 
   #registryOf({ url, name, where, isRegistry }: RemoteChart): Registry {
@@ -115,7 +122,7 @@ export class Downloads {
     throw new RenderError({ where, what, expected: "an oci:// repository" });
   }
 
-  #locate({ repository, name, version }: ChartReference, where: string): RemoteChart {
+  #toAllowedChart({ repository, name, version }: ChartReference, where: string): RemoteChart {
     const url = this.#allowedUrl(repository.replace(/^oci:/, "https:").replace(/\/?$/, "/"), where);
     const isRegistry = repository.startsWith("oci:");
     return {
@@ -137,7 +144,7 @@ export class Downloads {
     return url;
   }
 
-  #cached(id: string, download: () => Promise<Buffer>): TreeFile {
+  #cachedFile(id: string, download: () => Promise<Buffer>): TreeFile {
     return { path: id, id, read: async () => this.#cache.get(id, download) };
   }
 }

@@ -22,9 +22,13 @@ interface FilteredIndex {
  * The index is rebuilt from parsed entries, so that no original address can reach Helm.
  */
 export function filterIndex(index: Buffer, name: string, download: Download): FilteredIndex {
-  const published = listAt(parseIndex(narrowIndex(String(index), name), download), "entries", name);
+  const originalEntries = listAt(
+    parseIndex(extractChartSection(String(index), name), download),
+    "entries",
+    name,
+  );
   const entries = new Map(
-    published.map((entry, position) => [
+    originalEntries.map((entry, position) => [
       `/${position}.tgz`,
       {
         version: textAt(entry, "version") ?? "",
@@ -56,7 +60,7 @@ export function checkDigest(archive: Buffer, { digest }: IndexEntry, download: D
  * Extracts one chart's entries from an index in Helm's own layout, before parsing. Public indexes
  * reach tens of megabytes.
  */
-function narrowIndex(text: string, name: string): string {
+function extractChartSection(text: string, name: string): string {
   const start = text.indexOf(`\n  ${name}:\n`);
   if (start < 0) return text;
   const length = text.slice(start + 1).search(/\n(?: {2})?[^\s#-]/);

@@ -30,7 +30,7 @@ export class RegistryRelay {
   readonly #http: Downloader;
   readonly #registry: Download;
   /** The real download behind each proxy link that Helm was given, by the link's path. */
-  readonly #links = new Map<string, Download>();
+  readonly #downloadsByProxyPath = new Map<string, Download>();
   /**
    * The origin that asked for each token, by `Authorization` value. After a redirect, it differs
    * from the registry's origin.
@@ -48,7 +48,7 @@ export class RegistryRelay {
   async respond(request: ProxyRequest): Promise<ProxyResponse> {
     const download = this.#downloadFor(request);
     const response = await this.#http.get(download);
-    this.#count(response);
+    this.#countAgainstLimits(response);
     const challenge = bearerChallengeOf(response);
     if (challenge !== undefined && download.isRegistry === true) {
       this.authenticationError = statusError(response, download.where);
@@ -60,11 +60,11 @@ export class RegistryRelay {
     if (request.url.pathname.includes("/manifests/") && hasForeignLayers(body)) {
       throw downloadError(download, "the manifest points to layers outside the registry");
     }
-    return { headers: this.#headersOf(response), body };
+    return { headers: this.#rewriteHeaders(response), body };
   }
 
   #downloadFor({ url, accept, authorization, signal }: ProxyRequest): Download {
-    const link = this.#links.get(url.pathname);
+    const link = this.#downloadsByProxyPath.get(url.pathname);
     const target = new URL((link ?? this.#registry).url);
     if (link === undefined) target.pathname = url.pathname;
     for (const [key, value] of url.searchParams) target.searchParams.append(key, value);
@@ -76,7 +76,7 @@ export class RegistryRelay {
     return { ...download, token: { origin, authorization } };
   }
 
-  #count({ body }: DownloadResponse): void {
+  #countAgainstLimits({ body }: DownloadResponse): void {
     this.#requestCount += 1;
     this.#sizeBytes += body.length;
     if (this.#requestCount > REQUESTS_MAX) {
@@ -90,15 +90,15 @@ export class RegistryRelay {
   #rewriteChallenge(challenge: string, response: DownloadResponse): string {
     this.#lastChallengeOrigin = response.url.origin;
     const fields = parseChallenge(challenge);
-    const kind = { isRegistry: false, tokenRequestedBy: response.url };
-    fields.set("realm", this.#addLink(fields.get("realm") ?? "", response, kind));
+    const requestOptions = { isRegistry: false, tokenRequestedBy: response.url };
+    fields.set("realm", this.#createProxyLink(fields.get("realm") ?? "", response, requestOptions));
     const parameters = ["realm", "service", "scope"]
       .filter((key) => fields.has(key))
       .map((key) => `${key}=${JSON.stringify(fields.get(key))}`);
     return `Bearer ${parameters.join(",")}`;
   }
 
-  #headersOf(response: DownloadResponse): Record<string, string> {
+  #rewriteHeaders(response: DownloadResponse): Record<string, string> {
     const headers = Object.fromEntries(
       PASSED_HEADERS.filter((name) => name in response.headers).map((name) => [
         name,
@@ -107,19 +107,24 @@ export class RegistryRelay {
     );
     const [, nextPage] = /^<([^>]*)>/.exec(String(response.headers["link"])) ?? [];
     if (nextPage === undefined || !response.url.pathname.endsWith("/tags/list")) return headers;
-    const link = this.#addLink(nextPage, response, { isRegistry: true });
+    const link = this.#createProxyLink(nextPage, response, { isRegistry: true });
     return { ...headers, link: `<${link}>; rel="next"` };
   }
 
-  #addLink(
+  #createProxyLink(
     link: string,
     from: DownloadResponse,
-    kind: Pick<Download, "isRegistry" | "tokenRequestedBy">,
+    requestOptions: Pick<Download, "isRegistry" | "tokenRequestedBy">,
   ): string {
     const { where } = this.#registry;
-    const path = `/links/${this.#links.size}`;
+    const path = `/links/${this.#downloadsByProxyPath.size}`;
     const url = resolveLink(link, from.url, where);
-    this.#links.set(path, { ...kind, url, where, via: [...from.via, from.url] });
+    this.#downloadsByProxyPath.set(path, {
+      ...requestOptions,
+      url,
+      where,
+      via: [...from.via, from.url],
+    });
     return `http://${PROXIED_HOST}${path}`;
   }
 }

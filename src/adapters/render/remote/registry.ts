@@ -68,19 +68,23 @@ export class Registry {
   }
 
   async readLayers(digest: string): Promise<readonly Layer[]> {
-    const body = await this.#readChecked("manifests", digest, MANIFEST_TYPES);
+    const body = await this.#readByDigest("manifests", digest, MANIFEST_TYPES);
     const manifest = manifestSchema.safeParse(parseJson(String(body)));
     if (manifest.success) return manifest.data.layers;
     throw downloadError(this.#repository, `${digest} is not a manifest with layers`);
   }
 
   async readBlob({ digest }: Layer): Promise<Buffer> {
-    return this.#readChecked("blobs", digest, undefined);
+    return this.#readByDigest("blobs", digest, undefined);
   }
 
-  async #readChecked(folder: string, digest: string, accept: string | undefined): Promise<Buffer> {
+  async #readByDigest(
+    endpoint: string,
+    digest: string,
+    accept: string | undefined,
+  ): Promise<Buffer> {
     const { where } = this.#repository;
-    const url = this.#urlOf(`${folder}/${digest}`);
+    const url = this.#urlOf(`${endpoint}/${digest}`);
     const body = bodyOf(await this.#get({ url, accept }), where);
     if (`sha256:${sha256Hex(body)}` === digest) return body;
     throw downloadError({ url, where }, "the content does not match its digest");
@@ -100,17 +104,25 @@ export class Registry {
     return this.#http.get({ ...download, token: this.#token });
   }
 
-  async #requestToken(challenge: string, from: DownloadResponse): Promise<Download["token"]> {
+  async #requestToken(
+    challenge: string,
+    challengeResponse: DownloadResponse,
+  ): Promise<Download["token"]> {
     const { url: repository, where } = this.#repository;
     const fields = parseChallenge(challenge);
-    const url = resolveLink(fields.get("realm") ?? "", from.url, where);
+    const url = resolveLink(fields.get("realm") ?? "", challengeResponse.url, where);
     const service = fields.get("service");
     if (service !== undefined) url.searchParams.set("service", service);
     url.searchParams.set("scope", `repository:${repository.pathname.slice(1)}:pull`);
-    const download = { url, where, via: [...from.via, from.url], tokenRequestedBy: from.url };
+    const download = {
+      url,
+      where,
+      via: [...challengeResponse.via, challengeResponse.url],
+      tokenRequestedBy: challengeResponse.url,
+    };
     const json = parseJson(String(await this.#http.read(download)));
     const token = textAt(json, "token") ?? textAt(json, "access_token") ?? "";
     if (!/^[!-~]+$/.test(token)) throw downloadError(download, "the response has no token");
-    return { origin: from.url.origin, authorization: `Bearer ${token}` };
+    return { origin: challengeResponse.url.origin, authorization: `Bearer ${token}` };
   }
 }

@@ -11,7 +11,7 @@ import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
 const OPEN_REPOSITORIES_MAX = 100;
-const PIN_ADVICE = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
+const FIXED_REF_ADVICE = "?ref= with an existing tag or a full commit hash; a branch is not pinned";
 
 interface Revision {
   readonly url: string;
@@ -47,12 +47,12 @@ export class Repositories {
     const { url, ref } = revision;
     const server = this.#allowedServer(url, where);
     if (!checkTag(tagOf(ref)).ok) {
-      throw new RenderError({ where, what: `${url} is not pinned`, expected: PIN_ADVICE });
+      throw new RenderError({ where, what: `${url} is not pinned`, expected: FIXED_REF_ADVICE });
     }
     const key = `${url}?ref=${ref}`;
-    const pin = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
+    const refSelector = /^[0-9a-f]{40}$/.test(ref) ? { commit: ref } : { tag: tagOf(ref) };
     try {
-      const source = await this.#sourceOf(key, { url, ...pin }, server);
+      const source = await this.#sourceOf(key, { url, ...refSelector }, server);
       const commit = String(
         await this.#options.cache.get(key, async () => Buffer.from(await source.findTip())),
       );
@@ -61,7 +61,7 @@ export class Repositories {
       if (!(error instanceof SourceError) || error.code !== "no-such-tag") {
         throw translateError(error, where);
       }
-      const problem = { where, what: `${url} has no tag ${ref}`, expected: PIN_ADVICE };
+      const problem = { where, what: `${url} has no tag ${ref}`, expected: FIXED_REF_ADVICE };
       throw new RenderError(problem, { isTransient: true });
     }
   }
@@ -96,26 +96,26 @@ export class Repositories {
       workDir: await cache.folderFor(key),
       token: await access.tokenFor(server),
     };
-    const source = this.#openSources.get(key) ?? this.#connect(location, server, cloneOptions);
+    const source = this.#openSources.get(key) ?? this.#openClone(location, server, cloneOptions);
     this.#openSources.set(key, source);
     return source;
   }
 
-  #connect(
-    { url, ...pin }: Location,
+  #openClone(
+    { url, ...refSelector }: Location,
     server: URL,
     cloneOptions: Pick<SourceOptions, "workDir" | "token">,
   ): SourcePort {
     const { source, sourceOptions: options, access } = this.#options;
-    const ownSource = serverOf(source.url)?.href === server.href ? source : undefined;
-    const credentials = access.credentialsFor(server) ?? ownSource;
+    const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;
+    const credentials = access.credentialsFor(server) ?? stackSourceOnSameServer;
     const { username, tokenFile, tokenEnv, caFile } = credentials ?? {};
     const { sshKeyFile, knownHostsFile, branch } = source;
     return openSource(
       {
         url,
         branch,
-        ...pin,
+        ...refSelector,
         path: ".",
         username,
         tokenFile,

@@ -15,8 +15,8 @@ export async function readAgeKeys(
   ref: SecretRef,
   { readSecret, maskSecrets }: SecretOptions,
 ): Promise<string | undefined> {
-  const use = { key: "decryption.secretRef", ref };
-  const data = await readSecret?.(use);
+  const secretUse = { key: "decryption.secretRef", ref };
+  const data = await readSecret?.(secretUse);
   if (data === undefined) return undefined;
   const identities = [...data]
     .filter(([name]) => name.endsWith(".agekey"))
@@ -25,6 +25,6 @@ export async function readAgeKeys(
   if (identities.length > 0) return identities.join("\n");
   throw new SourceError(
     "not-found",
-    `${describeUse(use)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
+    `${describeUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
   );
 }

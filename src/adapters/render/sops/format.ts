@@ -27,8 +27,8 @@ export function detectFormat(path: string, bytes: Buffer): SopsFormat | undefine
   const file = documentsOf(text).find((each) => textAt(each, "sops", "mac") !== undefined);
   if (!isJsonObject(file) || isDecryptedInCluster(file)) return undefined;
   if (!text.trimStart().startsWith("{")) return "yaml";
-  const isEnvelope = Object.keys(file).length === 2 && typeof file["data"] === "string";
-  return isEnvelope && !path.endsWith(".json") ? "binary" : "json";
+  const wrapsBinaryData = Object.keys(file).length === 2 && typeof file["data"] === "string";
+  return wrapsBinaryData && !path.endsWith(".json") ? "binary" : "json";
 }
 
 /** The values that were encrypted. Files often leave some in the clear, such as names and kinds. */
@@ -37,13 +37,13 @@ export function findSecrets(
   encrypted: Buffer,
   plaintext: Buffer,
 ): readonly string[] {
-  const [before, after] = [encrypted.toString(), plaintext.toString()];
+  const [stored, decrypted] = [encrypted.toString(), plaintext.toString()];
   if (format === "binary") return wholeFileSecrets(plaintext);
   if (format === "yaml" || format === "json") {
-    return decryptedLeaves(documentsOf(before), documentsOf(after));
+    return decryptedLeaves(documentsOf(stored), documentsOf(decrypted));
   }
-  const storedLines = new Set(before.split("\n"));
-  const lines = after.split("\n").filter((line) => !storedLines.has(line));
+  const encryptedFileLines = new Set(stored.split("\n"));
+  const lines = decrypted.split("\n").filter((line) => !encryptedFileLines.has(line));
   return lines.flatMap(assignedValues);
 }
 
@@ -57,23 +57,31 @@ function wholeFileSecrets(plaintext: Buffer): readonly string[] {
   return [text, ...text.split("\n").flatMap(assignedValues)];
 }
 
+/**
+ * The value of a `key=value`, `key: value` or `- value` line, or else the line, with and without
+ * quotes.
+ */
 function assignedValues(line: string): readonly string[] {
   const value = line.replace(/^\s*(?:[^=:]*(?:=|:(?= |$))|- )/, "").trim();
   return value === "" ? [] : [value, value.replace(/^(["'])(.+)\1$/, "$2")];
 }
 
-function decryptedLeaves(before: Json | undefined, after: Json): readonly string[] {
-  if (isJsonObject(after)) {
-    return Object.entries(after).flatMap(([key, value]) =>
-      decryptedLeaves(valueAt(before, key), value),
+/**
+ * The scalars of `decrypted` that differ from those at the same place in `stored`, the encrypted
+ * file.
+ */
+function decryptedLeaves(stored: Json | undefined, decrypted: Json): readonly string[] {
+  if (isJsonObject(decrypted)) {
+    return Object.entries(decrypted).flatMap(([key, value]) =>
+      decryptedLeaves(valueAt(stored, key), value),
     );
   }
-  if (isJsonList(after)) {
+  if (isJsonList(decrypted)) {
     // SOPS stores an encrypted comment in a list as one more item.
-    const items = (isJsonList(before) ? before : []).filter((item) => !isComment(item));
-    return after.flatMap((value, index) => decryptedLeaves(items[index], value));
+    const items = (isJsonList(stored) ? stored : []).filter((item) => !isComment(item));
+    return decrypted.flatMap((value, index) => decryptedLeaves(items[index], value));
   }
-  return after === before || after === null || after === "" ? [] : [String(after)];
+  return decrypted === stored || decrypted === null || decrypted === "" ? [] : [String(decrypted)];
 }
 
 function isComment(item: Json): boolean {

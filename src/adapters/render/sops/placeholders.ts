@@ -46,10 +46,10 @@ function replaceInDocuments(
   const documents = parseAllDocuments(text, { logLevel: "silent" }).map((document, index) => {
     if (document.errors.length > 0) return text;
     if (document.has("sops")) document.delete("sops");
-    const identity = [["apiVersion"], ["kind"], ["metadata", "name"]].map((fieldPath) =>
+    const identityFields = [["apiVersion"], ["kind"], ["metadata", "name"]].map((fieldPath) =>
       document.getIn(fieldPath),
     );
-    if (!identity.includes(undefined) && identity.some(isEncrypted)) {
+    if (!identityFields.includes(undefined) && identityFields.some(isEncrypted)) {
       // The object's apiVersion, kind or name is encrypted, so a Secret named after the file stands
       // in for it.
       const file = path

@@ -24,8 +24,8 @@ const PASSED_VARIABLE =
 
 /**
  * Variables that cut sops off from the network, so that a file cannot make it use the agent's cloud
- * identity. They are used with `hasOnlySecret`, where a child stack may use only the keys in its
- * own Secret.
+ * identity. They are set for a child stack that may use only the keys in its own Secret
+ * (`hasOnlySecret`).
  */
 const UNREACHABLE_SERVICES = {
   HTTP_PROXY: "http://proxy.invalid",
@@ -46,7 +46,7 @@ export class Sops {
   readonly #settings: DecryptionSettings | undefined;
   readonly #host: Host;
   readonly #options: SopsOptions;
-  readonly #queue = pLimit(CONCURRENT_RUNS_MAX);
+  readonly #limitRuns = pLimit(CONCURRENT_RUNS_MAX);
   readonly #cache = new LRUCache<string, Decrypted>({
     maxSize: CACHED_BYTES_MAX,
     sizeCalculation: ({ bytes }) => bytes.length + 1,
@@ -79,7 +79,9 @@ export class Sops {
         expected: "decryption.ageKeyFile in the stack's configuration",
       });
     }
-    const bytes = await this.#queue(async () => this.#decrypt(path, encrypted, format));
+    const bytes = await this.#limitRuns(async () =>
+      this.#decryptWithAvailableKeys(path, encrypted, format),
+    );
     if (bytes === undefined) return SOPS_PLACEHOLDERS.decrypt(path, encrypted);
     const decrypted = { bytes, secrets: [...new Set(findSecrets(format, encrypted, bytes))] };
     this.#cache.set(key, decrypted);
@@ -90,22 +92,22 @@ export class Sops {
    * @returns `undefined` if the file needs the keys in `decryption.secretRef`, and there is no
    * cluster to read that Secret from.
    */
-  async #decrypt(
+  async #decryptWithAvailableKeys(
     where: string,
     encrypted: Buffer,
     format: SopsFormat,
   ): Promise<Buffer | undefined> {
     const { secretRef, hasOnlySecret } = this.#settings ?? {};
     if (secretRef === undefined) return this.#run(where, encrypted, format);
-    const keys = withSecretErrors(where, readAgeKeys(secretRef, this.#options));
-    const ageKeys = await keys.catch(() => undefined);
+    const ageKeysRead = withSecretErrors(where, readAgeKeys(secretRef, this.#options));
+    const ageKeys = await ageKeysRead.catch(() => undefined);
     if (ageKeys !== undefined) return this.#run(where, encrypted, format, ageKeys);
     if (hasOnlySecret !== true) {
       const [result] = await Promise.allSettled([this.#run(where, encrypted, format)]);
       if (result.status === "fulfilled") return result.value;
     }
     // No other key could decrypt the file. If reading the Secret failed, throw that error now.
-    await keys;
+    await ageKeysRead;
     return undefined;
   }
 
@@ -132,9 +134,9 @@ export class Sops {
       await writeFile(join(cwd, "input"), encrypted);
       const types = [`--input-type=${format}`, `--output-type=${format}`];
       const args = [`--config=${devNull}`, "--decrypt", ...types, "input"];
-      const isolated = { SOPS_AGE_KEY: ageKeys, HOME: cwd, PATH: cwd, ...UNREACHABLE_SERVICES };
+      const isolatedEnv = { SOPS_AGE_KEY: ageKeys, HOME: cwd, PATH: cwd, ...UNREACHABLE_SERVICES };
       const isIsolated = this.#settings?.hasOnlySecret === true;
-      return runProgram({ path, args, cwd, env: isIsolated ? isolated : env, timeoutMs, where });
+      return runProgram({ path, args, cwd, env: isIsolated ? isolatedEnv : env, timeoutMs, where });
     });
     if (result.ok) return result.output;
     throw decryptionError(where, explainFailure(result.stderr));
