@@ -17,7 +17,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import {
   findChildChanges,
   findChildRollouts,
-  listSharedRollouts,
+  listSameSourceRollouts,
   type RolloutStart,
   withChildProgress,
 } from "../../core/report/history/children.ts";
@@ -104,7 +104,7 @@ export class RolloutRecorder {
     const continuesNewestRollout = hasSameContent(records[0], origin);
     const beginsRollout =
       (ownChanges.length > 0 && !continuesNewestRollout) ||
-      (await this.#beginsWithoutWrites(origin, listSharedRollouts(children)));
+      (await this.#beginsWithoutWrites(origin, listSameSourceRollouts(children)));
     if (!beginsRollout && !continuesNewestRollout) return undefined;
     const currentRecords = beginsRollout
       ? await this.#beginAfterAncestors(records, origin)

@@ -7,8 +7,8 @@ import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
 import {
   isRunningWorkload,
   type KindActivity,
-  leaseEndOf,
-  readReconciled,
+  leaseExpiryOf,
+  readToolObject,
 } from "../../core/plan/stacks/other-agent.ts";
 import type { ResourceWatch, Selection, WatchState } from "../../ports/cluster-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -123,9 +123,9 @@ export class AgentActivity {
   #findLeaseHolder(states: readonly WatchState[]): string | undefined {
     const lease = states
       .flatMap(({ objects }) => [...objects.values()])
-      .find((each) => leaseEndOf(each) > this.#ports.clock.now());
+      .find((each) => leaseExpiryOf(each) > this.#ports.clock.now());
     if (lease === undefined) return undefined;
-    this.#updateAtMs = Math.min(this.#updateAtMs, leaseEndOf(lease));
+    this.#updateAtMs = Math.min(this.#updateAtMs, leaseExpiryOf(lease));
     return `the controller that holds Lease ${idOf(lease).namespace}/${idOf(lease).name}`;
   }
 
@@ -136,7 +136,7 @@ export class AgentActivity {
     const state =
       apiVersion === undefined ? undefined : this.#read({ apiVersion, kind: parseKind(kind).kind });
     const objects = new Map(
-      [...(state?.objects ?? [])].map(([key, live]) => [key, readReconciled(live)]),
+      [...(state?.objects ?? [])].map(([key, live]) => [key, readToolObject(live)]),
     );
     return (
       this.#findUnknown(state ? [state] : []) ?? { state: "running", title, controller, objects }

@@ -20,10 +20,10 @@ export function renderReportItem(item: unknown): string {
 
 function prettyJson(value: unknown): string {
   const text = JSON.stringify(value, undefined, 2);
-  return text.replaceAll(/[\p{Cf}\p{Co}\u007f-\u009f\u2028\u2029]/gu, escapeUnits);
+  return text.replaceAll(/[\p{Cf}\p{Co}\u007f-\u009f\u2028\u2029]/gu, escapeCodeUnits);
 }
 
-function escapeUnits(character: string): string {
+function escapeCodeUnits(character: string): string {
   return Array.from(
     { length: character.length },
     (_, index) => `\\u${character.charCodeAt(index).toString(16).padStart(4, "0")}`,
@@ -48,12 +48,12 @@ export function parseReport(document: unknown): DriftReport | undefined {
 function exceedsDepth(document: unknown): boolean {
   let level: readonly unknown[] = [document];
   for (let depth = 0; depth < DEPTH_MAX && level.length > 0; depth += 1) {
-    level = level.flatMap(membersOf);
+    level = level.flatMap(nestedValuesOf);
   }
   return level.length > 0;
 }
 
-function membersOf(value: unknown): readonly unknown[] {
+function nestedValuesOf(value: unknown): readonly unknown[] {
   if (isJsonList(value)) return value;
   return isJsonObject(value) ? Object.values(value) : [];
 }

@@ -146,7 +146,7 @@ function reportSections(report: DriftReport): readonly ReportSection[] {
 /** The table of drift entries. Open drift comes first, because only it needs action. */
 function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
   // The sort is stable, so ties keep the report's order.
-  const sorted = entries.toSorted(compareRank);
+  const sorted = entries.toSorted(compareOpenThenNewest);
   const rows = sorted.map((entry) => markdownRow([stateText(entry), ...driftCells(entry)]));
   return { columns: ["State", ...DRIFT_COLUMNS], rows };
 }
@@ -155,7 +155,7 @@ function entriesTable(entries: DriftReport["entries"]): MarkdownTable {
 function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
   const rows = entries
     .filter(({ state }) => state !== "gone")
-    .toSorted(compareRank)
+    .toSorted(compareOpenThenNewest)
     .flatMap(({ unadoptable, ...drift }) =>
       unadoptable === undefined
         ? []
@@ -169,7 +169,7 @@ function unadoptableTable(entries: DriftReport["entries"]): MarkdownTable {
   return { columns: ["Difference", "Reason"], rows };
 }
 
-function compareRank(a: ReportEntry, b: ReportEntry): number {
+function compareOpenThenNewest(a: ReportEntry, b: ReportEntry): number {
   return Number(b.state === "open") - Number(a.state === "open") || compareNewest(a, b);
 }
 

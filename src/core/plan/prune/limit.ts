@@ -9,7 +9,7 @@ import type { Plan } from "../model/plan.ts";
 import { findLive, type Snapshot, type StackRules } from "../model/snapshot.ts";
 import { findMissingConfirmation } from "../policy/confirmation.ts";
 import type { Orphan } from "./dependents.ts";
-import { findAbandonedData, isNewer } from "./removal.ts";
+import { findAbandonedData, isAbsentOrNewer } from "./removal.ts";
 
 type CountedOrphan = Pick<Orphan, "ref" | "object">;
 
@@ -133,7 +133,7 @@ function withoutReplaced(
       snapshot.memos.call(groupByStem, snapshot.desired.manifests).get(stem) ?? [];
     if (KUSTOMIZE_HASH.test(ref.id.name)) return sameStemManifests.length === 0;
     const successor = sameStemManifests.find(
-      (each) => !matchedManifests.has(each) && isNewer(each, object, snapshot),
+      (each) => !matchedManifests.has(each) && isAbsentOrNewer(each, object, snapshot),
     );
     if (successor !== undefined) matchedManifests.add(successor);
     return successor === undefined;

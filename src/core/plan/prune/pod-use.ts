@@ -69,6 +69,6 @@ function runsOrCreatesPods(object: JsonObject): boolean {
   if (family === "Job") {
     return !["Complete", "Failed"].some((type) => conditionStatus(object, type) === "True");
   }
-  const isObserved = statusCount(object, "observedGeneration") === generationOf(object);
-  return numberAt(object, "spec", "replicas") !== 0 || !isObserved;
+  const isStatusCurrent = statusCount(object, "observedGeneration") === generationOf(object);
+  return numberAt(object, "spec", "replicas") !== 0 || !isStatusCurrent;
 }

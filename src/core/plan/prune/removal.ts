@@ -31,8 +31,8 @@ function findDataHolders(orphans: readonly Orphan[], snapshot: Snapshot): readon
 
 /**
  * The orphans that hold data, if their stack is a child that is removed or replaced. A child whose namespace,
- * path or release changes loses its objects just as a removed one does. Such a replacement is detected as a
- * namespace in which every desired object is newer than the orphans.
+ * path or release changes loses its objects just as a removed one does. A child counts as replaced in a namespace
+ * if each of its desired objects there is absent, or was created after all the orphans there.
  */
 export function findAbandonedData(
   orphans: readonly Orphan[],
@@ -43,20 +43,22 @@ export function findAbandonedData(
   if (family === undefined || snapshot.isRollback === true) return [];
   const holders = findDataHolders(orphans, snapshot);
   if (family.removal !== undefined) return holders;
-  return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(([namespace, found]) => {
-    const dropped = orphans.filter(({ ref }) => ref.id.namespace === namespace);
-    const isReplaced =
-      dropped.some(({ keepReason }) => keepReason === undefined) &&
-      desired.manifests.every(
-        (each) =>
-          each.id.namespace !== namespace ||
-          dropped.every(({ object }) => isNewer(each, object, snapshot)),
-      );
-    return isReplaced ? found : [];
-  });
+  return [...groupBy(holders, ({ ref }) => ref.id.namespace)].flatMap(
+    ([namespace, namespaceHolders]) => {
+      const namespaceOrphans = orphans.filter(({ ref }) => ref.id.namespace === namespace);
+      const isReplaced =
+        namespaceOrphans.some(({ keepReason }) => keepReason === undefined) &&
+        desired.manifests.every(
+          (each) =>
+            each.id.namespace !== namespace ||
+            namespaceOrphans.every(({ object }) => isAbsentOrNewer(each, object, snapshot)),
+        );
+      return isReplaced ? namespaceHolders : [];
+    },
+  );
 }
 
-export function isNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
+export function isAbsentOrNewer({ id }: Manifest, orphan: JsonObject, snapshot: Snapshot): boolean {
   const live = findLive(objectKey(id), snapshot);
   return live === undefined || createdAt(live) > createdAt(orphan);
 }
@@ -115,9 +117,9 @@ export function updateKeptSecrets(
   { desired }: Snapshot,
 ): readonly string[] | undefined {
   const kept = plan.orphans.filter(({ keptAs }) => keptAs === "possible-password");
-  const inGit: ReadonlyMap<string, number> = desired.graph.tiers;
+  const keysInGit: ReadonlyMap<string, number> = desired.graph.tiers;
   const keys = new Set([
-    ...recorded.filter((key) => !inGit.has(key)),
+    ...recorded.filter((key) => !keysInGit.has(key)),
     ...kept.map(({ ref }) => objectKey(ref.id)),
   ]);
   return keys.size === 0 ? undefined : [...keys];

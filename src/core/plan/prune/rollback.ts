@@ -22,48 +22,53 @@ export function keepRollbackData(
   if (snapshot.isRollback !== true) return orphans;
   const holders = orphans.filter(({ object }) => isSparedByRollback(object, snapshot));
   const runningHooks = orphans.filter((each) => isRunningHook(each, context));
-  const reasons = new Map<ObjectKey, string>([
+  const keepReasons = new Map<ObjectKey, string>([
     ...holders.map(({ key }) => [key, "a rollback deletes nothing that may hold data"] as const),
     ...runningHooks.map(({ key }) => [key, "a rollback deletes no running hook"] as const),
   ]);
-  const namespaces = new Set(context.select(selectDataNamespace).values());
+  const namespacesWithData = new Set(context.select(selectDataNamespace).values());
   const { keptDependent, predatesRollback } = snapshot.family?.removal ?? {};
-  const childData =
+  const removedChildDataHolder =
     snapshot.family?.removal && holders.find(({ ref }) => !ENCLOSING_KINDS.has(kindKey(ref.id)));
   for (const { key, ref, object } of orphans) {
-    if (reasons.has(key)) continue;
+    if (keepReasons.has(key)) continue;
     // A generated password exists only in its Secret, and may be read without any visible reference. So any
     // Secret may be a password.
-    const isPassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
+    const mayBePassword = kindKey(ref.id) === "Secret" && retentionOf(object) !== "disposable";
     if (keptDependent !== undefined) {
-      reasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
+      keepReasons.set(key, `stack ${keptDependent} needs it, and a rollback keeps that`);
     } else if (predatesRollback === true) {
-      reasons.set(key, "a rollback removes no child stack that came from another parent");
-    } else if (childData !== undefined) {
-      reasons.set(key, `a rollback removes no child stack with data, such as ${childData.key}`);
-    } else if (isPassword && namespaces.has(ref.id.namespace)) {
-      reasons.set(key, "a rollback deletes no Secret that may have the password of data");
+      keepReasons.set(key, "a rollback removes no child stack that came from another parent");
+    } else if (removedChildDataHolder !== undefined) {
+      keepReasons.set(
+        key,
+        `a rollback removes no child stack with data, such as ${removedChildDataHolder.key}`,
+      );
+    } else if (mayBePassword && namespacesWithData.has(ref.id.namespace)) {
+      keepReasons.set(key, "a rollback deletes no Secret that may have the password of data");
     }
   }
-  const kept = context.select(selectKept);
-  if (reasons.size + kept.size > 0) addNeeded(reasons, orphans, context, [...kept.keys()]);
+  const keptInGit = context.select(selectKeptByRollback);
+  if (keepReasons.size + keptInGit.size > 0) {
+    keepTargetsOfKeptObjects(keepReasons, orphans, context, [...keptInGit.keys()]);
+  }
   // The rollback's reason replaces any other. Another reason would tell the user how to prune the object,
   // although the newest commit still declares it.
   return orphans.map((each) => {
-    const reason = reasons.get(each.key);
+    const reason = keepReasons.get(each.key);
     return reason === undefined ? each : { ...each, keepReason: { reason } };
   });
 }
 
 /**
- * False for a hook whose pods cannot start, or seem so and await a fresh read. Deleting that interrupts nothing,
- * so it is left to the prune rules.
+ * A hook whose pods cannot start does not count, even before a fresh read has confirmed that. Deleting such a
+ * hook interrupts nothing, so the prune rules decide about it.
  */
 function isRunningHook({ key, object }: Orphan, context: PlanContext): boolean {
   return isActiveHook(object) && findActiveTask(key, context)?.queries.length === 0;
 }
 
-function selectKept(key: ObjectKey, { states }: PlanContext): true | undefined {
+function selectKeptByRollback(key: ObjectKey, { states }: PlanContext): true | undefined {
   return states.get(key)?.isKeptByRollback;
 }
 
@@ -75,10 +80,10 @@ function selectDataNamespace(key: ObjectKey, { snapshot }: PlanContext): string 
 }
 
 /**
- * Adds to `reasons` the orphans that the kept objects depend on. Their prunes would otherwise wait for ever.
+ * Adds to `keepReasons` the orphans that the kept objects depend on. Their prunes would otherwise wait for ever.
  */
-function addNeeded(
-  reasons: Map<ObjectKey, string>,
+function keepTargetsOfKeptObjects(
+  keepReasons: Map<ObjectKey, string>,
   orphans: readonly Orphan[],
   context: PlanContext,
   keptInGit: readonly ObjectKey[],
@@ -87,16 +92,18 @@ function addNeeded(
     context,
     new Map(orphans.map((each) => [each.key, each])),
   );
-  const targets = new Map(orphans.map((each) => [each.key, findGoverningService(each)]));
-  for (const key of keptInGit) targets.set(key, []);
+  const targetsByDependent = new Map(orphans.map((each) => [each.key, findGoverningService(each)]));
+  for (const key of keptInGit) targetsByDependent.set(key, []);
   for (const [target, dependents] of byOrphan) {
-    for (const { id } of dependents) targets.get(objectKey(id))?.push(target);
+    for (const { id } of dependents) targetsByDependent.get(objectKey(id))?.push(target);
   }
-  const needing = new Set([...reasons.keys(), ...keptInGit]);
-  for (const key of needing) {
-    for (const target of targets.get(key) ?? []) {
-      needing.add(target);
-      if (!reasons.has(target)) reasons.set(target, `${key} needs it, and a rollback keeps that`);
+  const keptKeys = new Set([...keepReasons.keys(), ...keptInGit]);
+  for (const key of keptKeys) {
+    for (const target of targetsByDependent.get(key) ?? []) {
+      keptKeys.add(target);
+      if (!keepReasons.has(target)) {
+        keepReasons.set(target, `${key} needs it, and a rollback keeps that`);
+      }
     }
   }
 }

@@ -41,8 +41,8 @@ import { indexUsers, listPods, USED_BY_PODS } from "./pod-use.ts";
 
 /**
  * Finds a workload or custom resource whose unfinished rollout may use an orphan in a way that no pod spec
- * shows: its older pods may connect to it, or read it through the API. The cache can show such a use. For
- * objects that this commit changed, only fresh reads rule it out, and they are queried in one round.
+ * shows: its older pods may connect to it, or read it through the API. The cache is enough to hold the
+ * prune. To allow it, the objects that this commit changed need fresh reads, which are requested together.
  *
  * @param plansAwaitingDelete Objects whose change waits for a delete, and which therefore must not hold that
  * delete.
@@ -56,12 +56,12 @@ export function findUnfinishedRollout(
     .findPlans(mayRunPods)
     .filter((plan) => hasOwnPods(plan, context) && !plansAwaitingDelete.has(plan));
   const rollingOut = podOwners.filter((plan) => !isAtRest(plan, context));
-  const changedPlans = podOwners.filter(
+  const unreadyPlans = podOwners.filter(
     (plan) => isUnreadyButUpToDate(plan, context) && mayRunOutdatedSpec(plan, context),
   );
-  const findUnreadOnce = once(() => findUnread(podOwners, context));
-  const observedIds = podOwners.filter(isInObserveMode).map(({ ref }) => ref.id);
-  const statusQueries = findStatusQueries(context, observedIds);
+  const findAwaitingReadOnce = once(() => findChangedAwaitingRead(podOwners, context));
+  const observeModeIds = podOwners.filter(isInObserveMode).map(({ ref }) => ref.id);
+  const statusQueries = findStatusQueries(context, observeModeIds);
   return (orphan) => {
     const { value, queries } = findUser(orphan);
     return { value, queries: [...statusQueries, ...queries] };
@@ -70,19 +70,19 @@ export function findUnfinishedRollout(
   function findUser(orphan: JsonObject): Queried<ObjectPlan | undefined> {
     const id = idOf(orphan);
     if (isAdmissionKind(id) || RESTRICTING_KINDS.has(kindKey(id))) return withoutQueries(undefined);
-    const isUseKnown =
+    const canRuleOutUse =
       UNUSED_BY_PODS.has(kindKey(id)) ||
       (USED_BY_PODS.has(kindKey(id)) && context.snapshot.pods?.get(id.namespace) !== "forbidden");
-    const firstRollingOut = isUseKnown
+    const firstRollingOut = canRuleOutUse
       ? undefined
       : rollingOut.find((plan) => !needsResourceOf(plan, orphan, context));
     if (firstRollingOut !== undefined) return withoutQueries(firstRollingOut);
     // All candidates are checked, so that their queries are sent in one round.
-    const users = [...(isUseKnown ? rollingOut : []), ...changedPlans].flatMap((plan) => {
+    const users = [...(canRuleOutUse ? rollingOut : []), ...unreadyPlans].flatMap((plan) => {
       const use = findPossibleUse(plan, orphan, context);
       return use === undefined ? [] : [{ plan, ...use }];
     });
-    if (users.length === 0) return findUnreadOnce();
+    if (users.length === 0) return findAwaitingReadOnce();
     return { value: users[0]?.plan, queries: users.flatMap(({ queries }) => queries) };
   }
 }
@@ -160,7 +160,7 @@ function isUnreadyButUpToDate(
 }
 
 /** The first object that this commit changed and that still needs a fresh read. */
-function findUnread(
+function findChangedAwaitingRead(
   plans: readonly ObjectPlan[],
   context: PlanContext,
 ): Queried<ObjectPlan | undefined> {
@@ -221,11 +221,12 @@ function findPossibleUse(
   const rollout = rollouts.get(objectKey(plan.ref.id));
   if (rollout === undefined) return possibleUseIf(true);
   if (isBuiltInKind(rollout.object)) return findWorkloadUse(plan, rollout, orphan, context);
-  // It is unknown which spec an operator runs, so this checks the known specs and the pods.
-  if (memos.call(namesIn, rollout.object).has(id.name)) return possibleUseIf(true);
-  if (UNUSED_BY_PODS.has(kindKey(id))) return findEarlierUse(plan, orphan, context);
+  // A custom resource's operator may still run an older spec, so check the live spec, the earlier
+  // manifest and the pods.
+  if (memos.call(possibleReferencesIn, rollout.object).has(id.name)) return possibleUseIf(true);
+  if (UNUSED_BY_PODS.has(kindKey(id))) return findUseInEarlierManifest(plan, orphan, context);
   if (!isObserved(rollout)) return possibleUseIf(true);
-  return findEarlierUse(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
+  return findUseInEarlierManifest(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
 }
 
 function findWorkloadUse(
@@ -243,10 +244,12 @@ function findWorkloadUse(
     rollout.object,
     ...findOwnedReplicaSets(rollout).filter((each) => statusCount(each, "replicas") !== 0),
   ];
-  if (templates.some((each) => context.snapshot.memos.call(namesIn, each).has(id.name))) {
+  if (
+    templates.some((each) => context.snapshot.memos.call(possibleReferencesIn, each).has(id.name))
+  ) {
     return possibleUseIf(true);
   }
-  return mayRunOlderSpec(rollout) ? findEarlierUse(plan, orphan, context) : undefined;
+  return mayRunOlderSpec(rollout) ? findUseInEarlierManifest(plan, orphan, context) : undefined;
 }
 
 /**
@@ -264,7 +267,7 @@ function mayCreateOlderPod(rollout: RolloutStatus): boolean {
 }
 
 /** Whether the resource named the orphan at the commit that last wrote the orphan. */
-function findEarlierUse(
+function findUseInEarlierManifest(
   { ref }: ObjectPlan,
   orphan: JsonObject,
   context: PlanContext,
@@ -276,7 +279,9 @@ function findEarlierUse(
   // `lost`: the commit is gone or lacks the resource.
   return possibleUseIf(
     earlierManifest !== "lost" &&
-      context.snapshot.memos.call(namesIn, earlierManifest.body).has(idOf(orphan).name),
+      context.snapshot.memos
+        .call(possibleReferencesIn, earlierManifest.body)
+        .has(idOf(orphan).name),
   );
 }
 
@@ -284,15 +289,15 @@ function findEarlierUse(
  * Every word that could be a reference, such as `db` in `postgres://db.shop:5432`. What a pod template refers to is left
  * out, because the pods themselves show whether it is in use.
  */
-function namesIn(body: JsonObject): ReadonlySet<string> {
-  const spec = isBuiltInKind(body) ? commandsOf(body) : body["spec"];
+function possibleReferencesIn(body: JsonObject): ReadonlySet<string> {
+  const spec = isBuiltInKind(body) ? commandsAndEnvOf(body) : body["spec"];
   const strings = [...stringsIn(spec), annotationOf(body, CONTROL_KEYS.after) ?? ""];
   return new Set(
     strings.flatMap((each) => [each, each.split(/[^\w.-]/), each.split(/[^\w-]/)].flat()),
   );
 }
 
-function commandsOf(workload: JsonObject): Json {
+function commandsAndEnvOf(workload: JsonObject): Json {
   return ["containers", "initContainers"]
     .flatMap((list) => listAt(podTemplateOrPodOf(workload), "spec", list))
     .flatMap((container) => [

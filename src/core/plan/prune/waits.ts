@@ -6,7 +6,7 @@ import type { Dependents, LiveDependent, Orphan } from "./dependents.ts";
 import type { OtherStackUse } from "./other-stacks.ts";
 
 /** The maximum number of objects that one reason names. */
-const WAITS_MAX = 5;
+const NAMES_MAX = 5;
 
 /** The dependencies on the orphans, and the cycles among them. */
 export interface OrphanGraph {
@@ -14,6 +14,7 @@ export interface OrphanGraph {
   /** All orphans. */
   readonly orphans: ReadonlyMap<ObjectKey, Orphan>;
   readonly dependents: Dependents;
+  /** For each orphan, the objects of other stacks that use it. */
   readonly uses: ReadonlyMap<ObjectKey, readonly OtherStackUse[]>;
   readonly cyclicComponents: ReadonlyMap<ObjectKey, OrphanCycle>;
 }
@@ -45,20 +46,20 @@ export function findOrphanWaits(key: ObjectKey, graph: OrphanGraph): OrphanWait 
   const uses = cycleKeys
     .flatMap((each) => graph.uses.get(each) ?? [])
     .filter(({ by }) => !dependentKeys.has(by));
-  const found = [...waits, ...uses];
-  const reasons = [...new Set(found.map(({ reason }) => reason))].toSorted(compareText);
+  const allWaits = [...waits, ...uses];
+  const reasons = [...new Set(allWaits.map(({ reason }) => reason))].toSorted(compareText);
   if (reasons.length === 0) return undefined;
-  const more = reasons.length > WAITS_MAX ? [`and for ${reasons.length - WAITS_MAX} more`] : [];
+  const more = reasons.length > NAMES_MAX ? [`and for ${reasons.length - NAMES_MAX} more`] : [];
   const cycleNote =
     cycle === undefined
       ? []
       : [`will be pruned with the rest of the dependency cycle ${cycle.text}`];
   return {
-    reason: [...cycleNote, ...reasons.slice(0, WAITS_MAX), ...more].join("; "),
+    reason: [...cycleNote, ...reasons.slice(0, NAMES_MAX), ...more].join("; "),
     blockingStacks: [...new Set([...uses, ...dependents].map(({ stack }) => stack))].filter(
       Boolean,
     ),
-    waits: [...new Set(found.map(({ by }) => by))],
+    waits: [...new Set(allWaits.map(({ by }) => by))],
   };
 }
 

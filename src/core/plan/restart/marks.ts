@@ -49,20 +49,21 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   const { manifest, live } = item;
   const { memos, rules } = context.snapshot;
   const { associations, manager, renamedFrom, restarts } = rules;
-  const podTemplate = podTemplatePathOf(manifest.id, restarts);
-  const catalogue = memos.call(indexAssociations, associations);
-  const hasSources = podTemplate !== undefined || sourceFieldsOf(manifest.id, catalogue).length > 0;
+  const podTemplatePath = podTemplatePathOf(manifest.id, restarts);
+  const associationIndex = memos.call(indexAssociations, associations);
+  const hasSources =
+    podTemplatePath !== undefined || sourceFieldsOf(manifest.id, associationIndex).length > 0;
   if (!hasSources || item.mode.mode === "off") return withoutQueries(item);
-  const templatePath = podTemplate ?? [];
+  const templatePath = podTemplatePath ?? [];
   const liveMarks = live && readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
   const consumer = { item, marks: liveMarks };
   const podSources =
-    podTemplate === undefined
+    podTemplatePath === undefined
       ? []
-      : memos.call(findConfigSources, manifest.body, podTemplate, restarts);
+      : memos.call(findConfigSources, manifest.body, podTemplatePath, restarts);
   const observedSources = podSources.map((used) => findSource(used, consumer, context));
   const operatorSources = memos
-    .call(findOperatorSources, manifest, catalogue)
+    .call(findOperatorSources, manifest, associationIndex)
     .map((used) => findSource(used, consumer, context));
   const labelOnly = operatorSources.map(({ current }) => current);
   if (
@@ -73,7 +74,7 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   }
   return {
     value: applyRestartDecision(
-      { item, template: templatePath, liveMarks, observedSources, labelOnly },
+      { item, templatePath, liveMarks, observedSources, labelOnly },
       context,
     ),
     queries: [...observedSources, ...operatorSources].flatMap(({ queries }) => queries),
@@ -86,7 +87,7 @@ function isUnmarked({ bySlot, uids }: RestartMarks): boolean {
 
 interface RestartInputs {
   readonly item: ObjectState;
-  readonly template: readonly string[];
+  readonly templatePath: readonly string[];
   /** The marks on the live workload; `undefined` if it is absent. */
   readonly liveMarks: RestartMarks | undefined;
   readonly observedSources: readonly ObservedSource[];
@@ -98,7 +99,7 @@ interface RestartInputs {
 }
 
 function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
-  const { item, template, liveMarks } = inputs;
+  const { item, templatePath, liveMarks } = inputs;
   const timing = findTiming(inputs, context);
   // `recorded` marks leave the pod template alone; `restarted` marks change it.
   const { recorded, restarted } = timing.markDecision;
@@ -107,7 +108,7 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
   if (canStayUnmarked(inputs, timing)) {
     return { ...item, restart: { ...item.restart, recordedSources } };
   }
-  const markOptions = { template, digest: context.snapshot.digest };
+  const markOptions = { template: templatePath, digest: context.snapshot.digest };
   const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, markOptions);
   const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? recorded, markOptions);
   const withRecordedMarks = markLastApplied(item.lastApplied, recorded, markOptions);
@@ -128,7 +129,7 @@ function applyRestartDecision(inputs: RestartInputs, context: PlanContext): Obje
 }
 
 /** Whether a running workload has no marks, and restarts only because its chart asks for that. */
-function isImplicitAndUnmarked({ item: { manifest }, liveMarks }: RestartInputs): boolean {
+function isUnmarkedWithChartRestarts({ item: { manifest }, liveMarks }: RestartInputs): boolean {
   return (
     liveMarks !== undefined &&
     isUnmarked(liveMarks) &&
@@ -142,7 +143,7 @@ function isImplicitAndUnmarked({ item: { manifest }, liveMarks }: RestartInputs)
  */
 function canStayUnmarked(inputs: RestartInputs, { isRestartOnly, markDecision }: Timing): boolean {
   return (
-    isImplicitAndUnmarked(inputs) &&
+    isUnmarkedWithChartRestarts(inputs) &&
     isRestartOnly &&
     markDecision.changed.length === 0 &&
     !isSourceBeingWritten(inputs.observedSources)
@@ -160,7 +161,7 @@ function decideReportedSources(
 ): MarkDecision {
   const { item, observedSources } = inputs;
   if (item.lastApplied.kind === "known" || item.mode.mode === "enforce") return markDecision;
-  const knownMarks = chooseKnownMarks(item.history.recordedSources, inputs.liveMarks);
+  const knownMarks = chooseHistoryOrLiveMarks(item.history.recordedSources, inputs.liveMarks);
   const sources = observedSources.map(({ current }) => current);
   return decideSourceMarks(inputs, sources, knownMarks, context);
 }
@@ -177,8 +178,8 @@ const NOT_DUE = {
 } as const;
 
 /**
- * Decides when the restart is due. A change from Git includes the new content at once, as it will
- * be after this pass. Otherwise the restart waits for further changes.
+ * Decides when the restart is due. If Git changes the workload too, it is due at once, with the content
+ * that the sources will have after this pass. Otherwise it waits for further changes of the sources.
  */
 function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const { item, observedSources } = inputs;
@@ -196,10 +197,10 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   const notDue = { markDecision, isRestartOnly, ...NOT_DUE };
   if (markDecision.changed.length === 0) return notDue;
   const dueAtMs = (item.history.sourcesChangedAtMs ?? nowMs) + rules.restarts.windowMs;
-  const isWindowOver = isSinglePass || nowMs >= dueAtMs;
+  const isWaitOver = isSinglePass || nowMs >= dueAtMs;
   if (!isRestartOnly) return { ...notDue, dueAtMs, isDue: true };
-  if (!isWindowOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
-  const deferredUntilMs = findRestartDeferral(item, keysOf(item, markDecision.changed), context);
+  if (!isWaitOver || isSourceBeingWritten(observedSources)) return { ...notDue, dueAtMs };
+  const deferredUntilMs = findRateLimitEnd(item, keysOf(item, markDecision.changed), context);
   if (deferredUntilMs !== undefined) {
     return { ...notDue, dueAtMs: deferredUntilMs, deferredUntilMs };
   }
@@ -207,7 +208,7 @@ function findTiming(inputs: RestartInputs, context: PlanContext): Timing {
   return { ...notDue, isDue: !waitsForRollout, waitsForRollout };
 }
 
-function findRestartDeferral(
+function findRateLimitEnd(
   { history }: ObjectState,
   changed: readonly ObjectKey[],
   { snapshot: { nowMs, rules } }: PlanContext,
@@ -222,8 +223,8 @@ function findRestartDeferral(
  */
 function findBaselineMarks(inputs: RestartInputs, context: PlanContext): RestartMarks | undefined {
   const { item, liveMarks, observedSources } = inputs;
-  const marks = chooseKnownMarks(item.history.recordedSources, liveMarks);
-  if (isImplicitAndUnmarked(inputs) && marks === liveMarks) {
+  const marks = chooseHistoryOrLiveMarks(item.history.recordedSources, liveMarks);
+  if (isUnmarkedWithChartRestarts(inputs) && marks === liveMarks) {
     const sources = observedSources.map(({ current }) => current);
     return decideSourceMarks(inputs, sources, liveMarks, context).recorded;
   }
@@ -252,8 +253,8 @@ function describeTiming(
       source.state.kind === "present" && source.state.isLive ? [idOf(item, source)] : [],
     ),
     missingSources:
-      timing.isDue || isTemplateChanging(item, inputs.template)
-        ? findMissing(inputs, context).map((source) => idOf(item, source))
+      timing.isDue || isTemplateChanging(item, inputs.templatePath)
+        ? findSourcesMarkedAbsent(inputs, context).map((source) => idOf(item, source))
         : [],
     predictedSources: timing.isRestartOnly ? findPredictedChanges(inputs, context) : [],
     ...timing,
@@ -273,7 +274,7 @@ function findMarksToWrite(
 }
 
 function decideSourceMarks(
-  { item, template, labelOnly }: RestartInputs,
+  { item, templatePath, labelOnly }: RestartInputs,
   sources: readonly ConfigSource[],
   knownMarks: RestartMarks | undefined,
   { snapshot }: PlanContext,
@@ -282,7 +283,7 @@ function decideSourceMarks(
     liveMarks: knownMarks,
     labelOnly,
     keys: snapshot.sources?.keys,
-    isTemplateChanging: isTemplateChanging(item, template),
+    isTemplateChanging: isTemplateChanging(item, templatePath),
   });
 }
 
@@ -290,16 +291,16 @@ function decideSourceMarks(
  * The sources that are recorded as absent. A list by label would not show one that was since
  * created without the label.
  */
-function findMissing(
+function findSourcesMarkedAbsent(
   { item, liveMarks, observedSources }: RestartInputs,
   { snapshot }: PlanContext,
 ): readonly ConfigSource[] {
   const isByLabel = snapshot.rules.restarts.watch === "labelled";
   if (!isByLabel || restartSettingOf(item.manifest) === "on") return [];
   return observedSources.flatMap(({ current }) => {
-    const isAbsent = liveMarks?.bySlot.get(current.slot)?.baseline === ABSENT;
+    const isMarkedAbsent = liveMarks?.bySlot.get(current.slot)?.baseline === ABSENT;
     const isUnlisted = current.state.kind === "absent" || current.state.kind === "unknown";
-    return isAbsent && isUnlisted ? [current] : [];
+    return isMarkedAbsent && isUnlisted ? [current] : [];
   });
 }
 
@@ -338,10 +339,10 @@ function isGitUnchanged({ lastApplied, live, wanted }: ObjectState): boolean {
   return live !== undefined && wasApplied(lastApplied, wanted);
 }
 
-function isTemplateChanging(item: ObjectState, template: readonly string[]): boolean {
+function isTemplateChanging(item: ObjectState, templatePath: readonly string[]): boolean {
   if (item.lastApplied.kind !== "known" || isGitUnchanged(item)) return false;
-  const before = objectAt(item.lastApplied.desired.body, ...template);
-  return !isJsonEqual(before, objectAt(item.wanted.body, ...template));
+  const before = objectAt(item.lastApplied.desired.body, ...templatePath);
+  return !isJsonEqual(before, objectAt(item.wanted.body, ...templatePath));
 }
 
 /**
@@ -360,7 +361,7 @@ function mustWaitForRollout(item: ObjectState, context: PlanContext): boolean {
  * The marks from the history, unless the marks on the workload have changed since those were recorded. In that
  * case, the workload's marks.
  */
-function chooseKnownMarks(
+function chooseHistoryOrLiveMarks(
   recordedSources: RecordedSources | undefined,
   liveMarks: RestartMarks | undefined,
 ): RestartMarks | undefined {

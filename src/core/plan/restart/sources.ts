@@ -55,7 +55,7 @@ export function findSource(
   if (prediction === undefined) {
     return { current, predicted: undefined, isContentUnknown: true, queries };
   }
-  const predictedState: ConfigSourceState = isWatched(prediction, consumer.item, context)
+  const predictedState: ConfigSourceState = triggersRestarts(prediction, consumer.item, context)
     ? { kind: "present", object: prediction, isLive: false }
     : { kind: "unwatched" };
   return {
@@ -69,8 +69,8 @@ export function findSource(
 /** The object after a step: the result of its dry run, or the manifest for a create without one. */
 function predictContent(step: WriteStep, { snapshot }: PlanContext): JsonObject | undefined {
   const result = snapshot.dryRuns.get(preflightKey(objectKey(step.ref.id), step.desiredHash));
-  const isCurrent = result?.kind === "accepted" && step.why !== "revert";
-  if (isCurrent) return result.object;
+  const isDryRunUsable = result?.kind === "accepted" && step.why !== "revert";
+  if (isDryRunUsable) return result.object;
   return step.live === undefined ? step.desired : undefined;
 }
 
@@ -91,7 +91,7 @@ function findState(
   if (sources?.keys === undefined) return withoutQueries({ kind: "unknown" });
   const key = objectKey(id);
   const directRead = sources.read.get(key);
-  const cached = findWatched(key, context);
+  const cached = findCachedSource(key, context);
   // A failed read does not override the cache.
   const isFreshlyRead =
     directRead?.isFresh === true && directRead.observation.kind !== "unreadable";
@@ -104,7 +104,10 @@ function findState(
 }
 
 /** The source as a watch shows it. A source that is in Git is watched whatever its labels are. */
-function findWatched(key: ObjectKey, { states, snapshot }: PlanContext): JsonObject | undefined {
+function findCachedSource(
+  key: ObjectKey,
+  { states, snapshot }: PlanContext,
+): JsonObject | undefined {
   return snapshot.sources?.watched.get(key) ?? states.get(key)?.live;
 }
 
@@ -149,7 +152,7 @@ function stateOfObject(
   item: ObjectState,
   context: PlanContext,
 ): ConfigSourceState {
-  return isWatched(object, item, context)
+  return triggersRestarts(object, item, context)
     ? { kind: "present", object, isLive: true }
     : { kind: "unwatched" };
 }
@@ -158,7 +161,11 @@ function stateOfObject(
  * Whether restarts are enabled for the source: by its label, by the workload's annotation, or for
  * the whole stack.
  */
-function isWatched(object: JsonObject, item: ObjectState, { snapshot }: PlanContext): boolean {
+function triggersRestarts(
+  object: JsonObject,
+  item: ObjectState,
+  { snapshot }: PlanContext,
+): boolean {
   return (
     snapshot.rules.restarts.watch === "all" ||
     restartSettingOf(item.manifest) === "on" ||

@@ -40,13 +40,13 @@ export function describeConditions(
     ...overrideConditions(decision),
     ...driftConditions(decision),
     ...outdatedConditions(item),
-    ...unsettledConditions(item, decision),
+    ...unknownDriftConditions(item, decision),
     ...skipConditions(item, snapshot.rules),
     ...revertRequestConditions(item, decision),
     ...hotfixRequestConditions(item, snapshot),
     ...invalidKeyConditions(item),
     ...otherAgentConditions(item, snapshot),
-    ...unmarkedConditions(item, decision),
+    ...strippedLabelConditions(item, decision),
     ...unprotectedConditions(item, decision),
     ...describeRestart(item, decision, snapshot),
   ];
@@ -113,7 +113,7 @@ function otherAgentConditions(
  * Warns that our labels are stripped from the object, which is then not a member and would not be
  * pruned.
  */
-function unmarkedConditions(item: ObjectState, decision: Decision): readonly Condition[] {
+function strippedLabelConditions(item: ObjectState, decision: Decision): readonly Condition[] {
   const { lastApplied, live, mode, owner, skipStatus } = item;
   const isUnenforced =
     mode.mode !== "enforce" || skipStatus.skip !== undefined || owner.kind === "other";
@@ -149,7 +149,7 @@ function revertRequestConditions(item: ObjectState, decision: Decision): readonl
   const requester = revertRequest.by === "" ? "an unknown field manager" : revertRequest.by;
   const scopeText =
     revertRequest.scope === "all" ? "everything" : `the changes by ${revertRequest.scope.manager}`;
-  const message = `${requester} requested a revert of ${scopeText}: ${outcomeOf(item, decision)}`;
+  const message = `${requester} requested a revert of ${scopeText}: ${explainRevertOutcome(item, decision)}`;
   return [{ type: "RevertRequested", message }];
 }
 
@@ -193,7 +193,10 @@ function outdatedConditions(item: ObjectState): readonly Condition[] {
  * Explains why an object without known drift is not in sync. Repeated conflicts are reported by
  * `describeFight` instead.
  */
-function unsettledConditions({ history }: ObjectState, { drift }: Decision): readonly Condition[] {
+function unknownDriftConditions(
+  { history }: ObjectState,
+  { drift }: Decision,
+): readonly Condition[] {
   if (history.conflictCount >= CONFLICTS_MAX || !drift.isDriftUnknown) return [];
   const message = "it was modified during the drift check; drift is unknown until the next pass";
   return [{ type: "Drifted", message }];
@@ -218,7 +221,11 @@ function driftConditions(decision: Decision): readonly Condition[] {
 export function acknowledgeRevertRequest(item: ObjectState, decision: Decision): Decision {
   const { live, ref, revertRequest } = item;
   if (live === undefined || revertRequest?.scope === undefined) return decision;
-  if (decision.hasQueries || decision.waitsForNextPass || !isRequestFulfilled(item, decision)) {
+  if (
+    decision.hasQueries ||
+    decision.waitsForNextPass ||
+    !isRevertRequestFulfilled(item, decision)
+  ) {
     return decision;
   }
   return { ...decision, acknowledge: { ref, live, annotations: [CONTROL_KEYS.revert] } };
@@ -234,14 +241,14 @@ export function acknowledgeHotfixRequest({ live, ref }: ObjectState, decision: D
   return { ...decision, acknowledge: { ref, live, annotations } };
 }
 
-function isRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
+function isRevertRequestFulfilled(item: ObjectState, { drift, step }: Decision): boolean {
   if (step !== undefined && !isBookkeeping(step)) return step.why !== "recreate";
   // The request stays while the last applied state or the drift is unknown.
   const isKnown = item.lastApplied.kind === "known" && drift.error === undefined;
   return isKnown && !drift.isDriftUnknown && findReverted(drift, revertScopeOf(item)).length === 0;
 }
 
-function outcomeOf(item: ObjectState, decision: Decision): string {
+function explainRevertOutcome(item: ObjectState, decision: Decision): string {
   if (decision.isSkipped) return "deferred while the object is skipped";
   if (decision.step !== undefined && !isBookkeeping(decision.step)) return "reverting now";
   if (decision.acknowledge !== undefined) return "there is no drift to revert";
@@ -258,7 +265,7 @@ const { after, mode, prune, recreate, restart, revert, skip, skipUntil, takeOver
 /** Annotations that have an effect only if they are set in Git. */
 const GIT_ONLY = [after, mode, recreate, restart, takeOver, version];
 
-const ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil, CONTROL_KEYS.hotfix];
+const CONTROL_ANNOTATIONS = [...GIT_ONLY, prune, revert, skipUntil, CONTROL_KEYS.hotfix];
 
 /**
  * Messages about Lockstep's labels and annotations that are invalid or have no effect on a live
@@ -272,12 +279,15 @@ function findInvalidKeys(item: ObjectState): readonly string[] {
   return [
     ...(error === "" ? [] : [error]),
     ...(pruneError === undefined ? [] : [pruneError]),
-    ...findGitOnly(item, live),
-    ...findMisplaced(live),
+    ...findLiveUseOfGitOnlyKeys(item, live),
+    ...findMisplacedKeys(live),
   ];
 }
 
-function findGitOnly({ manifest, lastApplied }: ObjectState, live: JsonObject): readonly string[] {
+function findLiveUseOfGitOnlyKeys(
+  { manifest, lastApplied }: ObjectState,
+  live: JsonObject,
+): readonly string[] {
   // The annotation may come from our last apply, whose manifest is unknown.
   if (lastApplied.kind === "lost" || lastApplied.kind === "unreachable") return [];
   const gitBodies = [
@@ -286,16 +296,16 @@ function findGitOnly({ manifest, lastApplied }: ObjectState, live: JsonObject): 
   ];
   return GIT_ONLY.flatMap((key) => {
     const value = annotationOf(live, key);
-    const isOurs = gitBodies.some((each) => annotationOf(each, key) !== undefined);
-    if (value === undefined || isOurs) return [];
+    const isFromGit = gitBodies.some((each) => annotationOf(each, key) !== undefined);
+    if (value === undefined || isFromGit) return [];
     return [
       `annotation ${key} is "${maskedExcerpt(value)}" on the live object, where it has no effect; set it in Git`,
     ];
   });
 }
 
-function findMisplaced(live: JsonObject): readonly string[] {
-  const labels = ANNOTATIONS.filter((key) => labelOf(live, key) !== undefined);
+function findMisplacedKeys(live: JsonObject): readonly string[] {
+  const labels = CONTROL_ANNOTATIONS.filter((key) => labelOf(live, key) !== undefined);
   const messages = labels.map((key) => `label ${key} has no effect; set it as an annotation`);
   if (annotationOf(live, skip) === undefined) return messages;
   return [...messages, `annotation ${skip} has no effect; set it as a label`];

@@ -12,10 +12,12 @@ export interface Decision {
   readonly step: WriteStep | undefined;
   /** The step that a held change will take once its gates open. It is used only to show a diff. */
   readonly heldStep?: WriteStep;
+  /** Removes the annotation of a revert or hot-fix request that was acted on. */
   readonly acknowledge: AcknowledgeStep | undefined;
   /** Which drift the step reverts. */
   readonly scope: RevertScope;
   readonly blockers: readonly Blocker[];
+  /** The gates that are open only because of `unknownVersion: allow`. */
   readonly overrides: readonly GateOverride[];
   readonly error: WriteError | undefined;
   readonly drift: DriftDecision;

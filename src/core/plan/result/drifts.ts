@@ -31,20 +31,20 @@ import { rollsPods } from "./pod-replacement.ts";
 /** The drifts of one object, each with what happens to it if the step succeeds. */
 export function planDrifts(item: ObjectState, decision: Decision): readonly PlannedDrift[] {
   if (item.mode.mode === "off") return [];
-  const { kept, ended } = decision.hotfix;
-  const found = markPodRollouts(
+  const { kept: hotfixEdits, ended: endedHotfixEdits } = decision.hotfix;
+  const found = markPodReplacements(
     item,
     decision.step,
-    [...decision.drift.found, ...kept]
+    [...decision.drift.found, ...hotfixEdits]
       .filter((each) => !isAdopted(each, decision, item) && !isFormerEditor(each.drift))
       .filter((each) => !isLeftByClientSideApply(each.drift))
       .filter((each) => !isOwnAnnotation(each.drift) && !isReleaseMarker(each, item))
       .map((each): PlannedDrift => {
-        const compared = compareWithGit(each, item);
-        const drift = attributeDrift(compared, item);
-        if (kept.includes(each)) return { drift, action: "hotfix" };
-        const rule = ended.includes(each) && { rule: HOTFIX_RULE };
-        return plannedDrift({ ...drift, ...rule }, actionOf(compared, decision, item), item);
+        const driftFromGit = compareWithGit(each, item);
+        const drift = attributeDrift(driftFromGit, item);
+        if (hotfixEdits.includes(each)) return { drift, action: "hotfix" };
+        const rule = endedHotfixEdits.includes(each) && { rule: HOTFIX_RULE };
+        return plannedDrift({ ...drift, ...rule }, actionOf(driftFromGit, decision, item), item);
       }),
   );
   const ignoredDrifts = [...(decision.step?.retainedFields ?? []), ...decision.drift.ignored].map(
@@ -54,9 +54,9 @@ export function planDrifts(item: ObjectState, decision: Decision): readonly Plan
     }),
   );
   // An unreadable object does not count as deleted.
-  const isGone = item.observation?.kind === "absent";
+  const isAbsent = item.observation?.kind === "absent";
   const hasJobEnded = item.jobOutcome !== undefined;
-  if (!isGone || hasJobEnded || item.lastApplied.kind === "none") {
+  if (!isAbsent || hasJobEnded || item.lastApplied.kind === "none") {
     return [...found, ...ignoredDrifts];
   }
   const missing = missingDrift(item.manifest.id);
@@ -133,7 +133,7 @@ function classOf(desired: Json | undefined, live: Json | undefined): Drift["clas
  * Marks the reverts that replace pods. That may depend on other reverted fields, such as a
  * Deployment's `paused`.
  */
-function markPodRollouts(
+function markPodReplacements(
   { live }: ObjectState,
   step: WriteStep | undefined,
   drifts: readonly PlannedDrift[],
@@ -150,15 +150,18 @@ function markPodRollouts(
 }
 
 /**
- * Pairs a drift with its action. An observed drift also names the setting that leaves it unreverted.
+ * Pairs a drift with its action. If the action is `observed` (reported, but not reverted), the result
+ * also names the mode or rule that prevents the revert.
  */
 function plannedDrift(drift: Drift, action: DriftAction, item: ObjectState): PlannedDrift {
   const { mode } = item.mode;
-  const isLeft =
+  const isSelfHealOff =
     drift.class === "missing"
       ? item.mode.mark === NO_SELF_HEAL
       : mode === "enforce" && leavesDrift(item);
-  if (action === "observed" && isLeft) return { drift: { ...drift, rule: NO_SELF_HEAL }, action };
+  if (action === "observed" && isSelfHealOff) {
+    return { drift: { ...drift, rule: NO_SELF_HEAL }, action };
+  }
   const isUnenforced = action === "observed" && (mode === "observe" || mode === "create-only");
   return isUnenforced ? { drift, action, mode } : { drift, action };
 }
@@ -214,8 +217,8 @@ export function describeFight(
   const { rules, nowMs } = snapshot;
   const nextHistory = decision.fight?.fights ?? history.fights;
   const unenforced = findUnenforcedPaths(item, nextHistory, snapshot);
-  const listed = listFights(nextHistory, { rules: rules.fights, nowMs, unenforced });
-  const contested = listed.filter((each) => each.isContested);
+  const fights = listFights(nextHistory, { rules: rules.fights, nowMs, unenforced });
+  const contested = fights.filter((each) => each.isContested);
   const isWaiting = decision.step === undefined && decision.fight?.isDeferred === true;
   const revertAtMs = isWaiting ? decision.fight.time.atMs : undefined;
   const messages = [...fightMessage(contested), ...conflictMessage(history)];

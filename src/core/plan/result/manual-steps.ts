@@ -20,17 +20,20 @@ export function findManualSteps(
   context: PlanContext,
 ): readonly ManualStep[] {
   const steps: ManualStep[] = [];
-  const claims = explainOutdatedClaims(item, context);
-  if (claims !== undefined) {
-    steps.push({ message: claims, cause: { pod: "", reason: "ClaimsDiffer", message: claims } });
+  const claimsMessage = explainOutdatedClaims(item, context);
+  if (claimsMessage !== undefined) {
+    steps.push({
+      message: claimsMessage,
+      cause: { pod: "", reason: "ClaimsDiffer", message: claimsMessage },
+    });
   }
   const unreplaced = findUnreplacedPods(rollout);
   if (unreplaced !== undefined) {
-    const { message, blocking } = unreplaced;
-    const [stuck] = blocking.flatMap(
+    const { message, blocking: blockingPods } = unreplaced;
+    const [podStallCause] = blockingPods.flatMap(
       (object) => findStallCause({ ...rollout, object, pods: [] }) ?? [],
     );
-    steps.push({ message, cause: stuck && { ...stuck, message } });
+    steps.push({ message, cause: podStallCause && { ...podStallCause, message } });
   }
   return steps;
 }

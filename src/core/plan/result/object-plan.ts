@@ -45,8 +45,8 @@ export function describePlan(
   decision: Decision,
 ): Queried<ObjectPlan> {
   const { rules } = context.snapshot;
-  const effective = isWritable(item) ? decision : { ...decision, step: undefined };
-  const phase = choosePhase(item, effective, context);
+  const permittedDecision = isWritable(item) ? decision : { ...decision, step: undefined };
+  const phase = choosePhase(item, permittedDecision, context);
   const fight = describeFight(item, decision, context.snapshot);
   const rateLimit = describeRestartRateLimit(item, context.snapshot);
   const nextHistory = {
@@ -55,11 +55,11 @@ export function describePlan(
     restarts: rateLimit.nextHistory,
   };
   const versions = versionsOf(item, context);
-  const drifts = planDrifts(item, effective);
+  const drifts = planDrifts(item, permittedDecision);
   // Computed even if the mode prevents the write, because a plan shows what it would do.
   const replacesPods = restartsPods(item, decision.step, {
     snapshot: context.snapshot,
-    drifts: effective === decision ? drifts : planDrifts(item, decision),
+    drifts: permittedDecision === decision ? drifts : planDrifts(item, decision),
   });
   const plan: ObjectPlan = {
     ref: item.ref,
@@ -70,7 +70,7 @@ export function describePlan(
     conditions: [
       ...phase.conditions,
       ...describeStuckPod(item, phase, context.snapshot),
-      ...describeConditions(item, effective, { versions, snapshot: context.snapshot }),
+      ...describeConditions(item, permittedDecision, { versions, snapshot: context.snapshot }),
       ...fight.conditions,
       ...rateLimit.conditions,
     ],
@@ -92,10 +92,11 @@ export function describePlan(
     cause: phase.cause,
     mode: item.mode,
     skip: item.mode.mode === "off" ? undefined : item.skipStatus.skip,
-    step: effective.step,
+    step: permittedDecision.step,
     acknowledge: decision.acknowledge,
     hotfixRequest: decision.hotfix.newRequest,
-    revertedChanges: effective.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
+    revertedChanges:
+      permittedDecision.step === undefined ? [] : (decision.fight?.foreignChanges ?? []),
     unenforced: fight.unenforced,
     waitsForNextPass: decision.waitsForNextPass && isWritable(item),
     isDriftUnknown: decision.drift.isDriftUnknown,
@@ -156,13 +157,16 @@ function updateHistory(
       typeof item.revertRequest?.scope === "object" ? item.revertRequest.scope.manager : "",
     // The last rejected write is remembered only while its error holds the object.
     refused: decision.error === undefined ? undefined : item.history.refused,
-    sourcesChangedAtMs: findChangeTime(item, nowMs),
+    sourcesChangedAtMs: findSourceChangeTime(item, nowMs),
     recordedSources: item.restart.recordedSources,
   };
 }
 
 /** When a changed Secret or ConfigMap was first observed. */
-function findChangeTime({ history, restart }: ObjectState, nowMs: number): number | undefined {
+function findSourceChangeTime(
+  { history, restart }: ObjectState,
+  nowMs: number,
+): number | undefined {
   return restart.changedSources.length === 0 ? undefined : (history.sourcesChangedAtMs ?? nowMs);
 }
 
@@ -205,13 +209,13 @@ function appliedRevisionOf(item: ObjectState, rules: StackRules): string {
     live === undefined ? undefined : readWrittenRevision(live, item.history.appliedRevision, rules);
   // For an object that another stack owns, the revision is kept only while Git has a take-over annotation. The
   // revision shows that the annotation, which works once, was already used.
-  const isForgotten = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
-  return annotatedRevision ?? (isForgotten ? "" : item.history.appliedRevision);
+  const dropsRevision = item.owner.kind === "other" && item.takeOver.kind === "not-wanted";
+  return annotatedRevision ?? (dropsRevision ? "" : item.history.appliedRevision);
 }
 
 /**
- * Our live object, unless it is terminating. After the delete of a recreate its history is already
- * cleared, and must stay so.
+ * Our live object, unless it is terminating. A recreate clears the object's history when it deletes the
+ * object, and the terminating object must not fill that history again.
  */
 function findOwnLiveObject({ live, owner }: ObjectState): JsonObject | undefined {
   return live === undefined || owner.kind !== "ours" || isTerminating(live) ? undefined : live;

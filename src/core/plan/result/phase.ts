@@ -45,15 +45,15 @@ export function choosePhase(
 ): PhaseDecision {
   if (decision.isSkipped) return plainPhase("Skipped");
   if (item.jobOutcome !== undefined) return deletedJobPhase(item.jobOutcome);
-  if (decision.error !== undefined) return refusedPhase(decision.error);
+  if (decision.error !== undefined) return writeErrorPhase(decision.error);
   if (decision.blockers.length > 0) return plainPhase("DelayingChanges");
   if (item.live === undefined || isTerminating(item.live)) return plainPhase("Pending");
   if (decision.step !== undefined && !keepsDesiredState(decision.step)) {
     return plainPhase("ApplyingChanges");
   }
   const rollout = context.snapshot.rollouts.get(item.key);
-  const isWaiting = item.isPending && !isSyncedExternally(item, context.snapshot.memos);
-  if (rollout === undefined || isWaiting) return plainPhase("Pending");
+  const awaitsApply = item.isPending && !isSyncedExternally(item, context.snapshot.memos);
+  if (rollout === undefined || awaitsApply) return plainPhase("Pending");
   return withManualSteps(
     phaseOfRollout(item, rollout, context),
     findManualSteps(item, rollout, context),
@@ -90,7 +90,7 @@ function deletedJobPhase(jobOutcome: NonNullable<ObjectState["jobOutcome"]>): Ph
   return { ...plainPhase("Stalled"), cause: { pod: "", reason: "Failed", message } };
 }
 
-function refusedPhase(error: NonNullable<Decision["error"]>): PhaseDecision {
+function writeErrorPhase(error: NonNullable<Decision["error"]>): PhaseDecision {
   return {
     ...plainPhase(error.retry === "after-wait" ? "Pending" : "Stalled"),
     cause: { pod: "", reason: error.code, message: error.message },
@@ -144,7 +144,10 @@ function trackProgress(
 ): NonNullable<ObjectHistory["progress"]> {
   const fingerprint = fingerprintProgress(rollout, { paths: rules.versionPaths, trust: "status" });
   const sinceMs = previous?.fingerprint === fingerprint ? previous.sinceMs : nowMs;
-  const failsAtMs = findFailureTime(verdict, rollout, { knownMs: previous?.failsAtMs, nowMs });
+  const failsAtMs = findFailureTime(verdict, rollout, {
+    previousFailsAtMs: previous?.failsAtMs,
+    nowMs,
+  });
   const reaction = findAwaitedReaction(previous?.reaction, rollout, nowMs);
   return {
     fingerprint,

@@ -23,20 +23,22 @@ export function restartsPods(
   const revertedPaths = inputs.drifts.flatMap(({ drift, action }) =>
     action === "reverted" ? [drift.path] : [],
   );
-  const isReplacing = replacesPods(ref.id, {
+  const templateChangeReplacesPods = replacesPods(ref.id, {
     live,
     desired: step.desired,
     revertedPaths,
   });
-  if (isReplacing === undefined) return undefined;
+  if (templateChangeReplacesPods === undefined) return undefined;
   const dryRun = inputs.snapshot.dryRuns.get(preflightKey(key, step.desiredHash));
   if (dryRun?.kind !== "accepted") return undefined;
-  const isReverted = revertedPaths.some((path) => path.startsWith("/spec/template"));
+  const revertsTemplate = revertedPaths.some((path) => path.startsWith("/spec/template"));
   const [templateBefore, templateAfter] = [
     podTemplateOf(live) ?? null,
     podTemplateOf(dryRun.object) ?? null,
   ];
-  return isReplacing && (isReverted || !isJsonEqual(templateBefore, templateAfter));
+  return (
+    templateChangeReplacesPods && (revertsTemplate || !isJsonEqual(templateBefore, templateAfter))
+  );
 }
 
 /** The parts of a write that determine the object's settings afterwards. */

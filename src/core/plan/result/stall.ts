@@ -22,14 +22,17 @@ export type Unready = Exclude<Verdict, { kind: "ok" }>;
 export function findFailureTime(
   verdict: Unready,
   { object }: RolloutStatus,
-  { knownMs, nowMs }: { readonly knownMs: number | undefined; readonly nowMs: number },
+  {
+    previousFailsAtMs,
+    nowMs,
+  }: { readonly previousFailsAtMs: number | undefined; readonly nowMs: number },
 ): number | undefined {
   if (verdict.kind !== "failed") return undefined;
-  if (isBuiltInKind(object)) return knownMs ?? nowMs;
+  if (isBuiltInKind(object)) return previousFailsAtMs ?? nowMs;
   // A single-pass command has no history, so the failure is assumed to have started at the
   // resource's last write.
   const sinceMs = Math.min(nowMs, (findWriteTime(object) ?? nowMs) + ROUNDING_MS);
-  return knownMs ?? sinceMs + ERROR_GRACE_MS;
+  return previousFailsAtMs ?? sinceMs + ERROR_GRACE_MS;
 }
 
 /** The cause of a stall. For a custom resource it quotes the last Warning Event. */
@@ -58,9 +61,9 @@ function findCause(verdict: Unready, rollout: RolloutStatus): StallCause {
     return podCause ?? verdictCause ?? { pod: "", reason, message };
   }
   // Prefer a failure that the operator reports over a pod that is only waiting.
-  const isReported = verdict.kind === "failed" && verdictCause === undefined;
+  const isReportedByOperator = verdict.kind === "failed" && verdictCause === undefined;
   return (
-    (isReported ? undefined : (podCause ?? verdictCause)) ?? {
+    (isReportedByOperator ? undefined : (podCause ?? verdictCause)) ?? {
       pod: podCause?.pod ?? "",
       reason,
       message,

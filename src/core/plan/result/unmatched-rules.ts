@@ -23,6 +23,7 @@ const FREE_FORM_MAPS: readonly string[] = [
 
 /** An ignore or allow rule, for one path. */
 interface PathRule {
+  /** Names the rule in a warning. */
   readonly where: string;
   readonly kinds: readonly string[];
   readonly names: readonly string[];
@@ -41,19 +42,19 @@ type Matches = readonly (boolean | undefined)[];
  */
 export function findUnmatchedRules(context: PlanContext): readonly Warning[] {
   const { rules, desired, nowMs, listForbidden, unparsed, memos } = context.snapshot;
-  const configured = memos.call(listRules, rules);
-  if (configured.length === 0 || listForbidden.size > 0 || unparsed.length > 0) return [];
-  if (desired.manifests.length === 0 || context.select(selectUnobserved).size > 0) return [];
+  const pathRules = memos.call(listRules, rules);
+  if (pathRules.length === 0 || listForbidden.size > 0 || unparsed.length > 0) return [];
+  if (desired.manifests.length === 0 || context.select(selectUnread).size > 0) return [];
   return memos
-    .call(warnAboutRules, context.select(selectMatches), configured)
-    .filter((_, index) => nowMs < (configured[index]?.untilMs ?? Infinity))
+    .call(warnAboutRules, context.select(selectMatches), pathRules)
+    .filter((_, index) => nowMs < (pathRules[index]?.untilMs ?? Infinity))
     .flat();
 }
 
 function listRules(rules: StackRules): readonly PathRule[] {
   return [
     // Do not warn about rules that come from Flux or Argo CD. Their repositories give the same rules to many
-    // stacks, and few of those need them.
+    // stacks, and few of those stacks need them.
     ...rules.ignore
       .filter(
         ({ isPointer }) => isPointer !== true && rules.tools?.names.includes("argocd") !== true,
@@ -70,7 +71,7 @@ function listRules(rules: StackRules): readonly PathRule[] {
   ].filter(({ path }) => !path.split("/").some((segment) => FREE_FORM_MAPS.includes(segment)));
 }
 
-function selectUnobserved(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
+function selectUnread(key: ObjectKey, { states, snapshot }: PlanContext): true | undefined {
   const kind = snapshot.observations.get(key)?.kind;
   return states.has(key) && kind !== "present" && kind !== "absent" ? true : undefined;
 }

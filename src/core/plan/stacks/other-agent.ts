@@ -10,6 +10,7 @@ import type { StackRules } from "../model/snapshot.ts";
 
 /**
  * Whether a controller of Flux or Argo CD still reconciles one of that tool's kinds, according to the cluster.
+ * `title` is the tool's name, for messages.
  */
 export type KindActivity =
   | { readonly state: "stopped" }
@@ -19,18 +20,18 @@ export type KindActivity =
       readonly title: string;
       /** Names the controller that the user has to stop. */
       readonly controller: string;
-      readonly objects: ReadonlyMap<ObjectKey, Reconciled>;
+      readonly objects: ReadonlyMap<ObjectKey, ToolObject>;
     };
 
 /** A live Kustomization, HelmRelease, Application or ApplicationSet. */
-export interface Reconciled {
+export interface ToolObject {
   readonly id: ObjectId;
   readonly isSuspended: boolean;
   /** The repository folders that the object applies. */
   readonly paths: readonly string[];
 }
 
-export function readReconciled(live: JsonObject): Reconciled {
+export function readToolObject(live: JsonObject): ToolObject {
   const id = idOf(live);
   const sources = [valueAt(live, "spec", "source"), ...listAt(live, "spec", "sources")];
   const paths =
@@ -63,7 +64,7 @@ export function isRunningWorkload(workload: JsonObject, { name }: Controller): b
 }
 
 /** When a Lease runs out, in epoch milliseconds; 0 if it has no holder. */
-export function leaseEndOf(lease: JsonObject): number {
+export function leaseExpiryOf(lease: JsonObject): number {
   if ((textAt(lease, "spec", "holderIdentity") ?? "") === "") return 0;
   const durationMs = (numberAt(lease, "spec", "leaseDurationSeconds") ?? 0) * 1_000;
   return Date.parse(textAt(lease, "spec", "renewTime") ?? "") + durationMs || 0;
@@ -118,7 +119,7 @@ function findByPath(
 
 function describeRunning(
   { title, controller }: Extract<KindActivity, { state: "running" }>,
-  { id }: Reconciled,
+  { id }: ToolObject,
 ): OtherAgentStatus {
   const message = `${title} still reconciles ${id.kind} ${id.namespace}/${id.name}; to switch over, stop ${controller}`;
   return { state: "running", message };

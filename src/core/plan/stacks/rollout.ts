@@ -31,9 +31,10 @@ export function rolloutOf({ rollout, inSync }: StackStatus): StackStatus["rollou
   return rollout ?? (inSync ? "complete" : undefined);
 }
 
+/** A stack that another stack waits for. */
 export interface Dependency {
   readonly status: StackStatus;
-  /** The dependency's newest commit, fetched after the dependent's own. */
+  /** The dependency's newest commit. It was fetched after the dependent stack's commit. */
   readonly tip: string;
   /** False if no agent is running that would apply the dependency's pending changes. */
   readonly hasAgent: boolean;
@@ -69,10 +70,12 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
   }
 
   const ownKeys: ReadonlyMap<string, number> = graph.tiers;
-  const reverseWaits = status.objects.flatMap(({ blockers }) =>
+  const waitsForThisStack = status.objects.flatMap(({ blockers }) =>
     blockers.filter(({ to }) => ownKeys.has(to)),
   );
-  const cycle = reverseWaits.find(({ reason }) => reasonInfo(reason).needsTargetChange === true);
+  const cycle = waitsForThisStack.find(
+    ({ reason }) => reasonInfo(reason).needsTargetChange === true,
+  );
   if (cycle !== undefined) {
     return waitForStack(
       status.name,
@@ -80,13 +83,13 @@ export function checkDependency(dependency: Dependency, graph: Graph): StackWait
       `it waits for ${cycle.to} of this stack; remove that dependency or dependsOn`,
     );
   }
-  const tooNewKeys = reverseWaits
+  const tooNewKeys = waitsForThisStack
     .filter(({ reason }) => reason === "VersionAhead")
     .map(({ to }) => to);
   if (tooNewKeys.length === 0) return waitForStack(status.name, ...explainUnfinished(dependency));
   return {
     ...waitForStack(status.name, "RollingOut", `its downgrade follows that of ${tooNewKeys[0]}`),
-    exempt: findDowngraded(tooNewKeys, graph),
+    exempt: findObjectsToDowngradeFirst(tooNewKeys, graph),
   };
 }
 
@@ -135,7 +138,10 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
  * The objects that must be downgraded before the other stack's: those whose version is too high,
  * their targets and their `lockstep` dependents.
  */
-function findDowngraded(tooNewKeys: readonly string[], { edges }: Graph): ReadonlySet<string> {
+function findObjectsToDowngradeFirst(
+  tooNewKeys: readonly string[],
+  { edges }: Graph,
+): ReadonlySet<string> {
   const links = edges
     .filter(({ informational }) => !informational)
     .flatMap((edge): [string, ObjectKey][] => {

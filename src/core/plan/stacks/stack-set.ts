@@ -9,8 +9,8 @@ import { findComponents } from "../../rollout/graph/order/components.ts";
 export class StackSet {
   /** In the order of the configuration. */
   readonly all: readonly StackConfig[];
-  readonly #indexes = once(() => new Map(this.all.map(({ name }, index) => [name, index])));
-  readonly #promotions = once(() => groupBy(this.all, promotionKey));
+  readonly #indexByName = once(() => new Map(this.all.map(({ name }, index) => [name, index])));
+  readonly #stacksByPromotionKey = once(() => groupBy(this.all, promotionKey));
 
   readonly #namesInCycles = once(() => findNamesInCycles(this.all));
 
@@ -19,14 +19,14 @@ export class StackSet {
   }
 
   get(name: string): StackConfig | undefined {
-    return this.all[this.#indexes().get(name) ?? -1];
+    return this.all[this.#indexByName().get(name) ?? -1];
   }
 
   /** The stacks and everything that they depend on, directly or not. */
   withDependencies(stacks: readonly StackConfig[]): readonly StackConfig[] {
     const found = new Set(stacks);
     for (const { dependsOn = [] } of found) {
-      const indexes = dependsOn.flatMap((name) => this.#indexes().get(name) ?? []);
+      const indexes = dependsOn.flatMap((name) => this.#indexByName().get(name) ?? []);
       for (const index of indexes.toSorted((a, b) => a - b)) {
         const dependency = this.all[index];
         if (dependency !== undefined) found.add(dependency);
@@ -46,7 +46,7 @@ export class StackSet {
    */
   findPromotedTogether(stack: StackConfig): readonly StackConfig[] {
     if (stack.promote === undefined) return [];
-    return this.#promotions().get(promotionKey(stack)) ?? [];
+    return this.#stacksByPromotionKey().get(promotionKey(stack)) ?? [];
   }
 }
 
@@ -82,13 +82,15 @@ function findNamesInCycles(stacks: readonly StackConfig[]): ReadonlySet<string> 
 
 /** Whether two stacks follow the same ref of the same repository. */
 export function haveSameCommits(a: StackConfig, b: StackConfig): boolean {
-  return commitsKey(a) === commitsKey(b);
+  return repositoryAndRefKey(a) === repositoryAndRefKey(b);
 }
 
-function commitsKey({ source }: StackConfig): string {
+function repositoryAndRefKey({ source }: StackConfig): string {
   return `${repositoryOrFolderKey(source.url)}\n${describeRef(source)}`;
 }
 
 function promotionKey(stack: StackConfig): string {
-  return stack.promote === undefined ? "" : `${stack.promote.branch}\n${commitsKey(stack)}`;
+  return stack.promote === undefined
+    ? ""
+    : `${stack.promote.branch}\n${repositoryAndRefKey(stack)}`;
 }

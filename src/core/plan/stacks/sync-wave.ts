@@ -17,13 +17,17 @@ import type { Dependency } from "./rollout.ts";
 export function limitWaveWait(
   wait: StackWait,
   { status, tip }: Pick<Dependency, "status" | "tip">,
-  own: StackStatus,
+  waitingStatus: StackStatus,
 ): StackWait | undefined {
   const { reason, have } = wait.blocker;
-  const isRejected = reason === "Refused" || reason === "Unreadable";
-  const isAssessed = (status.revision === tip || isPinned(status)) && status.rollout !== undefined;
-  const isStuck = isRejected || (reason !== "Cycle" && isAssessed && isAtRest(status));
-  if ((isStuck && isInstalled(own)) || (isRejected && isInstalled(status))) return undefined;
+  const isInvalidOrUnreadable = reason === "Refused" || reason === "Unreadable";
+  const hasCurrentRolloutState =
+    (status.revision === tip || isPinned(status)) && status.rollout !== undefined;
+  const isStuck =
+    isInvalidOrUnreadable || (reason !== "Cycle" && hasCurrentRolloutState && isAtRest(status));
+  if ((isStuck && isInstalled(waitingStatus)) || (isInvalidOrUnreadable && isInstalled(status))) {
+    return undefined;
+  }
   return {
     ...wait,
     blocker: { ...wait.blocker, have: `it is in an earlier sync wave, and ${have}` },

@@ -46,31 +46,34 @@ interface Mismatch extends Difference {
 export function findClaimsHold(item: ObjectState, context: PlanContext): WriteError | undefined {
   const { live, wanted } = item;
   if (live === undefined) return undefined;
-  const changed = claimTemplatesOf(wanted.expected).flatMap((template) => {
-    const before = findTemplate(live, template);
-    const difference = before === undefined ? undefined : compare(before, template, before);
+  const templateDifferences = claimTemplatesOf(wanted.expected).flatMap((template) => {
+    const liveTemplate = findTemplate(live, template);
+    const difference =
+      liveTemplate === undefined
+        ? undefined
+        : compareWithTemplate(liveTemplate, template, liveTemplate);
     return difference === undefined ? [] : [{ ...difference, template }];
   });
-  if (changed.length === 0) return undefined;
+  if (templateDifferences.length === 0) return undefined;
   // The live claims and StorageClasses; `undefined` if they cannot be listed.
   const related = context.snapshot.rollouts.get(item.key)?.related;
   const mismatches =
     related === undefined
-      ? changed.flatMap((each) => inferMismatchesFromTemplate(live, each))
+      ? templateDifferences.flatMap((each) => inferMismatchesFromTemplate(live, each))
       : findMismatches(live, claimTemplatesOf(wanted.expected), { related, context }).filter(
           ({ remedy }) => remedy !== "delete",
         );
   if (mismatches.length === 0) return undefined;
   const command = replaceCommand(live);
-  const isStuck = mismatches.some(({ remedy }) => remedy === "none");
-  const nextStep = isStuck
+  const hasNoRemedy = mismatches.some(({ remedy }) => remedy === "none");
+  const nextStep = hasNoRemedy
     ? `restore the old value in Git, or apply the templates to new claims only: ${command}`
     : `then apply the templates, which stops no pod: ${command}`;
   const parts = [
     "Git changed spec.volumeClaimTemplates, which does not change existing claims",
     ...(related === undefined ? ["the agent cannot list claims, so it goes by the templates"] : []),
-    describe(mismatches, live),
-    ...(isStuck || related === undefined ? [nextStep] : []),
+    describeMismatches(mismatches, live),
+    ...(hasNoRemedy || related === undefined ? [nextStep] : []),
   ];
   return { code: "immutable", message: parts.join("; "), retry: "after-change" };
 }
@@ -88,7 +91,7 @@ export function explainOutdatedClaims(
   const nextStep = mismatches.some(({ remedy }) => remedy === "none")
     ? "; move the data to new claims, or make the template in Git match them"
     : "";
-  return `${describe(mismatches, live)}${nextStep}`;
+  return `${describeMismatches(mismatches, live)}${nextStep}`;
 }
 
 /** Fields that the API server does not let change, with their defaults. */
@@ -145,7 +148,7 @@ function findMismatches(
   return templates.flatMap((template) =>
     claims.flatMap((claim) => {
       const pod = findPodOfClaim(statefulSet, template, claimNameOf(claim));
-      const difference = compare(claim, template, findTemplate(statefulSet, template));
+      const difference = compareWithTemplate(claim, template, findTemplate(statefulSet, template));
       if (pod === undefined || difference === undefined) return [];
       if (context.states.has(objectKey(idOf(claim)))) return [];
       return [{ ...withRemedy(claim, difference, related), claim: claimNameOf(claim), pod }];
@@ -171,12 +174,16 @@ const INFERRED_CLAIMS_MAX = 1_000;
  * Compares a claim with a template. A request is a minimum, and claims are often grown beyond it,
  * so a larger claim differs only if Git has just lowered the request.
  */
-function compare(claim: Json, template: Json, before: Json | undefined): Difference | undefined {
+function compareWithTemplate(
+  claim: Json,
+  template: Json,
+  liveTemplate: Json | undefined,
+): Difference | undefined {
   const immutableDifference = compareImmutableFields(claim, template);
   if (immutableDifference !== undefined) {
     return { text: `${immutableDifference}, which cannot be changed` };
   }
-  const [have, want, previousSize] = [claim, template, before].map((each) =>
+  const [have, want, previousSize] = [claim, template, liveTemplate].map((each) =>
     parseQuantity(valueAt(each, ...SIZE_PATH)),
   );
   if (have === undefined || want === undefined) return undefined;
@@ -235,16 +242,16 @@ function withRemedy(
   if (size === undefined) return { text, remedy: "none" };
   const name = classOf(claim);
   const classes = related.filter((each) => each["kind"] === "StorageClass");
-  const found = classes.find((each) => idOf(each).name === name);
-  if (name === "" || (found === undefined && classes.length > 0)) {
+  const storageClass = classes.find((each) => idOf(each).name === name);
+  if (name === "" || (storageClass === undefined && classes.length > 0)) {
     return { text: `${text}, and a claim without a StorageClass cannot grow`, remedy: "none" };
   }
-  return found === undefined || found["allowVolumeExpansion"] === true
+  return storageClass === undefined || storageClass["allowVolumeExpansion"] === true
     ? { text, size, remedy: "grow" }
     : { text: `${text}, and StorageClass ${name} does not allow expansion`, remedy: "none" };
 }
 
-function describe(mismatches: readonly Mismatch[], statefulSet: JsonObject): string {
+function describeMismatches(mismatches: readonly Mismatch[], statefulSet: JsonObject): string {
   const shownMismatches = mismatches
     .toSorted((a, b) => a.claim.length - b.claim.length || (a.claim < b.claim ? -1 : 1))
     .slice(0, NAMES_MAX);

@@ -35,7 +35,7 @@ export function findOutageDeadlocks(
   orphans: readonly OrphanPlan[],
 ): readonly Deadlock[] {
   const rejections = findRejections(context);
-  const listDeadlocks = orphans.flatMap((each) => findUnlistedDeadlock(each, context));
+  const listDeadlocks = orphans.flatMap((each) => findListDeadlock(each, context));
   if (rejections.length === 0) return listDeadlocks;
   const configurations = [...context.select(selectConfiguration).values()];
   const webhookDeadlocks = rejections.flatMap((rejection): readonly Deadlock[] => {
@@ -131,7 +131,7 @@ function findRemedy(
  * Finds an orphaned APIService or CRD whose own dead backend makes a kind unlistable, which holds
  * every prune. Its objects may hold data, so only a user may delete it.
  */
-function findUnlistedDeadlock(
+function findListDeadlock(
   { ref, action }: OrphanPlan,
   { snapshot }: PlanContext,
 ): readonly Deadlock[] {

@@ -40,8 +40,8 @@ export function withoutRepairBlockingEdges(
   );
   // Prefer the last applied state, because a platform may have added to the live selectors.
   const before = lastApplied.kind === "known" ? lastApplied.desired.expected : live;
-  const isHarmless = listAt(wanted.expected, "webhooks").every((next) =>
-    isHarmlessChange(next, before, rejectionsByEdge.flat()),
+  const isHarmless = listAt(wanted.expected, "webhooks").every((nextWebhook) =>
+    isHarmlessChange(nextWebhook, before, rejectionsByEdge.flat()),
   );
   if (!isHarmless) return edges;
   return edges.filter(
@@ -51,7 +51,7 @@ export function withoutRepairBlockingEdges(
 }
 
 /**
- * Whether deleting a live object ends an outage: it is an APIService that is unavailable, or a webhook configuration that is down
+ * Whether a live object causes an outage that deleting it would end: it is an APIService that is unavailable, or a webhook configuration that is down
  * and rejects an object of the stack or its pods.
  */
 export function causesOutage(object: JsonObject, context: PlanContext): boolean {
@@ -69,11 +69,11 @@ function isCausedBy({ webhook }: Rejection, configuration: JsonObject): boolean 
 }
 
 function isHarmlessChange(
-  next: Json,
+  nextWebhook: Json,
   configuration: JsonObject,
   rejections: readonly Rejection[],
 ): boolean {
-  const before = findWebhook(configuration, textAt(next, "name") ?? "");
+  const before = findWebhook(configuration, textAt(nextWebhook, "name") ?? "");
   if (before === undefined) return false;
   const rejectedRequests = rejections
     .filter(({ webhook }) => serviceOf(findWebhook(configuration, webhook)) === serviceOf(before))
@@ -81,12 +81,14 @@ function isHarmlessChange(
   // While the backend works, a new path, port or CA must wait, because it may need the backend's
   // next version. While it is down, that change may be the repair.
   const isEndpointSafe =
-    rejectedRequests.length > 0 || !failsClosed(next) || hasSameEndpoint(next, before);
-  return isEndpointSafe && rejectsNoMore(next, before, rejectedRequests);
+    rejectedRequests.length > 0 ||
+    !failsClosed(nextWebhook) ||
+    hasSameEndpoint(nextWebhook, before);
+  return isEndpointSafe && rejectsNoMore(nextWebhook, before, rejectedRequests);
 }
 
-function hasSameEndpoint(next: Json, before: Json): boolean {
+function hasSameEndpoint(nextWebhook: Json, before: Json): boolean {
   return ["clientConfig", "admissionReviewVersions"].every((field) =>
-    isJsonEqual(valueAt(next, field) ?? null, valueAt(before, field) ?? null),
+    isJsonEqual(valueAt(nextWebhook, field) ?? null, valueAt(before, field) ?? null),
   );
 }

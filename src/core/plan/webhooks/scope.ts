@@ -16,31 +16,32 @@ export interface AdmissionRequest {
 
 /** Rules, a selector or match conditions. A webhook is called only if all its filters match. */
 interface Filter {
-  /** Whether `next` certainly matches nothing that `before` does not. */
-  isWithin(next: Json, before: Json): boolean;
+  /** Whether the filter of the changed webhook certainly matches no request that it did not match before. */
+  isWithin(after: Json, before: Json): boolean;
+  /** Whether the filter may keep the webhook from being called for the request. */
   mayExempt(webhook: Json, request: AdmissionRequest): boolean;
 }
 
 /** @see https://github.com/kubernetes/apiserver/tree/v0.36.1/pkg/admission/plugin/webhook/predicates */
 const FILTERS: readonly Filter[] = [
   {
-    isWithin: (next, before) =>
-      listAt(next, "rules").every((rule) => isRuleWithin(rule, listAt(before, "rules"))),
+    isWithin: (after, before) =>
+      listAt(after, "rules").every((rule) => isRuleWithin(rule, listAt(before, "rules"))),
     mayExempt: (webhook, request) => !isRuleWithin(ruleOf(request), listAt(webhook, "rules")),
   },
   {
-    isWithin: (next, before) => isSelectorWithin("objectSelector", next, before),
+    isWithin: (after, before) => isSelectorWithin("objectSelector", after, before),
     mayExempt: (webhook, { labels }) =>
       !labels.some((each) => isSelected(each, objectAt(webhook, "objectSelector") ?? {})),
   },
   {
-    isWithin: (next, before) => isSelectorWithin("namespaceSelector", next, before),
+    isWithin: (after, before) => isSelectorWithin("namespaceSelector", after, before),
     mayExempt: (webhook, { id, namespaceLabels }) =>
       id.namespace !== "" &&
       !isSelected(namespaceLabels, objectAt(webhook, "namespaceSelector") ?? {}),
   },
   {
-    isWithin: (next, before) => isSubset(expressionsOf(before), expressionsOf(next)),
+    isWithin: (after, before) => isSubset(expressionsOf(before), expressionsOf(after)),
     // The expressions are CEL, which only the API server evaluates.
     mayExempt: (webhook) => expressionsOf(webhook).length > 0,
   },
@@ -57,21 +58,22 @@ export function failsClosed(webhook: Json): boolean {
 /**
  * Whether the outage of a webhook rejects no more requests after a change than before it.
  *
- * @param blocked Requests that the outage rejects now. A filter may change in any way if it may then exempt
+ * @param rejectedRequests Requests that the outage rejects now. A filter may change in any way if it may then exempt
  * one of them.
  */
 export function rejectsNoMore(
-  next: Json,
+  after: Json,
   before: Json,
-  blocked: readonly AdmissionRequest[],
+  rejectedRequests: readonly AdmissionRequest[],
 ): boolean {
-  if (!failsClosed(next)) return true;
+  if (!failsClosed(after)) return true;
   return (
     failsClosed(before) &&
-    (isExact(next) || !isExact(before)) &&
+    (hasExactMatchPolicy(after) || !hasExactMatchPolicy(before)) &&
     FILTERS.every(
       (filter) =>
-        filter.isWithin(next, before) || blocked.some((each) => filter.mayExempt(next, each)),
+        filter.isWithin(after, before) ||
+        rejectedRequests.some((each) => filter.mayExempt(after, each)),
     )
   );
 }
@@ -81,7 +83,7 @@ export function rejects(webhook: Json, request: AdmissionRequest): boolean {
   return failsClosed(webhook) && !FILTERS.some((filter) => filter.mayExempt(webhook, request));
 }
 
-function isExact(webhook: Json): boolean {
+function hasExactMatchPolicy(webhook: Json): boolean {
   return textAt(webhook, "matchPolicy") === "Exact";
 }
 
@@ -103,7 +105,7 @@ function ruleOf({ id, operation }: AdmissionRequest): JsonObject {
 }
 
 function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
-  const covering = rules.filter(
+  const coveringRules = rules.filter(
     (other) =>
       ["*", textAt(rule, "scope")].includes(textAt(other, "scope") ?? "*") &&
       ["operations", "apiGroups", "apiVersions"].every(
@@ -111,7 +113,7 @@ function isRuleWithin(rule: Json, rules: readonly Json[]): boolean {
           listAt(other, field).includes("*") || isSubset(listAt(rule, field), listAt(other, field)),
       ),
   );
-  const patterns = new Set(covering.flatMap((each) => resourcesOf(each)));
+  const patterns = new Set(coveringRules.flatMap((each) => resourcesOf(each)));
   return resourcesOf(rule).every((resource) => {
     const [name, subresource] = resource.split("/");
     return [resource, `${name}/*`, `*/${subresource}`, "*/*"].some((each) => patterns.has(each));
@@ -125,10 +127,10 @@ function resourcesOf(rule: Json): readonly string[] {
     .map((each) => (each.includes("/") ? each : `${each}/`));
 }
 
-function isSelectorWithin(field: string, next: Json, before: Json): boolean {
-  const stricter = requirementsOf(objectAt(next, field));
+function isSelectorWithin(field: string, after: Json, before: Json): boolean {
+  const newRequirements = requirementsOf(objectAt(after, field));
   return requirementsOf(objectAt(before, field)).every((required) =>
-    stricter.some((each) => implies(each, required)),
+    newRequirements.some((each) => implies(each, required)),
   );
 }
 

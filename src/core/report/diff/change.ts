@@ -58,7 +58,7 @@ export function diffChange(
       },
     };
   }
-  const after = afterTransfer(dryRun, step, manager);
+  const after = withoutFieldsRemovedByTransfer(dryRun, step, manager);
   const canReplacePods = replacesPods(id, { live: after, desired: undefined, revertedPaths: [] });
   // Only old values that are not in Git are masked. Masking new ones would let an author test
   // guesses of a secret.
@@ -94,21 +94,21 @@ function diffOptions(
  * Removes from a dry run's result the fields that the real write takes over from other managers and
  * then removes. The dry run keeps them.
  */
-function afterTransfer(
+function withoutFieldsRemovedByTransfer(
   dryRun: JsonObject,
   { transfer, expected }: WriteStep,
   manager: string,
 ): JsonObject {
   const managedFields = transfer.find(({ path }) => path === "/metadata/managedFields")?.value;
   if (managedFields === undefined) return dryRun;
-  const [before, after] = [dryRun, { metadata: { managedFields } }].map((object) =>
+  const [foreignBefore, foreignAfter] = [dryRun, { metadata: { managedFields } }].map((object) =>
     readManagerEntries(object).entries.flatMap((each) =>
       isOwnEntry(each, manager) ? [] : [each.fields],
     ),
   );
-  const remainingForeignFields = unionAll(after ?? []);
+  const remainingForeignFields = unionAll(foreignAfter ?? []);
   const removed = findRemovedPaths(
-    differenceSets(unionAll(before ?? []), remainingForeignFields),
+    differenceSets(unionAll(foreignBefore ?? []), remainingForeignFields),
     expected,
   );
   return withoutPaths(

@@ -18,7 +18,7 @@ import { pointerSegments } from "../../model/object/pointer.ts";
 import { redactPath } from "../documents/redaction.ts";
 import { type FieldDiff } from "../documents/status-document.ts";
 
-const SECRET = "(secret)";
+const SECRET_MASK = "(secret)";
 
 /** Lockstep writes these keys itself, so diffs leave them out. */
 const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([
@@ -27,7 +27,7 @@ const BOOKKEEPING_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
 ]);
-const PREFIXES = Object.values(CONTROL_PREFIXES);
+const BOOKKEEPING_PREFIXES = Object.values(CONTROL_PREFIXES);
 
 /** The fields of a Secret that hold none of its data. */
 const NON_SECRET_FIELDS = /^\/(?:type|immutable|metadata\/labels)(?:\/|$)/;
@@ -70,7 +70,7 @@ export function diffFields(
     // A list item's path contains one of its values, which may be secret. Container names are
     // visible in every pod anyway.
     const displayPath = options.isSensitive
-      ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET}]`)
+      ? path.replaceAll(/(?<![cC]ontainers)\/\[[^/]*/g, `/[${SECRET_MASK}]`)
       : path;
     return {
       path: redactPath(options.mask?.(displayPath) ?? displayPath),
@@ -117,7 +117,7 @@ function withoutBookkeeping(object: JsonObject): JsonObject {
       if (
         BOOKKEEPING_KEYS.has(key) ||
         key === LAST_APPLIED ||
-        PREFIXES.some((each) => key.startsWith(each))
+        BOOKKEEPING_PREFIXES.some((each) => key.startsWith(each))
       ) {
         return [];
       }
@@ -139,8 +139,8 @@ function maskField(value: Json, path: string, { id, isSensitive, mask }: DiffOpt
   if (!isHidden) return maskValue(path, mask === undefined ? value : mapStrings(value, mask));
   const showsKeys = isSecret && pointerSegments(path).length === 1 && isJsonObject(value);
   return showsKeys
-    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET]))
-    : SECRET;
+    ? Object.fromEntries(Object.keys(value).map((key) => [maskText(key), SECRET_MASK]))
+    : SECRET_MASK;
 }
 
 function mapStrings(value: Json, map: (text: string) => string): Json {

@@ -25,7 +25,7 @@ export const MARKDOWN_LENGTH_MAX = 60_000;
 const ROWS_MAX = 200;
 const LINES_MAX = 200;
 /** Longer diffs start collapsed. */
-const OPEN_LINES_MAX = 30;
+const EXPANDED_LINES_MAX = 30;
 const TARGETS_MAX = 3;
 
 const TRUNCATION_NOTICE =
@@ -133,9 +133,12 @@ function failureText({ where, code, message }: Failure, { name }: Review): strin
 function actionText(object: ObjectStatus): string {
   if (object.action === "skip") return "skipped";
   const { diff, restartsPods } = object;
-  const isSame = diff?.source === "server" && diff.fields.length === 0 && restartsPods !== true;
+  const changesNothing =
+    diff?.source === "server" && diff.fields.length === 0 && restartsPods !== true;
   const verb =
-    isSame && changeVerb(object) === "change" ? "apply, no field changes" : changeVerb(object);
+    changesNothing && changeVerb(object) === "change"
+      ? "apply, no field changes"
+      : changeVerb(object);
   if (object.mode === "observe") return `${verb} (observed only)`;
   if (verb === "restart") return "**pods restart**";
   if (verb === "recreate") return "**delete and recreate**";
@@ -166,7 +169,7 @@ function renderDiff(name: string, lines: readonly string[]): string {
   );
   const block = ["```diff", ...code, "```"].join("\n");
   const body =
-    lines.length > OPEN_LINES_MAX
+    lines.length > EXPANDED_LINES_MAX
       ? `<details><summary>Show the diff</summary>\n\n${block}\n\n</details>`
       : block;
   return `#### ${markdownCode(name)}\n\n${body}`;

@@ -16,7 +16,7 @@ export interface Failure {
   readonly where: string;
   readonly code: string;
   readonly message: string;
-  /** Set if RBAC denied the stack's `serviceAccount`. */
+  /** As in the published `ErrorStatus`: set if RBAC denied a request of the stack's `serviceAccount`. */
   readonly tenant?: true;
 }
 
@@ -57,6 +57,7 @@ function findFailures(status: StackStatus): readonly Failure[] {
   const duplicateCycleIds = new Set(
     status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])),
   );
+  // `tenant` marks an error in which RBAC denied the stack's `serviceAccount`.
   const tenant = status.refusals.find((each) => each.tenant)?.tenant;
   const unconfirmedOrphan = status.orphans.find(({ confirm }) => confirm !== undefined);
   return [
@@ -99,8 +100,8 @@ function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
 }
 
 /**
- * The failures without duplicates. All members of a deadlock have the same error, and missing
- * permissions share one.
+ * The failures without duplicates. All members of a deadlock have the same error, and all missing
+ * permissions are listed together.
  */
 export function distinctFailures({ failures, ref }: Review): readonly Failure[] {
   const denials = describeMissingPermissions(failures, ref);

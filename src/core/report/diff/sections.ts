@@ -13,15 +13,18 @@ const MARGIN = 400;
  * remaining space. If that is too little, the last ones are left out.
  */
 export function joinSections(sections: readonly Section[], lengthMax: number): string {
-  const room = lengthMax - MARGIN;
-  const wholeTexts = sections.map((render) => render(room - MARGIN));
-  const sectionLengthMax = Math.max(SECTION_LENGTH_MIN, findSectionLengthMax(wholeTexts, room));
+  const availableLength = lengthMax - MARGIN;
+  const wholeTexts = sections.map((render) => render(availableLength - MARGIN));
+  const sectionLengthMax = Math.max(
+    SECTION_LENGTH_MIN,
+    findSectionLengthMax(wholeTexts, availableLength),
+  );
   const texts: string[] = [];
   let length = 0;
   for (const [index, render] of sections.entries()) {
     const whole = wholeTexts[index] ?? "";
     const text = whole.length < sectionLengthMax ? whole : render(sectionLengthMax - MARGIN);
-    if (length + text.length > room) continue;
+    if (length + text.length > availableLength) continue;
     texts.push(text);
     length += text.length + 1;
   }
@@ -31,13 +34,13 @@ export function joinSections(sections: readonly Section[], lengthMax: number): s
 }
 
 /** The greatest length to which all texts can be cut, so that they fit together. */
-function findSectionLengthMax(texts: readonly string[], room: number): number {
+function findSectionLengthMax(texts: readonly string[], availableLength: number): number {
   const lengths = texts.map(({ length }) => length + 1).toSorted((a, b) => a - b);
-  let remaining = room;
+  let remaining = availableLength;
   for (const [index, length] of lengths.entries()) {
     const sectionLengthMax = remaining / (lengths.length - index);
     if (length > sectionLengthMax) return sectionLengthMax;
     remaining -= length;
   }
-  return room;
+  return availableLength;
 }

@@ -23,6 +23,7 @@ const owner = z.object({
   at: z.string(),
   /** False if the server merged several old managers into this entry. */
   named: z.boolean(),
+  /** How Lockstep regards this owner. */
   standing: ownerCategory,
   /** Why the manager may own the field, or what Lockstep will do about it. */
   why: z.string(),

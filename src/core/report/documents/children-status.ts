@@ -3,7 +3,7 @@ import { z } from "zod";
 /** The maximum number of children that a parent's status names. */
 export const LISTED_CHILDREN_MAX = 50;
 
-/** A parent's summary of its direct children. Each of them includes its own children. */
+/** A parent's summary of its direct children. A child's state includes that of its own children. */
 export const childrenSchema = z.object({
   total: z.int(),
   inSync: z.int(),
@@ -20,7 +20,7 @@ export const childrenSchema = z.object({
     z.object({
       name: z.string(),
       isProgressing: z.boolean(),
-      /** The first of the child's descendants that are not in sync either. */
+      /** The names of the child's descendants that are not in sync either. The list is truncated. */
       below: z.array(z.string()).optional(),
     }),
   ),

@@ -19,6 +19,7 @@ const difference = driftSchema.extend({
   state: z.enum(["present", "past"]),
   /** Whether it causes `lockstep drift` to exit with code 1. */
   open: z.boolean(),
+  /** The sentences that explain it. */
   words: explanation,
 });
 export type Difference = Published<typeof difference>;

@@ -46,19 +46,21 @@ function hasErrors({ children, notEnforcing, problems, refusals }: StackStatus):
 
 function hasWorkLeft(stack: StackStatus): boolean {
   const { drift, healthChecks, hotfixes = [], objects, orphans, rollback } = stack;
-  const isHeld = waitsForOtherWindow(stack);
+  const isHeldByOtherWindow = waitsForOtherWindow(stack);
   // Orphans are expected during a rollback, which keeps objects with data, and while prunes wait for held
   // changes.
-  const mayKeepOrphans = rollback !== undefined || isHeld;
-  const hotfixed = new Set(hotfixes.map(({ id }) => id));
+  const mayKeepOrphans = rollback !== undefined || isHeldByOtherWindow;
+  const hotfixedIds = new Set(hotfixes.map(({ id }) => id));
   return (
     healthChecks !== undefined ||
     !withoutReady(objects).every(
-      (each) => isSettled(each) || (isHeld && each.blockers.length > 0 && each.phase !== "Stalled"),
+      (each) =>
+        isSettled(each) ||
+        (isHeldByOtherWindow && each.blockers.length > 0 && each.phase !== "Stalled"),
     ) ||
-    drift.some((each) => isOpenDrift(each) && !hotfixed.has(each.id)) ||
+    drift.some((each) => isOpenDrift(each) && !hotfixedIds.has(each.id)) ||
     orphans.some(({ action, id }) =>
-      mayKeepOrphans || hotfixed.has(id) ? action === "prune" : action !== "keep",
+      mayKeepOrphans || hotfixedIds.has(id) ? action === "prune" : action !== "keep",
     )
   );
 }

@@ -27,7 +27,7 @@ const windowHoldSchema = z.object({
   opensAt: z.string(),
   /** Whether a commit trailer would let it begin now. */
   mayOverride: z.boolean(),
-  /** The stack that an override trailer of the held commit names, to no effect. */
+  /** The stack name in an override trailer of the held commit, if that trailer has no effect. */
   ignoredOverride: z.string().exactOptional(),
   /** Set for a child that was suspended, and so takes no part in its parent's unfinished rollout. */
   wasSuspended: z.literal(true).exactOptional(),
@@ -72,7 +72,7 @@ export const incidentFields = {
   closedWindow: windowHoldSchema.pick({ opensAt: true }).exactOptional(),
   hotfixes: z.array(hotfixSchema).exactOptional(),
   endedHotfixes: z.array(endedHotfixSchema).exactOptional(),
-  /** Set while `onFailure` waits, or does not do what it is configured to. */
+  /** Set while `onFailure` waits before it acts, or if its configured rollback or pull request is missing. */
   onFailure: z
     .object({
       /** RFC 3339: when the stall counts as a failure, if it lasts. */

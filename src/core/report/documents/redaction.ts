@@ -69,17 +69,20 @@ export function redactStored(value: Json): RedactedValue {
  * structure is hidden too.
  */
 function redactSecret(path: readonly string[], value: Json): Json {
-  const [field, inner] = path;
-  if (field === undefined) return redactMembers(path, value);
+  const [field, subfield] = path;
+  if (field === undefined) return redactSecretFields(path, value);
   if (NON_SECRET_FIELDS.has(field)) return value;
-  if (field !== "metadata" || inner === "annotations") return WITHHELD;
-  return inner === undefined ? redactMembers(path, value) : value;
+  if (field !== "metadata" || subfield === "annotations") return WITHHELD;
+  return subfield === undefined ? redactSecretFields(path, value) : value;
 }
 
-function redactMembers(path: readonly string[], value: Json): Json {
+function redactSecretFields(path: readonly string[], value: Json): Json {
   if (!isJsonObject(value)) return WITHHELD;
   return Object.fromEntries(
-    Object.entries(value).map(([key, member]) => [key, redactSecret([...path, key], member)]),
+    Object.entries(value).map(([key, fieldValue]) => [
+      key,
+      redactSecret([...path, key], fieldValue),
+    ]),
   );
 }
 
@@ -88,10 +91,10 @@ function maskLeaves(value: Json, depth: number): Json {
   if (typeof value !== "object" || value === null) return value;
   if (depth >= DEPTH_MAX) return "(too deep to show)";
   if (isJsonList(value)) return value.map((item) => maskLeaves(item, depth + 1));
-  const members = Object.entries(value).map(
-    ([key, member]) => [maskCredentials(key), maskLeaves(member, depth + 1)] as const,
+  const entries = Object.entries(value).map(
+    ([key, fieldValue]) => [maskCredentials(key), maskLeaves(fieldValue, depth + 1)] as const,
   );
-  return Object.fromEntries(members.toSorted(([a], [b]) => (a < b ? -1 : 1)));
+  return Object.fromEntries(entries.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
 function truncateToLimit(text: string, sizeBytes: number): string {
@@ -112,13 +115,15 @@ function truncateToLimit(text: string, sizeBytes: number): string {
  */
 export function redactPath(pointer: string): string {
   const isItemWithheld = pointer.includes("/[=") && isCredentialPath(pointer);
-  const steps = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(maskStep);
-  return maskedName(pointerOf(steps));
+  const segments = pointerSegments(isItemWithheld ? withoutSetItem(pointer) : pointer).map(
+    maskSegment,
+  );
+  return maskedName(pointerOf(segments));
 }
 
-function maskStep(step: string): string {
-  const item = step.startsWith("[=") ? parseJson(step.slice(2, -1)) : undefined;
-  if (typeof item !== "string") return maskCredentials(step);
+function maskSegment(segment: string): string {
+  const item = segment.startsWith("[=") ? parseJson(segment.slice(2, -1)) : undefined;
+  if (typeof item !== "string") return maskCredentials(segment);
   return `[=${JSON.stringify(maskCredentials(item))}]`;
 }
 

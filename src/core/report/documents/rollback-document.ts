@@ -32,9 +32,9 @@ export const rollbackDocumentSchema = z.object({
   target: rolloutRecordSchema.exactOptional(),
   /** The rollouts since the target, newest first. */
   undone: z.array(rolloutRecordSchema),
-  /** The versions that change, according to the records. */
+  /** The versions that change, according to the rollout history. */
   versions,
-  /** The descendants that are rolled back too, according to their records. `plan` does not cover them. */
+  /** The descendants that are rolled back too, according to their rollout histories. `plan` does not cover them. */
   children: z
     .array(
       z.object({

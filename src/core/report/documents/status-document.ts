@@ -11,6 +11,7 @@ export const DRIFTS_KEPT_MAX = 100;
 
 const phase = z.enum([
   "Pending",
+  /** It is held by a gate. */
   "DelayingChanges",
   "ApplyingChanges",
   "Ready",
@@ -232,8 +233,8 @@ export const fightSchema = z.object({
   first: z.string(),
   last: z.string(),
   /**
-   * True if the revert budget is spent and no quiet window has passed since. Reverts are then
-   * rate-limited.
+   * True if the revert budget is spent and the field has not stayed unchanged for a whole rate-limit window
+   * since. Reverts are then rate-limited.
    */
   contested: z.boolean(),
   /**
@@ -253,7 +254,7 @@ export const fightSchema = z.object({
   left: z.string().exactOptional(),
   /** RFC 3339: when the current change will be reverted. */
   nextRevertAt: z.string().exactOptional(),
-  /** True if reverts are paused until a quiet window passes (`fights.onBudget: stop`). */
+  /** True if reverts are paused until the field stays unchanged for a whole window (`fights.onBudget: stop`). */
   stopped: z.boolean().exactOptional(),
   /** While contested: the `ownership.allow` entries that would end it, as YAML, one for each manager. */
   allow: z.array(z.string()).exactOptional(),
@@ -318,7 +319,7 @@ const apiError = z.object({
   message: z.string(),
   /**
    * What failed, for an error of the whole stack. `reports` is the report branch, and `chart` the
-   * repository of a published chart.
+   * repository that `helm.chart` names.
    */
   service: z.enum(["cluster", "repository", "reports", "forge", "chart"]).exactOptional(),
   /** Set if RBAC denied the stack's `serviceAccount`, to which `lockstep install` grants nothing. */
@@ -337,7 +338,7 @@ const leftOut = z.object({
 });
 export type LeftOutStatus = Published<typeof leftOut>;
 
-/** The published chart of `helm.chart`. */
+/** The chart that `helm.chart` fetches from a Helm or OCI repository. */
 const chart = z.object({
   repository: z.string(),
   name: z.string(),
@@ -461,6 +462,7 @@ export const stackSchema = z.object({
   /** Contested fights first, then newest first, including ended ones. Bounded. */
   fights: z.array(fightSchema),
   orphans: z.array(orphanSchema),
+  /** The dependency cycles, each as a list of object ids. */
   cycles: z.array(z.array(z.string())),
   /** Validation errors. */
   problems: z.array(validationError),

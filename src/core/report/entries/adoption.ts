@@ -25,14 +25,14 @@ export function describeAdoption(
       id: objectKey(drift.id),
       path: redactPath(drift.path),
       live: redactValue(drift, drift.live),
-      where: whereOf(location),
+      where: formatLocation(location),
     })),
     refused: adoption.unadopted.map(({ drift, reason, ...location }) => ({
       id: objectKey(drift.id),
       path: redactPath(drift.path),
       reason,
       message: explainUnadopted(reason),
-      where: whereOf(location),
+      where: formatLocation(location),
     })),
     files: [...adoption.files].map(([path, text]) => ({
       path,
@@ -45,7 +45,13 @@ export function describeAdoption(
   };
 }
 
-function whereOf({ file, line }: { readonly file?: string; readonly line?: number }): string {
+function formatLocation({
+  file,
+  line,
+}: {
+  readonly file?: string;
+  readonly line?: number;
+}): string {
   return file === undefined ? "" : `${file}:${String(line ?? 1)}`;
 }
 

@@ -84,9 +84,12 @@ export function appendRollouts(
   records: readonly RolloutRecord[],
   { location, links }: { readonly location: HistoryLocation; readonly links: LinkedStack },
 ): { readonly files: ReadonlyMap<string, string>; readonly message: string } | undefined {
-  const present = parseRollouts(lastPage.json);
+  const lastPageRecords = parseRollouts(lastPage.json);
   const added = records
-    .filter((each) => each.outcome !== "in-progress" && !isReported(each, present, lastPage.number))
+    .filter(
+      (each) =>
+        each.outcome !== "in-progress" && !isOnBranch(each, lastPageRecords, lastPage.number),
+    )
     .toReversed();
   const newest = added.at(-1);
   if (newest === undefined) return undefined;
@@ -112,16 +115,19 @@ export function appendRollouts(
   return { files, message: renderMessage(location, newest, added.length) };
 }
 
-function isReported(
+function isOnBranch(
   record: RolloutRecord,
-  page: readonly RolloutRecord[],
-  number: number,
+  lastPageRecords: readonly RolloutRecord[],
+  lastPageNumber: number,
 ): boolean {
-  const [first] = page;
-  const isOnEarlierPage = number > 1 && first !== undefined && compareRollouts(record, first) < 0;
+  const [first] = lastPageRecords;
+  const isOnEarlierPage =
+    lastPageNumber > 1 && first !== undefined && compareRollouts(record, first) < 0;
   return (
     isOnEarlierPage ||
-    page.some((each) => compareRollouts(each, record) === 0 && each.outcome === record.outcome)
+    lastPageRecords.some(
+      (each) => compareRollouts(each, record) === 0 && each.outcome === record.outcome,
+    )
   );
 }
 

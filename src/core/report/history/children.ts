@@ -12,6 +12,7 @@ export interface ChildRollout {
   readonly hasOwnSource?: boolean;
   /** `undefined` while it is starting, or has not assessed its commit. */
   readonly status: StackStatus | undefined;
+  /** The child's newest rollout. */
   readonly newest: RolloutRecord | undefined;
 }
 
@@ -20,8 +21,10 @@ type Revision = Pick<RolloutRecord, "commit" | "inputs" | "trigger">;
 /** The start of a child's rollout, which its parent is told about before the child stores it. */
 export type RolloutStart = Pick<RolloutRecord, "commit" | "trigger" | "start">;
 
-/** The newest rollouts of the children that are at their parent's commit. */
-export function listSharedRollouts(children: readonly ChildRollout[]): readonly RolloutRecord[] {
+/** The newest rollouts of the children that follow their parent's repository and ref. */
+export function listSameSourceRollouts(
+  children: readonly ChildRollout[],
+): readonly RolloutRecord[] {
   return children.flatMap(({ hasOwnSource, newest }) => (hasOwnSource ? [] : (newest ?? [])));
 }
 
@@ -35,11 +38,11 @@ export function findChildRollouts<Rollout extends RolloutStart>(
   previous: RolloutRecord | undefined,
 ): readonly Rollout[] {
   const hasNewInputs = previous !== undefined && previous.inputs !== revision.inputs;
-  function isCaused({ trigger }: RolloutStart): boolean {
+  function isCausedByParent({ trigger }: RolloutStart): boolean {
     if (trigger === "inputs") return hasNewInputs;
     return trigger === "rollback" ? revision.trigger === "rollback" : trigger !== "found";
   }
-  function isLater({ commit, start }: RolloutStart): boolean {
+  function isAfterPreviousRollout({ commit, start }: RolloutStart): boolean {
     if (previous === undefined) return true;
     if (commit === previous.commit && !hasNewInputs) return false;
     // A child stays at the last commit that touched it, so its commit may match neither of the parent's
@@ -47,11 +50,11 @@ export function findChildRollouts<Rollout extends RolloutStart>(
     const isAtRevision = commit === revision.commit && commit !== previous.commit;
     return isAtRevision ? start >= previous.start : start > (previous.end ?? previous.start);
   }
-  return rollouts.filter((each) => isCaused(each) && isLater(each));
+  return rollouts.filter((each) => isCausedByParent(each) && isAfterPreviousRollout(each));
 }
 
-/** When the parent's declarations first changed after its last good rollout. */
-function findRedeclarationTime(records: readonly RolloutRecord[]): string | undefined {
+/** When the declarations of the children first changed after the parent's last good rollout. */
+function findDeclarationChangeTime(records: readonly RolloutRecord[]): string | undefined {
   const goodIndex = records.findIndex(({ outcome }) => outcome === "succeeded");
   const sinceLastGood = goodIndex === -1 ? records : records.slice(0, goodIndex);
   return sinceLastGood.findLast((each) => each.declarations !== records[goodIndex]?.declarations)
@@ -59,11 +62,13 @@ function findRedeclarationTime(records: readonly RolloutRecord[]): string | unde
 }
 
 /** The newest rollout of a child with its own source, if a change of its declaration may have caused it. */
-function findRedeclaredRollout(
+function findRolloutForChangedDeclaration(
   { hasOwnSource, newest }: ChildRollout,
-  since: string | undefined,
+  declarationsChangedAt: string | undefined,
 ): RolloutRecord | undefined {
-  return hasOwnSource && since !== undefined && (newest?.end ?? since) >= since
+  return hasOwnSource &&
+    declarationsChangedAt !== undefined &&
+    (newest?.end ?? declarationsChangedAt) >= declarationsChangedAt
     ? newest
     : undefined;
 }
@@ -74,24 +79,27 @@ export function findChildChanges(
   [newest, previous]: readonly RolloutRecord[],
 ): readonly RolloutRecord[] {
   if (newest === undefined || newest.outcome === "succeeded") return [];
-  const since = newest.declarations === previous?.declarations ? undefined : newest.start;
+  const declarationsChangedAt =
+    newest.declarations === previous?.declarations ? undefined : newest.start;
   return [
-    ...findChildRollouts(listSharedRollouts(children), newest, previous),
-    ...children.flatMap((each) => findRedeclaredRollout(each, since) ?? []),
+    ...findChildRollouts(listSameSourceRollouts(children), newest, previous),
+    ...children.flatMap(
+      (each) => findRolloutForChangedDeclaration(each, declarationsChangedAt) ?? [],
+    ),
   ];
 }
 
 /** Adds the progress of the children to that of their parent's own objects. */
 export function withChildProgress(
-  own: Progress,
+  ownProgress: Progress,
   children: readonly ChildRollout[],
   records: readonly RolloutRecord[],
 ): Progress {
-  const since = findRedeclarationTime(records);
+  const declarationsChangedAt = findDeclarationChangeTime(records);
   const all = [
-    own,
+    ownProgress,
     ...children.map((each) =>
-      each.hasOwnSource ? assessChildWithOwnSource(each, since) : assessChild(each),
+      each.hasOwnSource ? assessChildWithOwnSource(each, declarationsChangedAt) : assessChild(each),
     ),
   ];
   return {
@@ -105,11 +113,16 @@ export function withChildProgress(
  * The progress of a child with its own source. Only a change of its declaration is part of the parent's
  * rollout, not the commits of its source.
  */
-function assessChildWithOwnSource(child: ChildRollout, since: string | undefined): Progress {
+function assessChildWithOwnSource(
+  child: ChildRollout,
+  declarationsChangedAt: string | undefined,
+): Progress {
   const { name, status } = child;
-  if (since === undefined || status?.suspended !== undefined) return { isDone: true, held: [] };
+  if (declarationsChangedAt === undefined || status?.suspended !== undefined) {
+    return { isDone: true, held: [] };
+  }
   if (childStateOf(name, status).isProgressing) return { isDone: false, held: [] };
-  const newest = findRedeclaredRollout(child, since);
+  const newest = findRolloutForChangedDeclaration(child, declarationsChangedAt);
   if (newest === undefined) return { isDone: true, held: [] };
   // The child records a changed declaration with the trigger `inputs`, which `assessChild` would ignore.
   return assessChild({ ...child, newest: { ...newest, trigger: "commit" } });
@@ -118,8 +131,10 @@ function assessChildWithOwnSource(child: ChildRollout, since: string | undefined
 function assessChild({ name, status, newest }: ChildRollout): Progress {
   if (status === undefined) return { isDone: false, held: [] };
   if (status.suspended !== undefined) return { isDone: true, held: [] };
-  const refusal = explainNotApplied(status);
-  if (refusal !== undefined) return { isDone: false, cause: `stack ${name}: ${refusal}`, held: [] };
+  const notAppliedReason = explainNotApplied(status);
+  if (notAppliedReason !== undefined) {
+    return { isDone: false, cause: `stack ${name}: ${notAppliedReason}`, held: [] };
+  }
   const state = childStateOf(name, status);
   // A rollout for changed inputs, such as a new chart version in a range, does not come from the parent's
   // commit.

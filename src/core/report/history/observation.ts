@@ -18,6 +18,7 @@ export interface Progress {
   readonly isDone: boolean;
   /** Set if it has failed. */
   readonly cause?: string | undefined;
+  /** The ids of the objects and child stacks whose changes are held. */
   readonly held: readonly string[];
 }
 
@@ -33,6 +34,7 @@ export function hasChanges({ active, orphans }: Plan): boolean {
 }
 
 function writesChange({ step, drifts }: ObjectPlan): boolean {
+  // A create with drift only restores a deleted object.
   if (step?.why === "create") return drifts.length === 0;
   return step?.why === "change" || step?.why === "recreate";
 }
@@ -66,32 +68,39 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
   function versionOf(body: JsonObject | undefined): string | null {
     return (body && declaredVersion(body, rules.versionPaths)) ?? null;
   }
-  function change(id: ObjectKey, body: JsonObject | undefined): RolloutRecord["versions"] {
+  function findVersionChange(
+    id: ObjectKey,
+    body: JsonObject | undefined,
+  ): RolloutRecord["versions"] {
     const observation = observations.get(id);
     const before = versionOf(observation?.kind === "present" ? observation.object : undefined);
     const after = versionOf(body);
     return before === after ? [] : [{ id, before, after }];
   }
-  const hooks = new Set<string>(
+  const hookKeys = new Set<string>(
     desired.graph.hooks && desired.manifests.flatMap(({ id, hook }) => (hook ? objectKey(id) : [])),
   );
-  const written = active.filter(writesChange);
+  const writtenPlans = active.filter(writesChange);
   const versions = [
     // A hot-fix or an ignore rule may keep a version that differs from Git's, so read it from the write.
-    ...written.flatMap(({ ref, step }) => change(objectKey(ref.id), step?.expected)),
-    ...orphans.flatMap(({ ref, step }) => (step ? change(objectKey(ref.id), undefined) : [])),
+    ...writtenPlans.flatMap(({ ref, step }) =>
+      findVersionChange(objectKey(ref.id), step?.expected),
+    ),
+    ...orphans.flatMap(({ ref, step }) =>
+      step ? findVersionChange(objectKey(ref.id), undefined) : [],
+    ),
   ];
   // A recreate does not start a hook: it only deletes the previous run.
-  const startsHook = written.some(
-    (each) => hooks.has(objectKey(each.ref.id)) && each.action !== "recreate",
+  const startsHook = writtenPlans.some(
+    (each) => hookKeys.has(objectKey(each.ref.id)) && each.action !== "recreate",
   );
   // Include pruned Secrets, because a kustomize generator replaces a Secret with one of another name.
   const secrets = [
-    ...written.filter((each) => isSecret(each) && replacesData(each)),
+    ...writtenPlans.filter((each) => isSecret(each) && replacesData(each)),
     ...orphans.filter((each) => isSecret(each) && each.action !== "keep" && each.hook !== true),
   ].map(({ ref }) => objectKey(ref.id));
   return {
-    versions: versions.filter(({ id }) => !hooks.has(id)),
+    versions: versions.filter(({ id }) => !hookKeys.has(id)),
     ...(secrets.length > 0 && { secrets }),
     ...(startsHook && { startedHooks: true }),
   };
@@ -114,14 +123,14 @@ export function assessProgress(
     status.healthChecks === undefined &&
     !status.orphans.some(({ action }) => action === "prune");
   const [failedCheck] = status.healthChecks?.filter((each) => !each.isProgressing) ?? [];
-  const [repaired] = status.manualRepairs ?? [];
-  const repair = isHealthy && repaired ? explainManualRepair(repaired) : undefined;
+  const [repairedId] = status.manualRepairs ?? [];
+  const repairCause = isHealthy && repairedId ? explainManualRepair(repairedId) : undefined;
   const cause =
-    repair ??
+    repairCause ??
     unsettled.map((each) => explainFailure(each, results)).find((each) => each !== undefined) ??
     (failedCheck && `${failedCheck.target}: ${failedCheck.message}`);
   const held = unsettled.filter(({ blockers }) => blockers.length > 0).map(({ id }) => id);
-  return { isDone: isHealthy && repair === undefined, cause, held };
+  return { isDone: isHealthy && repairCause === undefined, cause, held };
 }
 
 function explainFailure(
@@ -130,7 +139,7 @@ function explainFailure(
 ): string | undefined {
   const result = results.get(id);
   if (result?.kind === "refused" && result.error.retry !== "after-wait") {
-    return withSubject(id, result.error.message);
+    return prefixWithId(id, result.error.message);
   }
   // Do not report a stall while a restart for a changed Secret or ConfigMap is due, because the restart may
   // fix it.
@@ -140,6 +149,6 @@ function explainFailure(
   return cause.message.startsWith(id) ? cause.message : `${id}: ${explainCause(cause)}`;
 }
 
-function withSubject(id: string, message: string): string {
+function prefixWithId(id: string, message: string): string {
   return message.startsWith(id) ? message : `${id}: ${message}`;
 }

@@ -37,18 +37,18 @@ export function hasSameContent(record: RolloutRecord | undefined, origin: Origin
 /** Adds a rollout in progress. One that was in progress is superseded. */
 export function beginRollout(
   records: Records,
-  begun: Origin & { readonly message: string; readonly author: string; readonly now: string },
+  details: Origin & { readonly message: string; readonly author: string; readonly now: string },
   mask: Mask,
 ): Records {
-  const { message, author, now, ...origin } = begun;
+  const { message, author, now, ...origin } = details;
   const [previous, ...older] = records;
   // Clocks differ between replicas, and the report branch relies on the order of the start times.
   const start = previous !== undefined && previous.start > now ? previous.start : now;
   const record: RolloutRecord = {
     number: (previous?.number ?? 0) + 1,
     ...origin,
-    subject: toLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
-    author: toLine(author.replace(/^(.+?)\s*<[^<>]*>$/, "$1"), LENGTHS_MAX.author, mask),
+    subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
+    author: toMaskedLine(author.replace(/^(.+?)\s*<[^<>]*>$/, "$1"), LENGTHS_MAX.author, mask),
     start,
     outcome: "in-progress",
     versions: [],
@@ -58,7 +58,7 @@ export function beginRollout(
     : [record, ...records];
 }
 
-/** Adds what the newest rollout changes. An object keeps the first version that was seen. */
+/** Adds what the newest rollout changes. For each object, only the first version change is recorded. */
 export function addChanges(
   records: Records,
   changes: readonly (Changes & Pick<RolloutRecord, "overrodeWindow">)[],
@@ -68,10 +68,10 @@ export function addChanges(
   if (newest === undefined) return records;
   const versions = new Map(newest.versions.map((each) => [each.id, each]));
   function toVersion(text: string | null): string | null {
-    return text === null ? null : toLine(text, LENGTHS_MAX.version, mask);
+    return text === null ? null : toMaskedLine(text, LENGTHS_MAX.version, mask);
   }
-  const added = newest.outcome === "succeeded" ? [] : changes;
-  for (const { id, before, after } of added.flatMap((each) => each.versions)) {
+  const addedChanges = newest.outcome === "succeeded" ? [] : changes;
+  for (const { id, before, after } of addedChanges.flatMap((each) => each.versions)) {
     if (versions.size >= LISTED_MAX) break;
     if (versions.has(id)) continue;
     versions.set(id, { id, before: toVersion(before), after: toVersion(after) });
@@ -80,9 +80,9 @@ export function addChanges(
   const next: RolloutRecord = {
     ...newest,
     versions: [...versions.values()],
-    ...gatherSecrets([newest, ...added]),
+    ...gatherSecrets([newest, ...addedChanges]),
     ...(startsHooks && { startedHooks: true }),
-    ...(added.some((each) => each.overrodeWindow) && { overrodeWindow: true }),
+    ...(addedChanges.some((each) => each.overrodeWindow) && { overrodeWindow: true }),
   };
   return dequal(next, newest) ? records : [next, ...older];
 }
@@ -105,7 +105,7 @@ export function endRollout(
   }
   if (cause === undefined || newest.outcome === "failed") return records;
   const failure = {
-    cause: toLine(cause, LENGTHS_MAX.cause, mask),
+    cause: toMaskedLine(cause, LENGTHS_MAX.cause, mask),
     ...(held.length > 0 && { held: held.slice(0, LISTED_MAX) }),
   };
   return [{ ...newest, end, outcome: "failed", ...failure }, ...older];
@@ -115,7 +115,7 @@ export function endRollout(
  * Makes a text one masked line. It masks before it truncates, because part of a secret would not be
  * recognised.
  */
-function toLine(text: string, lengthMax: number, mask: Mask): string {
+function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
   return truncate(escapeInvisibleCharacters(maskCredentials(mask(text))), lengthMax);
 }
 
@@ -124,11 +124,11 @@ function toLine(text: string, lengthMax: number, mask: Mask): string {
  * for a stack without children, because `content` does not cover them.
  */
 export function findFirstFailure([newest, ...earlier]: Records): string | undefined {
-  const sinceGood = earlier.findIndex(
+  const lastGoodIndex = earlier.findIndex(
     (each) => each.outcome === "succeeded" && each.trigger !== "rollback",
   );
   const first = earlier
-    .slice(0, sinceGood === -1 ? undefined : sinceGood)
+    .slice(0, lastGoodIndex === -1 ? undefined : lastGoodIndex)
     .findLast(({ outcome, content = null }) => outcome === "failed" && content === newest?.content);
   return first?.commit === newest?.commit ? undefined : first?.commit;
 }

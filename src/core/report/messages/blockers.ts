@@ -73,7 +73,7 @@ function describeWait({ gate, origin }: PermanentWait): string {
 function suggestFix(cycle: readonly PermanentWait[]): string {
   const [bestEdge] = cycle
     .filter(({ isReverse }) => !isReverse)
-    .toSorted((a, b) => rankOf(a) - rankOf(b) || a.otherGateCount - b.otherGateCount);
+    .toSorted((a, b) => removalRankOf(a) - removalRankOf(b) || a.otherGateCount - b.otherGateCount);
   if (bestEdge !== undefined) {
     return `in Git, ${describeEdgeRemoval(bestEdge)}, at least until all of them are applied`;
   }
@@ -86,7 +86,7 @@ function suggestFix(cycle: readonly PermanentWait[]): string {
 const ANNOTATION_ORIGIN_PREFIX = "annotation:";
 const AFTER_ORIGIN = `${ANNOTATION_ORIGIN_PREFIX}${CONTROL_KEYS.after}`;
 
-function rankOf({ origin }: PermanentWait): number {
+function removalRankOf({ origin }: PermanentWait): number {
   if (origin === AFTER_ORIGIN) return 0;
   return origin.startsWith(ANNOTATION_ORIGIN_PREFIX) ? 1 : 2;
 }

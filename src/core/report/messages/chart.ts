@@ -1,6 +1,6 @@
 import type { ChartStatus } from "../documents/status-document.ts";
 
-/** Describes a published chart: `podinfo 6.5.0 from https://charts.example, following 6.x`. */
+/** Describes a chart from a Helm or OCI repository: `podinfo 6.5.0 from https://charts.example, following 6.x`. */
 export function describeChart({ repository, name, version, range, pending }: ChartStatus): string {
   return [
     `${name}${version === "" ? "" : ` ${version}`} from ${repository}`,

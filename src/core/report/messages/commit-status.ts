@@ -69,15 +69,15 @@ function describeActiveCommit(stack: StackStatus): Verdict {
   const { text, tone } = describeState(revisionStatus);
   if (stack.manualRepairs !== undefined) return { state: "failure", text };
   // A window or rollback holds only later changes, so this commit still counts as rolled out.
-  const held = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
-  const own: Verdict =
-    findHold(held) === undefined || waitsForOtherWindow(held)
+  const statusWithWindow = { ...revisionStatus, ...(stack.window && { window: stack.window }) };
+  const ownVerdict: Verdict =
+    findHold(statusWithWindow) === undefined || waitsForOtherWindow(statusWithWindow)
       ? {
           state: stateOf(revisionStatus, tone),
           text: [text, ...describeHeldTiers(revisionStatus)].join("; "),
         }
       : { state: "success", text: `rolled out ${shortCommit(revision)}` };
-  return stack.children ? withChildren(own, stack.children) : own;
+  return stack.children ? withChildren(ownVerdict, stack.children) : ownVerdict;
 }
 
 interface Verdict {
@@ -90,16 +90,19 @@ interface Verdict {
  * once the remaining ones cannot progress. It stays pending while a prune waits for a confirmation, or a
  * child for its window.
  */
-function withChildren(own: Verdict, children: NonNullable<StackStatus["children"]>): Verdict {
+function withChildren(
+  ownVerdict: Verdict,
+  children: NonNullable<StackStatus["children"]>,
+): Verdict {
   const { total, inSync, rolledOut, progressing, notInSync, rejected } = children;
-  const ownText = own.state === "success" ? "" : `; ${own.text}`;
+  const ownText = ownVerdict.state === "success" ? "" : `; ${ownVerdict.text}`;
   if (rejected.length > 0) return { state: "failure", text: problemText(rejected) + ownText };
   if (inSync === total) {
-    return { ...own, text: `${own.text}; ${inSync} of ${total} children in sync` };
+    return { ...ownVerdict, text: `${ownVerdict.text}; ${inSync} of ${total} children in sync` };
   }
   const names = listNames(notInSync.map(nameChild), total - inSync);
   const text = `${total - inSync} of ${total} children not in sync${listChildHolds(children)}: ${names}${ownText}`;
-  if (own.state !== "success") return { ...own, text };
+  if (ownVerdict.state !== "success") return { ...ownVerdict, text };
   if (progressing > 0) return { state: "pending", text };
   if (rolledOut < total) {
     const waitsForWindows = rolledOut + (children.onHold?.window ?? 0) >= total;

@@ -21,12 +21,12 @@ export function describeDifferences(
 ): StackDifferences {
   const { name, revision, tip, problems, refusals, suspended } = preview;
   const currentDifferences = preview.drift.map((drift) =>
-    describe(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
+    describeDifference(drift, { state: "present", outcome: explainOutcome(drift, preview) }),
   );
   const presentIdentities = new Set(preview.drift.map(driftIdentity));
   const pastDifferences = (storedStatus?.drift ?? [])
     .filter((drift) => drift.action === "reverted" && !presentIdentities.has(driftIdentity(drift)))
-    .map((drift) => describe(drift, { state: "past", outcome: "it was reverted" }));
+    .map((drift) => describeDifference(drift, { state: "past", outcome: "it was reverted" }));
   const unapplied =
     preview.objects.filter(
       ({ action, phase }) => UNAPPLIED_ACTIONS.has(action) || phase === "Pending",
@@ -55,7 +55,7 @@ export function describeStoredDifferences(status: StackStatus): StackDifferences
   };
 }
 
-function describe(
+function describeDifference(
   drift: DriftStatus,
   { state, outcome }: Pick<Difference, "state"> & Pick<Difference["words"], "outcome">,
 ): Difference {

@@ -19,8 +19,8 @@ export function describeValidationError({ where, what, expected, isSuggestion }:
 }
 
 /**
- * Advice for each error code. It is empty where it depends on the case, so the error's message must
- * include it.
+ * Advice for each error code. Where the advice depends on the case, the entry is empty and the
+ * error's own message must give it.
  */
 const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   conflict: "another client wrote at the same time; will retry",
@@ -187,7 +187,7 @@ export function explainSkippedFiles({ count, files }: LeftOutStatus): string {
   return `${countText(count, "file")} skipped: ${list}${advice}`;
 }
 
-/** It leaves out the errors, because they may quote the settings of other stacks. */
+/** The warning for an invalid change of the configuration file. It omits the errors, because they may quote the settings of other stacks. */
 export const CONFIG_REJECTED = {
   where: "configuration",
   what: "the changed file is invalid, so the previous one stays active; the agent's log has the errors",

@@ -24,7 +24,7 @@ import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./
 export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
   if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
-  const blocker = mayWait(subject)
+  const blocker = mayWaitForDependents(subject)
     ? context.computeOncePerPlan(findRollingBackDependents).get(item.key)
     : undefined;
   return blockWith(blocker === undefined ? [] : [blocker], "event");
@@ -32,9 +32,10 @@ export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
 
 /** Confirms with fresh reads that the direct dependents have been rolled back. */
 export function checkDependentsRead(subject: GateSubject): ApplyCheck {
-  if (!mayWait(subject)) return PASS;
+  if (!mayWaitForDependents(subject)) return PASS;
   const { item, context } = subject;
-  const edges = context.snapshot.memos.call(indexReversed, context.gatedEdges).get(item.key) ?? [];
+  const edges =
+    context.snapshot.memos.call(indexReversibleEdges, context.gatedEdges).get(item.key) ?? [];
   const dependents = edges.flatMap(
     ({ dependent }) => context.states.get(objectKey(dependent)) ?? [],
   );
@@ -50,7 +51,7 @@ export function checkDependentsRead(subject: GateSubject): ApplyCheck {
  * Whether the write may have to wait for its dependents to roll back. A stalled workload does not wait,
  * because its dependents may need it to become ready.
  */
-function mayWait(subject: GateSubject): boolean {
+function mayWaitForDependents(subject: GateSubject): boolean {
   const { item, write, context } = subject;
   if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
   const rollout = context.snapshot.rollouts.get(item.key);
@@ -74,7 +75,7 @@ function isWorkload({ live, manifest }: ObjectState): boolean {
 const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 
 /** The edges that a rollback reverses, by target. */
-function indexReversed(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
+function indexReversibleEdges(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly Edge[]> {
   return groupBy(
     edges.filter(
       ({ gate, origin }) => REVERSED_GATES.has(gate.kind) && !origin.startsWith("hook:"),
@@ -88,12 +89,12 @@ function indexReversed(edges: readonly Edge[]): ReadonlyMap<ObjectKey, readonly 
  * because edges join only neighbouring sync waves.
  */
 function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey, Blocker> {
-  const edgesTo = context.snapshot.memos.call(indexReversed, context.gatedEdges);
+  const edgesTo = context.snapshot.memos.call(indexReversibleEdges, context.gatedEdges);
   const dependentKeys = [...edgesTo.values()].flat().map(({ dependent }) => objectKey(dependent));
   const rollingBack = [...new Set(dependentKeys)].flatMap((key) => {
     const item = context.states.get(key);
-    const have = item && describeUnfinishedRollback(item, context);
-    return item && have ? [{ key, to: item.manifest.id, have }] : [];
+    const progressText = item && describeUnfinishedRollback(item, context);
+    return item && progressText ? [{ key, to: item.manifest.id, have: progressText }] : [];
   });
   const edgesFrom = groupBy([...edgesTo.values()].flat(), ({ dependent }) => objectKey(dependent));
   const blockers = new Map<ObjectKey, Blocker>();
@@ -130,8 +131,8 @@ function describeUnfinishedRollback(item: ObjectState, context: PlanContext): st
 
 /**
  * Records in the object's history whether its rollback is held by something that may not end by itself. The
- * object's targets are decided before it, so they read this in the next pass, and then stop waiting for it.
- * They must stop, because one of them may be what holds the object.
+ * object's targets are decided first, so they see the record in the next pass. They then stop waiting for the
+ * object, because one of them may be what holds it.
  */
 export function withRollbackProgress(
   plan: ObjectPlan,
@@ -139,7 +140,8 @@ export function withRollbackProgress(
   context: PlanContext,
 ): ObjectPlan {
   const wasStuck = item.history.isRollbackStuck === true;
-  const isStuck = item.isPending && context.snapshot.isRollback === true && isHeld(plan, context);
+  const isStuck =
+    item.isPending && context.snapshot.isRollback === true && isHeldIndefinitely(plan, context);
   if (isStuck === wasStuck) return plan;
   const { isRollbackStuck: _, ...nextHistory } = plan.nextHistory;
   return isStuck
@@ -147,7 +149,7 @@ export function withRollbackProgress(
     : { ...plan, nextHistory };
 }
 
-function isHeld(plan: ObjectPlan, context: PlanContext): boolean {
+function isHeldIndefinitely(plan: ObjectPlan, context: PlanContext): boolean {
   if (plan.error !== undefined || plan.action === "skip") return true;
   if (plan.step !== undefined) return false;
   if (plan.blockers.length === 0) return !plan.waitsForNextPass && plan.action !== "restart";

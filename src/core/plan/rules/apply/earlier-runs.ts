@@ -15,10 +15,10 @@ import type { ApplyCheck, ObjectSubject } from "./subject.ts";
  */
 export function checkEarlierRuns({ item, context }: ObjectSubject): ApplyCheck {
   const { nowMs, rules } = context.snapshot;
-  const orphans = context.computeOncePerPlan(findActiveOrphans);
+  const orphanedRuns = context.computeOncePerPlan(findActiveOrphans);
   const deadlineMs = findDeadlineMs(item.live ?? {}, rules.progressDeadlineMs);
   const ownRun = nowMs < deadlineMs ? findActiveTask(item.key, context) : undefined;
-  const runs = ownRun === undefined ? orphans : [ownRun, ...orphans];
+  const runs = ownRun === undefined ? orphanedRuns : [ownRun, ...orphanedRuns];
   if (runs.length === 0) return PASS;
   const blockers = runs.map(
     ({ value: to }): Blocker => ({

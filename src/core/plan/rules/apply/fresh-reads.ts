@@ -23,7 +23,7 @@ export function checkFreshReads({ item, write, edges, context }: GateSubject): A
     external === undefined ? [] : [edge],
   );
   return needs([
-    ...findFreshQueries(context, refsOf(item, context, [...targets, ...dependents])),
+    ...findFreshQueries(context, findRefsToRead(item, context, [...targets, ...dependents])),
     ...findFreshExternalQueries(context, externalEdges),
   ]);
 }
@@ -43,19 +43,19 @@ function mayChangeVersion(item: ObjectState, write: GatedWrite, context: PlanCon
  * if versions are compared. An object that this pass also writes is read only if the versions of
  * its running pods count.
  */
-function refsOf(
+function findRefsToRead(
   item: ObjectState,
   context: PlanContext,
   resolvedEdges: readonly ResolvedEdge[],
 ): readonly ObjectRef[] {
   // `sent`: this pass writes the object.
-  const others = resolvedEdges
+  const otherEnds = resolvedEdges
     .filter(
       ({ edge, endpoint }) => endpoint.change !== "sent" || comparesPodVersions(edge, endpoint),
     )
     .map(({ endpoint }) => refOf(context, endpoint.id));
-  const isCompared = resolvedEdges.some(({ edge }) => edge.gate.kind === "lockstep");
-  return isCompared ? [...others, item.ref] : others;
+  const comparesVersions = resolvedEdges.some(({ edge }) => edge.gate.kind === "lockstep");
+  return comparesVersions ? [...otherEnds, item.ref] : otherEnds;
 }
 
 function comparesPodVersions({ gate }: Edge, { rollout }: EdgeEndpoint): boolean {

@@ -15,9 +15,9 @@ const CRD_ORIGIN = "structure:CustomResourceDefinition";
  */
 export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
   if (item.observation?.kind !== "not-served") return PASS;
-  const { value: stacks, queries } = findStackBlockers(item.ref, context);
+  const { value: stackBlockers, queries } = findStackBlockers(item.ref, context);
   return holdWith(
-    { blockers: stacks.length > 0 ? stacks : [notServed(item, context)] },
+    { blockers: stackBlockers.length > 0 ? stackBlockers : [notServedBlocker(item, context)] },
     "event",
     queries,
   );
@@ -27,7 +27,7 @@ export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
  * The blocker for a kind that is not served. If the CRD is in Git, the wait ends once the API
  * server has loaded it. Otherwise a user has to act.
  */
-function notServed(item: ObjectState, context: PlanContext): Blocker {
+function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;
   const edge = (context.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);
   const crd = edge === undefined ? undefined : context.states.get(objectKey(edge.target));

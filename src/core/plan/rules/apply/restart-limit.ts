@@ -28,11 +28,11 @@ export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   if (!isPlainRestart(subject) || !isLiveRolledOut(item.manifest.id, context)) return PASS;
   const { rollAtOnce } = context.snapshot.rules.restarts;
   const restarting = context.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
-  const competing = [...new Set([...restarting, ...findCompetingRollouts(item, context)])]
+  const competingWorkloads = [...new Set([...restarting, ...findCompetingRollouts(item, context)])]
     .toSorted(compareText)
     .flatMap((key) => context.states.get(key) ?? []);
-  if (competing.length < rollAtOnce) return PASS;
-  const blockers = competing.slice(0, rollAtOnce).map(
+  if (competingWorkloads.length < rollAtOnce) return PASS;
+  const blockers = competingWorkloads.slice(0, rollAtOnce).map(
     ({ manifest }): Blocker => ({
       to: manifest.id,
       gate: "rolled-out",
@@ -67,7 +67,7 @@ function findCompetingRollouts(item: ObjectState, context: PlanContext): readonl
  * Selects the restarted workloads that are not ready. `context.select` does not run this again when only time
  * passes. That is safe here, because time alone cannot start a rollout.
  */
-function selectRolling(key: ObjectKey, context: PlanContext): true | undefined {
+function selectUnreadyAfterRestart(key: ObjectKey, context: PlanContext): true | undefined {
   const phase = phaseAfterRestart(key, context);
   return phase === undefined || phase === "Ready" ? undefined : true;
 }
@@ -80,7 +80,7 @@ function findRestartRollouts(
   context: PlanContext,
 ): ReadonlyMap<ObjectKey, "progressing" | "stalled"> {
   return new Map(
-    [...context.select(selectRolling).keys()].flatMap((key) => {
+    [...context.select(selectUnreadyAfterRestart).keys()].flatMap((key) => {
       const phase = phaseAfterRestart(key, context);
       if (phase === undefined || phase === "Ready") return [];
       return [[key, phase === "Stalled" ? "stalled" : "progressing"] as const];

@@ -4,7 +4,7 @@ import { holdWith, PASS } from "../rule.ts";
 import type { ApplyCheck, ObjectSubject, WriteSubject } from "./subject.ts";
 
 /**
- * Skips the write of a CRD that the stack only uses. The hold names no blocker, so it delays no
+ * Skips the write of a shared CRD that is read-only for this stack. The hold names no blocker, so it delays no
  * other object.
  */
 export function checkSharedCrd({ item, context }: ObjectSubject): ApplyCheck {

@@ -18,11 +18,11 @@ export function checkUnknownDependents({ item, write, edges, context }: GateSubj
   if (!mayBeLower(change, paths)) return PASS;
   const queries = findFreshQueries(context, [item.ref]);
   if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
-  const found = context.snapshot.dependents.get(item.key);
-  if (found === undefined) return needs([{ type: "dependents", ref: item.ref }]);
+  const dependentSearch = context.snapshot.dependents.get(item.key);
+  if (dependentSearch === undefined) return needs([{ type: "dependents", ref: item.ref }]);
   const want = declaredVersion(write.body, paths);
   return blockWith(
-    found.listFailed.map((each) => unlistedKindBlocker(each, want)),
+    dependentSearch.listFailed.map((each) => unlistedKindBlocker(each, want)),
     context.snapshot.nowMs + LIST_RETRY_MS,
   );
 }

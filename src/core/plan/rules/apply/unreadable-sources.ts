@@ -9,11 +9,11 @@ import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./
 /** Holds a restart while a Secret or ConfigMap that causes it cannot be read. A change from Git does not wait for that. */
 export function checkUnreadableSources(subject: GateSubject): ApplyCheck {
   return isPlainRestart(subject)
-    ? blockWith(findUnreadSources(subject.item, subject.context), "event")
+    ? blockWith(findUnreadableSources(subject.item, subject.context), "event")
     : PASS;
 }
 
-function findUnreadSources(
+function findUnreadableSources(
   { restart }: ObjectState,
   { snapshot }: PlanContext,
 ): readonly Blocker[] {

@@ -10,7 +10,9 @@ export function checkConfirmation({
   inputs,
   context,
 }: PruneSubject): PruneCheck {
-  const trailerRequest = inputs.confirmationRequest?.text ?? findUnconfirmed(key, inputs);
+  // Why confirmation is needed, and which commit trailer gives it.
+  const trailerRequest =
+    inputs.confirmationRequest?.text ?? explainMissingConfirmation(key, inputs);
   if (trailerRequest === undefined) return PASS;
   const { otherStacks, stackChecks, desired, family, isRollback, rules } = context.snapshot;
   // A removed child cannot be synced by itself, so the command names an ancestor.
@@ -21,10 +23,11 @@ export function checkConfirmation({
   // An orphan that only moves to another stack needs no confirmation, so the other stacks are checked once.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   // A commit trailer cannot confirm the prunes of a rollback, so the command is the only option then.
-  const joint = isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
+  const textBeforeCommand =
+    isRollback === true ? "; to confirm," : " (it lapses with the next commit), or";
   return holdWith(
     {
-      reason: `${trailerRequest}${joint} run: ${command}`,
+      reason: `${trailerRequest}${textBeforeCommand} run: ${command}`,
       trailerRequest,
       confirm: desired.revision,
     },
@@ -37,7 +40,7 @@ export function checkConfirmation({
  * Why a member of the orphan's cycle needs confirmation. The members are deleted together, so one
  * holds them all.
  */
-function findUnconfirmed(key: ObjectKey, inputs: PruneInputs): string | undefined {
+function explainMissingConfirmation(key: ObjectKey, inputs: PruneInputs): string | undefined {
   return findCycleMembers(key, inputs)
     .map(({ key: member, object }) => {
       const reason = findMissingConfirmation(object, inputs.context.snapshot);

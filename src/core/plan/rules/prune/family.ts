@@ -15,8 +15,8 @@ const RECHECK_MS = 5_000;
 export function checkFamilyPlans({ orphan: { key, ref }, context }: PruneSubject): PruneCheck {
   const { family, otherStacks, stackChecks, nowMs } = context.snapshot;
   if (family?.unplanned === undefined) return PASS;
-  // An orphan that only moves to another stack must not count towards the shared prune limit
-  // meanwhile.
+  // Check the other stacks now, because an orphan that only moves to one of them must not count towards
+  // the shared prune limit.
   const mayMove = otherStacks.all().length > 0 && !stackChecks.has(key);
   return holdWith(
     { reason: "waits until the other stacks of its parent are planned", endsByItself: true },

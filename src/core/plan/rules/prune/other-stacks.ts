@@ -40,23 +40,23 @@ function findHold(
 ): PruneHold | undefined {
   // `possibleScope` only guesses which objects a broken stack may use. That is not safe enough for an object that
   // holds data, so any broken stack holds its prune.
-  const broken = otherStacks.find(
+  const brokenStack = otherStacks.find(
     ({ loadProblem }) =>
       loadProblem !== undefined &&
       (loadProblem.possibleScope === undefined ||
         isInPossibleScope(object, loadProblem.possibleScope) ||
         holdsData(object, rules)),
   );
-  const other =
-    broken ??
+  const blockingStack =
+    brokenStack ??
     otherStacks.find(({ loadProblem, keys, rollouts }) =>
       keys === undefined ? loadProblem === undefined : rollouts === undefined,
     );
-  if (other === undefined) return undefined;
-  const { name, keys } = other;
+  if (blockingStack === undefined) return undefined;
+  const { name, keys } = blockingStack;
   const reason =
-    broken === undefined && keys !== undefined
+    brokenStack === undefined && keys !== undefined
       ? `it may be used by stack ${name}, which has not read the cluster yet`
-      : `it may be moving to stack ${name}, ${other.loadProblem?.reason ?? "whose manifests are not loaded yet"}`;
+      : `it may be moving to stack ${name}, ${blockingStack.loadProblem?.reason ?? "whose manifests are not loaded yet"}`;
   return { reason, blockingStacks: [name] };
 }

@@ -12,8 +12,8 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
  * cycle are deleted together, so a use of one holds them all.
  */
 export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  // Rollouts may be unable to complete until a dead webhook or APIService is gone, so its whole cycle is exempt.
-  // `findUnfinishedRollout` separately exempts every admission object, healthy or not, but not the rest of its cycle.
+  // A webhook or APIService that is down may stop rollouts from completing. So it waits for none, not even
+  // for a rollout that uses another member of its cycle.
   if (causesOutage(orphan.object, context)) return PASS;
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);

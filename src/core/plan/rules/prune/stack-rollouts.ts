@@ -11,7 +11,7 @@ export function checkStackRollouts({ orphan, context }: PruneSubject): PruneChec
   if (queries.length > 0) {
     return holdWith({ reason: "checking the stacks that it depends on" }, "event", queries);
   }
-  // A removed child has no declaration in which to correct its `dependsOn`.
+  // A removed child ignores an invalid `dependsOn`, because it has no declaration left in which to fix it.
   const isInvalid = first?.reason === "TargetNotFound" || first?.reason === "Cycle";
   if (isInvalid && context.snapshot.family?.removal !== undefined) return PASS;
   return holdFor(first && `waits for Stack/${first.to.name}: ${first.have}`, "event");
