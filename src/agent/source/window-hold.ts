@@ -3,7 +3,10 @@ import { WINDOW_TRAILER, type WindowCalendar } from "../../core/config/windows/c
 import { hasTrailer } from "../../core/model/base/trailer.ts";
 import { parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
 import type { WindowHoldStatus } from "../../core/report/documents/incident-status.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import {
+  HELD_STACK_PREFIX,
+  type RolloutRecord,
+} from "../../core/report/documents/rollout-record.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
@@ -146,7 +149,8 @@ function isStillPendingFor(
   { name, parent }: Parts["setup"]["config"],
 ): boolean {
   const names = [name, ...(parent?.lineage ?? [])];
-  const isHeld = outcome === "failed" && names.some((each) => held.includes(`Stack//${each}`));
+  const isHeld =
+    outcome === "failed" && names.some((each) => held.includes(HELD_STACK_PREFIX + each));
   return (outcome === "in-progress" || isHeld) && start > (own?.start ?? "");
 }
 

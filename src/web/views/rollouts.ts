@@ -1,6 +1,9 @@
 import { countText } from "../../core/model/base/text.ts";
 import { findLastGood, parseRollouts } from "../../core/plan/inventory/rollout-history.ts";
-import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
+import {
+  HELD_STACK_PREFIX,
+  type RolloutRecord,
+} from "../../core/report/documents/rollout-record.ts";
 import { compareUrl, pullRequestUrl } from "../../core/report/messages/forge-urls.ts";
 import {
   describeDuration,
@@ -133,16 +136,13 @@ function renderHeld(ids: readonly string[], context: StackContext): Content {
   const links = ids
     .slice(0, LISTED_MAX)
     .map((id) =>
-      id.startsWith(STACK_PREFIX)
-        ? `stack ${id.slice(STACK_PREFIX.length)}`
+      id.startsWith(HELD_STACK_PREFIX)
+        ? `stack ${id.slice(HELD_STACK_PREFIX.length)}`
         : objectLink(context, id),
     );
   const more = ids.length > LISTED_MAX ? ` and ${ids.length - LISTED_MAX} more` : "";
   return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), more);
 }
-
-/** The prefix that marks a held id as a child stack rather than an object. */
-const STACK_PREFIX = "Stack//";
 
 function renderVersions({ versions }: RolloutRecord, context: StackContext): Content {
   if (versions.length === 0) return undefined;

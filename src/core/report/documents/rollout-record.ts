@@ -1,6 +1,9 @@
 import { z } from "zod";
 import type { Published } from "./published-schemas.ts";
 
+/** In a record's `held` ids, the prefix of a child stack's name. */
+export const HELD_STACK_PREFIX = "Stack/";
+
 /** One rollout that changed a stack. All times are RFC 3339. */
 export const rolloutRecordSchema = z.object({
   /** Counts the stack's rollouts from 1. */

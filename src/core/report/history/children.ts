@@ -1,5 +1,4 @@
-import { objectKey } from "../../model/object/object-id.ts";
-import type { RolloutRecord } from "../documents/rollout-record.ts";
+import { HELD_STACK_PREFIX, type RolloutRecord } from "../documents/rollout-record.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { describeValidationError } from "../messages/errors.ts";
@@ -160,7 +159,7 @@ function assessUnchanged(
   );
   return {
     isDone: rollout !== undefined && revision === tip && !isHeld && !isProgressing,
-    held: isHeld ? [objectKey({ group: "", kind: "Stack", namespace: "", name })] : [],
+    held: isHeld ? [HELD_STACK_PREFIX + name] : [],
   };
 }
 

@@ -8,6 +8,8 @@ import { runParent, stackDocument } from "../../../../support/agent/child-stacks
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
+import { withStatus } from "../../../../support/agent/server-side-apply.ts";
+import { runWorkloadParent, workload } from "../../../../support/agent/workload-parent.ts";
 
 /** The fake clock starts at 00:16:40. */
 const DENY_WINDOW = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
@@ -286,6 +288,22 @@ describe("the children of a parent in a deny window", () => {
       ]);
     },
   );
+
+  test("finish their parent's failed rollout in a closed window once the cause is gone", async () => {
+    const files = { ...FILES, "apps/db/db.yaml": workload("db", "1") };
+    const agent = await runWorkloadParent(files, { windows: [DENY_WINDOW], onFailure: {} });
+    await agent.deploy({ ...change("2"), "apps/db/db.yaml": workload("db", "9") });
+    await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
+    expect(parseRollouts(stateText(agent.cluster, "prod", "rollouts"))[0]).toMatchObject({
+      outcome: "failed",
+      held: expect.arrayContaining(["Stack/web"]),
+    });
+    const db = agent.find("db/db");
+    const ready = { currentRevision: "db-9", readyReplicas: 1, availableReplicas: 1 };
+    agent.cluster.put(withStatus(db, { ...db.status, ...ready }));
+    await agent.clock.advance(30_000);
+    expect(liveValue(agent.cluster, "web/a")).toBe("2");
+  });
 
   test("finish a rollout that their parent has already begun, although a newer commit is held", async () => {
     const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
