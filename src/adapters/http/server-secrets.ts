@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { describeUse, type SecretUse, usesOf } from "../../core/config/secret-refs.ts";
+import { describeSecretUse, type SecretUse, secretUsesOf } from "../../core/config/secret-refs.ts";
 import type { SecretRefs } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { objectAt, parseJson, textAt } from "../../core/model/object/json.ts";
@@ -34,7 +34,7 @@ export class ServerSecrets {
 
   /** @param section The configuration key that holds `refs`. */
   constructor(section: string, url: string, refs: SecretRefs, options: SecretOptions) {
-    this.#referencedSecrets = usesOf(section, url, refs);
+    this.#referencedSecrets = secretUsesOf(section, url, refs);
     this.credentialsSecret = this.#referencedSecrets.find(({ ref }) => ref === refs.secretRef);
     this.#options = options;
   }
@@ -150,5 +150,5 @@ function areValid({ ca, cert, key }: Certificates): boolean {
 }
 
 function invalidError(secret: SecretUse, reason: string): SourceError {
-  return new SourceError("not-found", `${describeUse(secret)} ${reason}`);
+  return new SourceError("not-found", `${describeSecretUse(secret)} ${reason}`);
 }

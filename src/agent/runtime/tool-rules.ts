@@ -1,7 +1,7 @@
 import { AGENTS, HELM_RELEASE } from "../../core/catalogue/delivery/agents.ts";
 import type { StackConfig } from "../../core/config/agent-config.ts";
 import { belongsToTool, toolsOf } from "../../core/config/children/tools.ts";
-import { describeToolObject, NO_PRUNE } from "../../core/config/tools/tool.ts";
+import { describeToolObject, NO_PRUNE_REASONS } from "../../core/config/tools/tool.ts";
 import type { AllowRule } from "../../core/drift/ownership/rules/allow-rules.ts";
 import { textAt } from "../../core/model/object/json.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
@@ -63,5 +63,5 @@ function explainPruneBan({ parent, prune }: StackConfig): string | undefined {
   if (prune.isEnabled || parent?.tool === undefined) return undefined;
   if (parent.invalid !== undefined || parent.defaults?.prune.isEnabled === false) return undefined;
   const { id, name, keptBecause = "is still in Git, or its parent does not prune" } = parent.tool;
-  return `${describeToolObject(id)} ${parent.isRemoved === true ? keptBecause : NO_PRUNE[name]}`;
+  return `${describeToolObject(id)} ${parent.isRemoved === true ? keptBecause : NO_PRUNE_REASONS[name]}`;
 }

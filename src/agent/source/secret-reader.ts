@@ -1,5 +1,9 @@
 import type { StackConfig } from "../../core/config/agent-config.ts";
-import { describeUse, listSecretUses, type SecretUse } from "../../core/config/secret-refs.ts";
+import {
+  describeSecretUse,
+  listSecretUses,
+  type SecretUse,
+} from "../../core/config/secret-refs.ts";
 import type { SecretRef } from "../../core/manifests/render/settings.ts";
 import { ClusterError, SourceError } from "../../core/model/base/errors.ts";
 import { objectAt, textAt } from "../../core/model/object/json.ts";
@@ -16,15 +20,15 @@ export function openSecretReader(
     const cluster = await clusterAs(account);
     const observation = await cluster.read({ id, apiVersion: "v1" }).catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
-      const message = `${describeUse(use)} cannot be read: ${error.message}`;
+      const message = `${describeSecretUse(use)} cannot be read: ${error.message}`;
       throw new SourceError("unreachable", message, error);
     });
     if (observation.kind === "unreadable") {
-      const message = `${describeUse(use)} cannot be read: ${observation.reason}`;
+      const message = `${describeSecretUse(use)} cannot be read: ${observation.reason}`;
       throw new SourceError("forbidden", message);
     }
     if (observation.kind !== "present") {
-      throw new SourceError("not-found", `${describeUse(use)} does not exist; will retry`);
+      throw new SourceError("not-found", `${describeSecretUse(use)} does not exist; will retry`);
     }
     const data = objectAt(observation.object, "data") ?? {};
     return new Map(
@@ -44,7 +48,7 @@ export function limitToMergedUses(
   return async (use) => {
     const uses = runningStacks().flatMap(listSecretUses);
     if (uses.some((each) => keyOf(each) === keyOf(use))) return read(use);
-    const message = `${describeUse(use)} is not sent to ${use.url} until the change is merged`;
+    const message = `${describeSecretUse(use)} is not sent to ${use.url} until the change is merged`;
     throw new SourceError("not-found", message);
   };
 }

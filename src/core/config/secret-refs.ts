@@ -11,20 +11,22 @@ export interface SecretUse {
 }
 
 export function listSecretUses({ source, helm, decryption }: StackConfig): readonly SecretUse[] {
-  const keys = decryption?.secretRef;
+  const keysSecret = decryption?.secretRef;
   return [
-    ...usesOf("source", source.url, source),
-    ...(source.artifact ? usesOf("source.artifact", source.artifact.url, source.artifact) : []),
-    ...(helm.chart ? usesOf("helm.chart", helm.chart.repository, helm.chart) : []),
-    ...(keys ? [{ key: "decryption.secretRef", ref: keys }] : []),
+    ...secretUsesOf("source", source.url, source),
+    ...(source.artifact
+      ? secretUsesOf("source.artifact", source.artifact.url, source.artifact)
+      : []),
+    ...(helm.chart ? secretUsesOf("helm.chart", helm.chart.repository, helm.chart) : []),
+    ...(keysSecret ? [{ key: "decryption.secretRef", ref: keysSecret }] : []),
   ];
 }
 
-export function describeUse({ key, ref }: SecretUse): string {
+export function describeSecretUse({ key, ref }: SecretUse): string {
   return `the Secret ${ref.namespace}/${ref.name} (${key})`;
 }
 
-export function usesOf(section: string, url: string, refs: SecretRefs): readonly SecretUse[] {
+export function secretUsesOf(section: string, url: string, refs: SecretRefs): readonly SecretUse[] {
   return (["secretRef", "certSecretRef"] as const).flatMap((key) => {
     const ref = refs[key];
     return ref === undefined ? [] : [{ key: `${section}.${key}`, ref, url }];

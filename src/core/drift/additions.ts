@@ -64,7 +64,7 @@ function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
 }
 
 /**
- * Whether an entry's paths can be additions. Writes through `scale` are not, because Lockstep does not
+ * Whether the paths of a `managedFields` entry can be additions. Writes through `scale` are not, because Lockstep does not
  * manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name of
  * Lockstep. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
  * all of it to Lockstep.
@@ -147,7 +147,7 @@ function isSameSet(part: FieldSet, whole: FieldSet): boolean {
 
 function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): boolean {
   const { analysis, entry, allowedPaths } = search;
-  if (setsPath(analysis.git ?? {}, path) || isOwnedByAllowed(allowedPaths, path, node)) {
+  if (setsPath(analysis.git ?? {}, path) || overlapsAllowedPaths(allowedPaths, path, node)) {
     return false;
   }
   if (isExemptPath(analysis, formatPath(path)) || isAllowedOwner(analysis, entry, path)) {
@@ -161,10 +161,11 @@ function isAddition(search: AdditionSearch, node: FieldNode, path: FieldPath): b
  * Whether an allowed manager owns the path or fields below it. A map or list that holds such fields
  * must stay, so it is not an addition as a whole.
  */
-function isOwnedByAllowed(allowedPaths: FieldSet, path: FieldPath, node: FieldNode): boolean {
-  const other = nodeAt(allowedPaths, path);
-  const isPartlyOwned = (isLeaf(node) || node.element.kind === "field") && other !== undefined;
-  return (other?.isMember ?? false) || isPartlyOwned;
+function overlapsAllowedPaths(allowedPaths: FieldSet, path: FieldPath, node: FieldNode): boolean {
+  const allowedNode = nodeAt(allowedPaths, path);
+  const isPartlyOwned =
+    (isLeaf(node) || node.element.kind === "field") && allowedNode !== undefined;
+  return (allowedNode?.isMember ?? false) || isPartlyOwned;
 }
 
 /**
@@ -238,8 +239,8 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
 function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonly Move[] {
   const { entry } = part;
   const { live, neverTouched, byVersion = new Map() } = analysis.input;
-  const isNotOptedIn = !neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
-  if (entry.manager === "ancient-changes" && isNotOptedIn) return [];
+  const isListedInRevert = neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
+  if (entry.manager === "ancient-changes" && !isListedInRevert) return [];
   const apiVersion =
     analysis.ownEntry?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
   const paths = rebasePaths(entry, part.paths, { apiVersion, byVersion });
@@ -280,9 +281,9 @@ function isReportedWhole(analysis: DriftAnalysis, node: FieldNode, path: FieldPa
  * from Git, or a default.
  */
 function hasOtherContent(analysis: DriftAnalysis, node: FieldNode, path: FieldPath): boolean {
-  const allPaths = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
-  const isOnlyAdded = isEmptySet(differenceSets(allPaths, node.children));
-  return !isOnlyAdded || setsPath(analysis.git ?? {}, path) || isInDryRunCreate(analysis, path);
+  const ownedChildPaths = nodeAt(analysis.allOwnedPaths, path)?.children ?? EMPTY_SET;
+  const areAllAdditions = isEmptySet(differenceSets(ownedChildPaths, node.children));
+  return !areAllAdditions || setsPath(analysis.git ?? {}, path) || isInDryRunCreate(analysis, path);
 }
 
 function isInDryRunCreate(analysis: DriftAnalysis, path: FieldPath): boolean {

@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import type { HttpClient as GitHttpClient, GitHttpRequest, GitHttpResponse } from "isomorphic-git";
-import { describeUse } from "../../../core/config/secret-refs.ts";
+import { describeSecretUse } from "../../../core/config/secret-refs.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import { HttpClient } from "../../http/client.ts";
 import {
@@ -211,7 +211,7 @@ function isAnonymous({ readToken, secrets }: HttpAccess): boolean {
 function loginAdvice({ secrets }: HttpAccess): string {
   return secrets?.credentialsSecret === undefined
     ? "check the token and source.username (Bitbucket access tokens need x-token-auth)"
-    : `check ${describeUse(secrets.credentialsSecret)}`;
+    : `check ${describeSecretUse(secrets.credentialsSecret)}`;
 }
 
 function statusError(status: number, serverText: string, access: HttpAccess): SourceError {

@@ -1,4 +1,4 @@
-import { describeUse } from "../../../core/config/secret-refs.ts";
+import { describeSecretUse } from "../../../core/config/secret-refs.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { withSecretErrors } from "../../../core/manifests/render/secret-errors.ts";
@@ -139,7 +139,7 @@ export class Downloader {
       }
       const { status, headers: responseHeaders } = response;
       const secretDescription =
-        secrets?.credentialsSecret && describeUse(secrets.credentialsSecret);
+        secrets?.credentialsSecret && describeSecretUse(secrets.credentialsSecret);
       return { url, via, status, headers: responseHeaders, body, secretDescription };
     } catch (error) {
       throw translateError(error, { url, where }, caFile, timeout);

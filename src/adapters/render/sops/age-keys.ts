@@ -1,4 +1,4 @@
-import { describeUse } from "../../../core/config/secret-refs.ts";
+import { describeSecretUse } from "../../../core/config/secret-refs.ts";
 import type { SecretRef } from "../../../core/manifests/render/settings.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SecretOptions } from "../../http/server-secrets.ts";
@@ -25,6 +25,6 @@ export async function readAgeKeys(
   if (identities.length > 0) return identities.join("\n");
   throw new SourceError(
     "not-found",
-    `${describeUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
+    `${describeSecretUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
   );
 }

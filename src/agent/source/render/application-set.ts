@@ -73,7 +73,7 @@ export async function renderApplicationSet(
           engine: async (request) => batches.add(request),
           repository: {
             entries: await source.readRepositoryTree(commit),
-            isNamedBy: (url, revision) => readsSource(stack, url, revision),
+            matchesSource: (url, revision) => readsSource(stack, url, revision),
             async readText({ oid }) {
               checkDeadline();
               return decodeText(await source.readBytes(oid)).text;

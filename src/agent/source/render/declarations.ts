@@ -22,7 +22,7 @@ import {
   toolsIn,
 } from "../../../core/config/children/tools.ts";
 import type { ToolObject } from "../../../core/config/tools/tool.ts";
-import { denyDeclaration } from "../../../core/config/values/project-limits.ts";
+import { findDeclarationDenial } from "../../../core/config/values/project-limits.ts";
 import { isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { type DataObject, readDataObject } from "../../../core/manifests/inputs/data-objects.ts";
 import type { SecretValues } from "../../../core/manifests/inputs/secret-values.ts";
@@ -160,7 +160,7 @@ export function checkDeclarations(
   return [...documents, ...toolObjects].flatMap(({ id: written, location }) => {
     const id = { ...written, namespace: written.namespace || defaultNamespace };
     return projects
-      .flatMap((each) => denyDeclaration(each, id) ?? [])
+      .flatMap((each) => findDeclarationDenial(each, id) ?? [])
       .map((reason) => ({
         where: formatLocation(location),
         what: `${objectKey(id)} is not allowed: ${reason}`,

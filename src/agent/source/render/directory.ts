@@ -1,6 +1,6 @@
 import {
   applyOverrideFile,
-  type Overridable,
+  type OverridableSettings,
 } from "../../../core/config/tools/argocd/overrides.ts";
 import {
   type DirectorySettings,
@@ -39,7 +39,7 @@ export async function selectDirectory(
   if (directory.application === undefined || found.overrides.length === 0) {
     return { selection: found, kustomize };
   }
-  let settings: Overridable = { directory, helm, kustomize };
+  let settings: OverridableSettings = { directory, helm, kustomize };
   for (const name of [".argocd-source.yaml", `.argocd-source-${directory.application}.yaml`]) {
     const path = normalizeFolder(`${found.folder}/${name}`);
     const file = found.overrides.find((each) => each.path === path);

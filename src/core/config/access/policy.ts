@@ -7,7 +7,7 @@ import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.
 import type { AgentConfig, StackConfig } from "../agent-config.ts";
 import { isGroupLeaseName } from "../children/lease-name.ts";
 import { inputSourcesOf } from "../input-sources.ts";
-import { denyInProject, permitsAllNamespaces } from "../values/project-limits.ts";
+import { findProjectDenial, permitsAllNamespaces } from "../values/project-limits.ts";
 
 const STATE_KINDS: ReadonlySet<string> = new Set([
   "ConfigMap",
@@ -61,7 +61,7 @@ export class AccessPolicy {
       return `kind ${kind} is not in the stack's allow.kinds`;
     }
     const projects = this.#stack.allow?.projects;
-    const denial = projects?.map((each) => denyInProject(each, id)).find(Boolean);
+    const denial = projects?.map((each) => findProjectDenial(each, id)).find(Boolean);
     if (denial !== undefined) return denial;
     if (kind === "Namespace") {
       return this.#denyNamespaceOrName({ ...id, namespace: id.name, name: "" });

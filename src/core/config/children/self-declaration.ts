@@ -3,8 +3,8 @@ import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
 import { defaultsOf, type StackConfig, type ToolOrigin } from "../agent-config.ts";
-import { hasSameCommits } from "../tools/repositories.ts";
-import { describeToolObject, NO_PRUNE, type ToolObject } from "../tools/tool.ts";
+import { hasSameRepositoryAndRef } from "../tools/repositories.ts";
+import { describeToolObject, NO_PRUNE_REASONS, type ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 import { parseSpec } from "./spec.ts";
 
@@ -30,7 +30,7 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
   return (
     path !== undefined &&
     !isElsewhere &&
-    hasSameCommits(parent.source, root) &&
+    hasSameRepositoryAndRef(parent.source, root) &&
     normalizeFolder(path) === normalizeFolder(root.path)
   );
 }
@@ -57,7 +57,9 @@ export function readSelfDeclaration(
   return {
     problems: findOwnDifferences(object, spec, stack),
     suspension,
-    pruneBan: prunes ? undefined : `${describeToolObject(object.id)} ${NO_PRUNE[object.tool]}`,
+    pruneBan: prunes
+      ? undefined
+      : `${describeToolObject(object.id)} ${NO_PRUNE_REASONS[object.tool]}`,
   };
 }
 

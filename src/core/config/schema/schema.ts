@@ -83,6 +83,7 @@ const pathPattern = text(STRING_CHECKS.pathPattern);
 const listen = text(STRING_CHECKS.listen);
 const loopbackListen = text(STRING_CHECKS.loopbackListen);
 const mode = z.enum(MODES);
+/** Whether dependents are held while their target's version is unknown. */
 const unknownVersion = z.enum(["hold", "allow"]).default("hold");
 
 const cluster = section({
@@ -182,6 +183,7 @@ const association = section({
   /** Shows the dependency without waiting for it. */
   informational: z.boolean().default(false),
   optional: z.boolean().optional(),
+  /** The format of the reference in `field`, such as `labels` or `ObjectSelector`. */
   selector: z.enum(REFERENCE_FORMATS).optional(),
   unknownVersion,
   /** Where the target's running version is read: from its status, or from its pods. */

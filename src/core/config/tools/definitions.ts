@@ -62,14 +62,15 @@ export function locateFindings(object: ToolObject, all: readonly Definition[]): 
     const withSameValue = withField.filter(({ document }) =>
       isJsonEqual(valueAt(document.value, ...steps), valueAt(object.body, ...steps)),
     );
-    const where = locateIn(withSameValue, steps) ?? locateIn(withField, steps) ?? object.where;
+    const where =
+      locateIfUnique(withSameValue, steps) ?? locateIfUnique(withField, steps) ?? object.where;
     return { ...finding, where };
   });
   const closest = closestTo(object, definitions);
   return {
     ...object,
     findings,
-    where: locateIn(closest, []) ?? object.where,
+    where: locateIfUnique(closest, []) ?? object.where,
     ...(closest.length === 1 && { definitionFile: closest[0]?.file }),
   };
 }
@@ -98,7 +99,10 @@ function countEqualValues(written: Json | undefined, built: Json | undefined): n
   );
 }
 
-function locateIn(definitions: readonly Definition[], steps: readonly Step[]): string | undefined {
+function locateIfUnique(
+  definitions: readonly Definition[],
+  steps: readonly Step[],
+): string | undefined {
   const [only, other] = definitions;
   if (only === undefined || other !== undefined) return undefined;
   return formatLocation({ file: only.file, ...only.document.positionOf(steps) });
@@ -117,10 +121,10 @@ function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly
       name: textAt(definition.document.value, "metadata", "name"),
       namespace: textAt(definition.document.value, "metadata", "namespace") ?? id.namespace,
     }));
-  const named = candidates.filter(({ name }) => name === id.name);
+  const withSameName = candidates.filter(({ name }) => name === id.name);
   const matches = [
-    named.filter(({ namespace }) => namespace === id.namespace),
-    named,
+    withSameName.filter(({ namespace }) => namespace === id.namespace),
+    withSameName,
     candidates.filter(({ name }) =>
       name?.split(/\$\{[^}]*\}|\{\{.*?\}\}/).every((part) => id.name.includes(part)),
     ),

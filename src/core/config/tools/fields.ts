@@ -15,19 +15,18 @@ export interface FieldRule {
    * - `honoured`: it has the effect that it has in the tool.
    * - `no-effect`: it cannot change the result here.
    * - `warns`: it is ignored with a warning, because it only changes how the tool handles a failure.
-   * - `unsupported`: it holds the child, unless the administrator accepts it.
+   * - `unsupported`: it is an error for the child, unless `children.accept` lists the field.
    */
   readonly status: "honoured" | "no-effect" | "warns" | "unsupported";
   /** For the manual and for messages: the key that the field becomes, or why it does not. */
   readonly note?: string;
-  /** The only values that an honoured field supports, or that need no warning. */
+  /** If set, these values pass. Any other is unsupported, or causes a warning if `status` is `warns`. */
   readonly values?: readonly Json[];
   /** For an honoured field: whether it is supported, given the rest of `spec`. */
   readonly isSupportedIn?: (spec: JsonObject) => boolean;
   /** For an unsupported field: whether this `spec` needs only a warning. */
   readonly onlyWarnsIn?: (spec: JsonObject) => boolean;
-  /** Set if only older API versions have the field. */
-  readonly isFormer?: true;
+  readonly isOnlyInOlderVersions?: true;
   /** Set if an empty mapping already switches a feature on. */
   readonly countsWhenEmpty?: true;
 }
@@ -75,7 +74,7 @@ export function checkFields(
   function visit(value: Json, path: string, steps: readonly Step[]): readonly FieldFinding[] {
     const rule = Object.hasOwn(table, path) ? table[path] : undefined;
     const field = `${kind}.${path}`;
-    if (paths.some((each) => each.startsWith(`${path}.`)) && !isFinding(value, rule, spec)) {
+    if (paths.some((each) => each.startsWith(`${path}.`)) && !mustBeReported(value, rule, spec)) {
       if (isJsonList(value)) {
         return value.flatMap((item, index) => visit(item, path, [...steps, index]));
       }
@@ -90,7 +89,7 @@ export function checkFields(
         ? []
         : [{ field, steps, status: "unknown", note: suggestField(path, paths) }];
     }
-    if (!isFinding(value, rule, spec)) return [];
+    if (!mustBeReported(value, rule, spec)) return [];
     const status =
       rule.status === "warns" || rule.onlyWarnsIn?.(spec) === true ? "warns" : "unsupported";
     return [{ field, steps, status, note: rule.note }];
@@ -107,7 +106,7 @@ function suggestField(path: string, paths: readonly string[]): string | undefine
   return suggestion && `it resembles ${prefix}${suggestion}`;
 }
 
-function isFinding(value: Json, rule: FieldRule | undefined, spec: JsonObject): boolean {
+function mustBeReported(value: Json, rule: FieldRule | undefined, spec: JsonObject): boolean {
   if (rule === undefined || rule.status === "no-effect") return false;
   if (isUnset(value) && !(rule.countsWhenEmpty === true && isJsonObject(value))) return false;
   const { values } = rule;

@@ -18,23 +18,26 @@ export function sourceKeysOf(wanted: JsonObject, parent: StackConfig): JsonObjec
 }
 
 function locateRepository(wanted: JsonObject, parent: StackConfig): JsonObject {
-  const { source: root } = defaultsOf(parent);
+  const { source: topLevelSource } = defaultsOf(parent);
   const url = textAt(wanted, "url");
-  const rootUrls = [root.url, ...(parent.children?.aliases ?? [])];
-  const isRoot = url === undefined || rootUrls.some((each) => isSameRepository(each, url));
-  if (!isRoot) {
+  const topLevelUrls = [topLevelSource.url, ...(parent.children?.aliases ?? [])];
+  const isTopLevelRepository =
+    url === undefined || topLevelUrls.some((each) => isSameRepository(each, url));
+  if (!isTopLevelRepository) {
     return isSameRepository(parent.source.url, url) && isSameRef(wanted, parent.source)
       ? {}
       : wanted;
   }
-  if (url !== undefined && !isSameRef(wanted, root)) {
+  if (url !== undefined && !isSameRef(wanted, topLevelSource)) {
     const ref = REF_KEYS.flatMap((key) => (key in wanted ? [[key, wanted[key]] as const] : []));
-    return { url: root.url, ...Object.fromEntries(ref) };
+    return { url: topLevelSource.url, ...Object.fromEntries(ref) };
   }
-  return hasSameCommits(parent.source, root) ? {} : { url: root.url, ...refOf(root) };
+  return hasSameRepositoryAndRef(parent.source, topLevelSource)
+    ? {}
+    : { url: topLevelSource.url, ...refOf(topLevelSource) };
 }
 
-export function hasSameCommits(a: SourceConfig, b: SourceConfig): boolean {
+export function hasSameRepositoryAndRef(a: SourceConfig, b: SourceConfig): boolean {
   return isSameRepository(a.url, b.url) && describeRef(a) === describeRef(b);
 }
 
@@ -51,7 +54,8 @@ function isSameRef(wanted: JsonObject, source: SourceConfig): boolean {
   const isLocal = repositoryKey(source.url) === undefined;
   // `HEAD` is assumed to be `main` or `master`. For any other branch, the server must resolve it.
   const isHead = revision === "HEAD" && (isLocal || DEFAULT_BRANCHES.has(source.branch));
-  // Argo CD's `revision` may be a tag, so only `main` and `master` count as branches.
+  // Argo CD's `revision` may be a tag, so it counts as a branch only if it and the source's branch are
+  // each `main` or `master`.
   const isBranch =
     "branch" in wanted ||
     [revision?.replace(/^refs\/heads\//, "") ?? "", source.branch].every((each) =>

@@ -40,8 +40,8 @@ export function checkSecrets(
     return prefixesOf(path).some((each) => inputs.includes(each));
   }
   /**
-   * The path in `table` that covers the field. Messages name that path, because the field's own keys
-   * may be secret too.
+   * The path in `table` that covers the field, or nothing if the field does not become a visible
+   * setting. Messages name that path, because the field's own keys may be secret too.
    */
   function settingOf(path: readonly Step[]): readonly string[] {
     if (path[0] !== "spec" || isInput(path)) return [];
@@ -50,15 +50,17 @@ export function checkSecrets(
     return status === "no-effect" || status === "warns" ? [] : [field];
   }
   const fields = findSecretFields(manifest);
-  const refused = fields.flatMap((each) => (each.mayBeCoincidence ? [] : settingOf(each.path)));
-  const unknown = (rendering?.placeholderFields ?? []).flatMap(settingOf);
+  const settingsWithSecrets = fields.flatMap((each) =>
+    each.mayBeCoincidence ? [] : settingOf(each.path),
+  );
+  const settingsWithUnresolvedVariables = (rendering?.placeholderFields ?? []).flatMap(settingOf);
   const problems = [
-    ...Array.from(new Set(refused), (field) => ({
+    ...Array.from(new Set(settingsWithSecrets), (field) => ({
       where,
       what: `${field} of ${id.kind} ${id.name} contains a secret value`,
       expected: ["a value that may be shown", ...inputs.slice(0, 1)].join(", or the secret in "),
     })),
-    ...Array.from(new Set(unknown), (field) => ({
+    ...Array.from(new Set(settingsWithUnresolvedVariables), (field) => ({
       where,
       what: `${field} of ${id.kind} ${id.name} has a variable that only the cluster knows`,
       expected: "lockstep plan, which reads it, or the variable in Git",
@@ -85,17 +87,17 @@ export function checkSecrets(
  */
 export function withSecretGuard(tool: Tool): Tool {
   function map(object: ToolObject, name: string, context: MappingContext): Mapping {
-    const used = new Set([object]);
+    const usedObjects = new Set([object]);
     const mapping = tool.map(object, name, {
       ...context,
       find(id) {
         const found = context.find(id);
-        if (found !== undefined) used.add(found);
+        if (found !== undefined) usedObjects.add(found);
         return found;
       },
     });
-    // The mapping is dropped, because it may quote the very value that is refused.
-    const problems = [...used].flatMap((each) => each.problems ?? []);
+    // Return only these problems, because the mapping's own messages may quote the secret value.
+    const problems = [...usedObjects].flatMap((each) => each.problems ?? []);
     if (problems.length > 0) return { type: "invalid", problems };
     if (object.secrets === undefined) return mapping;
     const values = new SecretValues(object.secrets);

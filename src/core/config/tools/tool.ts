@@ -47,11 +47,11 @@ export interface ToolObject {
   readonly definitionFile?: string | undefined;
   /** The fields that are set, and that Lockstep does not honour. */
   readonly findings: readonly FieldFinding[];
-  /** The secret values in its values, variables and patches. */
+  /** The secrets that occur in its Helm values, variables and patches. */
   readonly secrets?: readonly string[];
   /**
-   * Set if any other setting contains a secret value or an unresolved variable. `spec` must then not be
-   * shown.
+   * Set if a field that becomes a visible stack setting contains a secret or an unresolved variable.
+   * `spec` must then not be shown.
    */
   readonly problems?: readonly Problem[];
 }
@@ -76,7 +76,7 @@ export interface MappingContext {
   readonly locate: (source: JsonObject) => JsonObject;
 }
 
-export type Mapping = MappedStack | LeftOut | Unmapped;
+export type Mapping = MappedStack | LeftOut | InvalidMapping;
 
 interface MappedStack {
   readonly type: "stack";
@@ -91,7 +91,7 @@ interface MappedStack {
   readonly warnings?: readonly Warning[];
 }
 
-export function removalOf(
+export function removalPolicyOf(
   keptBecause: string | undefined,
 ): Pick<MappedStack, "prunesOnRemoval" | "keptBecause"> {
   return keptBecause === undefined
@@ -100,7 +100,7 @@ export function removalOf(
 }
 
 /** Why a Kustomization or Application does not prune, to follow its name in a message. */
-export const NO_PRUNE = {
+export const NO_PRUNE_REASONS = {
   flux: "does not set spec.prune: true",
   argocd: "does not set syncPolicy.automated.prune, or has a Prune sync option",
 } as const;
@@ -112,7 +112,7 @@ interface LeftOut {
   readonly reason: string;
 }
 
-interface Unmapped {
+interface InvalidMapping {
   readonly type: "invalid";
   readonly problems: readonly Problem[];
 }

@@ -46,7 +46,7 @@ export function adoptBranchOf(names: { readonly cluster: string; readonly stack:
   return `${expandBranchPattern("lockstep/{cluster}/{stack}", names)}-adopt`;
 }
 
-const LENGTH_MAX = 256;
+const COMMIT_FIELD_LENGTH_MAX = 256;
 
 /**
  * Characters that Git trims from both ends of a name.
@@ -59,18 +59,19 @@ const TRIMMED_BY_GIT = /^[\s.,:;"'\\]|[\s.,:;"'\\]$/;
 export function checkPersonName(text: string): Checked<string> {
   const isName =
     /^[^<>\p{C}\p{Zl}\p{Zp}]+$/u.test(text) &&
-    text.length <= LENGTH_MAX &&
+    text.length <= COMMIT_FIELD_LENGTH_MAX &&
     !TRIMMED_BY_GIT.test(text);
   if (isName) return { ok: true, value: text };
   return invalid(
     "is not a valid committer name",
-    `1 to ${LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
+    `1 to ${COMMIT_FIELD_LENGTH_MAX} characters without < and >, and no leading or trailing space or punctuation`,
   );
 }
 
 /** Validates a committer's email address. Forges use it to match a signature to an account. */
 export function checkEmail(text: string): Checked<string> {
-  const isAddress = /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= LENGTH_MAX;
+  const isAddress =
+    /^[^<>\s\p{C}@]+@[^<>\s\p{C}@]+$/u.test(text) && text.length <= COMMIT_FIELD_LENGTH_MAX;
   if (isAddress && !TRIMMED_BY_GIT.test(text)) return { ok: true, value: text };
   return invalid("is not a valid email address", "an address such as lockstep@example.org");
 }
@@ -88,12 +89,12 @@ export function checkTrailer(text: string): Checked<string> {
       "a different token, so that merging a Lockstep commit never counts as a confirmation",
     );
   }
-  if (isLine && text.length <= LENGTH_MAX && text.trimEnd() === text) {
+  if (isLine && text.length <= COMMIT_FIELD_LENGTH_MAX && text.trimEnd() === text) {
     return { ok: true, value: text };
   }
   return invalid(
     "is not a valid Git trailer",
-    `one line "Token: value" of at most ${LENGTH_MAX} characters, such as "Skip-CI: true"`,
+    `one line "Token: value" of at most ${COMMIT_FIELD_LENGTH_MAX} characters, such as "Skip-CI: true"`,
   );
 }
 
@@ -173,6 +174,7 @@ export function repositoryOrFolderKey(url: string): string {
 
 /** The source, report and pull request branches of one stack, with defaults filled in. */
 export interface StackBranches {
+  /** The position in `stacks`. */
   readonly index: number;
   /** The normalised repository URL, for comparing repositories. */
   readonly repository: string;

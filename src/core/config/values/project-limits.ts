@@ -7,7 +7,9 @@ import type { ObjectId } from "../../model/object/object-id.ts";
  */
 export interface ProjectLimits {
   readonly name: string;
+  /** Argo CD's own namespace. */
   readonly namespace: string;
+  /** The permitted destinations. */
   readonly namespaces: readonly string[];
   readonly deniedNamespaces: readonly string[];
   readonly kinds: readonly string[];
@@ -33,7 +35,7 @@ export function permitsAllNamespaces({ namespaces, deniedNamespaces }: ProjectLi
 }
 
 /** Why the project does not permit an object; `undefined` if it does. */
-export function denyInProject(project: ProjectLimits, id: ObjectId): string | undefined {
+export function findProjectDenial(project: ProjectLimits, id: ObjectId): string | undefined {
   function matches(pattern: string): boolean {
     const [group = "", kind = "", name = "*"] = pattern.split("/");
     return matchesGlob(group, id.group) && matchesGlob(kind, id.kind) && matchesGlob(name, id.name);
@@ -55,13 +57,15 @@ export function denyInProject(project: ProjectLimits, id: ObjectId): string | un
  * child does not inherit the project's limits, so only objects that Argo CD would both apply and act on
  * are accepted. An Application's namespace is checked later, against its own project.
  */
-export function denyDeclaration(project: ProjectLimits, id: ObjectId): string | undefined {
+export function findDeclarationDenial(project: ProjectLimits, id: ObjectId): string | undefined {
   if (id.group !== "argoproj.io") {
     return `a stack in project ${project.name} can declare children only with Argo CD's kinds`;
   }
-  const isIgnored = id.kind !== "Application" && id.namespace !== project.namespace;
+  const isIgnoredByArgoCd = id.kind !== "Application" && id.namespace !== project.namespace;
   return (
-    denyInProject(project, id) ??
-    (isIgnored ? `Argo CD reads this kind only in namespace ${project.namespace}` : undefined)
+    findProjectDenial(project, id) ??
+    (isIgnoredByArgoCd
+      ? `Argo CD reads this kind only in namespace ${project.namespace}`
+      : undefined)
   );
 }

@@ -42,7 +42,7 @@ export function checkSchedule(text: string): Checked<string> {
   const values = checkFields(fieldTexts, [5, 6], EXPECTED);
   if (!values.ok) return values;
   const [days = [], months = []] = values.value.slice(-3);
-  return hasDate(days, months) ? { ok: true, value: fieldTexts.join(" ") } : NEVER_RUNS;
+  return doesAnyDateExist(days, months) ? { ok: true, value: fieldTexts.join(" ") } : NEVER_RUNS;
 }
 
 /** The times at which a window starts. */
@@ -66,15 +66,15 @@ export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
   const values = checkFields(fieldTexts, [5], WINDOW_EXPECTED);
   if (!values.ok) return values;
   const [minutes = [], hours = [], days = [], months = [], weekdays = []] = values.value;
-  const needsBoth = [fieldTexts[2], fieldTexts[4]].some((field = "") =>
+  const needsDayAndWeekday = [fieldTexts[2], fieldTexts[4]].some((field = "") =>
     field.split(",").some((item) => item === "*" || item === "*/1"),
   );
-  if (needsBoth && !hasDate(days, months)) return NEVER_RUNS;
+  if (needsDayAndWeekday && !doesAnyDateExist(days, months)) return NEVER_RUNS;
   function startsOn(date: Date): boolean {
     if (!months.includes(date.getUTCMonth() + 1)) return false;
     const isDay = days.includes(date.getUTCDate());
     const isWeekday = weekdays.some((weekday) => weekday % 7 === date.getUTCDay());
-    return needsBoth ? isDay && isWeekday : isDay || isWeekday;
+    return needsDayAndWeekday ? isDay && isWeekday : isDay || isWeekday;
   }
   const starts = hours.flatMap((hour) => minutes.map((minute) => hour * 60 + minute));
   return { ok: true, value: { text: fieldTexts.join(" "), minutes: starts, startsOn } };
@@ -82,7 +82,7 @@ export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
 
 const NEVER_RUNS = invalid("never runs", "a day that exists in one of its months");
 
-function hasDate(days: readonly number[], months: readonly number[]): boolean {
+function doesAnyDateExist(days: readonly number[], months: readonly number[]): boolean {
   return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0));
 }
 

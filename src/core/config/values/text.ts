@@ -145,8 +145,8 @@ function checkBranchPattern(text: string): Checked<string> {
 
 const RESERVED_PREFIX = /^(?:lockstep\.dev|applyset\.kubernetes\.io)\//;
 
-const NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
-const PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
+const LABEL_KEY_NAME = /^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$/;
+const LABEL_KEY_PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
 
 /**
  * Validates the key of a label that makes the agent skip an object.
@@ -157,7 +157,8 @@ const PREFIX = /^[a-z0-9]([a-z0-9.-]{0,251}[a-z0-9])?$/;
 function checkSkipLabel(text: string): Checked<string> {
   const parts = text.split("/");
   const [prefix, name] = parts.length === 2 ? parts : [undefined, text];
-  const isKey = NAME.test(name ?? "") && (prefix === undefined || PREFIX.test(prefix));
+  const isKey =
+    LABEL_KEY_NAME.test(name ?? "") && (prefix === undefined || LABEL_KEY_PREFIX.test(prefix));
   if (isKey && !RESERVED_PREFIX.test(text)) return { ok: true, value: text };
   return invalid(
     isKey ? "is reserved by Lockstep or ApplySet" : "is not a valid label key",

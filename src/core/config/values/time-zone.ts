@@ -46,16 +46,16 @@ function readWeek(
   startMs: number,
 ): { readonly before: Offset; readonly after: Offset } {
   const endMs = startMs + WEEK_MS;
-  const [first, last] = [readOffset(format, startMs), readOffset(format, endMs)];
-  let [lowMs, highMs] = [first === last ? endMs : startMs, endMs];
+  const [startOffsetMs, endOffsetMs] = [readOffset(format, startMs), readOffset(format, endMs)];
+  let [lowMs, highMs] = [startOffsetMs === endOffsetMs ? endMs : startMs, endMs];
   while (highMs - lowMs > 1) {
     const middleMs = Math.floor((lowMs + highMs) / 2);
-    if (readOffset(format, middleMs) === first) lowMs = middleMs;
+    if (readOffset(format, middleMs) === startOffsetMs) lowMs = middleMs;
     else highMs = middleMs;
   }
   return {
-    before: { offsetMs: first, untilMs: highMs },
-    after: { offsetMs: last, untilMs: endMs },
+    before: { offsetMs: startOffsetMs, untilMs: highMs },
+    after: { offsetMs: endOffsetMs, untilMs: endMs },
   };
 }
 

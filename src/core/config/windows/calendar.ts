@@ -10,7 +10,10 @@ export const WINDOW_TRAILER = "Lockstep-Override-Window";
 /** How far ahead to search for the next time that a rollout may begin. */
 const HORIZON_MS = 367 * 86_400_000;
 
-/** The most steps of that search. Only windows that alternate all day without an opening reach it. */
+/**
+ * The step limit of that search. Only windows that change many times a day, yet never allow a rollout,
+ * reach it.
+ */
 const STEPS_MAX = 2000;
 
 /** How long the result "no opening" is reused. Whether the windows are open now is never cached. */
@@ -48,7 +51,7 @@ export class WindowCalendar {
   );
 
   /** For each list of windows, the cached result of the last search for the next opening. */
-  readonly #searchOf = memoizeByString(
+  readonly #lastSearchOf = memoizeByString(
     (): { fromMs: number; opensAtMs: number | undefined } => ({
       fromMs: Number.POSITIVE_INFINITY,
       opensAtMs: undefined,
@@ -72,7 +75,7 @@ export class WindowCalendar {
       hasTrailer(commitMessage, WINDOW_TRAILER, each),
     );
     if (hasOverride && mayOverride) return { kind: "overridden" };
-    const search = this.#searchOf(JSON.stringify([windows, hasOverride]));
+    const search = this.#lastSearchOf(JSON.stringify([windows, hasOverride]));
     if (
       nowMs < search.fromMs ||
       nowMs >= (search.opensAtMs ?? search.fromMs + NO_OPENING_REUSE_MS)
@@ -114,6 +117,7 @@ function closedUntil(states: readonly EvaluatedWindow[], hasOverride: boolean): 
     states.filter(({ window }) => window.kind === "allow"),
     ({ window }) => window.inheritedFrom ?? "",
   );
+  // An obstacle is one active deny window, or all of one stack's allow windows if none is active.
   const obstacles = [
     ...denials.map((each) => [each]),
     ...[...allowsByStack.values()].filter((group) => !group.some(({ isActive }) => isActive)),

@@ -16,7 +16,7 @@ export interface DeploymentWindow {
   readonly inheritedFrom?: string;
 }
 
-/** Whether a window is active, which holds at least until `untilMs`. */
+/** Whether a window is active. That does not change before `untilMs`. */
 export interface WindowState {
   readonly isActive: boolean;
   readonly untilMs: number;

@@ -79,7 +79,7 @@ export const UNADOPTED_REASONS = [
   "side-effects",
   /** The build fails without any edit. */
   "render-failed",
-  /** The time for trial renders ran out. */
+  /** The time for testing candidate edits by rendering them ran out. */
   "search-limit",
   /** A drift report would mask or truncate the value, so it is kept out of pull requests. */
   "masked",

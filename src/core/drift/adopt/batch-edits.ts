@@ -1,7 +1,7 @@
 import { isMap, isScalar, isSeq } from "yaml";
 import { groupBy } from "../../model/base/group-by.ts";
 import { isJsonEqual } from "../../model/object/json.ts";
-import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
+import { type DocumentEdit, findChange, withoutOldValueCheck } from "./changes.ts";
 import {
   haveSameIds,
   type ParseBudget,
@@ -28,17 +28,17 @@ export function editInBatch(
   edits: readonly DocumentEdit[],
   progress: { readonly appliedEdits: Set<DocumentEdit>; readonly budget: ParseBudget },
 ): ParsedSource {
-  const changes = withoutOverlaps(
+  const splicedEdits = withoutOverlaps(
     edits.flatMap((edit) => splicedEditOf(source.editable, edit) ?? []),
   );
-  if (changes.length < 2 || progress.budget.remaining < 0) return source;
-  const edited = tryBatch(source, changes, progress.budget);
+  if (splicedEdits.length < 2 || progress.budget.remaining < 0) return source;
+  const edited = tryBatch(source, splicedEdits, progress.budget);
   if (edited !== undefined) {
-    for (const { edit } of changes) progress.appliedEdits.add(edit);
+    for (const { edit } of splicedEdits) progress.appliedEdits.add(edit);
     return edited;
   }
-  const middle = changes.length >> 1;
-  const batch = changes.map(({ edit }) => edit);
+  const middle = splicedEdits.length >> 1;
+  const batch = splicedEdits.map(({ edit }) => edit);
   const afterFirstHalf = editInBatch(source, batch.slice(0, middle), progress);
   return editInBatch(afterFirstHalf, batch.slice(middle), progress);
 }
@@ -57,7 +57,7 @@ interface SplicedEdit {
 function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
   const document = editable.documents[edit.document];
   if (document === undefined) return undefined;
-  const change = findChange(document.value, edit.manifestSteps, withoutGitCheck(edit));
+  const change = findChange(document.value, edit.manifestSteps, withoutOldValueCheck(edit));
   if (typeof change === "string" || isNearAnchor(editable, document, change)) return undefined;
   const changes = splitChange(document.value, change);
   const splices = findDisjointSplices(editable, document, changes);
@@ -86,13 +86,13 @@ function isAnchored(node: unknown): boolean {
 }
 
 /** Drops each edit whose text overlaps that of an earlier one. */
-function withoutOverlaps(changes: readonly SplicedEdit[]): readonly SplicedEdit[] {
+function withoutOverlaps(splicedEdits: readonly SplicedEdit[]): readonly SplicedEdit[] {
   let nextFreeOffset = 0;
-  return changes
-    .map((change) => ({
-      change,
-      start: Math.min(...change.splices.map(({ start }) => start)),
-      end: Math.max(...change.splices.map(({ end }) => end)),
+  return splicedEdits
+    .map((splicedEdit) => ({
+      splicedEdit,
+      start: Math.min(...splicedEdit.splices.map(({ start }) => start)),
+      end: Math.max(...splicedEdit.splices.map(({ end }) => end)),
     }))
     .toSorted((a, b) => a.start - b.start)
     .filter(({ start, end }) => {
@@ -100,21 +100,21 @@ function withoutOverlaps(changes: readonly SplicedEdit[]): readonly SplicedEdit[
       if (isFree) nextFreeOffset = end;
       return isFree;
     })
-    .map(({ change }) => change);
+    .map(({ splicedEdit }) => splicedEdit);
 }
 
 function tryBatch(
   { path, editable, manifests }: ParsedSource,
-  changes: readonly SplicedEdit[],
+  splicedEdits: readonly SplicedEdit[],
   budget: ParseBudget,
 ): ParsedSource | undefined {
   const text = applySplices(
     editable.text,
-    changes.flatMap(({ splices }) => splices),
+    splicedEdits.flatMap(({ splices }) => splices),
   );
   const edited = parseWithBudget(text, budget);
   if (edited === undefined) return undefined;
-  const byDocument = groupBy(changes, ({ edit }) => edit.document);
+  const byDocument = groupBy(splicedEdits, ({ edit }) => edit.document);
   const expected = editable.documents.map(({ value }, document) =>
     withChanges(
       value,
@@ -124,7 +124,7 @@ function tryBatch(
   const actual = edited.documents.map(({ value }) => value);
   if (!isJsonEqual(expected, actual)) return undefined;
   const after = readManifests(path, text, budget);
-  const isValid = after !== undefined && hasLiveValues(manifests, after, changes);
+  const isValid = after !== undefined && hasLiveValues(manifests, after, splicedEdits);
   return isValid ? { path, editable: edited, manifests: after } : undefined;
 }
 
@@ -135,19 +135,21 @@ function tryBatch(
 function hasLiveValues(
   before: ParsedSource["manifests"],
   after: ParsedSource["manifests"],
-  changes: readonly SplicedEdit[],
+  splicedEdits: readonly SplicedEdit[],
 ): boolean {
   const changed = after.filter(
     ({ body }, index) => !isJsonEqual(body, before[index]?.body ?? null),
   );
   const editedObjects = new Set(
-    changes.map(({ edit: { document, manifestSteps } }) =>
+    splicedEdits.map(({ edit: { document, manifestSteps } }) =>
       JSON.stringify([document, manifestSteps]),
     ),
   );
   return (
     haveSameIds(before, after) &&
     changed.length === editedObjects.size &&
-    changes.every(({ edit }) => changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)))
+    splicedEdits.every(({ edit }) =>
+      changed.some(({ body }) => hasValueAt(body, edit.path, edit.live)),
+    )
   );
 }

@@ -34,7 +34,7 @@ export interface DocumentEdit extends FieldEdit {
  * Drops the edit's check against the old value in Git. That check is valid only before other edits
  * have changed the text.
  */
-export function withoutGitCheck<Each extends FieldEdit>(edit: Each): Each {
+export function withoutOldValueCheck<Each extends FieldEdit>(edit: Each): Each {
   return { ...edit, desired: undefined, isAddition: false };
 }
 
@@ -78,7 +78,7 @@ function changeExisting(
     return "git-moved";
   }
   if (live === undefined) {
-    return isByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
+    return isAddressedByIndex(edit.path, steps) ? "unclear-path" : { kind: "remove", steps };
   }
   const order = findReordering(value, live);
   return order === undefined
@@ -90,7 +90,7 @@ function changeExisting(
  * Whether a list item is addressed by position, which becomes unreliable once another item is
  * removed.
  */
-function isByIndex(path: FieldPath, steps: readonly Step[]): boolean {
+function isAddressedByIndex(path: FieldPath, steps: readonly Step[]): boolean {
   const kind = path.at(-1)?.kind;
   return typeof steps.at(-1) === "number" && (kind === "index" || kind === "field");
 }
@@ -164,7 +164,7 @@ function findReordering(gitValue: Json, live: Json): readonly number[] | undefin
   return isReordered && !order.includes(-1) ? order : undefined;
 }
 
-/** Whether `container` has every value that `part` has. */
+/** Whether `collection` has every value that `part` has. */
 function isSubset(part: Json, collection: Json): boolean {
   if (isJsonObject(part) && isJsonObject(collection)) {
     return Object.entries(part).every(

@@ -43,7 +43,7 @@ export interface EditedParts {
  * Edits each YAML document of a file (a "part") separately, so that a large file is parsed whole only
  * twice: before the edits, and to verify them.
  */
-export function editParts(
+export function editByDocument(
   path: string,
   file: ParsedTextFile,
   { edits, budget }: FileEditRequest,
@@ -59,7 +59,7 @@ export function editParts(
   const editedLocations = new Set(appliedEdits.map(({ location }) => location));
   return areOthersUnchanged(file.manifests, readManifests(path, text, budget), editedLocations)
     ? { text, outcomes }
-    : { text: file.text, outcomes: outcomes.map(asRolledBack) };
+    : { text: file.text, outcomes: outcomes.map(asDiscarded) };
 }
 
 interface FileEditRequest {
@@ -86,10 +86,10 @@ function editEachPart(
     const partEdits = byPart.get(part) ?? [];
     const manifests = parts.length === 1 ? file.manifests : undefined;
     const edited = editPart(path, { ...part, manifests }, { edits: partEdits, budget });
-    const before = linesBefore;
+    const linesBeforePart = linesBefore;
     linesBefore += countLineBreaks(edited.text);
     const outcomes = [...edited.outcomes].map(
-      ([edit, { outcome, line }]) => [edit, { outcome, line: before + line }] as const,
+      ([edit, { outcome, line }]) => [edit, { outcome, line: linesBeforePart + line }] as const,
     );
     return { text: edited.text, outcomes: new Map(outcomes) };
   });
@@ -127,7 +127,7 @@ function editPart(
 const NO_SAFE_EDIT: FileOutcome = { outcome: "no-safe-edit", line: 1 };
 
 /** Turns the outcome `edited` into `no-safe-edit`. Other outcomes are kept. */
-function asRolledBack(result: FileOutcome): FileOutcome {
+function asDiscarded(result: FileOutcome): FileOutcome {
   return result.outcome === "edited" ? NO_SAFE_EDIT : result;
 }
 

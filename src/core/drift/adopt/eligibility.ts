@@ -23,7 +23,7 @@ const PERMISSION_GROUPS: ReadonlySet<string> = new Set([
 ]);
 
 /** The inputs for checking a drift before any file is read. */
-interface UnadoptableInput {
+interface EligibilityInput {
   /** `undefined` if Git has no such object. */
   readonly manifest: Manifest | undefined;
   /** Allows adopting RBAC and admission webhooks. */
@@ -37,7 +37,7 @@ interface UnadoptableInput {
  */
 export function findUnadoptableReason(
   drift: AdoptableDrift,
-  { manifest, includesRights }: UnadoptableInput,
+  { manifest, includesRights }: EligibilityInput,
 ): UnadoptedReason | undefined {
   const reason = findExclusion(drift, includesRights);
   if (reason !== undefined) return reason;
@@ -81,7 +81,7 @@ export interface LocatedDrift<D extends AdoptableDrift> {
 interface ClassifiedDrifts<D extends AdoptableDrift> {
   /** Drifts in plain YAML files, which are edited directly. */
   readonly plain: LocatedDrift<D>[];
-  /** Drifts in objects that kustomize or Helm renders. Their edits need a trial render. */
+  /** Drifts in objects that kustomize or Helm renders. An edit must be tested by rendering it. */
   readonly built: LocatedDrift<D>[];
   /** Drifts that cannot be adopted. */
   readonly unadopted: UnadoptedDrift<D>[];
@@ -133,11 +133,12 @@ function findExclusion(
   const size = live === undefined ? 0 : canonicalText(live).length;
   const byClass = REASON_BY_CLASS.get(drift.class);
   return (
-    byClass ?? (size > VALUE_LENGTH_MAX ? "too-large" : reasonOfPath(parsePath(drift.path), drift))
+    byClass ??
+    (size > VALUE_LENGTH_MAX ? "too-large" : findPathOrValueReason(parsePath(drift.path), drift))
   );
 }
 
-function reasonOfPath(
+function findPathOrValueReason(
   path: FieldPath | undefined,
   { live, desired }: AdoptableDrift,
 ): UnadoptedReason | undefined {
@@ -171,6 +172,6 @@ export function isAlreadyInGit(
   { path, live }: Pick<AdoptableDrift, "path" | "live">,
   { body }: Manifest,
 ): boolean {
-  const steps = parsePath(path);
-  return steps !== undefined && steps.length > 0 && hasValueAt(body, steps, live);
+  const fieldPath = parsePath(path);
+  return fieldPath !== undefined && fieldPath.length > 0 && hasValueAt(body, fieldPath, live);
 }

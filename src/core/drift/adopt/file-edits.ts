@@ -2,7 +2,7 @@ import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { canonicalText, isJsonEqual, type Json, valueAt } from "../../model/object/json.ts";
 import type { UnadoptedReason } from "./adoption.ts";
 import { editInBatch } from "./batch-edits.ts";
-import { type DocumentEdit, findChange, withoutGitCheck } from "./changes.ts";
+import { type DocumentEdit, findChange, withoutOldValueCheck } from "./changes.ts";
 import {
   haveSameIds,
   type ParseBudget,
@@ -11,7 +11,7 @@ import {
   readManifests,
 } from "./parse-budget.ts";
 import { hasValueAt } from "./paths.ts";
-import { type EditableText, hasAnchor } from "./text/document.ts";
+import { type EditableText, mayHaveAnchor } from "./text/document.ts";
 import { editText, findDisjointSplices } from "./text/edits.ts";
 import { splitChange, type TextChange, withChange } from "./text/text-change.ts";
 import { applySplices } from "./text/text-lines.ts";
@@ -38,16 +38,18 @@ export function editFile(
     hasChanged = false;
     for (const [index, edit] of edits.entries()) {
       if (!isRetryable(outcomes[index])) continue;
-      const others = edits.filter((_, other) => other !== index && isRetryable(outcomes[other]));
+      const otherPendingEdits = edits.filter(
+        (_, other) => other !== index && isRetryable(outcomes[other]),
+      );
       const result =
         budget.remaining < 0
           ? "too-large"
-          : applyEdit(source, { edit: withoutGitCheck(edit), others, budget });
+          : applyEdit(source, { edit: withoutOldValueCheck(edit), otherPendingEdits, budget });
       if (typeof result === "string") {
         outcomes[index] = result;
         continue;
       }
-      for (const other of newlyApplied(source.editable, result.editable, others)) {
+      for (const other of newlyApplied(source.editable, result.editable, otherPendingEdits)) {
         outcomes[edits.indexOf(other)] = "edited";
       }
       source = result;
@@ -119,14 +121,14 @@ function newlyApplied(
 function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
   const value = editable.documents[edit.document]?.value ?? null;
   return (
-    findChange(value, edit.manifestSteps, withoutGitCheck(edit)) ===
+    findChange(value, edit.manifestSteps, withoutOldValueCheck(edit)) ===
     (edit.live === undefined ? "not-in-file" : "already")
   );
 }
 
 interface EditAttempt {
   readonly edit: DocumentEdit;
-  readonly others: readonly DocumentEdit[];
+  readonly otherPendingEdits: readonly DocumentEdit[];
   readonly budget: ParseBudget;
 }
 
@@ -138,7 +140,7 @@ function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | U
   if (typeof change === "string") return change;
   let reason: UnadoptedReason = "no-safe-edit";
   for (const { changes, editable } of strategiesFor(source.editable, document.value, change)) {
-    const edited = applyChanges(editable, { index: edit.document, changes, budget });
+    const edited = applyChanges(editable, { documentIndex: edit.document, changes, budget });
     if (typeof edited === "string") reason = edited;
     else {
       const verified = verifyEdit(source, edited, { ...request, change });
@@ -176,9 +178,12 @@ function strategiesFor(
   const wholeValueStrategy = minimalChanges.includes(change)
     ? []
     : [{ editable, changes: [change] }];
-  const oneLine = { ...editable, style: { ...editable.style, usesBlockScalars: false } };
+  const withoutBlockScalars = {
+    ...editable,
+    style: { ...editable.style, usesBlockScalars: false },
+  };
   const isMultiline = "value" in change && canonicalText(change.value).includes("\\n");
-  const oneLineStrategy = isMultiline ? [{ editable: oneLine, changes: [change] }] : [];
+  const oneLineStrategy = isMultiline ? [{ editable: withoutBlockScalars, changes: [change] }] : [];
   return [{ editable, changes: minimalChanges }, ...wholeValueStrategy, ...oneLineStrategy];
 }
 
@@ -196,8 +201,10 @@ function verifyEdit(
   );
   const expected = isJsonEqual(withOnlyThisChange, after)
     ? withOnlyThisChange
-    : withSharedAnchorEdits(withOnlyThisChange, edited, attempt.others);
-  if (!isJsonEqual(expected, after)) return hasAnchor(edited) ? "shared-anchor" : "no-safe-edit";
+    : withSharedAnchorEdits(withOnlyThisChange, edited, attempt.otherPendingEdits);
+  if (!isJsonEqual(expected, after)) {
+    return mayHaveAnchor(edited) ? "shared-anchor" : "no-safe-edit";
+  }
   const manifests = readManifests(source.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";
   const checksValue = change.kind !== "reorder";
@@ -212,11 +219,11 @@ function verifyEdit(
 function withSharedAnchorEdits(
   original: readonly Json[],
   edited: EditableText,
-  others: readonly DocumentEdit[],
+  otherPendingEdits: readonly DocumentEdit[],
 ): readonly Json[] {
-  return others.reduce((expected, other) => {
+  return otherPendingEdits.reduce((expected, other) => {
     const value = expected[other.document] ?? null;
-    const change = findChange(value, other.manifestSteps, withoutGitCheck(other));
+    const change = findChange(value, other.manifestSteps, withoutOldValueCheck(other));
     return typeof change === "string" || !isApplied(edited, other)
       ? expected
       : expected.with(other.document, withChange(value, change));
@@ -248,8 +255,7 @@ const ONE_BY_ONE_LENGTH_MAX = 1024 * 1024;
 
 /** Changes to one document of a text. */
 interface ChangeBatch {
-  /** The index of the document. */
-  readonly index: number;
+  readonly documentIndex: number;
   readonly changes: readonly TextChange[];
   readonly budget: ParseBudget;
 }
@@ -266,30 +272,30 @@ function applyChanges(original: EditableText, batch: ChangeBatch): EditableText 
 
 function applyAtOnce(
   original: EditableText,
-  { index, changes, budget }: ChangeBatch,
+  { documentIndex, changes, budget }: ChangeBatch,
 ): EditableText | undefined {
-  const document = original.documents[index];
+  const document = original.documents[documentIndex];
   if (document === undefined) return undefined;
   const splices = findDisjointSplices(original, document, changes);
   if (splices === undefined) return undefined;
   const edited = parseWithBudget(applySplices(original.text, splices), budget);
   const expected = changes.reduce(withChange, document.value);
-  return isJsonEqual(edited?.documents[index]?.value, expected) ? edited : undefined;
+  return isJsonEqual(edited?.documents[documentIndex]?.value, expected) ? edited : undefined;
 }
 
 function applyOneByOne(
   original: EditableText,
-  { index, changes, budget }: ChangeBatch,
+  { documentIndex, changes, budget }: ChangeBatch,
 ): EditableText | UnadoptedReason {
   let editable = original;
   for (const change of changes) {
-    const document = editable.documents[index];
+    const document = editable.documents[documentIndex];
     if (document === undefined) return "no-safe-edit";
     const edited = editText(editable, document, change);
     if (typeof edited === "string") return edited;
     const after = parseWithBudget(edited.text, budget);
     // An alias whose anchor was removed no longer parses.
-    if (after === undefined) return hasAnchor(editable) ? "shared-anchor" : "no-safe-edit";
+    if (after === undefined) return mayHaveAnchor(editable) ? "shared-anchor" : "no-safe-edit";
     editable = after;
   }
   return editable;

@@ -96,15 +96,15 @@ export function pathHasControlKey(path: FieldPath): boolean {
  * Lockstep.
  */
 export function changesControlKeys(live: Json | undefined, desired: Json | undefined): boolean {
-  const [after, before] = [live, desired].map((value) => controlMembers(value ?? null));
+  const [after, before] = [live, desired].map((value) => controlKeysAndValuesOf(value ?? null));
   return !isJsonEqual(after, before) || (after ?? []).some(([name]) => isLiveControlKey(name));
 }
 
-function controlMembers(value: Json): readonly (readonly [name: string, value: Json])[] {
-  if (isJsonList(value)) return value.flatMap(controlMembers);
+function controlKeysAndValuesOf(value: Json): readonly (readonly [name: string, value: Json])[] {
+  if (isJsonList(value)) return value.flatMap(controlKeysAndValuesOf);
   if (!isJsonObject(value)) return [];
   return Object.entries(value).flatMap(([name, member]) =>
-    isNeverAdopted(name) ? [[name, member] as const] : controlMembers(member),
+    isNeverAdopted(name) ? [[name, member] as const] : controlKeysAndValuesOf(member),
   );
 }
 

@@ -12,7 +12,7 @@ import type {
   UnadoptedReason,
 } from "./adoption.ts";
 import type { FieldEdit } from "./changes.ts";
-import { editParts, type ParsedTextFile } from "./document-edits.ts";
+import { editByDocument, type ParsedTextFile } from "./document-edits.ts";
 import { findUnadoptableReason, isBuilt } from "./eligibility.ts";
 import { PARSE_BUDGET_MAX, type ParseBudget } from "./parse-budget.ts";
 
@@ -34,7 +34,7 @@ export function planAdoption<D extends AdoptableDrift>(request: AdoptionRequest<
   for (const [file, fileEdits] of byFile) {
     const original = parseOriginalFile(file, request.files.get(file));
     if (typeof original === "string") {
-      for (const each of fileEdits) unadopted.set(each.drift, refuse(each, original));
+      for (const each of fileEdits) unadopted.set(each.drift, asUnadopted(each, original));
       continue;
     }
     const editedFile = editDriftsInFile(file, original, fileEdits, request.budget);
@@ -85,17 +85,17 @@ function driftEditOf<D extends AdoptableDrift>(
   const includesRights = request.includesRights === true;
   const reason = findUnadoptableReason(drift, { manifest, includesRights });
   if (manifest === undefined) return { drift, reason: reason ?? "no-manifest" };
-  if (reason !== undefined) return refuse({ drift, manifest }, reason);
-  // An object that Helm or kustomize renders can only be edited with a trial render, which
-  // `adoptRenderedDrift` does.
-  if (isBuilt(manifest)) return refuse({ drift, manifest }, "kustomize");
+  if (reason !== undefined) return asUnadopted({ drift, manifest }, reason);
+  // For an object that Helm or kustomize renders, each edit must be tested by rendering it.
+  // `adoptRenderedDrift` does that.
+  if (isBuilt(manifest)) return asUnadopted({ drift, manifest }, "kustomize");
   const path = parsePath(drift.path);
-  if (path === undefined) return refuse({ drift, manifest }, "unclear-path");
+  if (path === undefined) return asUnadopted({ drift, manifest }, "unclear-path");
   const { live, desired } = drift;
   return { drift, manifest, edit: { path, live, desired, isAddition: drift.class === "added" } };
 }
 
-function refuse<D extends AdoptableDrift>(
+function asUnadopted<D extends AdoptableDrift>(
   { drift, manifest }: { readonly drift: D; readonly manifest: Manifest },
   reason: UnadoptedReason,
 ): UnadoptedDrift<D> {
@@ -128,12 +128,12 @@ function editDriftsInFile<D extends AdoptableDrift>(
   );
   const allowance = Math.min(PARSE_BUDGET_MAX, sharedBudget?.remaining ?? PARSE_BUDGET_MAX);
   const budget = { remaining: allowance };
-  const { text, outcomes } = editParts(file, original, { edits, budget });
+  const { text, outcomes } = editByDocument(file, original, { edits, budget });
   if (sharedBudget !== undefined) sharedBudget.remaining -= allowance - budget.remaining;
   const remainingOutcomes = [...outcomes];
   const results = located.map((each) => {
     const result = each.location === undefined ? undefined : remainingOutcomes.shift();
-    if (result === undefined) return refuse(each, "no-manifest");
+    if (result === undefined) return asUnadopted(each, "no-manifest");
     const { outcome, line } = result;
     return outcome === "edited"
       ? { drift: each.drift, file, line }

@@ -1,12 +1,12 @@
 import { type JsonObject, listAt } from "../../../model/object/json.ts";
 import { defaultsOf } from "../../agent-config.ts";
-import { denyInProject, type ProjectLimits } from "../../values/project-limits.ts";
+import { findProjectDenial, type ProjectLimits } from "../../values/project-limits.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import {
   describeToolObject,
   type Mapping,
   type MappingContext,
-  removalOf,
+  removalPolicyOf,
   type ToolObject,
 } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
@@ -17,8 +17,8 @@ import { isNamespaceManagedBySibling } from "./shared-namespace.ts";
 import { mapSources } from "./source-settings.ts";
 import { splitIntoStacks } from "./sources.ts";
 import {
-  findPauseCause,
-  findRemovalBan,
+  findReasonToKeepObjects,
+  findSuspendingSetting,
   mapSyncPolicy,
   namespaceMetadataOf,
   respectsIgnoreDifferences,
@@ -37,30 +37,32 @@ export function mapApplication(
   context: MappingContext,
 ): Mapping {
   const { id, body, where } = application;
-  const cluster = findOtherCluster(body, context.parent.clusterName);
-  if (cluster !== undefined) {
-    return { type: "left-out", reason: `its destination is the cluster ${cluster}` };
+  const otherCluster = findOtherCluster(body, context.parent.clusterName);
+  if (otherCluster !== undefined) {
+    return { type: "left-out", reason: `its destination is the cluster ${otherCluster}` };
   }
   const diagnostics = new Diagnostics(
     where,
     describeToolObject(id),
     context.parent.children?.accept,
   );
-  const [server, named, namespace] = ["server", "name", "namespace"].map((key) =>
+  const [server, clusterName, namespace] = ["server", "name", "namespace"].map((key) =>
     nonEmptyAt(body, "spec", "destination", key),
   );
-  if ((server === undefined) === (named === undefined)) {
+  if ((server === undefined) === (clusterName === undefined)) {
     diagnostics.fail("has no valid destination", "either server or name in spec.destination");
   }
-  const parts = splitIntoStacks(application);
-  const part = parts.find((each) => each.name === name) ?? { name, source: {} };
+  const stacks = splitIntoStacks(application);
+  const stack = stacks.find((each) => each.name === name) ?? { name, source: {} };
   const project = checkProject(application, context, diagnostics);
   const { createNamespace, ...policy } = mapSyncPolicy(body, diagnostics);
-  const metadata = namespaceMetadataOf(body);
+  const declaredMetadata = namespaceMetadataOf(body);
   const namespaceMetadata =
-    metadata && isNamespaceManagedBySibling(application, metadata, context) ? undefined : metadata;
+    declaredMetadata && isNamespaceManagedBySibling(application, declaredMetadata, context)
+      ? undefined
+      : declaredMetadata;
   const spec: JsonObject = withoutUnset({
-    ...mapSources(part, { application, locate: context.locate, diagnostics }),
+    ...mapSources(stack, { application, locate: context.locate, diagnostics }),
     ...policy,
     namespace,
     ...((namespaceMetadata !== undefined ||
@@ -68,7 +70,7 @@ export function mapApplication(
       createNamespace,
     }),
     // A Namespace can belong to only one stack, so only the Application's first stack manages it.
-    namespaceMetadata: part === parts[0] ? namespaceMetadata : undefined,
+    namespaceMetadata: stack === stacks[0] ? namespaceMetadata : undefined,
     allow: project && { projects: [{ ...project }] },
     windows: mapSyncWindows(
       application,
@@ -85,8 +87,8 @@ export function mapApplication(
   return {
     type: "stack",
     spec,
-    ...removalOf(findRemovalBan(body)),
-    suspendedBy: findPauseCause(body),
+    ...removalPolicyOf(findReasonToKeepObjects(body)),
+    suspendedBy: findSuspendingSetting(body),
     warnings,
   };
 }
@@ -104,6 +106,6 @@ function mayCreateNamespace(
   const id = { group: "", kind: "Namespace", namespace: "", name };
   return (
     (kinds.length === 0 || kinds.includes("Namespace")) &&
-    (project === undefined || denyInProject(project, id) === undefined)
+    (project === undefined || findProjectDenial(project, id) === undefined)
   );
 }

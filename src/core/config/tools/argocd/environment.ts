@@ -6,7 +6,7 @@ export type Expand = (text: string) => string;
 /** A reference as Go's `os.Expand` reads it. */
 const REFERENCE = /\$(?:\{([^}]*)\}|([*#$@!?\d-])|(\w+)|\{)/g;
 
-const VARIABLE =
+const ARGO_CD_VARIABLE =
   /^ARGOCD_APP_(?:NAME|NAMESPACE|PROJECT_NAME|REVISION(?:_SHORT(?:_8)?)?|SOURCE_(?:REPO_URL|PATH|TARGET_REVISION))$/;
 
 /**
@@ -15,14 +15,14 @@ const VARIABLE =
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/build-environment/
  */
-export function buildExpand(
+export function createExpander(
   values: Readonly<Record<string, string>>,
   diagnostics: Diagnostics,
 ): Expand {
   return (text) =>
     text.replaceAll(REFERENCE, (_, braced?: string, special?: string, plain?: string) => {
       const name = braced ?? special ?? plain ?? "";
-      if (!VARIABLE.test(name)) return name === "$" ? "$" : "";
+      if (!ARGO_CD_VARIABLE.test(name)) return name === "$" ? "$" : "";
       const value = values[name];
       if (value === undefined) {
         diagnostics.fail(`uses $${name}, which is not supported`, "a fixed value");

@@ -9,7 +9,7 @@ const NO_EFFECT: FieldRule = { status: "no-effect" };
  * The same rule for each listed key below `path`. Unlike one rule for `path`, this reports other keys
  * as unknown.
  */
-function members(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
+function sameRuleFor(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
   return Object.fromEntries(keys.map((key) => [`${path}.${key}`, rule]));
 }
 
@@ -25,34 +25,34 @@ const SOURCE: FieldTable = {
   ref: honoured("the repository of values files"),
   name: honoured("the name of a further stack"),
   plugin: { ...unsupported("Lockstep runs no plugins"), countsWhenEmpty: true },
-  ...members("directory", ["recurse", "include", "exclude"], honoured("source.directory")),
+  ...sameRuleFor("directory", ["recurse", "include", "exclude"], honoured("source.directory")),
   "directory.jsonnet": JSONNET,
   "helm.apiVersions": honoured("helm.apiVersions"),
-  ...members("helm.fileParameters", ["name", "path"], honoured("helm.fileParameters")),
+  ...sameRuleFor("helm.fileParameters", ["name", "path"], honoured("helm.fileParameters")),
   "helm.ignoreMissingValueFiles": honoured("helm.ignoreMissingValuesFiles"),
   "helm.kubeVersion": honoured("helm.kubeVersion"),
   "helm.namespace": honoured("only if it is the destination's"),
-  ...members("helm.parameters", ["name", "value", "forceString"], honoured("helm.parameters")),
+  ...sameRuleFor("helm.parameters", ["name", "value", "forceString"], honoured("helm.parameters")),
   "helm.passCredentials": { status: "no-effect", note: "credentials go only to their own host" },
   "helm.releaseName": honoured("helm.releaseName"),
   "helm.skipCrds": honoured("helm.skipCrds"),
   "helm.skipSchemaValidation": honoured("helm.skipSchemaValidation"),
   "helm.skipTests": { status: "no-effect", note: "tests never run" },
   "helm.valueFiles": honoured("helm.valuesFiles; no URLs or globs"),
-  ...members("helm", ["values", "valuesObject"], honoured("helm.values")),
+  ...sameRuleFor("helm", ["values", "valuesObject"], honoured("helm.values")),
   "helm.version": { ...honoured("only v3"), values: ["v3"] },
-  ...members("kustomize", ["apiVersions", "kubeVersion"], CHART_CAPABILITIES),
-  ...members(
+  ...sameRuleFor("kustomize", ["apiVersions", "kubeVersion"], CHART_CAPABILITIES),
+  ...sameRuleFor(
     "kustomize",
     ["commonAnnotations", "commonAnnotationsEnvsubst"],
     honoured("kustomize.commonAnnotations"),
   ),
-  ...members(
+  ...sameRuleFor(
     "kustomize",
     ["commonLabels", "labelIncludeTemplates", "labelWithoutSelector"],
     honoured("kustomize.labels"),
   ),
-  ...members("kustomize", ["forceCommonAnnotations", "forceCommonLabels"], {
+  ...sameRuleFor("kustomize", ["forceCommonAnnotations", "forceCommonLabels"], {
     status: "no-effect",
     note: "the Application's value always wins",
   }),
@@ -62,9 +62,13 @@ const SOURCE: FieldTable = {
   "kustomize.namePrefix": honoured("kustomize.namePrefix"),
   "kustomize.nameSuffix": honoured("kustomize.nameSuffix"),
   "kustomize.namespace": honoured("kustomize.namespace"),
-  ...members("kustomize.patches", ["options", "patch", "target"], honoured("kustomize.patches")),
+  ...sameRuleFor(
+    "kustomize.patches",
+    ["options", "patch", "target"],
+    honoured("kustomize.patches"),
+  ),
   "kustomize.patches.path": unsupported("only inline patches are read"),
-  ...members("kustomize.replicas", ["name", "count"], honoured("kustomize.replicas")),
+  ...sameRuleFor("kustomize.replicas", ["name", "count"], honoured("kustomize.replicas")),
   "kustomize.version": unsupported("Lockstep has one version of kustomize"),
 };
 
@@ -74,8 +78,8 @@ function sourceAt(path: string): FieldTable {
 
 export const APPLICATION_FIELDS: FieldTable = {
   "spec.destination.namespace": honoured("namespace"),
-  ...members("spec.destination", ["name", "server"], honoured("other clusters are left out")),
-  ...members(
+  ...sameRuleFor("spec.destination", ["name", "server"], honoured("other clusters are left out")),
+  ...sameRuleFor(
     "spec.ignoreDifferences",
     ["group", "kind", "name", "namespace", "jsonPointers", "managedFieldsManagers"],
     honoured("ignore"),
@@ -96,7 +100,7 @@ export const APPLICATION_FIELDS: FieldTable = {
   "spec.syncPolicy.automated.enabled": honoured("apply.manual"),
   "spec.syncPolicy.automated.prune": honoured("prune.enabled"),
   "spec.syncPolicy.automated.selfHeal": honoured("apply.selfHeal"),
-  ...members(
+  ...sameRuleFor(
     "spec.syncPolicy.managedNamespaceMetadata",
     ["labels", "annotations"],
     honoured("namespaceMetadata"),
@@ -105,17 +109,17 @@ export const APPLICATION_FIELDS: FieldTable = {
   "spec.syncPolicy.syncOptions": honoured(describeSyncOptions()),
 };
 
-const LIMIT = honoured("allow.projects");
+const PROJECT_LIMIT = honoured("allow.projects");
 const SIGNATURES = unsupported("Lockstep verifies commits only with source.verify");
 
 export const PROJECT_FIELDS: FieldTable = {
-  ...members("spec.clusterResourceBlacklist", ["group", "kind", "name"], LIMIT),
-  ...members("spec.clusterResourceWhitelist", ["group", "kind", "name"], LIMIT),
+  ...sameRuleFor("spec.clusterResourceBlacklist", ["group", "kind", "name"], PROJECT_LIMIT),
+  ...sameRuleFor("spec.clusterResourceWhitelist", ["group", "kind", "name"], PROJECT_LIMIT),
   "spec.description": NO_EFFECT,
   "spec.destinationServiceAccounts": unsupported("it depends on Argo CD's own settings"),
-  ...members("spec.destinations", ["name", "namespace", "server"], LIMIT),
-  ...members("spec.namespaceResourceBlacklist", ["group", "kind"], LIMIT),
-  ...members("spec.namespaceResourceWhitelist", ["group", "kind"], LIMIT),
+  ...sameRuleFor("spec.destinations", ["name", "namespace", "server"], PROJECT_LIMIT),
+  ...sameRuleFor("spec.namespaceResourceBlacklist", ["group", "kind"], PROJECT_LIMIT),
+  ...sameRuleFor("spec.namespaceResourceWhitelist", ["group", "kind"], PROJECT_LIMIT),
   "spec.orphanedResources": NO_EFFECT,
   "spec.permitOnlyProjectScopedClusters": unsupported("Lockstep reads no cluster Secrets"),
   "spec.roles": NO_EFFECT,
@@ -123,12 +127,16 @@ export const PROJECT_FIELDS: FieldTable = {
   "spec.sourceIntegrity": SIGNATURES,
   "spec.sourceNamespaces": honoured("checked for each Application; no regular expressions"),
   "spec.sourceRepos": honoured("checked for each Application"),
-  ...members(
+  ...sameRuleFor(
     "spec.syncWindows",
     ["andOperator", "applications", "clusters", "namespaces"],
     honoured("selects the Applications"),
   ),
-  ...members("spec.syncWindows", ["duration", "kind", "schedule", "timeZone"], honoured("windows")),
+  ...sameRuleFor(
+    "spec.syncWindows",
+    ["duration", "kind", "schedule", "timeZone"],
+    honoured("windows"),
+  ),
   "spec.syncWindows.description": NO_EFFECT,
   "spec.syncWindows.manualSync": honoured("windows[].allowOverride"),
   "spec.syncWindows.syncOverrun": honoured("a rollout that has begun always finishes"),

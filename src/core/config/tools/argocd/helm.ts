@@ -25,10 +25,10 @@ interface Context {
   readonly locateFile: (path: string) => string;
 }
 
-/** Converts a source's `helm` to the keys of a stack's. */
+/** Converts a source's `helm` to a stack's `helm` settings. */
 export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   const { expand, diagnostics } = context;
-  function fileOf(reference: string): string {
+  function resolveFile(reference: string): string {
     const path = expand(context.locateFile(reference));
     if (/:\/\/|[*?[]/.test(path)) {
       diagnostics.fail("reads Helm values from a URL or a glob", "the path of each file");
@@ -42,14 +42,14 @@ export function mapHelm(helm: Json | undefined, context: Context): JsonObject {
   }));
   return withoutUnset({
     releaseName: nonEmptyAt(helm, "releaseName"),
-    valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(fileOf))],
+    valuesFiles: [...new Set(textsAt(helm, "valueFiles").map(resolveFile))],
     values:
       objectAt(helm, "valuesObject") ?? parseValues(valueAt(helm, "values") ?? "", diagnostics),
     // Of two parameters with one name, only the last is passed to Helm.
     parameters: uniqueBy(parameters, ({ name, forceString }) => `${forceString} ${name}`),
     fileParameters: listAt(helm, "fileParameters").map((each) => ({
       name: textAt(each, "name") ?? "",
-      path: fileOf(textAt(each, "path") ?? ""),
+      path: resolveFile(textAt(each, "path") ?? ""),
     })),
     ignoreMissingValuesFiles: flagAt(helm, "ignoreMissingValueFiles"),
     skipCrds: flagAt(helm, "skipCrds"),

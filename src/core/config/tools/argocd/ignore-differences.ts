@@ -9,10 +9,11 @@ const JQ_STEP =
   /\s*(?:\|\s*)?(?:\.(?<key>[A-Za-z_]\w*)|\.?(?:\[\s*"(?<bracketed>[^"\\*]+)"\s*\]|"(?<quoted>[^"\\*]+)"|\[(?<index>\d+)\]|\[\]\??(?:\s*\|\s*select\(\s*\.name\s*==\s*"(?<name>[\w.-]+)"\s*\))?))\??/gy;
 
 /** Fields that Lockstep never compares. */
-const UNCOMPARED =
+const UNCOMPARED_FIELDS =
   /^\/(?:status|metadata\/(?:creationTimestamp|generation|managedFields|resourceVersion|uid))(?:\/|$)/;
 
-const NEVER_APPLIED = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$/;
+/** Lockstep reads these kinds as declarations and never applies them, so they need no `ignore` rule. */
+const NEVER_APPLIED_KINDS = /^(?:Application|ApplicationSet|AppProject)\.argoproj\.io$/;
 
 /**
  * Converts an entry of `ignoreDifferences` to rules of `ignore`.
@@ -25,7 +26,7 @@ export function mapIgnoreDifferences(
   isRespected: boolean,
   diagnostics: Diagnostics,
 ): readonly JsonObject[] {
-  if (NEVER_APPLIED.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
+  if (NEVER_APPLIED_KINDS.test(`${textAt(entry, "kind")}.${textAt(entry, "group")}`)) return [];
   const paths = textsAt(entry, "jqPathExpressions").flatMap((expression) => {
     const path = convertJqPath(expression.trim());
     if (path === undefined) {
@@ -43,7 +44,9 @@ export function mapIgnoreDifferences(
   ];
   const selector = selectorOf(entry);
   return fields
-    .filter((each) => !UNCOMPARED.test(textAt(each, "path") ?? textAt(each, "pointer") ?? ""))
+    .filter(
+      (each) => !UNCOMPARED_FIELDS.test(textAt(each, "path") ?? textAt(each, "pointer") ?? ""),
+    )
     .map((each) => ({
       ...selector,
       ...each,

@@ -17,7 +17,7 @@ import { flagAt, nonEmptyAt } from "./values.ts";
 /** An argument of `kustomize edit set image`: `[name=]image[:tag][@digest]`. */
 const IMAGE = /^(?:([^=]+)=)?([^=@]+?)(?::([^:/@]+))?(?:@(.+))?$/;
 
-/** Converts a source's `kustomize` to the keys of a stack's. */
+/** Converts a source's `kustomize` to a stack's `kustomize` settings. */
 export function mapKustomize(
   kustomize: Json | undefined,
   expand: Expand,

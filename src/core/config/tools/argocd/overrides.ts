@@ -21,14 +21,14 @@ import { helmRenderKeys } from "../../schema/render.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { checkFields } from "../fields.ts";
 import { Diagnostics } from "./diagnostics.ts";
-import { buildExpand } from "./environment.ts";
+import { createExpander } from "./environment.ts";
 import { APPLICATION_FIELDS } from "./fields.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
 import { isZero } from "./values.ts";
 
-/** The settings of a stack that an override file can change. */
-export interface Overridable {
+/** The settings of a stack that an override file (`.argocd-source*.yaml`) can change. */
+export interface OverridableSettings {
   readonly directory: DirectorySettings;
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
@@ -73,16 +73,16 @@ const overridableSchema = z.object({
   kustomize: kustomizeConfig.optional(),
 });
 
-/** Applies one `.argocd-source*.yaml`. As in a JSON merge patch, a list replaces the Application's. */
+/** Applies one `.argocd-source*.yaml`. As in a JSON merge patch, a list replaces the Application's list. */
 export function applyOverrideFile(
-  settings: Overridable,
+  settings: OverridableSettings,
   file: { readonly path: string; readonly text: string },
   namespace: string,
-): Parsed<Overridable> {
+): Parsed<OverridableSettings> {
   const diagnostics = new Diagnostics(file.path, "the override file");
   const patch = readPatch(file.text, diagnostics);
   const mapped = mapPatch(patch, settings, namespace, diagnostics);
-  const build = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
+  const buildTool = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
       STACK_KEY_BY_FIELD.get(`${section}.${field}`),
@@ -91,10 +91,10 @@ export function applyOverrideFile(
     return { ...Object.fromEntries(remainingEntries), ...objectAt(mapped, section) };
   }
   const result = overridableSchema.safeParse({
-    directory: { build, ...merge("directory", settings.directory) },
+    directory: { build: buildTool, ...merge("directory", settings.directory) },
     helm: merge("helm", settings.helm),
     kustomize:
-      build === "kustomize" || settings.kustomize
+      buildTool === "kustomize" || settings.kustomize
         ? merge("kustomize", settings.kustomize)
         : undefined,
   });
@@ -125,20 +125,20 @@ function readPatch(text: string, diagnostics: Diagnostics): JsonObject {
     return {};
   }
   return Object.fromEntries(
-    Object.entries(withFieldNames(patch, "spec.source")).filter(
+    Object.entries(withCanonicalKeyCase(patch, "spec.source")).filter(
       ([key]) => !IGNORED_OVERRIDE_KEYS.has(key),
     ),
   );
 }
 
 /** Go matches a field's name in any case, so Argo CD accepts a key such as `forcestring`. */
-function withFieldNames(object: JsonObject, path: string): JsonObject {
+function withCanonicalKeyCase(object: JsonObject, path: string): JsonObject {
   const names = Object.keys(APPLICATION_FIELDS)
     .filter((each) => each.startsWith(`${path}.`))
     .flatMap((each) => each.slice(path.length + 1).split(".", 1));
   function convert(value: Json, name: string): Json {
     if (isJsonList(value)) return value.map((each) => convert(each, name));
-    return isJsonObject(value) ? withFieldNames(value, `${path}.${name}`) : value;
+    return isJsonObject(value) ? withCanonicalKeyCase(value, `${path}.${name}`) : value;
   }
   if (names.length === 0) return object;
   return Object.fromEntries(
@@ -151,7 +151,7 @@ function withFieldNames(object: JsonObject, path: string): JsonObject {
 
 function mapPatch(
   patch: JsonObject,
-  { directory, helm }: Overridable,
+  { directory, helm }: OverridableSettings,
   namespace: string,
   diagnostics: Diagnostics,
 ): JsonObject {
@@ -179,7 +179,7 @@ function mapPatch(
     ARGOCD_APP_NAME: directory.application ?? "",
     ARGOCD_APP_NAMESPACE: namespace,
   };
-  const expand = buildExpand(environment, diagnostics);
+  const expand = createExpander(environment, diagnostics);
   function locateFile(path: string): string {
     if (path.startsWith("$")) diagnostics.fail(`reads ${path}`, "a path in the chart's repository");
     return path;

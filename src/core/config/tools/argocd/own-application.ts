@@ -7,8 +7,8 @@ import { sourceKeysOf } from "../repositories.ts";
 import { findOtherCluster } from "./destination.ts";
 import { isPublishedChart, repositoryOf, sourcesOf } from "./sources.ts";
 
-/** Whether an Application's source is the folder that the stack reads. */
-export function isFolderOf(stack: StackConfig, source: JsonObject): boolean {
+/** Whether an Application's source is the folder that the stack reads, in the same repository and ref. */
+export function readsSameFolder(stack: StackConfig, source: JsonObject): boolean {
   const path = textAt(source, "path");
   return (
     path !== undefined &&
@@ -27,7 +27,7 @@ export function skipsSubfolders(stack: StackConfig, manifests: readonly ParsedMa
     .filter(({ id }) => kindKey(id) === "Application.argoproj.io")
     .filter(({ body }) => findOtherCluster(body, stack.clusterName) === undefined)
     .flatMap(({ body }) => sourcesOf(body))
-    .filter((each) => isFolderOf(stack, each));
+    .filter((each) => readsSameFolder(stack, each));
   return (
     sources.length > 0 && sources.every((each) => valueAt(each, "directory", "recurse") !== true)
   );

@@ -39,7 +39,7 @@ export function checkProject(
   const { body } = application;
   const name = projectNameOf(application);
   const project = context.find(projectId(name));
-  const argoNamespace = checkNamespace(application, project, context, diagnostics);
+  const argoNamespace = checkApplicationNamespace(application, project, context, diagnostics);
   if (project === undefined) {
     if (name !== "default") {
       diagnostics.fail(
@@ -62,10 +62,10 @@ export function checkProject(
     kinds:
       (valueAt(spec, "namespaceResourceWhitelist") ?? null) === null
         ? [ANY_KIND]
-        : kindsAt(spec, "namespaceResourceWhitelist"),
-    deniedKinds: kindsAt(spec, "namespaceResourceBlacklist"),
-    clusterKinds: kindsAt(spec, "clusterResourceWhitelist"),
-    deniedClusterKinds: kindsAt(spec, "clusterResourceBlacklist"),
+        : kindPatternsAt(spec, "namespaceResourceWhitelist"),
+    deniedKinds: kindPatternsAt(spec, "namespaceResourceBlacklist"),
+    clusterKinds: kindPatternsAt(spec, "clusterResourceWhitelist"),
+    deniedClusterKinds: kindPatternsAt(spec, "clusterResourceBlacklist"),
   };
   if (!permitsNamespace(limits, textAt(destination, "namespace") ?? "")) {
     diagnostics.fail(
@@ -82,7 +82,7 @@ export function checkProject(
  *
  * @returns Argo CD's namespace.
  */
-function checkNamespace(
+function checkApplicationNamespace(
   { id, body }: ToolObject,
   project: ToolObject | undefined,
   { parent }: MappingContext,
@@ -92,13 +92,19 @@ function checkNamespace(
   // object.
   const hasNamespace = nonEmptyAt(body, "metadata", "namespace") !== undefined;
   const projectNamespace = nonEmptyAt(project?.body, "metadata", "namespace");
-  const inherited = parent.allow?.projects?.at(-1)?.namespace;
+  const parentArgoNamespace = parent.allow?.projects?.at(-1)?.namespace;
   const argoNamespace =
-    inherited ?? projectNamespace ?? (hasNamespace ? id.namespace : (project?.id ?? id).namespace);
-  const isListed = textsAt(project?.body, "spec", "sourceNamespaces").some((each) =>
+    parentArgoNamespace ??
+    projectNamespace ??
+    (hasNamespace ? id.namespace : (project?.id ?? id).namespace);
+  const isInSourceNamespaces = textsAt(project?.body, "spec", "sourceNamespaces").some((each) =>
     matchesGlob(each, id.namespace),
   );
-  if (id.namespace !== argoNamespace && !isListed && (hasNamespace || inherited !== undefined)) {
+  if (
+    id.namespace !== argoNamespace &&
+    !isInSourceNamespaces &&
+    (hasNamespace || parentArgoNamespace !== undefined)
+  ) {
     diagnostics.fail(
       `is outside Argo CD's namespace ${argoNamespace}, and its project does not permit that`,
       `${id.namespace} in the project's sourceNamespaces`,
@@ -132,24 +138,26 @@ function mapDestinations(
     const [name = "", server = ""] = [textAt(each, "name"), textAt(each, "server")];
     // `{}` is a glob that matches only the empty string.
     const namespace = nonEmptyAt(each, "namespace") ?? "{}";
-    const hasName = matchesNegatable(name, clusterName);
-    const hasServer = matchesNegatable(server, THIS_CLUSTER.server);
-    return { name, server, namespace, hasName, hasServer };
+    const matchesName = matchesNegatable(name, clusterName);
+    const matchesServer = matchesNegatable(server, THIS_CLUSTER.server);
+    return { name, server, namespace, matchesName, matchesServer };
   });
   return {
     namespaces: destinations.flatMap((each) =>
-      each.hasName || each.hasServer ? each.namespace : [],
+      each.matchesName || each.matchesServer ? each.namespace : [],
     ),
-    deniedNamespaces: destinations.flatMap(({ name, server, namespace, hasName, hasServer }) => {
-      const inverse = namespace.startsWith("!") ? namespace.slice(1) : `!${namespace}`;
-      if (!hasName && name.startsWith("!")) return hasServer ? inverse : "*";
-      if (!hasName && !hasServer && server.startsWith("!")) return namespace;
-      return hasServer && namespace.startsWith("!") ? inverse : [];
-    }),
+    deniedNamespaces: destinations.flatMap(
+      ({ name, server, namespace, matchesName, matchesServer }) => {
+        const inverse = namespace.startsWith("!") ? namespace.slice(1) : `!${namespace}`;
+        if (!matchesName && name.startsWith("!")) return matchesServer ? inverse : "*";
+        if (!matchesName && !matchesServer && server.startsWith("!")) return namespace;
+        return matchesServer && namespace.startsWith("!") ? inverse : [];
+      },
+    ),
   };
 }
 
-function kindsAt(spec: Json | undefined, key: string): readonly string[] {
+function kindPatternsAt(spec: Json | undefined, key: string): readonly string[] {
   return listAt(spec, key).map((each) => {
     const name = nonEmptyAt(each, "name") ?? [];
     return [textAt(each, "group") ?? "", textAt(each, "kind") ?? "", name].flat().join("/");

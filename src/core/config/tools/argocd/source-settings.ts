@@ -5,14 +5,14 @@ import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import type { Diagnostics } from "./diagnostics.ts";
-import { buildExpand } from "./environment.ts";
+import { createExpander } from "./environment.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
 import {
-  findReferenced,
+  findSourceByRef,
   isOci,
   isPublishedChart,
-  referencesOf,
+  referencedSourcesOf,
   repositoryOf,
   type StackSources,
   sourcesOf,
@@ -25,36 +25,36 @@ interface Context extends Pick<MappingContext, "locate"> {
 }
 
 /** Converts the sources of one stack to its `source`, `helm` and `kustomize`. */
-export function mapSources(part: StackSources, context: Context): JsonObject {
+export function mapSources(stackSources: StackSources, context: Context): JsonObject {
   const { application, diagnostics } = context;
-  const { source } = part;
+  const { source } = stackSources;
   const sources = sourcesOf(application.body);
-  const isInOtherRepository = hasValuesElsewhere(source, context);
-  const isChart = isInOtherRepository || isPublishedChart(source);
+  const areValuesElsewhere = hasValuesElsewhere(source, context);
+  const isChartFetchedSeparately = areValuesElsewhere || isPublishedChart(source);
   checkSource(source, context);
-  const expand = buildExpand(environmentOf(application, source), diagnostics);
+  const expand = createExpander(environmentOf(application, source), diagnostics);
   function locateFile(path: string): string {
-    if (findReferenced(path, sources) !== undefined) return path.slice(path.indexOf("/"));
+    if (findSourceByRef(path, sources) !== undefined) return path.slice(path.indexOf("/"));
     if (/^\$(?!\{?ARGOCD_)[^/]+\//.test(path)) {
       diagnostics.fail(`reads ${path}, but no source has this ref`, "a source with the ref");
     }
     // In a Git repository, an absolute path starts at its root.
-    if (isInOtherRepository && path.startsWith("/")) {
+    if (areValuesElsewhere && path.startsWith("/")) {
       diagnostics.fail(`reads ${path} from the repository of its chart`, "a path inside the chart");
     }
-    return isChart ? `chart:${path.replace(/^\/+/, "")}` : path;
+    return isChartFetchedSeparately ? `chart:${path.replace(/^\/+/, "")}` : path;
   }
   const helm = mapHelm(source["helm"], { expand, diagnostics, locateFile });
   return withoutUnset({
     source: {
-      ...locationOf(source, isChart ? part.folder : source, context),
+      ...stackSourceOf(source, isChartFetchedSeparately ? stackSources.folder : source, context),
       conventions: "argocd",
     },
     helm: {
       releaseName: application.id.name,
       templateOnly: true,
       ...helm,
-      ...(isChart && { chart: chartOf(source) }),
+      ...(isChartFetchedSeparately && { chart: chartOf(source) }),
     },
     kustomize: mapKustomize(source["kustomize"], expand, diagnostics),
   });
@@ -88,30 +88,32 @@ function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<str
 }
 
 /**
- * Whether a chart in Git reads `$values` from another repository or revision. If so, the stack's source
- * is that of the values.
+ * Whether a chart in Git reads `$values` from another repository or revision. If so, the stack's `source`
+ * points at the values, and `helm.chart` at the chart.
  */
 function hasValuesElsewhere(source: JsonObject, { application, locate }: Context): boolean {
   if (isPublishedChart(source) || isOci(source)) return false;
-  const own = locate(repositoryOf(source));
-  const references = referencesOf(source, sourcesOf(application.body));
-  return references.some((each) => isOci(each) || !dequal(locate(repositoryOf(each)), own));
+  const chartLocation = locate(repositoryOf(source));
+  const references = referencedSourcesOf(source, sourcesOf(application.body));
+  return references.some(
+    (each) => isOci(each) || !dequal(locate(repositoryOf(each)), chartLocation),
+  );
 }
 
 /**
  * The stack's `source` keys.
  *
- * @param files The Application source whose folder the stack reads, if there is one.
+ * @param folderSource The Application source whose folder the stack reads, if there is one.
  */
-function locationOf(
+function stackSourceOf(
   source: JsonObject,
-  files: JsonObject | undefined,
+  folderSource: JsonObject | undefined,
   context: Context,
 ): JsonObject {
   const { application, locate, diagnostics } = context;
   const [repository = {}, ...others] = [
-    files ?? [],
-    referencesOf(source, sourcesOf(application.body)),
+    folderSource ?? [],
+    referencedSourcesOf(source, sourcesOf(application.body)),
   ]
     .flat()
     .map((each) => (isOci(each) ? artifactOf(each) : locate(repositoryOf(each))));
@@ -121,15 +123,15 @@ function locationOf(
       "all its $values at one revision of one repository",
     );
   }
-  if (files === undefined) return repository;
+  if (folderSource === undefined) return repository;
   const directory = withoutUnset({
-    recurse: flagAt(files["directory"], "recurse"),
-    include: nonEmptyAt(files, "directory", "include"),
-    exclude: nonEmptyAt(files, "directory", "exclude"),
-    build: ["helm", "kustomize"].find((key) => !isZero(files[key])),
+    recurse: flagAt(folderSource["directory"], "recurse"),
+    include: nonEmptyAt(folderSource, "directory", "include"),
+    exclude: nonEmptyAt(folderSource, "directory", "exclude"),
+    build: ["helm", "kustomize"].find((key) => !isZero(folderSource[key])),
     application: application.id.name,
   });
-  return { ...repository, path: normalizeFolder(textAt(files, "path") ?? ""), directory };
+  return { ...repository, path: normalizeFolder(textAt(folderSource, "path") ?? ""), directory };
 }
 
 function chartOf(source: JsonObject): JsonObject {

@@ -44,8 +44,8 @@ export function repositoryOf(source: JsonObject): JsonObject {
   return { url: textAt(source, "repoURL") ?? "", revision };
 }
 
-/** The source that a path such as `$values/prod.yaml` starts with. */
-export function findReferenced(
+/** The source whose `ref` starts a path: `ref: values` for `$values/prod.yaml`. */
+export function findSourceByRef(
   path: string,
   sources: readonly JsonObject[],
 ): JsonObject | undefined {
@@ -54,13 +54,13 @@ export function findReferenced(
 }
 
 /** The sources that a chart's values files and file parameters are in. */
-export function referencesOf(
+export function referencedSourcesOf(
   { helm }: JsonObject,
   sources: readonly JsonObject[],
 ): readonly JsonObject[] {
   const files = listAt(helm, "fileParameters").flatMap((each) => textAt(each, "path") ?? []);
   return [...textsAt(helm, "valueFiles"), ...files].flatMap((path) =>
-    [findReferenced(path, sources)].filter((each) => each !== undefined),
+    [findSourceByRef(path, sources)].filter((each) => each !== undefined),
   );
 }
 
@@ -73,20 +73,26 @@ export function splitIntoStacks({
   body,
 }: Pick<ToolObject, "id" | "body">): readonly StackSources[] {
   const sources = sourcesOf(body);
-  const rendered = sources.filter(
+  const renderedSources = sources.filter(
     (each) =>
       nonEmptyAt(each, "ref") === undefined ||
       (nonEmptyAt(each, "path") ?? nonEmptyAt(each, "chart")) !== undefined,
   );
-  const chart = rendered.find(isPublishedChart);
+  const chart = renderedSources.find(isPublishedChart);
   const folder =
-    chart && rendered.find((each) => canShareStackWithChart(each, referencesOf(chart, sources)));
-  const [first = {}, ...others] = rendered.filter((each) => each !== folder);
-  const labels = others.map(labelOf);
+    chart &&
+    renderedSources.find((each) =>
+      canShareStackWithChart(each, referencedSourcesOf(chart, sources)),
+    );
+  const [first = {}, ...others] = renderedSources.filter((each) => each !== folder);
+  const shortNames = others.map(shortNameOf);
   return [first, ...others].map((source, index) => {
-    const label = labels[index - 1];
-    const suffix = label !== undefined && labels.indexOf(label) < index - 1 ? `-${index + 1}` : "";
-    const name = toStackName(label === undefined ? id.name : `${id.name}-${label}${suffix}`);
+    const shortName = shortNames[index - 1];
+    const suffix =
+      shortName !== undefined && shortNames.indexOf(shortName) < index - 1 ? `-${index + 1}` : "";
+    const name = toStackName(
+      shortName === undefined ? id.name : `${id.name}-${shortName}${suffix}`,
+    );
     return { name, source, folder: source === chart ? folder : undefined };
   });
 }
@@ -101,16 +107,16 @@ function canShareStackWithChart(source: JsonObject, references: readonly JsonObj
     !isOci(source) &&
     isZero(source["helm"]) &&
     isZero(source["kustomize"]) &&
-    references.every((each) => commitKeyOf(each) === commitKeyOf(source))
+    references.every((each) => repositoryAndRevisionOf(each) === repositoryAndRevisionOf(source))
   );
 }
 
-function commitKeyOf(source: JsonObject): string {
+function repositoryAndRevisionOf(source: JsonObject): string {
   const repository = repositoryOrFolderKey(textAt(source, "repoURL") ?? "");
   return `${repository} ${nonEmptyAt(source, "targetRevision") ?? "HEAD"}`;
 }
 
-function labelOf(source: JsonObject): string {
+function shortNameOf(source: JsonObject): string {
   const path = normalizeFolder(textAt(source, "path") ?? "");
   const location = path === "." ? normalizeFolder(textAt(source, "repoURL") ?? "") : path;
   const lastName = location.slice(location.lastIndexOf("/") + 1);

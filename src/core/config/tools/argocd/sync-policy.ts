@@ -115,20 +115,20 @@ function checkOption(option: string, diagnostics: Diagnostics): void {
  * `sync-options` annotation stops the parent from deleting the Application. `Delete=` in
  * `spec.syncPolicy.syncOptions` stops the Application from deleting its objects.
  */
-export function findRemovalBan(application: JsonObject): string | undefined {
+export function findReasonToKeepObjects(application: JsonObject): string | undefined {
   if (!textsAt(application, "metadata", "finalizers").some((each) => FINALIZER.test(each))) {
     return "has no resources-finalizer.argocd.argoproj.io";
   }
-  const protections = argoAnnotationOf(application, "sync-options")
+  const annotatedOptions = argoAnnotationOf(application, "sync-options")
     .split(",")
     .map((each) => each.trim());
   const setting =
-    findPauseCause(application) ??
-    protections.find((each) => /^(?:Prune|Delete)=(?:false|confirm)$/.test(each)) ??
+    findSuspendingSetting(application) ??
+    annotatedOptions.find((each) => /^(?:Prune|Delete)=(?:false|confirm)$/.test(each)) ??
     optionsOf(application).find((each) => /^Delete=(?:false|confirm)$/.test(each));
   return setting && `has ${setting}`;
 }
 
-export function findPauseCause(application: JsonObject): string | undefined {
+export function findSuspendingSetting(application: JsonObject): string | undefined {
   return skipsReconcile(application) ? "argocd.argoproj.io/skip-reconcile" : undefined;
 }

@@ -56,12 +56,12 @@ const VALID: Checked<true> = { ok: true, value: true };
  */
 function selects(window: Json, { id, body }: ToolObject): boolean {
   const destination = valueAt(body, "spec", "destination");
-  const subjects = {
+  const valuesBySelector = {
     applications: [id.name],
     clusters: ["name", "server"].flatMap((key) => nonEmptyAt(destination, key) ?? []),
     namespaces: [textAt(destination, "namespace") ?? ""],
   };
-  const results = Object.entries(subjects).flatMap(([key, texts]) => {
+  const results = Object.entries(valuesBySelector).flatMap(([key, texts]) => {
     const patterns = textsAt(window, key);
     if (patterns.length === 0) return [];
     return [patterns.some((pattern) => texts.some((text) => matchesGlob(pattern, text)))];

@@ -9,6 +9,7 @@ export function nonEmptyAt(
   return text === "" ? undefined : text;
 }
 
+/** `true`, or else `undefined`, so that `withoutUnset` drops a flag that is off. */
 export function flagAt(value: Json | undefined, key: string): true | undefined {
   return valueAt(value, key) === true ? true : undefined;
 }

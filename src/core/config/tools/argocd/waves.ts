@@ -2,7 +2,7 @@ import { groupBy } from "../../../model/base/group-by.ts";
 import type { StackConfig } from "../../agent-config.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
 import { findOtherCluster } from "./destination.ts";
-import { isFolderOf } from "./own-application.ts";
+import { readsSameFolder } from "./own-application.ts";
 import { splitIntoStacks } from "./sources.ts";
 import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 
@@ -11,10 +11,10 @@ export function findPreviousWave(
   application: ToolObject,
   { parent, siblings, memos }: MappingContext,
 ): readonly string[] {
-  // Waves order a sync, and an ApplicationSet does not sync its Applications.
+  // Argo CD ignores the waves of generated Applications: an ApplicationSet creates them without a sync.
   if (parent.parent?.tool?.id.kind === "ApplicationSet") return [];
-  const own = waveOf(application);
-  return memos.call(wavesOf, siblings, parent).findLast(({ wave }) => wave < own)?.names ?? [];
+  const ownWave = waveOf(application);
+  return memos.call(wavesOf, siblings, parent).findLast(({ wave }) => wave < ownWave)?.names ?? [];
 }
 
 /**
@@ -43,8 +43,9 @@ function waveOf({ body }: ToolObject): number {
   return /^[+-]?\d+$/.test(text) ? Number(text) : 0;
 }
 
+/** Whether the Application describes the parent stack itself, as a self-managing app of apps does. */
 function declaresParent(application: ToolObject, parent: StackConfig): boolean {
   return splitIntoStacks(application).some(
-    ({ name, source }) => name === parent.name || isFolderOf(parent, source),
+    ({ name, source }) => name === parent.name || readsSameFolder(parent, source),
   );
 }

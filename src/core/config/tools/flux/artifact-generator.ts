@@ -29,7 +29,7 @@ export function generatedIdsOf({ id, body }: ToolObject): readonly ObjectId[] {
  * if the copied folders keep their positions relative to each other, because a file in one may refer to
  * a file in another.
  */
-export function findOrigin(
+export function findGitOrigin(
   generator: ToolObject,
   artifact: string,
   path: string,
@@ -41,7 +41,7 @@ export function findOrigin(
   const reference = spec.value.sources.find(({ alias }) => alias === copies[0]?.alias);
   if (
     copies.length < rules.length ||
-    new Set(copies.map((each) => offsetOf(each))).size > 1 ||
+    new Set(copies.map((each) => withoutSharedSuffix(each))).size > 1 ||
     reference?.kind !== "GitRepository"
   ) {
     return refuse(
@@ -74,19 +74,19 @@ function parseCopy(source: string, destination: string): Copy | undefined {
   if (glob !== undefined) return { alias, from, to: normalizeFolder(target) };
   // Without a slash, the result depends on whether the source is a file.
   if (!source.endsWith("/") && !destination.endsWith("/")) return undefined;
-  return { alias, from, to: normalizeFolder(`${target}/${lastNameOf(from)}`) };
+  return { alias, from, to: normalizeFolder(`${target}/${baseNameOf(from)}`) };
 }
 
 /**
  * The copy rule without the trailing segments that `from` and `to` share. Two rules with the same
  * result keep their folders' relative positions.
  */
-function offsetOf({ alias, from, to }: Copy): string {
-  return from !== "." && lastNameOf(from) === lastNameOf(to)
-    ? offsetOf({ alias, from: folderOf(from), to: folderOf(to) })
+function withoutSharedSuffix({ alias, from, to }: Copy): string {
+  return from !== "." && baseNameOf(from) === baseNameOf(to)
+    ? withoutSharedSuffix({ alias, from: folderOf(from), to: folderOf(to) })
     : JSON.stringify([alias, from, to]);
 }
 
-function lastNameOf(path: string): string {
+function baseNameOf(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }

@@ -28,14 +28,14 @@ export interface FluxDeployable<Spec extends DeployableSpec = DeployableSpec> {
 export function commonKeysOf(deployable: FluxDeployable, isSourceSuspended: boolean): JsonObject {
   const { object, spec, context } = deployable;
   const { id } = object;
-  const isPaused = findPauseCause(deployable, isSourceSuspended) !== undefined;
+  const isSuspended = findSuspendingSetting(deployable, isSourceSuspended) !== undefined;
   const dependencies = spec.dependsOn.flatMap(
     ({ name, namespace = id.namespace }) => findStack({ ...id, namespace, name }, context) ?? [],
   );
   return withoutUnset({
     commonMetadata: spec.commonMetadata,
     serviceAccount: accountOf(deployable),
-    mode: isPaused ? "observe" : undefined,
+    mode: isSuspended ? "observe" : undefined,
     dependsOn: [...new Set(dependencies)],
     health: spec.healthCheckExprs.map(({ apiVersion, kind = "*", ...cel }) => ({
       kind: [kind, groupOf(apiVersion)].filter(Boolean).join("."),
@@ -44,13 +44,13 @@ export function commonKeysOf(deployable: FluxDeployable, isSourceSuspended: bool
   });
 }
 
-export function findPauseCause(
+export function findSuspendingSetting(
   { object, spec }: FluxDeployable,
   isSourceSuspended: boolean,
 ): string | undefined {
   if (spec.suspend === true) return "spec.suspend";
   if (isSourceSuspended) return "spec.suspend of its source";
-  return findIgnoreMark(object);
+  return findSkipMarker(object);
 }
 
 /**
@@ -69,24 +69,28 @@ export function findStack(id: ObjectId, context: MappingContext): string | undef
   const object = context.peek(id);
   if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
   const { parent } = context;
-  return isConfiguredStack(id, object, context)
+  return declaresTopLevelStack(id, object, context)
     ? (parent.parent?.lineage[0] ?? parent.name)
     : stackNameOf(id);
 }
 
-function isConfiguredStack(
+/**
+ * Whether a Kustomization reads the top-level stack's own folder. If Git lacks the object, that is
+ * assumed only for `flux-system/flux-system`.
+ */
+function declaresTopLevelStack(
   { kind, namespace, name }: ObjectId,
-  referrer: ToolObject | undefined,
+  kustomization: ToolObject | undefined,
   context: MappingContext,
 ): boolean {
   if (kind !== "Kustomization") return false;
-  if (referrer === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
+  if (kustomization === undefined) return namespace === FLUX_SYSTEM && name === FLUX_SYSTEM;
   const { url, path } = defaultsOf(context.parent).source;
-  const spec = readSpec(referrer, KUSTOMIZATION_SPEC);
+  const spec = readSpec(kustomization, KUSTOMIZATION_SPEC);
   if (!spec.ok || normalizeFolder(spec.value.path) !== normalizeFolder(path)) return false;
   const reference = spec.value.sourceRef;
   const folder = locateFolder(
-    { referrer, reference, context: { ...context, find: context.peek } },
+    { referrer: kustomization, reference, context: { ...context, find: context.peek } },
     path,
   );
   return (
@@ -96,22 +100,28 @@ function isConfiguredStack(
   );
 }
 
-/** Why Flux would not act on the removal of the object from Git; `undefined` if it would. */
-export function findRemovalBan({ object, spec }: FluxDeployable): string | undefined {
+/** Why Flux would keep what the object deployed after its removal from Git; `undefined` if it would not. */
+export function findReasonToKeepObjects({ object, spec }: FluxDeployable): string | undefined {
   if (spec.suspend === true) return "has spec.suspend";
-  if (hasMark(object, "prune", "disabled")) return `has ${GROUPS.kustomize}/prune: disabled`;
+  if (hasLabelOrAnnotation(object, "prune", "disabled")) {
+    return `has ${GROUPS.kustomize}/prune: disabled`;
+  }
   const policy = textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy");
-  const mark = policy === "keep" ? "helm.sh/resource-policy: keep" : findIgnoreMark(object);
+  const mark = policy === "keep" ? "helm.sh/resource-policy: keep" : findSkipMarker(object);
   return mark && `has ${mark}`;
 }
 
 /** The label or annotation with which Flux skips the object, so that the live one may differ from Git. */
-function findIgnoreMark(object: ToolObject): string | undefined {
-  if (hasMark(object, "reconcile", "disabled")) return `${GROUPS.kustomize}/reconcile: disabled`;
-  return hasMark(object, "ssa", "ignore") ? `${GROUPS.kustomize}/ssa: ignore` : undefined;
+function findSkipMarker(object: ToolObject): string | undefined {
+  if (hasLabelOrAnnotation(object, "reconcile", "disabled")) {
+    return `${GROUPS.kustomize}/reconcile: disabled`;
+  }
+  return hasLabelOrAnnotation(object, "ssa", "ignore")
+    ? `${GROUPS.kustomize}/ssa: ignore`
+    : undefined;
 }
 
-function hasMark({ body }: ToolObject, name: string, value: string): boolean {
+function hasLabelOrAnnotation({ body }: ToolObject, name: string, value: string): boolean {
   return ["labels", "annotations"].some(
     (field) =>
       textAt(body, "metadata", field, `${GROUPS.kustomize}/${name}`)?.toLowerCase() === value,

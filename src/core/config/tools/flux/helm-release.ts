@@ -2,13 +2,13 @@
 
 import type { JsonObject } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
-import { type Mapping, type MappingContext, removalOf, type ToolObject } from "../tool.ts";
+import { type Mapping, type MappingContext, removalPolicyOf, type ToolObject } from "../tool.ts";
 import { locateChart } from "./charts.ts";
 import {
   commonKeysOf,
   type FluxDeployable,
-  findPauseCause,
-  findRemovalBan,
+  findReasonToKeepObjects,
+  findSuspendingSetting,
   ignoreKeysOf,
   overlayKeysOf,
   secondsOf,
@@ -28,7 +28,9 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
   const chart = locateChart(release);
   if (!chart.ok) return { type: "invalid", problems: chart.problems };
   const { targetNamespace, install, upgrade, driftDetection, timeout = "5m" } = spec;
-  const seconds = Math.max(...[install, upgrade].map((each) => secondsOf(each.timeout ?? timeout)));
+  const timeoutSeconds = Math.max(
+    ...[install, upgrade].map((each) => secondsOf(each.timeout ?? timeout)),
+  );
   const keys = withoutUnset({
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
@@ -36,21 +38,23 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     helm: { ...chart.value.helm, ...helmKeysOf(release) },
     ...commonKeysOf(release, chart.value.isSuspended),
     apply: (driftDetection.mode ?? "enabled") === "enabled" ? undefined : { selfHeal: false },
-    gates: { progressDeadline: toProgressDeadline(seconds) },
+    gates: { progressDeadline: toProgressDeadline(timeoutSeconds) },
     // Flux treats an upgrade as failed only after its timeout, so roll back no earlier.
     onFailure: rollsBack(upgrade)
       ? { rollback: true, after: toProgressDeadline(secondsOf(upgrade.timeout ?? timeout)) }
       : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });
-  const orphans = spec.uninstall.deletionPropagation === "orphan";
+  const keepsObjectsOnUninstall = spec.uninstall.deletionPropagation === "orphan";
   return {
     type: "stack",
     spec: keys,
-    ...removalOf(
-      orphans ? "has spec.uninstall.deletionPropagation: orphan" : findRemovalBan(release),
+    ...removalPolicyOf(
+      keepsObjectsOnUninstall
+        ? "has spec.uninstall.deletionPropagation: orphan"
+        : findReasonToKeepObjects(release),
     ),
-    suspendedBy: findPauseCause(release, chart.value.isSuspended),
+    suspendedBy: findSuspendingSetting(release, chart.value.isSuspended),
   };
 }
 
@@ -93,16 +97,23 @@ function helmKeysOf({ object: { id }, spec }: FluxDeployable<HelmReleaseSpec>): 
 
 /**
  * Converts the CRD policies. With server-side apply, which is Flux's default, `Create` also updates
- * existing CRDs. It then maps to Lockstep's default, which updates a CRD unless that would narrow one
- * that another owner installed.
+ * existing CRDs. It then maps to Lockstep's default, which updates a CRD unless another owner
+ * installed it and the update would remove something from it.
  */
 function crdPoliciesOf({ install, upgrade }: HelmReleaseSpec): JsonObject {
-  const { serverSideApply: installApplies = true } = install;
+  const { serverSideApply: installUsesServerSideApply = true } = install;
   const { serverSideApply: method = "auto" } = upgrade;
-  const upgradeApplies = method === "auto" ? installApplies : method === "enabled";
+  const upgradeUsesServerSideApply =
+    method === "auto" ? installUsesServerSideApply : method === "enabled";
   return withoutUnset({
-    install: install.crds === "Create" && installApplies ? undefined : CRD_POLICIES[install.crds],
-    upgrade: upgrade.crds === "Create" && upgradeApplies ? undefined : CRD_POLICIES[upgrade.crds],
+    install:
+      install.crds === "Create" && installUsesServerSideApply
+        ? undefined
+        : CRD_POLICIES[install.crds],
+    upgrade:
+      upgrade.crds === "Create" && upgradeUsesServerSideApply
+        ? undefined
+        : CRD_POLICIES[upgrade.crds],
     skipOtherKinds: true,
   });
 }

@@ -6,16 +6,16 @@ import { withoutUnset } from "../../values/settings.ts";
 import {
   type Mapping,
   type MappingContext,
-  NO_PRUNE,
-  removalOf,
+  NO_PRUNE_REASONS,
+  removalPolicyOf,
   type ToolObject,
 } from "../tool.ts";
 import {
   commonKeysOf,
   type FluxDeployable,
-  findPauseCause,
-  findRemovalBan,
+  findReasonToKeepObjects,
   findStack,
+  findSuspendingSetting,
   ignoreKeysOf,
   overlayKeysOf,
   secondsOf,
@@ -55,17 +55,17 @@ export function mapKustomization(object: ToolObject, context: MappingContext): M
   return {
     type: "stack",
     spec: { ...keys, ...variablesOf(kustomization), ...decryptionOf(kustomization) },
-    ...removalOf(findOrphanPolicy(spec) ?? findRemovalBan(kustomization)),
-    suspendedBy: findPauseCause(kustomization, folder.value.isSuspended),
+    ...removalPolicyOf(findPolicyThatKeepsObjects(spec) ?? findReasonToKeepObjects(kustomization)),
+    suspendedBy: findSuspendingSetting(kustomization, folder.value.isSuspended),
   };
 }
 
-function findOrphanPolicy({
+function findPolicyThatKeepsObjects({
   deletionPolicy = "MirrorPrune",
   prune,
 }: KustomizationSpec): string | undefined {
   if (deletionPolicy === "Orphan") return "has spec.deletionPolicy: Orphan";
-  return deletionPolicy === "MirrorPrune" && prune !== true ? NO_PRUNE.flux : undefined;
+  return deletionPolicy === "MirrorPrune" && prune !== true ? NO_PRUNE_REASONS.flux : undefined;
 }
 
 function variablesOf({ object, spec }: Kustomization): JsonObject {

@@ -6,7 +6,7 @@ import type { ObjectId } from "../../../model/object/object-id.ts";
 import { defaultsOf } from "../../agent-config.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import { describeToolObject, type MappingContext, type ToolObject } from "../tool.ts";
-import { findOrigin } from "./artifact-generator.ts";
+import { findGitOrigin } from "./artifact-generator.ts";
 import { refuse } from "./keys.ts";
 import { FLUX_SYSTEM, GROUPS } from "./names.ts";
 import { readSpec, SOURCE_SPEC, type SourceSpec, type TypedReference } from "./specs.ts";
@@ -62,7 +62,7 @@ export function locateFolder(request: SourceRequest, rawPath: string): Parsed<Fo
   const { context } = request;
   const generator = context.find(idOfSource(request));
   if (generator === undefined) return missingSourceError(request, "an ArtifactGenerator for it");
-  const origin = findOrigin(generator, request.reference.name, path);
+  const origin = findGitOrigin(generator, request.reference.name, path);
   if (!origin.ok) return origin;
   const { reference } = origin.value;
   return locateInGit({ referrer: generator, reference, context }, origin.value.path);
@@ -91,15 +91,17 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   if (folders.length > 0 && !folders.some((each) => isWithin(path, normalizeFolder(each)))) {
     return refuse(object, `does not check out all of ${path}`, "it in spec.sparseCheckout");
   }
-  const located = context.locate({ url: spec.url, ...ref });
-  const hasCredentials = [undefined, defaultsOf(context.parent).source.url].includes(
-    textAt(located, "url"),
+  const repositoryKeys = context.locate({ url: spec.url, ...ref });
+  // The parent's and the top-level stack's repositories keep their credentials, so Flux's Secrets are not
+  // needed for them.
+  const inheritsCredentials = [undefined, defaultsOf(context.parent).source.url].includes(
+    textAt(repositoryKeys, "url"),
   );
   const source = withoutUnset({
-    ...located,
+    ...repositoryKeys,
     ...folder,
     ignore: spec.ignore,
-    ...(!hasCredentials && secretsOf(found.value)),
+    ...(!inheritsCredentials && secretsOf(found.value)),
   });
   return { ok: true, value: { source, isSuspended: spec.suspend === true } };
 }

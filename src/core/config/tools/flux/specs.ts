@@ -70,7 +70,7 @@ export const KUSTOMIZATION_SPEC = deployable.extend({
   wait: flag,
 });
 
-const action = z.object({
+const installOrUpgrade = z.object({
   crds: z.enum(["Skip", "Create", "CreateReplace"]).default("Create"),
   disableHooks: flag,
   disableSchemaValidation: flag,
@@ -94,13 +94,13 @@ export const HELM_RELEASE_SPEC = deployable.extend({
   driftDetection: z
     .object({ mode: z.enum(["enabled", "warn", "disabled"]).optional(), ignore: ignoreRules })
     .prefault({}),
-  install: action.extend({ createNamespace: flag, serverSideApply: flag }).prefault({}),
+  install: installOrUpgrade.extend({ createNamespace: flag, serverSideApply: flag }).prefault({}),
   postRenderers: list(z.object({ kustomize: overlay.optional() })),
   postRenderStrategy: text,
   releaseName: text,
   storageNamespace: text,
   uninstall: z.object({ deletionPropagation: text }).prefault({}),
-  upgrade: action
+  upgrade: installOrUpgrade
     .extend({
       remediation: z
         .object({ remediateLastFailure: flag, retries: z.int().default(0), strategy: text })

@@ -3,14 +3,13 @@ import { type FieldRule, type FieldTable, honoured, unsupported } from "../field
 import { GROUPS } from "./names.ts";
 
 /** The same rule for each of the space-separated `fields` below `path`. */
-function each(path: string, fields: string, rule = honoured()): FieldTable {
+function sameRuleFor(path: string, fields: string, rule = honoured()): FieldTable {
   return Object.fromEntries(fields.split(" ").map((field) => [`${path}.${field}`, rule]));
 }
 
-/** Marks the fields that only older API versions have. */
-function former(table: FieldTable): FieldTable {
+function onlyInOlderVersions(table: FieldTable): FieldTable {
   return Object.fromEntries(
-    Object.entries(table).map(([path, rule]) => [path, { ...rule, isFormer: true }]),
+    Object.entries(table).map(([path, rule]) => [path, { ...rule, isOnlyInOlderVersions: true }]),
   );
 }
 
@@ -25,13 +24,14 @@ const CLOUD_IDENTITY: FieldRule = {
   note: "Lockstep does not log in with this cloud or app identity",
 };
 const PROXY = unsupported("only the agent's own proxy is used");
-const REFERENCE = "apiVersion kind name namespace";
+const REFERENCE_FIELDS = "apiVersion kind name namespace";
 
-const APPLICATION: FieldTable = {
-  ...each("spec.commonMetadata", "annotations labels", honoured("`commonMetadata`")),
-  ...each("spec.dependsOn", "name namespace", honoured("`dependsOn`")),
+/** The fields that Kustomizations and HelmReleases share. */
+const COMMON_FIELDS: FieldTable = {
+  ...sameRuleFor("spec.commonMetadata", "annotations labels", honoured("`commonMetadata`")),
+  ...sameRuleFor("spec.dependsOn", "name namespace", honoured("`dependsOn`")),
   "spec.dependsOn.readyExpr": unsupported("a stack has no Flux status to evaluate"),
-  ...each(
+  ...sameRuleFor(
     "spec.healthCheckExprs",
     "apiVersion current failed inProgress kind",
     honoured("`health`"),
@@ -47,9 +47,9 @@ const APPLICATION: FieldTable = {
 };
 
 const KUSTOMIZATION: FieldTable = {
-  ...APPLICATION,
+  ...COMMON_FIELDS,
   "spec.buildMetadata": unsupported("Lockstep adds no annotations about the build"),
-  ...each(
+  ...sameRuleFor(
     "spec",
     "components ignoreMissingComponents images namePrefix nameSuffix patches targetNamespace",
     honoured("`kustomize`"),
@@ -57,21 +57,21 @@ const KUSTOMIZATION: FieldTable = {
   "spec.decryption.provider": { ...honoured("`decryption`"), values: ["sops"] },
   "spec.decryption.secretRef.name": honoured("`decryption`"),
   "spec.decryption.serviceAccountName": CLOUD_IDENTITY,
-  ...each("spec", "deletionPolicy prune", honoured("`prune.enabled`")),
+  ...sameRuleFor("spec", "deletionPolicy prune", honoured("`prune.enabled`")),
   "spec.force": honoured("`apply.force`"),
-  ...each("spec.healthChecks", REFERENCE, honoured("`gates.healthChecks`")),
-  ...each("spec.ignore", "paths target", honoured("`ignore`")),
+  ...sameRuleFor("spec.healthChecks", REFERENCE_FIELDS, honoured("`gates.healthChecks`")),
+  ...sameRuleFor("spec.ignore", "paths target", honoured("`ignore`")),
   "spec.path": honoured("`source`"),
-  ...each("spec.postBuild", "substitute substituteFrom", honoured("`substitute`")),
+  ...sameRuleFor("spec.postBuild", "substitute substituteFrom", honoured("`substitute`")),
   "spec.postBuild.substituteStrategy": {
     ...honoured("`substitute`"),
     values: ["WithVariables", "Always"],
   },
   "spec.retryInterval": NO_EFFECT,
-  ...each("spec.sourceRef", REFERENCE, honoured("`source`")),
+  ...sameRuleFor("spec.sourceRef", REFERENCE_FIELDS, honoured("`source`")),
   "spec.wait": { status: "honoured", note: "dependents always wait for every object" },
-  ...former({
-    ...each("spec", "patchesJson6902 patchesStrategicMerge", honoured("`kustomize`")),
+  ...onlyInOlderVersions({
+    ...sameRuleFor("spec", "patchesJson6902 patchesStrategicMerge", honoured("`kustomize`")),
     "spec.validation": NO_EFFECT,
   }),
 };
@@ -80,7 +80,7 @@ function disablesAllHooks(spec: JsonObject): boolean {
   return ["install", "upgrade"].every((action) => valueAt(spec, action, "disableHooks") === true);
 }
 
-function actionFields(path: string): FieldTable {
+function installOrUpgradeFields(path: string): FieldTable {
   return {
     [`${path}.crds`]: honoured("`helm.crds`"),
     [`${path}.disableHooks`]: {
@@ -99,10 +99,10 @@ function actionFields(path: string): FieldTable {
 }
 
 const HELM_RELEASE: FieldTable = {
-  ...APPLICATION,
-  ...each("spec.chart", "metadata spec.interval", NO_EFFECT),
-  ...each("spec.chart.spec", "chart version", honoured("`helm.chart`")),
-  ...each(
+  ...COMMON_FIELDS,
+  ...sameRuleFor("spec.chart", "metadata spec.interval", NO_EFFECT),
+  ...sameRuleFor("spec.chart.spec", "chart version", honoured("`helm.chart`")),
+  ...sameRuleFor(
     "spec.chart.spec",
     "ignoreMissingValuesFiles valuesFiles",
     honoured("`helm.valuesFiles`"),
@@ -111,22 +111,26 @@ const HELM_RELEASE: FieldTable = {
     status: "honoured",
     note: "`helm.versionSuffix`; a change to a chart in Git applies even without a new version",
   },
-  ...each("spec.chart.spec.sourceRef", REFERENCE, honoured("`helm.chart`")),
+  ...sameRuleFor("spec.chart.spec.sourceRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
   "spec.chart.spec.verify": VERIFY,
-  ...each("spec.chartRef", REFERENCE, honoured("`helm.chart`")),
-  ...each("spec.driftDetection.ignore", "paths target", honoured("`ignore`")),
+  ...sameRuleFor("spec.chartRef", REFERENCE_FIELDS, honoured("`helm.chart`")),
+  ...sameRuleFor("spec.driftDetection.ignore", "paths target", honoured("`ignore`")),
   "spec.driftDetection.mode": {
     status: "honoured",
     note: "`apply.selfHeal`; if it is not set, drift is reverted",
   },
-  ...actionFields("spec.install"),
-  ...each("spec.install", "remediation strategy", NO_UNINSTALL),
+  ...installOrUpgradeFields("spec.install"),
+  ...sameRuleFor("spec.install", "remediation strategy", NO_UNINSTALL),
   "spec.install.createNamespace": honoured("`createNamespace`"),
   // The controller no longer reads `skipCRDs`.
-  ...each("spec.install", "replace skipCRDs", NO_EFFECT),
-  ...each("spec", "maxHistory persistentClient waitStrategy", NO_EFFECT),
+  ...sameRuleFor("spec.install", "replace skipCRDs", NO_EFFECT),
+  ...sameRuleFor("spec", "maxHistory persistentClient waitStrategy", NO_EFFECT),
   "spec.postRenderStrategy": honoured("`helm.postRenderStrategy`"),
-  ...each("spec.postRenderers.kustomize", "images patches", honoured("`helm.postRenderers`")),
+  ...sameRuleFor(
+    "spec.postRenderers.kustomize",
+    "images patches",
+    honoured("`helm.postRenderers`"),
+  ),
   "spec.releaseName": honoured("`helm.releaseName`"),
   "spec.rollback": {
     status: "warns",
@@ -136,8 +140,8 @@ const HELM_RELEASE: FieldTable = {
   "spec.targetNamespace": honoured("`namespace`"),
   "spec.test": { status: "warns", note: "Lockstep runs no Helm tests" },
   "spec.uninstall.deletionPropagation": { status: "honoured", note: "`orphan` deletes nothing" },
-  ...each("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
-  ...actionFields("spec.upgrade"),
+  ...sameRuleFor("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
+  ...installOrUpgradeFields("spec.upgrade"),
   "spec.upgrade.chartNameChangeStrategy": {
     status: "warns",
     note: "Lockstep always updates in place",
@@ -147,7 +151,7 @@ const HELM_RELEASE: FieldTable = {
     status: "warns",
     note: "only a rollback prunes what a failed upgrade created",
   },
-  ...each("spec.upgrade.remediation", "remediateLastFailure retries", {
+  ...sameRuleFor("spec.upgrade.remediation", "remediateLastFailure retries", {
     status: "honoured",
     note: "`onFailure.rollback`, if Flux would leave the release rolled back; the upgrade is not tried again",
   }),
@@ -162,9 +166,9 @@ const HELM_RELEASE: FieldTable = {
   "spec.upgrade.preserveValues": unsupported("the values of earlier releases are not in Git"),
   "spec.values": honoured("`helm.values`"),
   "spec.valuesFrom": honoured("`helm.valuesFrom`"),
-  ...former({
+  ...onlyInOlderVersions({
     "spec.chart.spec.valuesFile": honoured("`helm.valuesFiles`"),
-    ...each(
+    ...sameRuleFor(
       "spec.postRenderers.kustomize",
       "patchesJson6902 patchesStrategicMerge",
       honoured("`helm.postRenderers`"),
@@ -173,9 +177,9 @@ const HELM_RELEASE: FieldTable = {
 };
 
 const SOURCE: FieldTable = {
-  ...each("spec", "interval timeout", NO_EFFECT),
+  ...sameRuleFor("spec", "interval timeout", NO_EFFECT),
   "spec.provider": { ...CLOUD_IDENTITY, values: ["generic"] },
-  ...each("spec", "secretRef.name url"),
+  ...sameRuleFor("spec", "secretRef.name url"),
   "spec.suspend": honoured("`mode: observe`"),
 };
 
@@ -185,28 +189,28 @@ const GIT_REPOSITORY: FieldTable = {
   "spec.include": unsupported("a stack reads one repository"),
   "spec.proxySecretRef": PROXY,
   "spec.recurseSubmodules": unsupported("a stack reads one repository"),
-  ...each("spec.ref", "branch commit name semver tag"),
+  ...sameRuleFor("spec.ref", "branch commit name semver tag"),
   "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.sparseCheckout": honoured(),
   "spec.verify": VERIFY,
-  ...former(each("spec", "accessFrom gitImplementation", NO_EFFECT)),
+  ...onlyInOlderVersions(sameRuleFor("spec", "accessFrom gitImplementation", NO_EFFECT)),
 };
 
 const HELM_REPOSITORY: FieldTable = {
   ...SOURCE,
   "spec.accessFrom": NO_EFFECT,
-  ...each("spec", "certSecretRef.name insecure"),
+  ...sameRuleFor("spec", "certSecretRef.name insecure"),
   "spec.passCredentials": { status: "warns", note: "credentials go only to the repository's host" },
   "spec.type": honoured(),
 };
 
 const OCI_REPOSITORY: FieldTable = {
   ...SOURCE,
-  ...each("spec", "certSecretRef.name insecure layerSelector.mediaType"),
+  ...sameRuleFor("spec", "certSecretRef.name insecure layerSelector.mediaType"),
   "spec.ignore": honoured("`source.ignore`"),
   "spec.layerSelector.operation": NO_EFFECT,
   "spec.proxySecretRef": PROXY,
-  ...each("spec.ref", "digest semver tag"),
+  ...sameRuleFor("spec.ref", "digest semver tag"),
   "spec.ref.semverFilter": unsupported("a range is matched against all tags"),
   "spec.serviceAccountName": CLOUD_IDENTITY,
   "spec.verify": VERIFY,
@@ -215,16 +219,16 @@ const OCI_REPOSITORY: FieldTable = {
 const WHOLE_FOLDERS = "only whole folders of one GitRepository can be copied";
 
 const ARTIFACT_GENERATOR: FieldTable = {
-  ...each("spec.artifacts", "copy.from copy.to name"),
+  ...sameRuleFor("spec.artifacts", "copy.from copy.to name"),
   "spec.artifacts.copy.exclude": unsupported(WHOLE_FOLDERS),
   "spec.artifacts.copy.strategy": {
     status: "honoured",
     note: WHOLE_FOLDERS,
     values: ["Overwrite"],
   },
-  ...each("spec", "artifacts.originRevision artifacts.revision commonMetadata", NO_EFFECT),
+  ...sameRuleFor("spec", "artifacts.originRevision artifacts.revision commonMetadata", NO_EFFECT),
   "spec.pathPattern": unsupported(WHOLE_FOLDERS),
-  ...each("spec.sources", "alias kind name namespace"),
+  ...sameRuleFor("spec.sources", "alias kind name namespace"),
 };
 
 export const FLUX_TABLES: ReadonlyMap<string, FieldTable> = new Map([

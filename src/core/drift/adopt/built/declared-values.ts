@@ -51,10 +51,10 @@ export function findInlineValues(
 }
 
 function locateInApplication({ id, body }: ParsedManifest, stack: string): readonly Step[] {
-  const part = splitIntoStacks({ id, body }).find(({ name }) => name === stack);
-  const index = sourcesOf(body).indexOf(part?.source ?? {});
-  const hasSeveral = listAt(body, "spec", "sources").length > 0;
-  const helm = ["spec", ...(hasSeveral ? ["sources", index] : ["source"]), "helm"];
+  const stackSources = splitIntoStacks({ id, body }).find(({ name }) => name === stack);
+  const index = sourcesOf(body).indexOf(stackSources?.source ?? {});
+  const usesSourcesList = listAt(body, "spec", "sources").length > 0;
+  const helm = ["spec", ...(usesSourcesList ? ["sources", index] : ["source"]), "helm"];
   const isText =
     objectAt(body, ...helm, "valuesObject") === undefined &&
     textAt(body, ...helm, "values") !== undefined;
@@ -84,11 +84,11 @@ export function* inlineValuesEdits(
   overlay: SourceText | undefined,
 ): Generator<SourceEdit> {
   const { object, steps } = inline;
-  for (const hasValue of [true, false]) {
+  for (const alreadySetsValue of [true, false]) {
     for (const file of files) {
       yield* patchEdits(file, [file], (document) =>
         mayDefine(document, object.id) &&
-        hasValue === (valueAt(document, ...steps, ...change.steps) !== undefined)
+        alreadySetsValue === (valueAt(document, ...steps, ...change.steps) !== undefined)
           ? documentChanges(inline, change, document)
           : [],
       );
@@ -96,9 +96,9 @@ export function* inlineValuesEdits(
   }
   if (overlay === undefined) return;
   const { kind, name } = object.id;
-  const empty = { apiVersion: object.apiVersion, kind, metadata: { name } };
-  for (const each of documentChanges(inline, change, empty)) {
-    yield* appendPatch(overlay, { kind, name }, withChange(empty, each));
+  const emptyPatch = { apiVersion: object.apiVersion, kind, metadata: { name } };
+  for (const each of documentChanges(inline, change, emptyPatch)) {
+    yield* appendPatch(overlay, { kind, name }, withChange(emptyPatch, each));
   }
 }
 
@@ -130,7 +130,7 @@ function documentChanges(
   }
   const hasSecrets = object.rendering?.isSensitive === true;
   // A patch replaces a list as a whole, as a values file does.
-  const changes = hasSameLists(valuesInFile, values, change.steps)
+  const changes = haveSameListLengths(valuesInFile, values, change.steps)
     ? [change]
     : overridesOf(change, valuesInFile ?? null, { merged: values, hasSecrets });
   return changes
@@ -143,7 +143,7 @@ function documentChanges(
  * values, so that the indexes mean the same. Items are not compared, because variables may make them
  * differ.
  */
-function hasSameLists(
+function haveSameListLengths(
   valuesInFile: Json | undefined,
   values: Json,
   steps: readonly Step[],

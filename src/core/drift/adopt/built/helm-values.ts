@@ -40,13 +40,13 @@ export function* valuesEdits(
 }
 
 /**
- * Candidate changes of `overrides`, the content of the values file, best first. Each changes one Helm
+ * Candidate changes of `fileValues`, the content of the values file, best first. Each changes one Helm
  * value. A value scores 2 for each word that its path shares with the drifted field, and -1 for each
  * other word.
  */
 export function* valuesChanges(
   driftedField: RenderedField,
-  overrides: Json,
+  fileValues: Json,
   values: ChartValues,
 ): Generator<TextChange> {
   const { id } = driftedField.object;
@@ -58,12 +58,12 @@ export function* valuesChanges(
     );
     return [
       // A value that appears in the rendered field is stronger evidence than a similar name.
-      ...scalarChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
-      ...blockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
+      ...printedValueChanges(driftedField, node).map((change) => ({ change, score: score + 3 })),
+      ...copiedBlockChanges(driftedField, node, values.merged).map((change) => ({ change, score })),
     ];
   });
   for (const { change } of candidates.toSorted((a, b) => b.score - a.score)) {
-    yield* overridesOf(change, overrides, values);
+    yield* overridesOf(change, fileValues, values);
   }
 }
 
@@ -86,7 +86,7 @@ function wordsOf(text: string): readonly string[] {
  * Candidate changes for the case that a template prints this Helm value as the whole drifted field, or
  * as part of it.
  */
-function scalarChanges(
+function printedValueChanges(
   driftedField: RenderedField,
   { steps, value }: ValueNode,
 ): readonly TextChange[] {
@@ -99,7 +99,7 @@ function scalarChanges(
   const [from, to] = firstDifferingLeaves(driftedField.rendered, driftedField.live);
   if (!isScalar(value) || !isScalar(from) || !isScalar(to)) return [];
   if (value === from) return [{ kind: "set", steps, value: to }];
-  const text = replacedPart(String(from), String(to), String(value));
+  const text = findReplacementOf(String(from), String(to), String(value));
   if (text === undefined) return [];
   const parsedScalar = [Number(text), true, false].find(
     (each) => typeof each === typeof value && JSON.stringify(each) === text,
@@ -129,7 +129,7 @@ function firstDifferingLeaves(
  * The substring that replaces `part` when `from` becomes `to`. Returns `undefined` if they differ
  * elsewhere too.
  */
-function replacedPart(from: string, to: string, part: string): string | undefined {
+function findReplacementOf(from: string, to: string, part: string): string | undefined {
   for (let start = from.indexOf(part); start >= 0; start = from.indexOf(part, start + 1)) {
     const suffix = from.slice(start + part.length);
     if (!to.startsWith(from.slice(0, start))) return undefined;
@@ -142,7 +142,7 @@ function replacedPart(from: string, to: string, part: string): string | undefine
  * Candidate changes for the case that a template copies this Helm value to the drifted field or one of
  * its parents, as with `toYaml .Values.resources`.
  */
-function blockChanges(
+function copiedBlockChanges(
   { object, path, live }: RenderedField,
   node: ValueNode,
   merged: Json,

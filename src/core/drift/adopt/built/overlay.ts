@@ -56,7 +56,7 @@ export function* overlayEdits(
   );
   for (const change of newEntryChanges(driftedField, root)) yield* editSource(overlay, change);
   yield* patchEdits(overlay, localFiles, (document) =>
-    documentChanges(driftedField, document, mergeValueOf(driftedField)),
+    documentChanges(driftedField, document, mergePatchValueOf(driftedField)),
   );
   for (const change of newPatchChanges(driftedField, root)) yield* editSource(overlay, change);
 }
@@ -90,7 +90,7 @@ function existingEntryChanges(driftedField: RenderedField, root: Json): readonly
       return [{ kind: "set", steps: ["images", index], value: withImage(entry, images) }];
     });
   }
-  if (!isReplicaCount(driftedField)) return literalChanges(driftedField, root);
+  if (!isReplicaCount(driftedField)) return configMapLiteralChanges(driftedField, root);
   return listAt(root, "replicas").flatMap((entry, index) =>
     mayReferTo(driftedField, textAt(entry, "name"))
       ? [{ kind: "set", steps: ["replicas", index, "count"], value: driftedField.live ?? null }]
@@ -98,7 +98,7 @@ function existingEntryChanges(driftedField: RenderedField, root: Json): readonly
   );
 }
 
-function literalChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
+function configMapLiteralChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
   const { live, change, object } = driftedField;
   const [field, key] = change.steps;
   if (object.id.kind !== "ConfigMap" || field !== "data" || typeof live !== "string") return [];
@@ -118,7 +118,7 @@ function newEntryChanges(driftedField: RenderedField, root: Json): readonly Text
   return isReplicaCount(driftedField)
     ? [
         appendChange(root, "replicas", {
-          name: baseNameOf(driftedField, root),
+          name: nameBeforeOverlayOf(driftedField, root),
           count: driftedField.live ?? null,
         }),
       ]
@@ -196,7 +196,7 @@ function documentChanges(
  */
 function newPatchChanges(driftedField: RenderedField, root: Json): readonly TextChange[] {
   const { kind, namespace } = driftedField.object.id;
-  const name = baseNameOf(driftedField, root);
+  const name = nameBeforeOverlayOf(driftedField, root);
   const patches = [mergePatchOf(driftedField, name), jsonPatchOf(driftedField)].filter(
     (each) => each !== undefined,
   );
@@ -212,7 +212,7 @@ function newPatchChanges(driftedField: RenderedField, root: Json): readonly Text
  * The object's name as patches see it: without the overlay's prefix and suffix, and without the
  * 10-character hash that a ConfigMap generator appends.
  */
-function baseNameOf({ object: { id } }: RenderedField, root: Json): string {
+function nameBeforeOverlayOf({ object: { id } }: RenderedField, root: Json): string {
   const prefix = textAt(root, "namePrefix") ?? "";
   const suffix = textAt(root, "nameSuffix") ?? "";
   const name = id.kind === "ConfigMap" ? id.name.replace(/-[245-9bcdfghkmt]{10}$/, "") : id.name;
@@ -243,14 +243,14 @@ function appendChange(root: Json, field: string, entry: Json): TextChange {
 }
 
 /** The value that a strategic merge patch needs at the drifted path. */
-function mergeValueOf({ path, live }: RenderedField): Json {
+function mergePatchValueOf({ path, live }: RenderedField): Json {
   if (live !== undefined) return live;
   const last = path.at(-1);
   return last?.kind === "key" ? { ...Object.fromEntries(last.keys), $patch: "delete" } : null;
 }
 
 function mergePatchOf(driftedField: RenderedField, name: string): JsonObject | undefined {
-  const fields = wrapInPath(driftedField.path, mergeValueOf(driftedField));
+  const fields = wrapInPath(driftedField.path, mergePatchValueOf(driftedField));
   if (!isJsonObject(fields)) return undefined;
   const { metadata, ...otherFields } = fields;
   const { apiVersion, id } = driftedField.object;

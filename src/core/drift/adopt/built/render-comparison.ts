@@ -78,9 +78,9 @@ export function compareRenders<D extends AdoptableDrift>(
     // An earlier change may have moved the items of a list.
     const change = findChange(body, [], fieldEditFor(driftedField.path, driftedField.live));
     if (typeof change === "string") continue;
-    const parent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
-    expectedBodies.set(key, withoutEmpty(withChange(body, change), parent));
-    actualBodies.set(key, withoutEmpty(actualBodies.get(key) ?? null, parent));
+    const removedFieldParent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
+    expectedBodies.set(key, withoutEmpty(withChange(body, change), removedFieldParent));
+    actualBodies.set(key, withoutEmpty(actualBodies.get(key) ?? null, removedFieldParent));
   }
   const isExact =
     before.length === after.length &&
@@ -104,7 +104,7 @@ function isAdopted(
   return findRenderedField(after, { ...drift, live }) === "already";
 }
 
-/** Whether an edit renamed or dropped the object, as it does with a generated ConfigMap. */
+/** Whether an edit renamed or dropped the object. Editing a generated ConfigMap changes its name's hash. */
 export function isObjectLost(after: readonly ParsedManifest[], { id }: AdoptableDrift): boolean {
   return findObject(after, id) === undefined;
 }

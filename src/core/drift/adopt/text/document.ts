@@ -57,8 +57,8 @@ export function parseEditableText(text: string): EditableText | undefined {
   };
 }
 
-/** Whether the text may contain an anchor. False positives are possible. */
-export function hasAnchor({ text }: EditableText): boolean {
+/** Looks for `&name` in the raw text, so a string or comment can cause a false positive. */
+export function mayHaveAnchor({ text }: EditableText): boolean {
   return /(?:^|[\s,[{])&\S/.test(text);
 }
 

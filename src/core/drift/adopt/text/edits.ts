@@ -28,7 +28,7 @@ function findSplices(
   editable: EditableText,
   document: EditableDocument,
   change: TextChange,
-): Splices {
+): SplicesOrFailure {
   const request = { editable, document, change };
   const traced = traceNode(document.root, change.steps);
   switch (traced.kind) {
@@ -49,19 +49,22 @@ interface EditRequest {
   readonly change: TextChange;
 }
 
-type Splices = readonly Splice[] | EditFailure;
+type SplicesOrFailure = readonly Splice[] | EditFailure;
 
-function changeNode(located: Extract<TracedNode, { kind: "node" }>, request: EditRequest): Splices {
+function changeNode(
+  traced: Extract<TracedNode, { kind: "node" }>,
+  request: EditRequest,
+): SplicesOrFailure {
   const { editable, change } = request;
   switch (change.kind) {
     case "set":
-      return hasTag(located.node) ? "tagged" : replaceNode(located, change.value, editable);
+      return hasTag(traced.node) ? "tagged" : replaceNode(traced, change.value, editable);
     case "insert":
       return changeParent(request, (parent, index) =>
         isSeq(parent) ? addItem(parent, { index, value: change.value }, editable) : [],
       );
     case "reorder":
-      return isSeq(located.node) ? reorderItems(located.node, change.order, editable) : [];
+      return isSeq(traced.node) ? reorderItems(traced.node, change.order, editable) : [];
     case "remove":
       return changeParent(request, (parent, index) => removeMember(parent, index, editable));
   }
@@ -74,13 +77,11 @@ function changeParent(
   { editable, document, change }: EditRequest,
   editMember: (parent: YAMLMap | YAMLSeq, index: number) => readonly Splice[],
 ): readonly Splice[] {
-  const located = traceNode(document.root, change.steps.slice(0, -1));
-  const { node } = located;
-  if (located.kind !== "node" || !(isMap(node) || isSeq(node))) return [];
+  const traced = traceNode(document.root, change.steps.slice(0, -1));
+  const { node } = traced;
+  if (traced.kind !== "node" || !(isMap(node) || isSeq(node))) return [];
   if (change.kind === "remove" && node.items.length === 1) {
-    return (
-      removeOnlyInFlow(node, editable) ?? replaceNode(located, isMap(node) ? {} : [], editable)
-    );
+    return removeOnlyInFlow(node, editable) ?? replaceNode(traced, isMap(node) ? {} : [], editable);
   }
   const step = change.steps.at(-1) ?? "";
   const index = isMap(node) ? indexOfKey(node, step) : Number(step);
@@ -89,18 +90,18 @@ function changeParent(
 
 /** Creates the missing part of the path. */
 function changeMissing(
-  located: Extract<TracedNode, { kind: "missing" }>,
+  traced: Extract<TracedNode, { kind: "missing" }>,
   request: EditRequest,
-): Splices {
+): SplicesOrFailure {
   const { editable, document, change } = request;
-  const { node, depth } = located;
+  const { node, depth } = traced;
   if (change.kind !== "set" && change.kind !== "insert") return "not-in-file";
   const afterChange = withChange(document.value, change);
   const parentValue = valueAt(afterChange, ...change.steps.slice(0, depth)) ?? null;
   const step = change.steps[depth] ?? "";
   const value = valueAt(parentValue, step) ?? null;
   if (!(isMap(node) || isSeq(node)) || node.items.length === 0) {
-    return replaceNode(located, parentValue, editable);
+    return replaceNode(traced, parentValue, editable);
   }
   return isMap(node)
     ? addMember(node, { key: String(step), value }, editable)
@@ -112,11 +113,11 @@ function changeMissing(
  * merges it (`<<`) and overrides one key, or, if that is not possible, by the whole new value.
  */
 function changeAliased(
-  located: Extract<TracedNode, { kind: "alias" }>,
+  traced: Extract<TracedNode, { kind: "alias" }>,
   request: EditRequest,
-): Splices {
+): SplicesOrFailure {
   const { editable, document, change } = request;
-  const { depth } = located;
+  const { depth } = traced;
   const aliasSteps = change.steps.slice(0, depth);
   const step = change.steps[depth];
   const afterChange = valueAt(withChange(document.value, change), ...aliasSteps);
@@ -124,17 +125,17 @@ function changeAliased(
   const value = typeof step === "string" ? valueAt(afterChange, step) : undefined;
   const isOverride = isJsonObject(afterChange) && typeof step === "string" && value !== undefined;
   return isOverride
-    ? overrideAlias(located, { key: step, value }, editable)
-    : replaceNode(located, afterChange, editable);
+    ? overrideAlias(traced, { key: step, value }, editable)
+    : replaceNode(traced, afterChange, editable);
 }
 
 /** Overrides a merged key by writing it in the map itself, which takes precedence. */
 function changeMerged(
-  located: Extract<TracedNode, { kind: "merged" }>,
+  traced: Extract<TracedNode, { kind: "merged" }>,
   request: EditRequest,
-): Splices {
+): SplicesOrFailure {
   const { editable, document, change } = request;
-  const { map, depth } = located;
+  const { map, depth } = traced;
   const step = change.steps[depth];
   const value = valueAt(withChange(document.value, change), ...change.steps.slice(0, depth + 1));
   if (typeof step !== "string") return [];

@@ -1,3 +1,6 @@
+// A "member" here is a key and value of a YAML map. A "splice" replaces a range of the text, and an empty
+// list of splices means that the edit is not possible.
+
 import { type CST, isMap, type YAMLMap, type YAMLSeq } from "yaml";
 import type { Json } from "../../../model/object/json.ts";
 import type { EditableText } from "./document.ts";
@@ -160,11 +163,11 @@ function multilineColumn(
 
 function multilineValue(
   value: Json,
-  map: YAMLMap | YAMLSeq,
+  collection: YAMLMap | YAMLSeq,
   editable: EditableText,
   start = 0,
 ): string {
-  const format = flowFormatOf(editable, map);
+  const format = flowFormatOf(editable, collection);
   if (!format.isJson || !isNonEmptyCollection(value)) return renderFlow(value, format);
   const column = columnOf(editable.text, start);
   return renderMultilineFlow(value, {
@@ -228,7 +231,7 @@ function removeInFlow(
     end +
     (/^[ \t]*,?[ \t]*(?:#[^\r\n]*)?/.exec(text.slice(end, lineEnd(text, end)))?.[0] ?? "").length;
   if (comma === undefined) {
-    return removeFirstInFlow({ start, endWithComment, next: nextStart }, text);
+    return removeFirstInFlow({ start, endWithComment, nextStart }, text);
   }
   // Keep the trailing comment of the previous member.
   const comment = tokensBefore(node, index).findLast(({ type }) => type === "comment");
@@ -251,11 +254,11 @@ function removeFirstInFlow(
   first: {
     readonly start: number;
     readonly endWithComment: number;
-    readonly next: number | undefined;
+    readonly nextStart: number | undefined;
   },
   text: string,
 ): readonly Splice[] {
-  const { start, endWithComment, next: nextStart } = first;
+  const { start, endWithComment, nextStart } = first;
   const hasComment = nextStart === undefined || text.slice(endWithComment, nextStart).includes("#");
   if (!hasComment) return [{ start, end: nextStart, text: "" }];
   return beginsLine(text, start) && endWithComment === lineEnd(text, endWithComment)

@@ -13,7 +13,7 @@ import { keyText, parseTaggedScalar } from "../../../manifests/yaml/scalars.ts";
 import type { Step } from "../../../model/object/json.ts";
 import { beforeBreak, columnOf } from "./text-lines.ts";
 
-/** The syntax tokens around a map member or list item. */
+/** The syntax tokens around a map member (a key and its value) or a list item. */
 interface MemberTokens {
   /** The tokens before it: an indicator, a comma, an anchor or comments. */
   readonly before: readonly CST.SourceToken[];

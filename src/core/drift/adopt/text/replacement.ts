@@ -107,8 +107,8 @@ function renderLines(
     !editable.style.usesBlockScalars ||
     quotesOf(oldNode.node) === "double" ||
     leadingCommentsEnd(oldNode, editable.text) !== undefined;
-  const [head, ...lines] = isOneLine ? [] : (renderLiteralBlock(value, column) ?? []);
-  return head === undefined ? undefined : { header: ` ${head}`, lines };
+  const [header, ...lines] = isOneLine ? [] : (renderLiteralBlock(value, column) ?? []);
+  return header === undefined ? undefined : { header: ` ${header}`, lines };
 }
 
 function columnOfLines(
@@ -148,16 +148,16 @@ function replaceInline(oldNode: OldNode, newText: string, text: string): readonl
   const { span, afterPrefix } = oldNode;
   if (span === undefined) return [{ start: afterPrefix, end: afterPrefix, text: ` ${newText}` }];
   if (!startsOnLaterLine(oldNode, text)) return [{ ...span, text: newText }];
-  const head: Splice = { start: afterPrefix, end: afterPrefix, text: ` ${newText}` };
+  const insertion: Splice = { start: afterPrefix, end: afterPrefix, text: ` ${newText}` };
   const commentsEnd = leadingCommentsEnd(oldNode, text);
   if (commentsEnd === undefined) {
-    return [head, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
+    return [insertion, { start: lineEnd(text, afterPrefix), end: span.end, text: "" }];
   }
   // A trailing comment on the last line ends up below the leading comments.
   const endOffset = lineEnd(text, span.end);
   const comment = text.slice(span.end, endOffset).trimStart();
-  if (comment === "") return [head, { start: commentsEnd, end: endOffset, text: "" }];
-  return [head, { start: span.start, end: endOffset, text: comment }];
+  if (comment === "") return [insertion, { start: commentsEnd, end: endOffset, text: "" }];
+  return [insertion, { start: span.start, end: endOffset, text: comment }];
 }
 
 /** The end of the comments between a key or dash and its nested block, if there are any. */

@@ -34,6 +34,8 @@ describe.each(TABLES)("the table of %s", (kind, table) => {
     const unpublished = paths.filter(
       (path) => !published.some((field) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
     );
-    expect(unpublished).toEqual(paths.filter((path) => table[path]?.isFormer === true));
+    expect(unpublished).toEqual(
+      paths.filter((path) => table[path]?.isOnlyInOlderVersions === true),
+    );
   });
 });

@@ -1,5 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { type EditedParts, editParts } from "../../../../../src/core/drift/adopt/document-edits.ts";
+import {
+  type EditedParts,
+  editByDocument,
+} from "../../../../../src/core/drift/adopt/document-edits.ts";
 import { PARSE_BUDGET_MAX } from "../../../../../src/core/drift/adopt/parse-budget.ts";
 import { planAdoption } from "../../../../../src/core/drift/adopt/plan.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
@@ -40,7 +43,7 @@ function editFile(
       location: manifests[object]?.location ?? { file: FILE, line: 1, column: 1 },
     };
   });
-  const edited = editParts(FILE, { text, manifests }, { edits, budget });
+  const edited = editByDocument(FILE, { text, manifests }, { edits, budget });
   const editedCount = edited.outcomes.filter(({ outcome }) => outcome === "edited").length;
   return { ...edited, parsedChars: budgetMax - budget.remaining, editedCount };
 }

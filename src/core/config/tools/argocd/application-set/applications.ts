@@ -10,7 +10,7 @@ import {
   valueAt,
 } from "../../../../model/object/json.ts";
 import type { ClusterMetadata, StackConfig } from "../../../agent-config.ts";
-import { Generators, mappings, templateOf } from "./generators.ts";
+import { Generators, mappingListSchema, templateOf } from "./generators.ts";
 import type { Repository } from "./git.ts";
 import { GeneratorError, mergeDeeply, type Parameters, readAs, readYaml } from "./parameters.ts";
 import { type GoEngine, Templates } from "./templates.ts";
@@ -19,8 +19,8 @@ const APPLICATIONS_MAX = 2_000;
 const FINALIZER = "resources-finalizer.argocd.argoproj.io";
 
 const specSchema = z.object({
-  generators: mappings,
-  template: mappings.element,
+  generators: mappingListSchema,
+  template: mappingListSchema.element,
   templatePatch: z.string().nullish(),
   goTemplate: z.boolean().nullish(),
   goTemplateOptions: z
@@ -56,8 +56,8 @@ export async function generateApplications(
   const generators = new Generators(templates, repository, cluster);
   const results = await Promise.all(
     spec.generators.map(async (entry) => {
-      const template = mergeDeeply(spec.template, templateOf(entry), (own, base) =>
-        isEmpty(own) ? (base ?? own) : own,
+      const template = mergeDeeply(spec.template, templateOf(entry), (generatorValue, setValue) =>
+        isEmpty(generatorValue) ? (setValue ?? generatorValue) : generatorValue,
       );
       return (await generators.run(entry)).map((parameters) => ({ template, parameters }));
     }),
@@ -100,23 +100,25 @@ async function fillTemplate(
     templates.fillText(templatePatch ?? "", parameters),
   ]);
   const patch = readAs(
-    mappings.element,
+    mappingListSchema.element,
     readYaml(patchText, "templatePatch") ?? {},
     "templatePatch",
   );
-  const written = textsAt(filled, "metadata", "finalizers");
+  const templateFinalizers = textsAt(filled, "metadata", "finalizers");
   // Argo CD adds no finalizer for an empty set of parameters.
-  const isPreserved =
+  const omitsFinalizer =
     syncPolicy?.preserveResourcesOnDeletion === true || Object.keys(parameters).length === 0;
-  const own = written.length > 0 || isPreserved ? written : [FINALIZER];
+  const finalizersBeforePatch =
+    templateFinalizers.length > 0 || omitsFinalizer ? templateFinalizers : [FINALIZER];
   // In a strategic merge patch of an Application, `finalizers` is merged. All other lists are replaced.
   const finalizers =
     valueAt(patch, "metadata", "finalizers") === null
       ? []
-      : [...new Set([...own, ...textsAt(patch, "metadata", "finalizers")])];
+      : [...new Set([...finalizersBeforePatch, ...textsAt(patch, "metadata", "finalizers")])];
+  // `templatePatch` may not change the project.
   const project = valueAt(filled, "spec", "project") ?? null;
-  const fixed = { metadata: { finalizers }, spec: { project } };
-  return mergeDeeply(filled, mergeDeeply(patch, fixed), (value) => value ?? undefined);
+  const finalFields = { metadata: { finalizers }, spec: { project } };
+  return mergeDeeply(filled, mergeDeeply(patch, finalFields), (value) => value ?? undefined);
 }
 
 function toApplication(filled: JsonObject, namespace: string): JsonObject {

@@ -27,8 +27,8 @@ const PARAMETERS_MAX = 20_000;
 /** Matrix and merge generators may be nested only one level deep, as in Argo CD. */
 const DEPTH_MAX = 2;
 
-export const mappings = z.array(z.custom<JsonObject>(isJsonObject, "expected a mapping"));
-const texts = z.record(z.string(), z.string());
+export const mappingListSchema = z.array(z.custom<JsonObject>(isJsonObject, "expected a mapping"));
+const stringMapSchema = z.record(z.string(), z.string());
 
 const expression = z
   .object({
@@ -41,22 +41,28 @@ const expression = z
     "In and NotIn need values, and the other operators take none",
   );
 const selectorSchema = z
-  .strictObject({ matchLabels: texts.nullish(), matchExpressions: z.array(expression).nullish() })
+  .strictObject({
+    matchLabels: stringMapSchema.nullish(),
+    matchExpressions: z.array(expression).nullish(),
+  })
   .nullish()
   .transform((each) => ({
     matchLabels: each?.matchLabels ?? {},
     matchExpressions: each?.matchExpressions ?? [],
   }));
 
-const listSchema = z.object({ elements: mappings.nullish(), elementsYaml: z.string().nullish() });
+const listSchema = z.object({
+  elements: mappingListSchema.nullish(),
+  elementsYaml: z.string().nullish(),
+});
 const clustersSchema = z.object({
   selector: selectorSchema,
-  values: texts.nullish(),
+  values: stringMapSchema.nullish(),
   flatList: z.boolean().nullish(),
 });
-const matrixSchema = z.object({ generators: mappings.length(2) });
+const matrixSchema = z.object({ generators: mappingListSchema.length(2) });
 const mergeSchema = z.object({
-  generators: mappings.min(2),
+  generators: mappingListSchema.min(2),
   mergeKeys: z.array(z.string()).min(1),
 });
 
@@ -99,16 +105,19 @@ export class Generators {
       );
     }
     const selector = readAs(selectorSchema, entry["selector"], "selector");
-    const written = readAs(mappings.element, entry[kind], kind);
-    const generator = outer === undefined ? written : await this.#fill(written, outer);
+    const unfilled = readAs(mappingListSchema.element, entry[kind], kind);
+    const generator = outer === undefined ? unfilled : await this.#fillFromOuter(unfilled, outer);
     const results = await this.#runKind(kind, generator, depth);
     return results.filter((each) => isSelected(flatten(each), selector));
   }
 
-  async #fill({ values, ...generator }: JsonObject, outer: Parameters): Promise<JsonObject> {
+  async #fillFromOuter(
+    { values, ...generator }: JsonObject,
+    outer: Parameters,
+  ): Promise<JsonObject> {
     const [filled, filledValues] = await Promise.all([
       this.#templates.fill(generator, outer),
-      isJsonObject(values) ? this.#templates.fillKnown(values, outer) : values,
+      isJsonObject(values) ? this.#templates.fillResolvable(values, outer) : values,
     ]);
     return { ...filled, values: filledValues ?? null };
   }
@@ -141,17 +150,20 @@ export class Generators {
   }
 
   #list({ elements, elementsYaml }: z.output<typeof listSchema>): readonly Parameters[] {
-    const written = (elements ?? []).map((element) => {
+    const inlineElements = (elements ?? []).map((element) => {
       if (this.#templates.isGo) return element;
       const { values = {}, ...keys } = element;
       const path = "list.elements";
       return flatten({
-        ...readAs(texts, keys, path),
-        values: readAs(texts, values, `${path}.values`),
+        ...readAs(stringMapSchema, keys, path),
+        values: readAs(stringMapSchema, values, `${path}.values`),
       });
     });
     const path = "list.elementsYaml";
-    return [...written, ...readAs(mappings, readYaml(elementsYaml ?? "", path) ?? [], path)];
+    return [
+      ...inlineElements,
+      ...readAs(mappingListSchema, readYaml(elementsYaml ?? "", path) ?? [], path),
+    ];
   }
 
   /** The cluster generator. `cluster.labels` and `cluster.annotations` replace Argo CD's cluster Secret. */
@@ -186,7 +198,9 @@ export class Generators {
   ): Promise<readonly Parameters[]> {
     const rows = (await this.run(first, depth)).map(async (outer) =>
       this.#countAgainstLimit(await this.run(second, depth, outer)).map((inner) =>
-        this.#templates.isGo ? mergeDeeply(inner, outer) : combine(flatten(outer), flatten(inner)),
+        this.#templates.isGo
+          ? mergeDeeply(inner, outer)
+          : combineWithoutConflict(flatten(outer), flatten(inner)),
       ),
     );
     return (await Promise.all(rows)).flat();
@@ -227,7 +241,7 @@ export class Generators {
   }
 }
 
-function combine(outer: Parameters, inner: Parameters): Parameters {
+function combineWithoutConflict(outer: Parameters, inner: Parameters): Parameters {
   const conflict = Object.keys(inner).find(
     (key) => (valueAt(outer, key) ?? inner[key]) !== inner[key],
   );

@@ -21,14 +21,14 @@ export const gitSchema = z.object({
   values: z.record(z.string(), z.string()).nullish(),
 });
 
-type Git = z.output<typeof gitSchema>;
+type GitGeneratorSpec = z.output<typeof gitSchema>;
 
 /** The commit that the Git generators of an ApplicationSet read. */
 export interface Repository {
   readonly entries: readonly TreeEntry[];
   readonly readText: (entry: TreeEntry) => Promise<string>;
   /** Whether a generator's repository and revision are those of the commit. */
-  readonly isNamedBy: (url: string, revision: string) => boolean;
+  readonly matchesSource: (url: string, revision: string) => boolean;
 }
 
 /** Runs Git generators, and records the paths that they depend on. */
@@ -52,31 +52,31 @@ export class GitGenerators {
     this.#usesGoTemplates = usesGoTemplates;
   }
 
-  async run(git: Git): Promise<readonly Parameters[]> {
+  async run(git: GitGeneratorSpec): Promise<readonly Parameters[]> {
     const prefix = git.pathParamPrefix ?? "";
-    if (!this.#repository.isNamedBy(git.repoURL, git.revision || "HEAD")) {
+    if (!this.#repository.matchesSource(git.repoURL, git.revision || "HEAD")) {
       throw new GeneratorError(
         "a Git generator names another repository or revision than the set reads",
         "one repository and revision in each set; if it is a template, the parent stack's",
       );
     }
     if ((git.directories?.length ?? 0) > 0) {
-      const isSelected = this.#compile(git.directories, matchFolder);
+      const isSelected = this.#compile(git.directories, compileFolderPattern);
       return this.#folders()
         .filter(isSelected)
-        .map((folder) => this.#describePath(prefix, folder));
+        .map((folder) => this.#pathParameters(prefix, folder));
     }
     if ((git.files?.length ?? 0) === 0) {
       throw new GeneratorError("a Git generator selects nothing", "directories or files");
     }
-    const isSelected = this.#compile(git.files, matchFile);
+    const isSelected = this.#compile(git.files, compileFilePattern);
     const files = this.#repository.entries
       .filter(({ path }) => isSelected(path))
       .toSorted((a, b) => (a.path < b.path ? -1 : 1));
     const results: Parameters[] = [];
     for (const file of files) {
-      const path = this.#describePath(prefix, folderOf(file.path), baseName(file.path));
-      for (const each of await this.#read(file)) {
+      const path = this.#pathParameters(prefix, folderOf(file.path), baseName(file.path));
+      for (const each of await this.#readParameterFile(file)) {
         results.push({ ...(this.#usesGoTemplates ? each : flatten(each)), ...path });
       }
     }
@@ -85,7 +85,7 @@ export class GitGenerators {
 
   /** Compiles path patterns to a predicate. An exclusion wins over any other pattern. */
   #compile(
-    items: Git["files"],
+    items: GitGeneratorSpec["files"],
     compile: (pattern: string) => (path: string) => boolean,
   ): (path: string) => boolean {
     const matchers = (items ?? []).map(({ path, exclude }) => {
@@ -98,7 +98,7 @@ export class GitGenerators {
     };
   }
 
-  async #read(file: TreeEntry): Promise<readonly JsonObject[]> {
+  async #readParameterFile(file: TreeEntry): Promise<readonly JsonObject[]> {
     if (file.kind !== "file") {
       throw new GeneratorError(
         `the file of parameters ${file.path} is a ${file.kind}`,
@@ -114,7 +114,7 @@ export class GitGenerators {
     );
   }
 
-  #describePath(prefix: string, folder: string, filename?: string): Parameters {
+  #pathParameters(prefix: string, folder: string, filename?: string): Parameters {
     const basename = baseName(folder);
     const names = {
       basename,
@@ -140,30 +140,32 @@ function baseName(path: string): string {
 }
 
 /** Go's `path.Match`. */
-function matchFolder(pattern: string): (path: string) => boolean {
+function compileFolderPattern(pattern: string): (path: string) => boolean {
   const glob = compileGlob(pattern, "[^/]");
   return (path) => glob.test(path);
 }
 
 /** A pathspec of `git ls-files`, which is Argo CD's default: `*` also matches slashes. */
-function matchFile(pattern: string): (path: string) => boolean {
+function compileFilePattern(pattern: string): (path: string) => boolean {
   const normalized = normalizeFolder(pattern);
   const glob = compileGlob(normalized.replaceAll("[!", "[^"), ".");
   return (path) => isWithin(path, normalized) || glob.test(path);
 }
 
-/** @param any The expression for a character that a wildcard matches. */
-function compileGlob(pattern: string, any: string): RegExp {
+/** @param wildcardCharacter The regular expression for one character of a `*` or `?`. */
+function compileGlob(pattern: string, wildcardCharacter: string): RegExp {
   const chunks = [""];
   for (const [token] of pattern.matchAll(/\\.|\[(?:\\.|[^\]\\])+\]|\*+|./gsu)) {
     if (token.startsWith("*")) chunks.push("");
-    else chunks.push(`${chunks.pop()}${token === "?" ? any : toExpression(token)}`);
+    else chunks.push(`${chunks.pop()}${token === "?" ? wildcardCharacter : toExpression(token)}`);
   }
   // The chunks are the parts between `*`. A lookahead with a backreference acts as an atomic group: it
   // takes a chunk's first match and never backtracks, so matching stays fast.
   const source = chunks.map((chunk, index) => {
     if (index === 0) return chunk;
-    return index === chunks.length - 1 ? `${any}*${chunk}` : `(?=(${any}*?${chunk}))(?:\\${index})`;
+    return index === chunks.length - 1
+      ? `${wildcardCharacter}*${chunk}`
+      : `(?=(${wildcardCharacter}*?${chunk}))(?:\\${index})`;
   });
   try {
     return new RegExp(`^${source.join("")}$`, "su");

@@ -23,7 +23,7 @@ const TOKEN = new RegExp(
   "gu",
 );
 
-/** Helm's functions that reach beyond the parameters, or run text that was not rewritten. */
+/** Helm functions that read the cluster or DNS, or that would run template text that was not rewritten. */
 const REFUSED_FUNCTIONS: ReadonlySet<string> = new Set([
   "getHostByName",
   "include",
@@ -84,11 +84,11 @@ export class TemplateChart {
     const parameterIndexes = new Map<Parameters, number>();
     const pairs = requests.map((request) => {
       const key = `${request.isStrict} ${request.text}`;
-      const text = textIndexes.get(key) ?? this.#addTemplate(request);
-      const parameters = parameterIndexes.get(request.parameters) ?? parameterIndexes.size;
-      textIndexes.set(key, text);
-      parameterIndexes.set(request.parameters, parameters);
-      return [text, parameters];
+      const textIndex = textIndexes.get(key) ?? this.#addTemplate(request);
+      const parametersIndex = parameterIndexes.get(request.parameters) ?? parameterIndexes.size;
+      textIndexes.set(key, textIndex);
+      parameterIndexes.set(request.parameters, parametersIndex);
+      return [textIndex, parametersIndex];
     });
     const data = JSON.stringify({ requests: pairs, parameters: [...parameterIndexes.keys()] });
     this.files.set("values.json", JSON.stringify({ data }));
@@ -167,7 +167,7 @@ function rewriteFields(variable: string, fields: string, isStrict: boolean): str
 }
 
 /** Whether the parameters have every field that a template reads from them. */
-export function hasFieldsOf(text: string, parameters: Parameters): boolean {
+export function canResolveAllFields(text: string, parameters: Parameters): boolean {
   let isDotRebound = false;
   for (const [action] of text.matchAll(ACTION)) {
     for (const { groups: { variable, fields } = {} } of action.matchAll(TOKEN)) {

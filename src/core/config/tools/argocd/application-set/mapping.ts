@@ -52,8 +52,8 @@ export function mapApplicationSet(
       source: { ...(source && locate(source)), path: "." },
       applicationSet: { namespace: object.id.namespace, spec },
       ...(dependsOn.length > 0 && { dependsOn }),
-      // The ApplicationSet's stack has only children. Each Application's finalizer decides whether its
-      // objects are deleted.
+      // This stack has no objects of its own, so it prunes only child stacks. Each Application's
+      // finalizer decides whether that child's objects are deleted.
       prune: { enabled: mayDelete },
     },
     prunesOnRemoval: mayDelete && !isProtected,
@@ -62,10 +62,12 @@ export function mapApplicationSet(
 
 /** Whether a Git generator's `url` and `revision` are the ones that the ApplicationSet's stack reads. */
 export function readsSource(stack: StackConfig, url: string, revision: string): boolean {
-  const own = findSource(stack.applicationSet?.spec);
-  const isFirst =
-    own?.revision === revision && repositoryOrFolderKey(own.url) === repositoryOrFolderKey(url);
-  return isFirst || Object.keys(sourceKeysOf({ url, revision }, stack)).length === 0;
+  const firstSource = findSource(stack.applicationSet?.spec);
+  const isFirstSource =
+    firstSource?.revision === revision &&
+    repositoryOrFolderKey(firstSource.url) === repositoryOrFolderKey(url);
+  // `sourceKeysOf` returns no keys for the stack's own repository and ref.
+  return isFirstSource || Object.keys(sourceKeysOf({ url, revision }, stack)).length === 0;
 }
 
 /** The first repository and revision of a Git generator that are not templates. */
@@ -73,7 +75,7 @@ function findSource(
   spec: JsonObject | undefined,
 ): { readonly url: string; readonly revision: string } | undefined {
   return listAt(spec, "generators")
-    .flatMap((entry) => [entry, ...nestedIn(entry)])
+    .flatMap((entry) => [entry, ...nestedGeneratorsOf(entry)])
     .map((entry) => ({
       url: textAt(entry, "git", "repoURL") ?? "",
       revision: textAt(entry, "git", "revision") || "HEAD",
@@ -81,14 +83,14 @@ function findSource(
     .find(({ url, revision }) => url !== "" && !(url + revision).includes("{{"));
 }
 
-function nestedIn(entry: Json): readonly Json[] {
+function nestedGeneratorsOf(entry: Json): readonly Json[] {
   return ["matrix", "merge"]
     .flatMap((kind) => listAt(entry, kind, "generators"))
-    .flatMap((each) => [each, ...nestedIn(each)]);
+    .flatMap((each) => [each, ...nestedGeneratorsOf(each)]);
 }
 
 function checkNestedGenerators({ id, body, where }: ToolObject): readonly Problem[] {
-  const generators = listAt(body, "spec", "generators").flatMap(nestedIn);
+  const generators = listAt(body, "spec", "generators").flatMap(nestedGeneratorsOf);
   return checkFields(id.kind, { spec: { generators } }, APPLICATION_SET_FIELDS).map(
     ({ steps, status, note }) => {
       const field = steps

@@ -22,7 +22,7 @@ export class GeneratorError extends Error {
   }
 }
 
-/** @param path Names the value in the error. */
+/** Validates a value against a schema, or throws a `GeneratorError` that names `path`. */
 export function readAs<Value>(
   schema: z.ZodType<Value>,
   value: Json | undefined,

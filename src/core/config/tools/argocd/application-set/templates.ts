@@ -5,7 +5,7 @@ import {
   type JsonObject,
   textAt,
 } from "../../../../model/object/json.ts";
-import { hasFieldsOf, type TemplateRequest } from "./go-templates.ts";
+import { canResolveAllFields, type TemplateRequest } from "./go-templates.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
 
 /** The most text that the templates of one ApplicationSet may produce. */
@@ -53,9 +53,10 @@ export class Templates {
    * Fills in those of a generator's `values` that use only the given parameters, and leaves the rest
    * unchanged.
    */
-  async fillKnown(values: JsonObject, parameters: Parameters): Promise<JsonObject> {
+  async fillResolvable(values: JsonObject, parameters: Parameters): Promise<JsonObject> {
     const fillable = Object.entries(values).filter(
-      ([, text]) => typeof text === "string" && (!this.isGo || hasFieldsOf(text, parameters)),
+      ([, text]) =>
+        typeof text === "string" && (!this.isGo || canResolveAllFields(text, parameters)),
     );
     return { ...values, ...(await this.fill(Object.fromEntries(fillable), parameters)) };
   }

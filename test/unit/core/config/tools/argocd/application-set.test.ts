@@ -24,7 +24,7 @@ async function generate(spec: JsonObject, cluster?: ClusterMetadata) {
   const repository = {
     entries: Object.keys(FILES).map((path) => ({ path, kind: "file" as const, oid: path })),
     readText: async ({ path }: { path: string }) => FILES[path] ?? "",
-    isNamedBy: (url: string, revision: string) => url === REPOSITORY_URL && revision === "HEAD",
+    matchesSource: (url: string, revision: string) => url === REPOSITORY_URL && revision === "HEAD",
   };
   return generateApplications(
     {
