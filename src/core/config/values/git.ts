@@ -1,3 +1,4 @@
+import semver from "semver";
 import { type Json, textAt } from "../../model/object/json.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
@@ -209,8 +210,6 @@ export function findStackBranches(config: Json, stack: Json, index: number): Sta
 export function refsCollide(a: string, b: string): boolean {
   return a === b || a.startsWith(`${b}/`) || b.startsWith(`${a}/`);
 }
-
-import semver from "semver";
 
 export function checkTag(text: string): Checked<string> {
   if (checkBranch(text).ok) return { ok: true, value: text };
