@@ -53,7 +53,7 @@ export function renderPlan(
   showsContent = false,
 ): string {
   const sections = withoutUnchangedChildren(stacks).map((stack) =>
-    listPlan(markMissingAsNew(withoutRepeatedErrors(stack)), { nowMs, showsContent, ref }),
+    listPlan(markDeletedObjectsAsNew(withoutRepeatedErrors(stack)), { nowMs, showsContent, ref }),
   );
   return paintSections(sections, palette);
 }
@@ -69,7 +69,8 @@ export function withoutUnchangedChildren(stacks: readonly StackStatus[]): readon
       !parents.has(parent) ||
       !inSync ||
       orphans.length > 0 ||
-      // Ignore warnings about permissions: with roles derived from the manifests, every child has one.
+      // `lints` are warnings. Those about permissions do not count, because every child has one if the
+      // agent's roles are derived from the manifests.
       lints.some(({ where }) => where !== "permissions") ||
       objects.some((each) => verbOf(each) !== undefined),
   );
@@ -92,7 +93,7 @@ interface PlanView extends TextOptions {
  * Clears the applied revision of deleted objects, so that they show as "create" even in a mode that
  * plans no write.
  */
-function markMissingAsNew(stack: StackStatus): StackStatus {
+function markDeletedObjectsAsNew(stack: StackStatus): StackStatus {
   const missing = new Set(
     stack.drift.filter((each) => each.class === "missing").map(({ id }) => id),
   );
@@ -128,9 +129,9 @@ function listPlan(
     ...listChildren(stack, "planned"),
     ...(takenOverObjects.length === 0 ? [] : [["  currently owned by other field managers"]]),
     ...takenOverObjects.flatMap((object) => listObject(object, view)),
-    ...groupByTier(otherObjects).flatMap(([tier, members]) => [
+    ...groupByTier(otherObjects).flatMap(([tier, objects]) => [
       [`  tier ${tier}`],
-      ...members.flatMap((object) => listObject(object, view)),
+      ...objects.flatMap((object) => listObject(object, view)),
     ]),
     ...listFindings(stack, { nowMs, tense: "planned" }),
     ...(leftOut === undefined ? [] : [[`  ${explainSkippedFiles(leftOut)}`]]),
@@ -144,8 +145,8 @@ function listPlan(
 }
 
 /**
- * False if an API or Git error (in `refusals`) prevented planning, so that there are no objects and
- * no commit to show.
+ * False if an API or Git error prevented planning, so that there are no objects and no commit to
+ * show. `refusals` lists such errors, and one with an empty `id` concerns the whole stack.
  */
 function hasPlan({ refusals, revision }: StackStatus): boolean {
   return revision !== "" || !refusals.some(({ id }) => id === "");
@@ -205,7 +206,7 @@ function isTakenOver({ takesOver = [] }: ObjectStatus): boolean {
 function verbOf(object: ObjectStatus): Verb | undefined {
   const { action } = object;
   if (action === "keep") {
-    return isRevertRequested(object) ? "acknowledge" : verbOfUnappliedObject(object);
+    return isRevertRequested(object) ? "acknowledge" : verbOfKeptObject(object);
   }
   if (action === "apply" || action === "revert") {
     return isTakenOver(object) ? "take over" : writeVerbOf(object);
@@ -214,10 +215,10 @@ function verbOf(object: ObjectStatus): Verb | undefined {
 }
 
 /**
- * The verb for an object that is not applied: `release` if Lockstep stops managing some of its
+ * The verb for an object whose action is `keep` (no apply): `release` if Lockstep stops managing some of its
  * fields, or `leave` if its mode forbids a restart that is due.
  */
-function verbOfUnappliedObject({ conditions, releases }: ObjectStatus): Verb | undefined {
+function verbOfKeptObject({ conditions, releases }: ObjectStatus): Verb | undefined {
   if (releases !== undefined) return "release";
   return conditions.some(({ type }) => type === "RestartDue") ? "leave" : undefined;
 }
@@ -246,8 +247,8 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
   // A new object that is held has no diff.
   const isNew =
     object.diff === undefined ? object.appliedRevision === "" : object.diff.isNew === true;
-  const isBrief = isNew && !view.showsContent;
-  const isOneLine = isBrief && view.isLarge;
+  const hidesContent = isNew && !view.showsContent;
+  const isOneLine = hidesContent && view.isLarge;
   return [
     [
       "    would ",
@@ -258,7 +259,7 @@ function listObject(object: ObjectStatus, view: PlanView): readonly Line[] {
       isOneLine ? firstBlockerText(object, view) : "",
     ],
     ...listDetails(isOneLine ? { ...object, blockers: [] } : object, view),
-    ...(isBrief ? [] : listDiff(object)),
+    ...(hidesContent ? [] : listDiff(object)),
   ];
 }
 
@@ -290,18 +291,18 @@ function restartText({ action, restartsPods, takesOver = [] }: ObjectStatus): st
 
 function countsText(stack: StackStatus): string {
   const { objects } = stack;
-  const changed = objects.flatMap((object) => {
+  const objectVerbs = objects.flatMap((object) => {
     const verb = verbOf(object);
     return verb === undefined
       ? []
       : [isSuppressedByObserveMode(object) ? `${verb}, observed` : verb];
   });
-  const unchangedCount = objects.length - changed.length;
-  const verbs = [...changed, ...findPruned(stack).map(() => "delete")];
+  const unchangedCount = objects.length - objectVerbs.length;
+  const verbs = [...objectVerbs, ...findOrphansToDelete(stack).map(() => "delete")];
   const parts = [
     ...VERBS.flatMap((verb) => [
-      countOf(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
-      countOf(verbs, `${verb}, observed`, `to ${verb} (observed only)`),
+      verbCountText(verbs, verb, verb === "skip" ? "skipped" : `to ${verb}`),
+      verbCountText(verbs, `${verb}, observed`, `to ${verb} (observed only)`),
     ]).flatMap((each) => each ?? []),
     ...(unchangedCount === 0 ? [] : [`${unchangedCount} unchanged`]),
   ];
@@ -309,16 +310,16 @@ function countsText(stack: StackStatus): string {
 }
 
 /**
- * The orphans that a sync would delete, without those already being deleted. A suspended stack
- * lists no writes, so all its prunes count.
+ * The orphans that a sync would delete. One without `writes` is already being deleted, except in a
+ * suspended stack, which never lists writes.
  */
-function findPruned({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
+function findOrphansToDelete({ orphans, suspended }: StackStatus): StackStatus["orphans"] {
   return orphans.filter(
     ({ action, writes }) => action === "prune" && (writes !== undefined || suspended !== undefined),
   );
 }
 
-function countOf(changed: readonly string[], verb: string, label: string): string | undefined {
-  const count = changed.filter((each) => each === verb).length;
+function verbCountText(verbs: readonly string[], verb: string, label: string): string | undefined {
+  const count = verbs.filter((each) => each === verb).length;
   return count === 0 ? undefined : `${count} ${label}`;
 }

@@ -35,7 +35,7 @@ export function renderStatus({ stacks }: StatusDocument, { nowMs, palette }: Vie
     .map(withoutRepeatedErrors)
     .map((stack) => [
       [...summarizeStack(stack), statusAgeText(stack, nowMs)],
-      ...listLivenessWarning(stack),
+      ...listUnwatchedWarning(stack),
       ...listErrorsAndCycles(stack),
       ...listIncidents(stack, nowMs),
       ...listChildren(stack, "done"),
@@ -56,7 +56,7 @@ export function statusAgeText({ watch }: Pick<StackStatus, "watch">, nowMs: numb
 }
 
 /** Warns if no agent keeps the status current, or if that is unknown. */
-function listLivenessWarning({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
+function listUnwatchedWarning({ watch }: Pick<StackStatus, "watch">): readonly Line[] {
   switch (watch?.state) {
     case undefined:
     case "watched":
@@ -96,23 +96,24 @@ const TONES: Readonly<Record<Phase, Tone>> = {
 
 /** The objects of a stack by tier, each with its phase, versions, blockers, conditions and cause. */
 function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
-  const isSummarized = stack.objects.filter(hasNothingToReport).length > LISTED_SETTLED_MAX;
+  const hidesSettledObjects = stack.objects.filter(hasNothingToReport).length > LISTED_SETTLED_MAX;
   const name = nameObjects(stack);
   function isListed(object: ObjectStatus): boolean {
-    return !isSummarized || !hasNothingToReport(object);
+    return !hidesSettledObjects || !hasNothingToReport(object);
   }
   const columns = widestText(stack.objects.filter(isListed).map(({ id }) => name(id)));
   const view = {
     name,
     nowMs,
-    columns: Math.min(columns, NAME_COLUMNS_MAX),
+    nameColumns: Math.min(columns, NAME_COLUMNS_MAX),
     isRollback: stack.rollback !== undefined,
   };
+  // `notEnforcing` is set while the agent cannot compare the cluster with Git.
   const isStale = stack.notEnforcing !== undefined;
-  const listRows = isStale ? listLastSeen : listObject;
-  return groupByTier(stack.objects).flatMap(([tier, members]) => {
-    const listed = members.filter(isListed);
-    const unlistedCount = members.length - listed.length;
+  const listRows = isStale ? listStaleObject : listObject;
+  return groupByTier(stack.objects).flatMap(([tier, tierObjects]) => {
+    const listed = tierObjects.filter(isListed);
+    const unlistedCount = tierObjects.length - listed.length;
     const countSpans: Line = isStale
       ? [`: ${unlistedCount} unknown, last seen ready`]
       : [{ text: `: ${unlistedCount} ready`, tone: "good" }];
@@ -127,18 +128,18 @@ function hasNothingToReport(object: ObjectStatus): boolean {
 }
 
 interface ObjectView extends TextOptions {
-  readonly columns: number;
+  readonly nameColumns: number;
   readonly isRollback: boolean;
 }
 
-function listLastSeen(object: ObjectStatus, view: ObjectView): readonly Line[] {
+function listStaleObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
   const { id, version } = object;
-  const facts = [`was ${describePhase(object).toLowerCase()}`, ...version.running];
+  const lastSeenState = [`was ${describePhase(object).toLowerCase()}`, ...version.running];
   return [
     [
-      `    ${padText(view.name(id), view.columns)}  `,
+      `    ${padText(view.name(id), view.nameColumns)}  `,
       { text: "Unknown".padEnd(PHASE_COLUMNS), tone: "wait" },
-      `  ${facts.join(", ")}`,
+      `  ${lastSeenState.join(", ")}`,
     ],
   ];
 }
@@ -147,7 +148,7 @@ function listObject(object: ObjectStatus, view: ObjectView): readonly Line[] {
   const { id, phase } = object;
   return [
     [
-      `    ${padText(view.name(id), view.columns)}  `,
+      `    ${padText(view.name(id), view.nameColumns)}  `,
       { text: describePhase(object), tone: TONES[phase] },
       `${" ".repeat(PHASE_COLUMNS - describePhase(object).length)}  `,
       describeVersion(object, view.isRollback),

@@ -19,17 +19,21 @@ export function summarizeStack(stack: StackStatus): Line {
 
 /**
  * Shortens each object's cause to its error code if the stack's list of API errors (`refusals`)
- * already has the full message. The same goes for a blocker that quotes a missing permission.
+ * already has the full message. A blocker that quotes a missing permission (in `have`, its
+ * target's current state) is shortened too.
  */
 export function withoutRepeatedErrors(stack: StackStatus): StackStatus {
   const listedErrors = new Set(stack.refusals.map(({ id, code }) => JSON.stringify([id, code])));
   if (listedErrors.size === 0) return stack;
-  function shorten(object: ObjectStatus): ObjectStatus {
+  function shortenCause(object: ObjectStatus): ObjectStatus {
     const { cause, id } = object;
     if (cause === undefined || !listedErrors.has(JSON.stringify([id, cause.reason]))) return object;
     return { ...object, cause: { ...cause, reason: `failed (${cause.reason})`, message: "" } };
   }
-  return { ...stack, objects: stack.objects.map((each) => shorten(shortenPermissionErrors(each))) };
+  return {
+    ...stack,
+    objects: stack.objects.map((each) => shortenCause(shortenPermissionErrors(each))),
+  };
 }
 
 function shortenPermissionErrors(object: ObjectStatus): ObjectStatus {
@@ -41,8 +45,8 @@ function shortenPermissionErrors(object: ObjectStatus): ObjectStatus {
 }
 
 /**
- * The objects that only a missing permission holds or stalls. The stack's error covers them, so
- * logs and progress lines leave them out.
+ * The objects that are held or stalled only because of a missing permission. The stack's API errors
+ * already name that permission, so logs and progress lines leave these objects out.
  */
 export function findDeniedObjects({ objects, refusals }: StackStatus): ReadonlySet<string> {
   const permissionErrors = refusals.filter(({ message }) => isMissingPermission(message));
@@ -91,19 +95,21 @@ export function listChildren(
 ): readonly Line[] {
   if (children === undefined) return [];
   const { total, inSync, notInSync, rejected, warnings = [] } = children;
-  // Every stack of Flux or Argo CD may declare children, and most declare none.
+  // Every child converted from Flux or Argo CD can have children of its own. Most have none, so omit
+  // "0 of 0" for them.
   if (parent !== undefined && total + rejected.length + warnings.length === 0) return [];
   const names = notInSync.slice(0, CHILD_NAMES_MAX).map(nameChild);
   const moreCount = total - inSync - names.length;
-  const more = moreCount > 0 ? ` and ${moreCount} more` : "";
-  const [good, bad] = tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
-  const suffix = names.length === 0 ? "" : `; ${bad} ${names.join(", ")}${more}`;
+  const moreSuffix = moreCount > 0 ? ` and ${moreCount} more` : "";
+  const [inSyncLabel, namesPrefix] =
+    tense === "planned" ? ["unchanged", "see"] : ["in sync", "not"];
+  const suffix = names.length === 0 ? "" : `; ${namesPrefix} ${names.join(", ")}${moreSuffix}`;
   return [
     ...rejected.map((each) => findingLine("rejected", describeValidationError(each), "bad")),
     ...warnings.map(({ where, what }) => findingLine("warning", `${where}: ${what}`, "wait")),
     findingLine(
       "children",
-      `${inSync} of ${total} ${good}${listChildHolds(children)}${suffix}`,
+      `${inSync} of ${total} ${inSyncLabel}${listChildHolds(children)}${suffix}`,
       suffix === "" ? "good" : "wait",
     ),
   ];

@@ -61,6 +61,8 @@ export function textWidth(text: string): number {
  * @see https://www.unicode.org/reports/tr11/
  */
 function characterWidth(character: string): number {
+  // Wide characters begin at U+1100. Those from U+1E00 to U+28FF (Latin, Greek, punctuation, arrows, box
+  // drawing) count as narrow, unless they are emoji.
   const isWide = (character.codePointAt(0) ?? 0) >= 0x11_00 && !/^[\u1e00-\u28ff]$/.test(character);
   return isWide || /\p{Emoji_Presentation}/u.test(character) ? 2 : 1;
 }

@@ -3,15 +3,16 @@ interface DownloadService {
   /** The service's host names. Allowing one that has no `*` allows the others too. */
   readonly names: readonly string[];
   /** The token and storage hosts that the service redirects to. A `*` stands for any text. */
-  readonly leadsTo: readonly string[];
+  readonly redirectsTo: readonly string[];
+  /** URLs of the documents that list these hosts. */
   readonly sources: readonly string[];
 }
 
-/** If `source.allowHosts` allows one of these services, the hosts in its `leadsTo` are allowed too. */
+/** If `source.allowHosts` allows one of these services, the hosts in its `redirectsTo` are allowed too. */
 export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   {
     names: ["docker.io", "registry-1.docker.io"],
-    leadsTo: [
+    redirectsTo: [
       "auth.docker.io",
       "production.cloudflare.docker.com",
       "production.cloudfront.docker.com",
@@ -24,7 +25,7 @@ export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   },
   {
     names: ["charts.bitnami.com"],
-    leadsTo: ["repo.broadcom.com", "registry-1.docker.io"],
+    redirectsTo: ["repo.broadcom.com", "registry-1.docker.io"],
     sources: [
       "https://github.com/bitnami/charts/issues/27470",
       "https://github.com/bitnami/charts/issues/16945",
@@ -32,26 +33,26 @@ export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   },
   {
     names: ["ghcr.io"],
-    leadsTo: ["pkg-containers.githubusercontent.com"],
+    redirectsTo: ["pkg-containers.githubusercontent.com"],
     sources: [
       "https://github.com/github/docs/blob/HEAD/data/reusables/actions/runner-essential-communications.md",
     ],
   },
   {
     names: ["*.github.io"],
-    leadsTo: ["github.com"],
+    redirectsTo: ["github.com"],
     sources: ["https://github.com/helm/chart-releaser"],
   },
   {
     names: ["github.com"],
-    leadsTo: ["*.githubusercontent.com"],
+    redirectsTo: ["*.githubusercontent.com"],
     sources: [
       "https://github.com/github/docs/blob/HEAD/data/reusables/actions/runner-essential-communications.md",
     ],
   },
   {
     names: ["quay.io"],
-    leadsTo: ["cdn*.quay.io", "quayio-production-s3.s3.amazonaws.com"],
+    redirectsTo: ["cdn*.quay.io", "quayio-production-s3.s3.amazonaws.com"],
     sources: [
       "https://access.redhat.com/node/7001746",
       "https://github.com/openshift/openshift-docs",
@@ -59,14 +60,14 @@ export const DOWNLOAD_SERVICES: readonly DownloadService[] = [
   },
   {
     names: ["public.ecr.aws"],
-    leadsTo: ["d2glxqk2uabbnd.cloudfront.net", "d5l0dvt14r5h8.cloudfront.net"],
+    redirectsTo: ["d2glxqk2uabbnd.cloudfront.net", "d5l0dvt14r5h8.cloudfront.net"],
     sources: ["https://github.com/docker/sbx-releases/issues/525"],
   },
   {
     // Kubernetes does not guarantee a stable list of hosts for this registry, so the entry may become
     // outdated.
     names: ["registry.k8s.io"],
-    leadsTo: [
+    redirectsTo: [
       "*-docker.pkg.dev",
       "cdn.registry.k8s.io",
       "prod-registry-k8s-io-*.s3.dualstack.*.amazonaws.com",

@@ -14,7 +14,7 @@ interface RolloutFacts {
   /** The annotation on an old ReplicaSet that the operator keeps running for a rollback. */
   readonly rollbackAnnotation?: string;
   /** The operator does not advance `status.observedGeneration` when a reconciliation fails. */
-  readonly observesOnlySuccess?: boolean;
+  readonly observesGenerationOnlyOnSuccess?: boolean;
   /**
    * While the expression `when` is true the rollout is paused, and `message` explains what it waits
    * for.
@@ -44,7 +44,7 @@ const ROLLOUT_FACTS: ReadonlyMap<string, RolloutFacts> = new Map<string, Rollout
   [
     // https://github.com/rabbitmq/cluster-operator/blob/HEAD/internal/controller/rabbitmqcluster_controller.go
     "RabbitmqCluster.rabbitmq.com",
-    { observesOnlySuccess: true },
+    { observesGenerationOnlyOnSuccess: true },
   ],
 ]);
 

@@ -64,7 +64,7 @@ export interface StackConfig
 
 /** The keys of a stack whose shape differs from the file's. */
 interface NormalisedStackKeys {
-  /** Set for a child stack. */
+  /** Set for a child stack. Apart from the parent's `name`, its fields describe the child. */
   readonly parent?: ChildInfo;
   /** Set for a parent and the stacks below it, if the cluster has labels or annotations. */
   readonly clusterMetadata?: ClusterMetadata;
@@ -76,7 +76,7 @@ interface NormalisedStackKeys {
   readonly remotes: RemoteSettings;
   readonly helm: HelmSettings;
   readonly decryption?: DecryptionSettings | undefined;
-  /** `helm.takeOverCrds`. It is not in `helm`, because it is not a render input. */
+  /** `helm.takeOverCrds`. It is kept out of `helm`, because it does not affect rendering. */
   readonly takesOverCrds?: boolean | undefined;
   readonly promote?: PromoteConfig | undefined;
   readonly windows?: readonly DeploymentWindow[] | undefined;
@@ -84,7 +84,7 @@ interface NormalisedStackKeys {
   readonly serviceAccount?: { readonly namespace: string; readonly name: string } | undefined;
   readonly gates: Without<ConfigFileStack["gates"], "progressDeadline"> & {
     readonly progressDeadlineMs: number;
-    /** `helm.wait: false`. It is kept out of `helm`, because it is not an input of the render. */
+    /** `helm.wait: false`. It is kept out of `helm`, because it does not affect rendering. */
     readonly startsPostHooksAtOnce?: true;
   };
   /** The stack's associations, including those derived from `secrets.references`. */
@@ -105,7 +105,7 @@ interface NormalisedStackKeys {
   readonly previews?: (PullRequestConfig & { readonly commitStatus: boolean }) | undefined;
   readonly onFailure?:
     | (Immutable<NonNullable<ConfigFileStack["onFailure"]>> & {
-        /** Set with `pullRequest`. */
+        /** Set if `onFailure.pullRequest` is true. */
         readonly forge?: PullRequestConfig | undefined;
       })
     | undefined;
@@ -124,11 +124,11 @@ export interface ChildInfo {
   readonly lineage: readonly string[];
   /** The file or folder that declares the child. */
   readonly file: string;
-  /** Set if an object of Flux or Argo CD declares it. */
+  /** Set if a Flux or Argo CD object declares the child. */
   readonly tool?: ToolOrigin;
   /**
-   * Set with `tool`: the settings of the nearest ancestor that is not declared by a Flux or Argo CD
-   * object.
+   * Set whenever `tool` is. It holds the settings of the nearest ancestor that is not declared by a
+   * Flux or Argo CD object.
    */
   readonly defaults?: ChildDefaults;
   /** The GitOps tools (`flux`, `argocd`) that any ancestor lists in `children.from`. */
@@ -143,18 +143,18 @@ export interface ChildInfo {
   /** Whether the child syncs the same commit as its parent, rather than another repository or ref. */
   readonly sharesCommit: boolean;
   /**
-   * Set for a chart from a repository or registry, without `source.path`. Only values files come from
-   * Git.
+   * Set if the child has `helm.chart` (from a chart repository or registry) and no `source.path`. Only
+   * its values files come from Git.
    */
   readonly isChartOnly?: true;
   /**
-   * The parent's mode, unless that is `enforce`. An annotation cannot give an object a mode that writes
-   * more.
+   * The parent's mode, unless that is `enforce`. It caps the mode that an annotation can give to one of
+   * the child's objects.
    */
   readonly modeMax?: Mode;
   /**
-   * Set while Git suspends the Flux or Argo CD object of this child or an ancestor. It names the
-   * setting.
+   * Set while the Flux or Argo CD object of this child or an ancestor is suspended in Git. The value is
+   * a sentence that names the suspending field.
    */
   readonly suspendedInGit?: string;
   /** What the state ConfigMap records about the child. */
@@ -228,10 +228,11 @@ export function defaultsOf(stack: StackConfig): ChildDefaults {
 export interface ToolOrigin {
   readonly name: Conventions;
   readonly id: ObjectId;
+  /** Whether the child's objects are pruned when the Flux or Argo CD object is removed from Git. */
   readonly prunesOnRemoval: boolean;
   /** Why `prunesOnRemoval` is false, as a phrase that follows the object's name: "has spec.suspend". */
   readonly keptBecause?: string | undefined;
-  /** Set while Git suspends the object: a sentence that names the setting. */
+  /** Set while the object is suspended in Git: a sentence that names the suspending field. */
   readonly suspension?: string | undefined;
 }
 
@@ -264,12 +265,12 @@ interface ReportsConfig
   readonly pullRequest: PullRequestConfig | undefined;
 }
 
-type WrittenPullRequest = NonNullable<ConfigFileStack["reports"]["pullRequest"]>;
+type ConfigFilePullRequest = NonNullable<ConfigFileStack["reports"]["pullRequest"]>;
 
 /** Where and how the stack's pull request is opened. Exactly one of `githubApp`, `tokenFile` and `tokenEnv` is set. */
 export interface PullRequestConfig
-  extends Without<WrittenPullRequest, "forge" | "api" | "repository"> {
-  readonly forge: NonNullable<WrittenPullRequest["forge"]>;
+  extends Without<ConfigFilePullRequest, "forge" | "api" | "repository"> {
+  readonly forge: NonNullable<ConfigFilePullRequest["forge"]>;
   /** The base URL of the API, without a trailing slash. */
   readonly api: string;
   /** `owner/name`. On GitLab, the owner may be a path of groups. */

@@ -2,8 +2,8 @@ import { groupOf, type ObjectRef } from "../model/object/object-id.ts";
 import type { StackConfig } from "./agent-config.ts";
 
 /**
- * The objects of `gates.healthChecks`. All get a namespace, because discovery has not yet shown which
- * are cluster-scoped.
+ * The objects of `gates.healthChecks`. Each defaults to the stack's namespace, even a cluster-scoped one,
+ * because the scope of a kind is not known before API discovery.
  */
 export function listCheckedObjects(stack: StackConfig): readonly ObjectRef[] {
   return (stack.gates.healthChecks ?? []).flatMap(

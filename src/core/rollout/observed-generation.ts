@@ -44,7 +44,7 @@ export function mayFailAtCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
   // These operators do not rewrite an unchanged failure, so the status's write time proves
   // nothing.
-  if (rolloutFactsOf(object).observesOnlySuccess === true) return true;
+  if (rolloutFactsOf(object).observesGenerationOnlyOnSuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
 

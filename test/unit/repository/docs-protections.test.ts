@@ -13,7 +13,7 @@ const EFFECTS = {
 
 const COMPARISONS = {
   exact: "exact",
-  folded: "any case",
+  "ignore-case": "any case",
   trimmed: "any case, trimmed",
   list: "item of a comma list",
   boolean: "Go boolean",

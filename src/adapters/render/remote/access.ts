@@ -176,10 +176,10 @@ export class RemoteAccess {
 
   #belongsToAllowedService(url: URL, via: readonly URL[]): boolean {
     if (url.protocol !== "https:" || url.port !== "") return false;
-    return DOWNLOAD_SERVICES.some(({ names, leadsTo }) =>
+    return DOWNLOAD_SERVICES.some(({ names, redirectsTo }) =>
       names.includes(url.hostname)
         ? names.some((name) => this.#isListedByName(new URL(`https://${name}`)))
-        : leadsTo.some((glob) => matchesGlob(glob, url)) &&
+        : redirectsTo.some((glob) => matchesGlob(glob, url)) &&
           via.some((earlierUrl) => names.some((glob) => matchesGlob(glob, earlierUrl))),
     );
   }

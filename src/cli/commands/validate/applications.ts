@@ -52,8 +52,8 @@ export function countApplications(
     if (id === undefined || (id.kind === "ApplicationSet" && isValid && !needsDownload)) return [];
     return { name: describeToolObject(id), isValid, needsDownload };
   });
-  const rejectedApplications = parents.flatMap(({ declared, stacks: accepted }) =>
-    declared.flatMap(({ name, tool }) =>
+  const rejectedApplications = parents.flatMap(({ declarations, stacks: accepted }) =>
+    declarations.flatMap(({ name, tool }) =>
       tool === undefined || accepted.some((each) => each.name === name)
         ? []
         : { name: describeToolObject(tool.id), isValid: false, needsDownload: false },

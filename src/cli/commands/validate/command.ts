@@ -182,7 +182,7 @@ function locateInDeclaration<Message extends Warning>(
   { children }: LoadedConfig,
 ): Message {
   if (parent?.tool === undefined) return message;
-  const declared = children?.get(parent.name)?.declared.find((each) => each.name === name);
+  const declared = children?.get(parent.name)?.declarations.find((each) => each.name === name);
   const where = declared?.where ?? parent.file;
   if (message.where === parent.file) return { ...message, where };
   const hasNoFile =

@@ -128,7 +128,7 @@ async function findOwnUrls(
   const root: StackConfig | undefined = config.stacks[0];
   if (root === undefined || isRemoteUrl(root.source.url)) return [];
   const declarations: readonly Declaration[] = [...tree.children.values()].flatMap(
-    ({ declared }) => declared,
+    (each) => each.declarations,
   );
   const source = context.openSource(config, root, preview);
   try {

@@ -59,7 +59,7 @@ const POLICY_SELECTOR = {
 } as const;
 
 /**
- * Where the autoscaler writes resources: on the node set in newer operators, and on its container
+ * Where the autoscaler writes CPU and memory: on the node set in newer operators, and on its container
  * in older ones.
  */
 const RESOURCE_PATHS = [
@@ -70,9 +70,9 @@ const RESOURCE_PATHS = [
 /**
  * The volume claim templates of a node set: any in Git, or the default one that the operator adds.
  */
-const CLAIM_PATTERNS = ["*", "[name=elasticsearch-data]"];
+const VOLUME_CLAIM_PATTERNS = ["*", "[name=elasticsearch-data]"];
 
-const ENDPOINT_FIELDS = {
+const VERSION_RESPONSE_FIELDS = {
   version: "version.number",
   serverless: `version.build_flavor == "serverless"`,
 };
@@ -205,8 +205,8 @@ export const ECK: Integration = {
   },
   external: {
     endpoints: [
-      { kind: ELASTICSEARCH, path: "/", ...ENDPOINT_FIELDS },
-      { kind: KIBANA, path: "/api/status", ...ENDPOINT_FIELDS },
+      { kind: ELASTICSEARCH, path: "/", ...VERSION_RESPONSE_FIELDS },
+      { kind: KIBANA, path: "/api/status", ...VERSION_RESPONSE_FIELDS },
       { kind: ENTERPRISE_SEARCH, path: "/api/ent/v1/internal/version", version: "number" },
       { kind: AGENT, path: "/api/status", version: "version.number" },
     ],
@@ -230,7 +230,7 @@ export const ECK: Integration = {
           })),
           {
             when: "exists(resources.storage)",
-            paths: CLAIM_PATTERNS.map(
+            paths: VOLUME_CLAIM_PATTERNS.map(
               (claim) => `/volumeClaimTemplates/${claim}/spec/resources/requests/storage`,
             ),
           },

@@ -1,8 +1,9 @@
 import type { Integration } from "../schema/integration.ts";
 
 /**
- * Health for backups, restores and SQL jobs. A failed scheduled run also has the reason
- * CronJobScheduled, so only the message identifies it.
+ * Health for backups, restores and SQL jobs. Complete is also true for a failed Job, so `failed` checks
+ * the reason. A failed scheduled run has the same reason as a successful one (CronJobScheduled), so only
+ * the message identifies it.
  */
 const TASK_HEALTH = {
   ready: `condition(Complete) || status.conditions[type=Complete].reason in ["CronJobScheduled", "CronJobRunning"]`,
@@ -25,7 +26,6 @@ export const MARIADB: Integration = {
       progressing: "!condition(Updated) || !condition(StorageResized)",
       failed: `any(status.conditions, reason in ["InitError", "ScaleOutError", "ReplicaRecoverError", "ReplayBinlogsError"])`,
     },
-    // TASK_HEALTH checks the reason too, because Complete is also true for a failed Job.
     { kind: "Backup.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "PhysicalBackup.k8s.mariadb.com", ...TASK_HEALTH },
     { kind: "Restore.k8s.mariadb.com", ...TASK_HEALTH },

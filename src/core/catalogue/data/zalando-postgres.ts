@@ -11,15 +11,15 @@ export const ZALANDO_POSTGRES: Integration = {
   health: [
     {
       kind: "postgresql.acid.zalan.do",
-      // The image holds several major versions, so the version is read from PGVERSION. With a
-      // maintenance window, or on a standby, that variable changes before the data is upgraded.
+      // The image holds several major versions, so the running version is read from PGVERSION.
       version: {
         declared: "spec.postgresql.version",
         container: "postgres",
         podLabel: "cluster-name",
         podField: "spec.containers[name=postgres].env[name=PGVERSION].value",
         replicas: "spec.numberOfInstances",
-        // With a maintenance window or on a standby, PGVERSION does not show the running version.
+        // With a maintenance window or on a standby, PGVERSION changes before the data is upgraded, so
+        // the version is not read.
         unless: "exists(spec.maintenanceWindows[0]) || exists(spec.standby)",
       },
       ready: `status.PostgresClusterStatus == "Running"`,

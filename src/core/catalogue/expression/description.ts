@@ -14,8 +14,8 @@ const MESSAGE_LENGTH_MAX = 500;
 interface Scope {
   readonly body: Json;
   /**
-   * The path of `body` with a trailing dot if it is a list item, or empty if it is the whole
-   * object.
+   * Prepended to field names. It is the path of `body` and a dot if `body` is a list item, and empty
+   * if `body` is the whole object.
    */
   readonly prefix: string;
   /**
@@ -129,10 +129,11 @@ function describeField(path: ExpressionPath, { body, prefix, style }: Scope): st
   const isStatusField = /^status(?![\w-])/.test(name);
   const value = fieldAt(body, path);
   if (style === "brief" && isStatusField) {
-    const parent = path.steps.at(-2);
-    if (parent?.kind === "item" && parent.key === "type") {
+    // For a path such as `status.conditions[type=Ready].reason`, describe the whole condition.
+    const parentStep = path.steps.at(-2);
+    if (parentStep?.kind === "item" && parentStep.key === "type") {
       return describeCondition(
-        prefix + parent.value,
+        prefix + parentStep.value,
         fieldAt(body, { ...path, steps: path.steps.slice(0, -1) }),
       );
     }

@@ -31,7 +31,7 @@ export function evaluateExpression(expression: Expression, body: Json): Truth {
     case "not":
       return negate(evaluateExpression(expression.inner, body));
     case "complete":
-      return completeness(textAt(fieldAt(body, expression.path)));
+      return evaluateReadyCount(textAt(fieldAt(body, expression.path)));
     case "condition":
       return CONDITION_TRUTHS.get(textAt(fieldAt(body, expression.path), "status")) ?? "unknown";
     case "any":
@@ -52,7 +52,7 @@ const CONDITION_TRUTHS: ReadonlyMap<string | undefined, Truth> = new Map([
 ]);
 
 /** `3/3` is complete; `2/3` and `0/0` are not. */
-function completeness(text = ""): Truth {
+function evaluateReadyCount(text = ""): Truth {
   const [, readyCount, total] = /^(\d+)\/(\d+)$/.exec(text) ?? [];
   return readyCount === undefined ? "unknown" : truthOf(readyCount === total && Number(total) > 0);
 }
@@ -134,19 +134,21 @@ export function findMistypedFields(expression: Expression, body: Json): readonly
     case "comparison": {
       const { operator, sides } = expression;
       const hasValidType = operator === "==" || operator === "!=" ? isScalar : Number.isFinite;
-      return [sides.left, sides.right].flatMap((each) => checkOperand(each, body, hasValidType));
+      return [sides.left, sides.right].flatMap((each) =>
+        findMistypedOperand(each, body, hasValidType),
+      );
     }
     case "value":
-      return checkOperand(expression.operand, body, (each) => typeof each === "boolean");
+      return findMistypedOperand(expression.operand, body, (each) => typeof each === "boolean");
     case "exists":
-      return checkPath(expression.path, body, () => true);
+      return findMistypedPath(expression.path, body, () => true);
     case "complete":
-      return checkPath(expression.path, body, isScalar);
+      return findMistypedPath(expression.path, body, isScalar);
     case "condition":
-      return checkPath(expression.path, body, isWellFormedCondition);
+      return findMistypedPath(expression.path, body, isWellFormedCondition);
     case "any":
     case "all":
-      return checkPath(
+      return findMistypedPath(
         expression.path,
         body,
         (items) =>
@@ -175,11 +177,15 @@ export function isWellFormedCondition(condition: Json): boolean {
 
 type TypeTest = (value: Json) => boolean;
 
-function checkOperand(operand: Operand, body: Json, hasValidType: TypeTest): readonly string[] {
-  return operand.kind === "path" ? checkPath(operand.path, body, hasValidType) : [];
+function findMistypedOperand(
+  operand: Operand,
+  body: Json,
+  hasValidType: TypeTest,
+): readonly string[] {
+  return operand.kind === "path" ? findMistypedPath(operand.path, body, hasValidType) : [];
 }
 
-function checkPath(
+function findMistypedPath(
   { text, steps }: ExpressionPath,
   body: Json,
   hasValidType: TypeTest,

@@ -18,8 +18,8 @@ import {
 } from "./tokens.ts";
 
 /**
- * A parse result. `what` continues a sentence that starts with the key's name: `is missing a value
- * at character 7`.
+ * A parse result. `what` is an error message that follows the name of the configuration key: `is
+ * missing a value at character 7`.
  */
 type ParsedText<Value> =
   | { readonly ok: true; readonly value: Value }
@@ -29,7 +29,11 @@ type ParsedText<Value> =
 const LENGTH_MAX = 1000;
 const DEPTH_MAX = 16;
 
-const ALWAYS_FALSE: Expression = { kind: "value", operand: { kind: "literal", value: false } };
+/** Returned after a syntax error, and never evaluated. */
+const PLACEHOLDER_EXPRESSION: Expression = {
+  kind: "value",
+  operand: { kind: "literal", value: false },
+};
 
 /**
  * Parses a health expression such as `status.phase == "Ready" && status.replicas >= spec.replicas`.
@@ -79,13 +83,13 @@ function readOperands(cursor: Cursor, kind: "and" | "or", next: () => Expression
 }
 
 function readUnary(cursor: Cursor, depth: number): Expression {
-  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", ALWAYS_FALSE);
+  if (depth > DEPTH_MAX) return fail(cursor, "is nested too deeply", PLACEHOLDER_EXPRESSION);
   if (acceptSymbol(cursor, "!")) return { kind: "not", inner: readUnary(cursor, depth + 1) };
   if (acceptSymbol(cursor, "(")) {
     const inner = readOr(cursor, depth + 1);
     return acceptSymbol(cursor, ")")
       ? inner
-      : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
+      : fail(cursor, "is missing a closing parenthesis", PLACEHOLDER_EXPRESSION);
   }
   return isCall(cursor) ? readCall(cursor, depth) : readComparison(cursor);
 }
@@ -100,14 +104,18 @@ const FUNCTIONS = ["all", "any", "complete", "condition", "exists"] as const;
 function readCall(cursor: Cursor, depth: number): Expression {
   const name = FUNCTIONS.find((each) => each === peek(cursor)?.text);
   if (name === undefined) {
-    return fail(cursor, `calls a function other than ${FUNCTIONS.join(", ")}`, ALWAYS_FALSE);
+    return fail(
+      cursor,
+      `calls a function other than ${FUNCTIONS.join(", ")}`,
+      PLACEHOLDER_EXPRESSION,
+    );
   }
   advance(cursor);
   advance(cursor);
   const call = readArguments(cursor, name, depth);
   return acceptSymbol(cursor, ")")
     ? call
-    : fail(cursor, "is missing a closing parenthesis", ALWAYS_FALSE);
+    : fail(cursor, "is missing a closing parenthesis", PLACEHOLDER_EXPRESSION);
 }
 
 function readArguments(
@@ -118,7 +126,7 @@ function readArguments(
   if (kind === "condition") return readConditionType(cursor);
   const path = readPath(cursor);
   if (kind === "exists" || kind === "complete") return { kind, path };
-  if (!acceptSymbol(cursor, ",")) return fail(cursor, "is missing a comma", ALWAYS_FALSE);
+  if (!acceptSymbol(cursor, ",")) return fail(cursor, "is missing a comma", PLACEHOLDER_EXPRESSION);
   const { isInItem } = cursor;
   cursor.isInItem = true;
   const inner = readOr(cursor, depth + 1);
@@ -129,7 +137,7 @@ function readArguments(
 function readConditionType(cursor: Cursor): Expression {
   const token = peek(cursor);
   if (token?.kind !== "name" && token?.kind !== "string") {
-    return fail(cursor, "is missing a condition type", ALWAYS_FALSE);
+    return fail(cursor, "is missing a condition type", PLACEHOLDER_EXPRESSION);
   }
   advance(cursor);
   const type = token.text;
@@ -141,14 +149,14 @@ function readConditionType(cursor: Cursor): Expression {
 /** Parses `a in [b, c]` as `a == b || a == c`. */
 function readInList(cursor: Cursor, left: Operand): Expression {
   advance(cursor);
-  if (!acceptSymbol(cursor, "[")) return fail(cursor, "is missing a list", ALWAYS_FALSE);
+  if (!acceptSymbol(cursor, "[")) return fail(cursor, "is missing a list", PLACEHOLDER_EXPRESSION);
   const parts: Expression[] = [];
   do {
     parts.push({ kind: "comparison", operator: "==", sides: { left, right: readOperand(cursor) } });
   } while (acceptSymbol(cursor, ","));
   return acceptSymbol(cursor, "]")
     ? { kind: "or", parts }
-    : fail(cursor, "is missing a closing square bracket", ALWAYS_FALSE);
+    : fail(cursor, "is missing a closing square bracket", PLACEHOLDER_EXPRESSION);
 }
 
 function readComparison(cursor: Cursor): Expression {
@@ -201,7 +209,7 @@ function readPath(cursor: Cursor): ExpressionPath {
 
 function readName(cursor: Cursor): ExpressionPathStep {
   const token = peek(cursor);
-  if (token?.kind !== "name") return fail(cursor, "is missing a field name", NO_STEP);
+  if (token?.kind !== "name") return fail(cursor, "is missing a field name", PLACEHOLDER_STEP);
   advance(cursor);
   return { kind: "key", key: token.text };
 }
@@ -223,18 +231,18 @@ function readBracketContent(cursor: Cursor): ExpressionPathStep {
     advance(cursor);
     return { kind: "key", key: token.text };
   }
-  return readItem(cursor);
+  return readItemSelector(cursor);
 }
 
-function readItem(cursor: Cursor): ExpressionPathStep {
+function readItemSelector(cursor: Cursor): ExpressionPathStep {
   const [name, equals, value] = cursor.tokens.slice(cursor.index, cursor.index + 3);
   if (name?.kind !== "name" || equals?.text !== "=" || value === undefined) {
-    return fail(cursor, "is missing an index, a quoted name or name=value", NO_STEP);
+    return fail(cursor, "is missing an index, a quoted name or name=value", PLACEHOLDER_STEP);
   }
   cursor.index += 2;
-  if (value.kind === "symbol") return fail(cursor, "is missing a value", NO_STEP);
+  if (value.kind === "symbol") return fail(cursor, "is missing a value", PLACEHOLDER_STEP);
   advance(cursor);
   return { kind: "item", key: name.text, value: value.text };
 }
 
-const NO_STEP: ExpressionPathStep = { kind: "key", key: "" };
+const PLACEHOLDER_STEP: ExpressionPathStep = { kind: "key", key: "" };

@@ -8,7 +8,7 @@ export interface Token {
 }
 
 const TOKEN =
-  /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<sign>&&|\|\||[=!<>]=|[=<>!()[\].,]))/uy;
+  /\s*(?:(?<name>[A-Za-z_][\w-]*)|(?<number>-?\d+(?:\.\d+)?)(?![\w.])|"(?<double>[^"\\\p{C}]*)"|'(?<single>[^'\\\p{C}]*)'|(?<symbol>&&|\|\||[=!<>]=|[=<>!()[\].,]))/uy;
 
 /**
  * Splits an expression into tokens. A quoted string cannot contain a backslash or its own quote
@@ -32,7 +32,7 @@ export function tokenize(
 }
 
 function tokenOf(match: RegExpExecArray): Token {
-  const { name, number, double, single, sign = "" } = match.groups ?? {};
+  const { name, number, double, single, symbol = "" } = match.groups ?? {};
   const position = {
     from: match.index + leadingSpaceLength(match[0]),
     to: match.index + match[0].length,
@@ -41,7 +41,7 @@ function tokenOf(match: RegExpExecArray): Token {
   if (number !== undefined) return { kind: "number", text: number, ...position };
   const quoted = double ?? single;
   if (quoted !== undefined) return { kind: "string", text: quoted, ...position };
-  return { kind: "symbol", text: sign, ...position };
+  return { kind: "symbol", text: symbol, ...position };
 }
 
 function leadingSpaceLength(text: string): number {
@@ -72,13 +72,13 @@ export function advance(cursor: Cursor): void {
   cursor.index += 1;
 }
 
-export function isSymbol(token: Token | undefined, sign: string): boolean {
-  return token?.kind === "symbol" && token.text === sign;
+export function isSymbol(token: Token | undefined, symbol: string): boolean {
+  return token?.kind === "symbol" && token.text === symbol;
 }
 
 /** Consumes the next token if it is this symbol, and returns whether it did. */
-export function acceptSymbol(cursor: Cursor, sign: string): boolean {
-  if (!isSymbol(peek(cursor), sign)) return false;
+export function acceptSymbol(cursor: Cursor, symbol: string): boolean {
+  if (!isSymbol(peek(cursor), symbol)) return false;
   cursor.index += 1;
   return true;
 }

@@ -42,7 +42,7 @@ export function matches({ value, comparison }: Protection, actualValue: string):
   switch (comparison) {
     case "exact":
       return actualValue === value;
-    case "folded":
+    case "ignore-case":
       return actualValue.toLowerCase() === value.toLowerCase();
     case "trimmed":
       return actualValue.trim().toLowerCase() === value;

@@ -2,19 +2,20 @@
  * What a protection means in Lockstep.
  * - `keep`: the object is never pruned or recreated.
  * - `confirm`: it is pruned only after a prune confirmation, and never recreated.
- * - `create-once`: in Git, it sets the mode `create-only`. On the live object, it skips the object.
+ * - `create-once`: in Git, it sets the mode `create-only`. On the live object, it makes Lockstep skip
+ * the object.
  * - `hands-off`: both `create-once` and `keep`.
  * - `unmanaged`: like `hands-off`, but in Git it sets the mode `off`, because the tool would not
  * create the object either.
- * - `unsupported`: it protects live edits in a way that Lockstep cannot, so it causes a warning.
+ * - `unsupported`: the tool would keep live edits, but Lockstep reverts them and shows a warning.
  */
 export type Effect = "keep" | "confirm" | "create-once" | "hands-off" | "unmanaged" | "unsupported";
 
 /**
- * How the tool compares the value. `folded` ignores case, and `trimmed` also surrounding spaces. `list` looks for an
+ * How the tool compares the value. `trimmed` ignores case and surrounding spaces. `list` looks for an
  * item of a comma-separated list. `boolean` is Go's `strconv.ParseBool`. `any` ignores the value.
  */
-type Comparison = "exact" | "folded" | "trimmed" | "list" | "boolean" | "any";
+type Comparison = "exact" | "ignore-case" | "trimmed" | "list" | "boolean" | "any";
 
 /** A label or annotation by which another deployment tool protects an object. */
 export interface Protection {
@@ -43,7 +44,7 @@ function flux(name: string, value: string, effect: Effect): Protection {
     "internal/controller/kustomization_controller.go",
   );
   const key = `kustomize.toolkit.fluxcd.io/${name}`;
-  return { tool: "Flux", key, value, comparison: "folded", isAlsoLabel: true, effect, source };
+  return { tool: "Flux", key, value, comparison: "ignore-case", isAlsoLabel: true, effect, source };
 }
 
 function argo(value: string, effect: Effect, path: string): Protection {

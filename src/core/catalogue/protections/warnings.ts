@@ -15,8 +15,8 @@ interface MarkWarning {
 }
 
 /**
- * Annotations that instruct another deployment tool, apart from the protections. Argo CD's and helm-controller's
- * prefixes are not listed whole, because most of their keys are for those tools' own resources.
+ * Annotations that instruct another deployment tool, apart from the protections. The prefixes of Argo CD
+ * and helm-controller are not matched as a whole, because most of their keys are for those tools' own resources.
  */
 const OTHER_TOOL_KEY =
   /^(?:kustomize\.toolkit\.fluxcd\.io\/|kapp\.k14s\.io\/|kluctl\.io\/|client\.lifecycle\.config\.k8s\.io\/|config\.kubernetes\.io\/apply-time-mutation$|argocd\.argoproj\.io\/(?:compare-options|ignore-healthcheck)$|configmanagement\.gke\.io\/(?:cluster|namespace)-selector$|configsync\.gke\.io\/cluster-name-selector$)/;
@@ -29,7 +29,7 @@ const HARMLESS_KEY =
 const HARMLESS_VALUE =
   /^(?:|enabled|override|false|0|f|(?:Prune|Delete|ServerSideApply|SkipDryRunOnMissingResource|ApplyOutOfSyncOnly|ClientSideApplyMigration|Validate)=true|(?:Replace|Force)=false)$/i;
 
-/** The only Flux key, apart from the protections, that Flux also reads from labels. */
+/** Flux reads this key from labels as well as annotations. Otherwise it does so only for its protections. */
 const FLUX_FORCE_KEY = "kustomize.toolkit.fluxcd.io/force";
 
 /** The labels and annotations of a manifest that instruct another tool and that Lockstep does not follow. */
@@ -48,20 +48,21 @@ function findWarning(
 ): string | undefined {
   const { field, key } = mark;
   const protections = protectionsWithKey(key);
-  const [first] = protections;
-  if (first === undefined) {
+  const [firstProtection] = protections;
+  if (firstProtection === undefined) {
     const isReadByTool = field === "annotations" || key === FLUX_FORCE_KEY;
     return isReadByTool && OTHER_TOOL_KEY.test(key) && !HARMLESS_KEY.test(key)
       ? `${describeMark(mark)} is for another tool and has no effect in Lockstep`
       : undefined;
   }
-  if (field === "labels" && first.isAlsoLabel !== true) {
+  if (field === "labels" && firstProtection.isAlsoLabel !== true) {
     return `label ${key} has no effect; set it as an annotation`;
   }
   if (protections.some((each) => each.effect === "unsupported" && matches(each, value))) {
-    return explainUnsupported({ ...mark, tool: first.tool });
+    return explainUnsupported({ ...mark, tool: firstProtection.tool });
   }
-  const items = first.comparison === "list" ? value.split(",").map((item) => item.trim()) : [value];
+  const items =
+    firstProtection.comparison === "list" ? value.split(",").map((item) => item.trim()) : [value];
   const unknownItems = items.filter(
     (item) => !HARMLESS_VALUE.test(item) && !protections.some((each) => matches(each, item)),
   );

@@ -18,7 +18,10 @@ export function compilePath(text: string): ExpressionPath {
   return parsed.value;
 }
 
-/** The patterns that match a `Kind.group`, most specific first. */
+/**
+ * The wildcard patterns that match a `Kind.group`, most specific first. For `Kind.a.io`, they are
+ * `Kind.*.a.io`, `Kind.*.io`, `*.a.io` and `*.io`.
+ */
 export function kindPatternsOf(key: string): readonly string[] {
   const { kind, group } = parseKind(key);
   const domains = group.split(".").map((_, index, labels) => labels.slice(index).join("."));

@@ -30,10 +30,15 @@ export interface HealthEntry {
     readonly declared: string;
     /** The field with the running version. If absent, it is read from the pods. */
     readonly running?: string;
+    /** The container whose image tag is a pod's version. */
     readonly container?: string;
+    /** The pod label that holds the resource's name. If absent, owner references are followed. */
     readonly podLabel?: string;
+    /** The pod field that holds the version, if the image tag does not. */
     readonly podField?: string;
+    /** The field to read instead of `spec.replicas`. */
     readonly replicas?: string;
+    /** The fields to read instead of `status.replicas`. */
     readonly runningReplicas?: readonly string[];
     /** An expression that is true when the version fields cannot be trusted. */
     readonly unless?: string;
@@ -150,10 +155,10 @@ export interface RecreateEntry {
   readonly reason: string;
 }
 
-/** An entry of `stacks[].external.endpoints`. */
+/** An entry of `stacks[].external.endpoints`: where a service outside the cluster reports its version. */
 export interface EndpointEntry {
   readonly kind: string;
-  /** Appended to the URL in the Secret. */
+  /** Appended to the service's URL, which comes from the Secret that the dependent refers to. */
   readonly path: string;
   /** The field of the JSON response that holds the version. */
   readonly version: string;

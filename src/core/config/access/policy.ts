@@ -15,7 +15,7 @@ const STATE_KINDS: ReadonlySet<string> = new Set([
   "Lease.coordination.k8s.io",
 ]);
 
-/** `stacks` is read at each check, because it may change while the stack runs. */
+/** `stacks` must not be cached, because stacks are added and removed while a policy is in use. */
 type PolicyConfig = Pick<AgentConfig, "agent" | "stacks">;
 
 /**
@@ -49,6 +49,7 @@ export class AccessPolicy {
    */
   denyRead(id: ObjectId): string | undefined {
     if (!isTenant(this.#stack)) return undefined;
+    // The ConfigMaps and Secrets of `substitute.from` and `helm.valuesFrom` may be in any namespace.
     const isInputSource =
       id.group === "" && inputSourcesOf(this.#stack).some((each) => isSameDataObject(each, id));
     return isInputSource ? undefined : this.#denyNamespaceOrName(id);
@@ -95,12 +96,8 @@ export class AccessPolicy {
     if (kindKey(id) !== "Secret" || id.namespace !== namespace) return false;
     // Only a top-level stack in the agent's namespace may read Secrets there. A child may not, because
     // any committer can choose a child's namespace.
-    const isChosenByAdministrator = this.#stack.parent === undefined;
-    return (
-      this.#stack.namespace !== namespace ||
-      !isChosenByAdministrator ||
-      this.#hasAgentPrefix(id.name)
-    );
+    const isTopLevel = this.#stack.parent === undefined;
+    return this.#stack.namespace !== namespace || !isTopLevel || this.#hasAgentPrefix(id.name);
   }
 
   #hasAgentPrefix(name: string): boolean {
@@ -156,7 +153,10 @@ export class AccessPolicy {
   }
 }
 
-/** Whether a stack may use the manifests and cached objects of another. A tenant sees only stacks with the same rights. */
+/**
+ * Whether `stack` may use the manifests and cached objects of `other`. A tenant may do so only if both
+ * have the same service account and allowed namespaces.
+ */
 export function mayReadStack(stack: StackConfig, other: StackConfig): boolean {
   return !isTenant(stack) || haveSameReadRights(stack, other);
 }

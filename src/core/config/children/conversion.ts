@@ -144,30 +144,30 @@ function convert(
           object,
           mapping.spec,
           parent,
-          originOf(object, mapping),
+          toolOriginOf(object, mapping),
         ),
       },
       warnings: [],
     };
   }
   const isWaiting = mapping.type === "invalid" && result.hasMissingReference && !objects.isComplete;
-  const flagged = isWaiting ? { ...declaration, isWaiting } : declaration;
-  return withFindings(flagged, object, result, parent.children?.accept);
+  const markedDeclaration = isWaiting ? { ...declaration, isWaiting } : declaration;
+  return buildConversion(markedDeclaration, object, result, parent.children?.accept);
 }
 
 /**
  * Builds the converted declaration, with an error or warning for each field that Lockstep does not
  * honour.
  */
-function withFindings(
+function buildConversion(
   declaration: Declaration,
   object: ToolObject,
-  { mapping, used, conflicts }: MappingResult,
-  accepted: readonly string[] = [],
+  { mapping, usedObjects, conflicts }: MappingResult,
+  acceptedFields: readonly string[] = [],
 ): Conversion {
-  const findings = used.flatMap((each) =>
+  const findings = usedObjects.flatMap((each) =>
     each.findings
-      .filter(({ field }) => !accepted.includes(field))
+      .filter(({ field }) => !acceptedFields.includes(field))
       .map((finding) => ({ ...finding, problem: toProblem(finding, each) })),
   );
   const problems = [
@@ -176,10 +176,10 @@ function withFindings(
     ...findings.flatMap(({ status, problem }) => (status === "warns" ? [] : problem)),
     ...(mapping.type === "invalid" ? mapping.problems : []),
   ];
-  const stack = mapping.type === "stack" ? mapping : undefined;
-  const tool = originOf(object, mapping);
-  const spec = stack?.spec ?? {};
-  // The errors of generated Applications point into the file with the set's template.
+  const stackMapping = mapping.type === "stack" ? mapping : undefined;
+  const tool = toolOriginOf(object, mapping);
+  const spec = stackMapping?.spec ?? {};
+  // Errors in generated Applications must name the file that holds the ApplicationSet's template.
   const file = ("applicationSet" in spec ? object.definitionFile : undefined) ?? declaration.file;
   return {
     declaration: { ...declaration, file, spec, problems, tool },
@@ -187,7 +187,7 @@ function withFindings(
       ...findings
         .filter(({ status }) => status === "warns")
         .map(({ field, problem }) => ({ where: problem.where, what: problem.what, topic: field })),
-      ...(stack?.warnings ?? []),
+      ...(stackMapping?.warnings ?? []),
       ...(tool.suspension === undefined
         ? []
         : [
@@ -200,7 +200,7 @@ function withFindings(
   };
 }
 
-function originOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
+function toolOriginOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin {
   if (mapping.type !== "stack") return { name, id, prunesOnRemoval: false };
   const { keptBecause, prunesOnRemoval, suspendedBy } = mapping;
   return {
@@ -215,7 +215,8 @@ function originOf({ id, tool: name }: ToolObject, mapping: Mapping): ToolOrigin 
 interface MappingResult {
   readonly mapping: Mapping;
   /** The object, and those that it refers to. */
-  readonly used: readonly ToolObject[];
+  readonly usedObjects: readonly ToolObject[];
+  /** Errors for referenced objects that are defined more than once, with different specs. */
   readonly conflicts: readonly Problem[];
   /** Whether an object that it refers to was not found. */
   readonly hasMissingReference: boolean;
@@ -227,19 +228,19 @@ function mapObject(
   object: ToolObject,
   { parent, siblings, objects, memos }: ConversionContext,
 ): MappingResult {
-  const used = new Set([object]);
+  const usedObjects = new Set([object]);
   const conflicts: Problem[] = [];
   let hasMissingReference = false;
   function find(id: ObjectId): ToolObject | undefined {
     const [found, ...others] = objects.find(id, parent);
     hasMissingReference ||= found === undefined;
     if (found === undefined) return undefined;
-    const other = others.find(({ body }) => !dequal(body["spec"], found.body["spec"]));
-    if (other !== undefined && !used.has(found)) {
-      const what = `${describeToolObject(found.id)} differs from the one in ${other.where}`;
+    const differingCopy = others.find(({ body }) => !dequal(body["spec"], found.body["spec"]));
+    if (differingCopy !== undefined && !usedObjects.has(found)) {
+      const what = `${describeToolObject(found.id)} differs from the one in ${differingCopy.where}`;
       conflicts.push({ where: found.where, what, expected: "one definition" });
     }
-    used.add(found);
+    usedObjects.add(found);
     return found;
   }
   const mapping = TOOLS[object.tool].map(object, name, {
@@ -250,7 +251,7 @@ function mapObject(
     peek: (id) => objects.find(id, parent)[0],
     locate: (source) => sourceKeysOf(source, parent),
   });
-  return { mapping, used: [...used], conflicts, hasMissingReference };
+  return { mapping, usedObjects: [...usedObjects], conflicts, hasMissingReference };
 }
 
 function toProblem(finding: FieldFinding, object: ToolObject): Problem {

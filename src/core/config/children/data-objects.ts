@@ -22,18 +22,20 @@ export function withDataObjects(child: ChildConfig, tree: Tree): ChildConfig {
   // Only a child declared by Flux or Argo CD takes variables from Git. Others read them from the
   // cluster.
   const substitute = child.parent.tool && child.substitute;
-  const wanted = inputSourcesOf({ ...child, substitute });
-  if (wanted.length === 0) return child;
+  const inputSources = inputSourcesOf({ ...child, substitute });
+  if (inputSources.length === 0) return child;
   const ancestors = tree.stacks.filter(({ name }) => child.parent.lineage.includes(name));
   const { serviceAccount } = ancestors.at(-1) ?? {};
   // A tenant's declaration must not reach a Secret of an ancestor with more rights.
-  const rendered = ancestors
+  const ancestorObjects = ancestors
     .filter((each) => dequal(each.serviceAccount, serviceAccount))
     .flatMap((each) => tree.declarationsOf(each)?.dataObjects ?? []);
-  const found = wanted.flatMap(
-    (id) => rendered.findLast((each) => isSameDataObject(each, id)) ?? [],
+  const matchingObjects = inputSources.flatMap(
+    (id) => ancestorObjects.findLast((each) => isSameDataObject(each, id)) ?? [],
   );
-  return found.length === 0 ? child : tree.memos.call(addDataObjects, child, ...new Set(found));
+  return matchingObjects.length === 0
+    ? child
+    : tree.memos.call(addDataObjects, child, ...new Set(matchingObjects));
 }
 
 function addDataObjects(child: ChildConfig, ...dataObjects: readonly DataObject[]): ChildConfig {

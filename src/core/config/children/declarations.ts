@@ -22,9 +22,9 @@ export interface Declaration {
   readonly problems: readonly Problem[];
   /** Set for an object of Flux or Argo CD. `spec` is empty until `convertDeclarations` fills it in. */
   readonly object?: ToolObject;
-  /** Set once that object has been converted. */
+  /** Set once `object` has been converted. */
   readonly tool?: ToolOrigin;
-  /** Set if it refers to an object that was not found, while some stacks have not been read yet. */
+  /** Set if `object` refers to an object that was not found, while some stacks have not been read yet. */
   readonly isWaiting?: true;
 }
 
@@ -35,9 +35,9 @@ export interface Declarations {
   readonly toolObjects?: readonly ToolObject[];
   /** The ConfigMaps and Secrets among the parent's manifests, which children may take inputs from. */
   readonly dataObjects?: readonly DataObject[];
-  /** False if a file could not be read. A child that is missing may then still be declared. */
+  /** False if a file could not be read. A child that is absent from `children` may then still be declared. */
   readonly isComplete: boolean;
-  /** The errors in files of declarations that cannot be parsed. */
+  /** Errors that belong to no single child, such as a syntax error in a file of declarations. */
   readonly problems?: readonly Problem[];
   /** The errors of the files and objects that make `isComplete` false. */
   readonly unreadable?: readonly Problem[];
@@ -95,9 +95,10 @@ export function isDeclaration({ id }: ParsedManifest): boolean {
  * settings of their folder.
  */
 export function isMisspelledDeclaration({ id: { group, kind } }: ParsedManifest): boolean {
-  const isNear = group.includes("lockstep") || suggestKey(group, [GROUP]) !== undefined;
-  // The group of a custom resource has a dot, and no built-in kind has this name.
-  return kind.toLowerCase() === "stack" && (isNear || !group.includes("."));
+  const hasSimilarGroup = group.includes("lockstep") || suggestKey(group, [GROUP]) !== undefined;
+  // A Stack in a group without a dot must be a typo: every CRD's group has a dot, and Kubernetes has no
+  // built-in kind Stack.
+  return kind.toLowerCase() === "stack" && (hasSimilarGroup || !group.includes("."));
 }
 
 /** Whether an object of a kind that the cluster does not serve may be a declaration with a typo. */
@@ -119,7 +120,7 @@ export function readDeclaration(
   } else if (!isJsonObject(spec)) {
     problems.push({ where, what: "spec is missing", expected: "the keys of a stack" });
   } else if (rendering?.isSensitive === true && hasSecret(spec)) {
-    // A child's settings are shown and stored without masking.
+    // A secret is rejected here, because a child's settings are shown and stored without masking.
     const expected = "the secret in a file of the child, such as an encrypted values file";
     problems.push({ where, what: "spec contains a secret value", expected });
   } else if (rendering !== undefined && rendering.generated.length > 0) {

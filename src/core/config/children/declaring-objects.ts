@@ -2,7 +2,7 @@ import type { ParsedManifest } from "../../manifests/manifest.ts";
 import { isJsonList, isJsonObject, type Json, textAt } from "../../model/object/json.ts";
 import type { StackConfig } from "../agent-config.ts";
 
-/** A document by its kind and name. The namespace is empty if it may be any. */
+/** A reference to a YAML document. An empty namespace matches any. */
 export interface DocumentRef {
   readonly kind: string;
   readonly namespace: string;
@@ -27,7 +27,8 @@ export function declarationRefOf({ name, parent }: StackConfig): DocumentRef {
 
 /**
  * The documents that `refs` name, and those that they take inputs from, such as a HelmRelease's
- * source and the ConfigMaps with its values. `missing` may be declared by another stack.
+ * source and the ConfigMaps with its values. `missing` lists the references that match none of
+ * `documents`, and whose targets may be in another stack.
  */
 export function findDeclaringDocuments(
   refs: readonly DocumentRef[],
@@ -35,13 +36,13 @@ export function findDeclaringDocuments(
 ): { readonly found: readonly ParsedManifest[]; readonly missing: readonly DocumentRef[] } {
   const found = new Set<ParsedManifest>();
   const missing: DocumentRef[] = [];
-  const pending = [...refs];
-  for (let ref = pending.pop(); ref !== undefined; ref = pending.pop()) {
+  const unvisitedRefs = [...refs];
+  for (let ref = unvisitedRefs.pop(); ref !== undefined; ref = unvisitedRefs.pop()) {
     const matches = documents.filter(matcherOf(ref));
     if (matches.length === 0) missing.push(ref);
     for (const each of matches.filter((match) => !found.has(match))) {
       found.add(each);
-      pending.push(...findRefs(each.body["spec"] ?? null, each.id.namespace));
+      unvisitedRefs.push(...findRefs(each.body["spec"] ?? null, each.id.namespace));
     }
   }
   return { found: [...found], missing };

@@ -8,27 +8,27 @@ import { type Children, declaresChildren } from "./tree.ts";
  * forever. An unknown name is reported only once the declarations of all parents have been read.
  */
 export function buildDependsOnCheck(
-  all: readonly StackConfig[],
-  children: ReadonlyMap<string, Children> | undefined,
+  stacks: readonly StackConfig[],
+  childrenByParent: ReadonlyMap<string, Children> | undefined,
 ): (stack: StackConfig) => readonly Problem[] {
-  const set = new StackSet(all);
-  const areAllKnown = all.every(
+  const stackSet = new StackSet(stacks);
+  const areAllStacksKnown = stacks.every(
     (each) =>
       each.parent?.invalid === undefined &&
-      (!declaresChildren(each) || children?.get(each.name)?.isComplete === true),
+      (!declaresChildren(each) || childrenByParent?.get(each.name)?.isComplete === true),
   );
   return (stack) => {
     const { name, parent, dependsOn = [] } = stack;
     if (parent === undefined) return [];
-    const inherited = set.get(parent.name)?.dependsOn ?? [];
-    const own = dependsOn.filter((each) => !inherited.includes(each));
+    const inheritedDependencies = stackSet.get(parent.name)?.dependsOn ?? [];
+    const ownDependencies = dependsOn.filter((each) => !inheritedDependencies.includes(each));
     const where = parent.file;
-    if (own.length > 0 && set.isInCycle(stack)) {
+    if (ownDependencies.length > 0 && stackSet.isInCycle(stack)) {
       const what = `spec.dependsOn of stack ${name} forms a cycle`;
       return [{ where, what, expected: "stacks that do not depend on it" }];
     }
-    return own
-      .filter((each) => areAllKnown && set.get(each) === undefined)
+    return ownDependencies
+      .filter((each) => areAllStacksKnown && stackSet.get(each) === undefined)
       .map((each) => ({
         where,
         what: `spec.dependsOn of stack ${name} names ${each}, but no stack has this name`,

@@ -6,21 +6,22 @@ import { isLeftOut } from "./undeclared.ts";
 
 /**
  * Marks the declarations as incomplete if an ApplicationSet that had children now generates none, so
- * that no child is removed. A moved folder or a typo in a selector is the likelier cause.
+ * that no child is removed. The cause is more likely a moved folder or a typo in a selector than a wish
+ * to delete every child.
  *
- * @param recorded The children whose state ConfigMap names this parent, so the check works after a
- * restart.
+ * @param recordedChildren The children whose state ConfigMap names this parent. Unlike the previous
+ * declarations, these are still known after a restart.
  */
-export function holdEmptiedSet<Found extends ConvertedDeclarations>(
-  declarations: Found,
+export function guardEmptiedApplicationSet<Result extends ConvertedDeclarations>(
+  declarations: Result,
   { applicationSet, name, parent }: StackConfig,
-  recorded: readonly RecordedChild[],
-): Found {
+  recordedChildren: readonly RecordedChild[],
+): Result {
   const isEmptied =
     applicationSet !== undefined &&
     declarations.isComplete &&
     declarations.children.length === 0 &&
-    recorded.some((each) => !isLeftOut(declarationOf(each).tool?.id, declarations));
+    recordedChildren.some((each) => !isLeftOut(declarationOf(each).tool?.id, declarations));
   if (!isEmptied) return declarations;
   const problem = {
     where: parent?.file ?? "applicationSet",

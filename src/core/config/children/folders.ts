@@ -13,34 +13,34 @@ export function matchFolders(
   base: string,
   entries: readonly TreeEntry[],
 ): readonly string[] {
-  const found = new Set<string>();
+  const folders = new Set<string>();
   for (const pattern of patterns) {
     const expression = compileFolderPattern(pattern.replace(/^!/, ""), base);
     for (const { path, kind } of entries) {
       const folder = expression.exec(kind === "file" ? path : `${path}/`)?.[0];
       if (folder === undefined) continue;
-      if (pattern.startsWith("!")) found.delete(folder);
-      else found.add(folder);
+      if (pattern.startsWith("!")) folders.delete(folder);
+      else folders.add(folder);
     }
   }
-  return [...found].toSorted();
+  return [...folders].toSorted();
 }
 
 /** Matches the folder at the start of a path. As in a shell, `*` skips names that begin with a dot. */
 function compileFolderPattern(pattern: string, base: string): RegExp {
-  const prefix = pattern.startsWith("/") || base === "." ? "" : `${escape(base)}/`;
+  const prefix = pattern.startsWith("/") || base === "." ? "" : `${escapeRegex(base)}/`;
   const names = normalizeFolder(pattern)
     .split("/")
-    .map((name) => (name.startsWith("*") ? "(?!\\.)" : "") + wildcards(name, "[^/]*"));
+    .map((name) => (name.startsWith("*") ? "(?!\\.)" : "") + globToRegexSource(name, "[^/]*"));
   return new RegExp(`^${prefix}${names.join("/")}(?=/)`);
 }
 
-/** The source of a regular expression in which each `*` of the pattern stands for `any`. */
-export function wildcards(pattern: string, any: string): string {
-  return pattern.split(/\*+/).map(escape).join(any);
+/** The source of a regular expression in which each `*` of the pattern becomes `starRegex`. */
+export function globToRegexSource(pattern: string, starRegex: string): string {
+  return pattern.split(/\*+/).map(escapeRegex).join(starRegex);
 }
 
-function escape(text: string): string {
+function escapeRegex(text: string): string {
   return text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`);
 }
 
@@ -51,7 +51,10 @@ export function declareFolder(folder: string, mayCreateNamespace: boolean): Decl
   return { name, spec, file: folder, where: folder, problems: [] };
 }
 
-/** Whether `declareFolder` made the declaration. A document's `where` also has a line and column. */
+/**
+ * Whether `declareFolder` made the declaration. Only then does `where` equal `file`: a
+ * document's `where` also has a line and column.
+ */
 export function isFolderDeclaration({ file, where }: Declaration): boolean {
   return file === where;
 }

@@ -19,7 +19,7 @@ import type { Declaration } from "./declarations.ts";
 import { toolsOf } from "./tools.ts";
 
 /** A validated declaration. */
-export interface DeclaredStack {
+export interface ParsedDeclaration {
   readonly declaration: Declaration;
   /** The declaration's own settings, with schema defaults for the keys that it does not set. */
   readonly own: StackConfig;
@@ -28,7 +28,7 @@ export interface DeclaredStack {
 export type ChildConfig = StackConfig & { readonly parent: ChildInfo };
 
 /** Whether the declaration sets a key. */
-export function sets({ declaration }: DeclaredStack, ...path: readonly string[]): boolean {
+export function setsKey({ declaration }: ParsedDeclaration, ...path: readonly string[]): boolean {
   return valueAt(declaration.spec, ...path) !== undefined;
 }
 
@@ -37,21 +37,21 @@ export function sets({ declaration }: DeclaredStack, ...path: readonly string[])
  * `kustomize` describe the parent's own files, and are not inherited. `permissions.ts` decides
  * whether the result is allowed.
  */
-export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildConfig {
+export function inherit(parent: StackConfig, declared: ParsedDeclaration): ChildConfig {
   const { declaration } = declared;
-  const own = withSecretAccount(declared.own, declarer.serviceAccount);
-  const parent = baseOf(declarer, declaration);
-  function choose<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
-    return sets(declared, key) ? own[key] : parent[key];
+  const own = withSecretAccount(declared.own, parent.serviceAccount);
+  const inherited = inheritableSettingsOf(parent, declaration);
+  function ownOrInherited<Key extends keyof StackConfig>(key: Key): StackConfig[Key] {
+    return setsKey(declared, key) ? own[key] : inherited[key];
   }
-  const namespace = choose("namespace");
-  const sharesCommit = followsParent(declarer.source, declared);
-  const info = describeChild(declarer, declared, sharesCommit);
+  const namespace = ownOrInherited("namespace");
+  const sharesCommit = hasParentsRepositoryAndRef(parent.source, declared);
+  const info = buildChildInfo(parent, declared, sharesCommit);
   const source = sharesCommit
-    ? declarer.source
-    : withSecrets(otherSource(parent, own.source), own.source);
+    ? parent.source
+    : withSecretRefs(buildSeparateSource(inherited, own.source), own.source);
   return {
-    ...parent,
+    ...inherited,
     name: own.name,
     parent: info,
     renamedFrom: [],
@@ -63,53 +63,55 @@ export function inherit(declarer: StackConfig, declared: DeclaredStack): ChildCo
       directory: own.source.directory,
       ignore: own.source.ignore ?? (sharesCommit && !info.tool ? source.ignore : undefined),
     },
-    ...mergeDecryption(parent, own),
+    ...mergeDecryption(inherited, own),
     namespace,
-    createNamespace: choose("createNamespace"),
+    createNamespace: ownOrInherited("createNamespace"),
     namespaceMetadata: own.namespaceMetadata,
     helm: own.helm,
     takesOverCrds: own.takesOverCrds,
     kustomize: own.kustomize,
     applicationSet: own.applicationSet,
     commonMetadata: own.commonMetadata,
-    substitute: mergeVariables(parent, own),
-    serviceAccount: sets(declared, "serviceAccount")
-      ? accountOf(declared, namespace)
-      : parent.serviceAccount,
-    allow: narrowAllow(parent.allow, own.allow),
-    ...limitModes(parent, own.mode),
-    dependsOn: mergeLists(parent.dependsOn, own.dependsOn),
-    windows: mergeWindows(declarer, own, info),
-    apply: mergeApply(parent.apply, own.apply, declarer.apply),
+    substitute: mergeVariables(inherited, own),
+    serviceAccount: setsKey(declared, "serviceAccount")
+      ? declaredAccountOf(declared, namespace)
+      : inherited.serviceAccount,
+    allow: narrowAllow(inherited.allow, own.allow),
+    ...limitModes(inherited, own.mode),
+    dependsOn: mergeLists(inherited.dependsOn, own.dependsOn),
+    windows: mergeWindows(parent, own, info),
+    apply: mergeApply(inherited.apply, own.apply, parent.apply),
     gates: {
       ...own.gates,
-      progressDeadlineMs: (sets(declared, "gates", "progressDeadline") ? own : parent).gates
+      progressDeadlineMs: (setsKey(declared, "gates", "progressDeadline") ? own : inherited).gates
         .progressDeadlineMs,
-      unknownVersion: parent.gates.unknownVersion,
+      unknownVersion: inherited.gates.unknownVersion,
     },
-    ...(own.onFailure && { onFailure: { ...parent.onFailure, ...own.onFailure } }),
-    prune: { ...parent.prune, isEnabled: parent.prune.isEnabled && own.prune.isEnabled },
-    associations: [...parent.associations, ...own.associations],
-    health: uniqueBy([...own.health, ...parent.health], ({ kind }) => kind),
-    ignore: [...parent.ignore, ...own.ignore],
+    ...(own.onFailure && { onFailure: { ...inherited.onFailure, ...own.onFailure } }),
+    prune: { ...inherited.prune, isEnabled: inherited.prune.isEnabled && own.prune.isEnabled },
+    associations: [...inherited.associations, ...own.associations],
+    health: uniqueBy([...own.health, ...inherited.health], ({ kind }) => kind),
+    ignore: [...inherited.ignore, ...own.ignore],
     children:
-      info.tool === undefined ? mergeChildren(parent.children, own.children) : parent.children,
-    reports: sharesCommit ? parent.reports : withoutValues(parent.reports),
+      info.tool === undefined
+        ? mergeChildren(inherited.children, own.children)
+        : inherited.children,
+    reports: sharesCommit ? inherited.reports : withoutValuesOrPullRequests(inherited.reports),
     // The top-level stack handles promotion and previews for all its descendants.
     promote: undefined,
     previews: undefined,
   };
 }
 
-function describeChild(
+function buildChildInfo(
   parent: StackConfig,
-  declared: DeclaredStack,
+  declared: ParsedDeclaration,
   sharesCommit: boolean,
 ): ChildInfo {
   const { file, tool } = declared.declaration;
   // A child declared by Flux or Argo CD inherits no variables, and so none of the parent's secrets.
   const { secrets } = declared.declaration.object ?? (tool ? {} : (parent.parent ?? {}));
-  const isChartOnly = declared.own.helm.chart !== undefined && !sets(declared, "source", "path");
+  const isChartOnly = declared.own.helm.chart !== undefined && !setsKey(declared, "source", "path");
   const tools = toolsOf(parent).map(({ name }) => name);
   return {
     name: parent.name,
@@ -138,7 +140,7 @@ function inheritSuspension(
  * that applied it, so it starts from `defaultsOf(parent)`. It keeps `children.from`, because it may
  * apply further Flux or Argo CD objects.
  */
-export function baseOf(parent: StackConfig, { tool }: Declaration): StackConfig {
+export function inheritableSettingsOf(parent: StackConfig, { tool }: Declaration): StackConfig {
   if (tool === undefined) return parent;
   const { children } = parent;
   return {
@@ -151,10 +153,10 @@ export function baseOf(parent: StackConfig, { tool }: Declaration): StackConfig 
 }
 
 /** Whether the declaration names no other repository or ref than its parent's. */
-function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
+function hasParentsRepositoryAndRef(source: SourceConfig, declared: ParsedDeclaration): boolean {
   const own = declared.own.source;
   const setsRef = ["branch", "tag", "semver", "commit", "revision", "artifact"].some((key) =>
-    sets(declared, "source", key),
+    setsKey(declared, "source", key),
   );
   return (
     repositoryOrFolderKey(own.url) === repositoryOrFolderKey(source.url) &&
@@ -163,40 +165,41 @@ function followsParent(source: SourceConfig, declared: DeclaredStack): boolean {
 }
 
 /**
- * The source of a child in another repository or ref. The parent's token goes only to the parent's
- * server.
+ * The source of a child in another repository or ref. The parent's token is sent only to the server
+ * of the parent's repository.
  */
-function otherSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
+function buildSeparateSource({ source, remotes }: StackConfig, own: SourceConfig): SourceConfig {
   const { url, branch, tag, semver, commit, revision, artifact, path } = own;
   const location = { url, branch, tag, semver, commit, revision, artifact, path };
-  const trust = { verify: source.verify };
+  const verification = { verify: source.verify };
   if (url === source.url) return { ...source, ...location };
   if (parseSshAddress(url) !== undefined) {
     const { sshKeyFile, knownHostsFile } = source;
-    return { ...location, ...trust, sshKeyFile, knownHostsFile };
+    return { ...location, ...verification, sshKeyFile, knownHostsFile };
   }
   const server = serverOf(url);
-  if (server === undefined) return { ...location, ...trust };
-  const configured = remotes.credentials.find(
+  if (server === undefined) return { ...location, ...verification };
+  const hostCredentials = remotes.credentials.find(
     ({ host }) => host.host === server.host && (host.port ?? server.port) === server.port,
   );
   const isParentServer = dequal(server, serverOf(source.url));
-  const { username, tokenFile, tokenEnv, caFile } = configured ?? (isParentServer ? source : {});
-  return { ...location, ...trust, username, tokenFile, tokenEnv, caFile };
+  const { username, tokenFile, tokenEnv, caFile } =
+    hostCredentials ?? (isParentServer ? source : {});
+  return { ...location, ...verification, username, tokenFile, tokenEnv, caFile };
 }
 
 /**
  * Applies the child's `secretRef` and `certSecretRef`. A `secretRef` replaces all inherited
  * credentials.
  */
-function withSecrets(
+function withSecretRefs(
   source: SourceConfig,
   { secretRef, certSecretRef }: SourceConfig,
 ): SourceConfig {
-  const trusted = { ...source, ...(certSecretRef && { certSecretRef }) };
-  if (secretRef === undefined) return trusted;
-  const tokens = { tokenFile: undefined, tokenEnv: undefined, githubApp: undefined };
-  return { ...trusted, ...tokens, sshKeyFile: undefined, secretRef };
+  const sourceWithCertificate = { ...source, ...(certSecretRef && { certSecretRef }) };
+  if (secretRef === undefined) return sourceWithCertificate;
+  const noTokens = { tokenFile: undefined, tokenEnv: undefined, githubApp: undefined };
+  return { ...sourceWithCertificate, ...noTokens, sshKeyFile: undefined, secretRef };
 }
 
 /**
@@ -217,19 +220,22 @@ function serverOf(url: string): (RemoteHost & { readonly scheme: string }) | und
 }
 
 /**
- * The declared service account. If it names no namespace, it is in the child's (possibly inherited)
- * one.
+ * The declared service account. If the declaration gives only a name, the account is in the child's
+ * namespace, which may be inherited.
  */
-function accountOf(
-  { declaration, own }: DeclaredStack,
+function declaredAccountOf(
+  { declaration, own }: ParsedDeclaration,
   namespace: string,
 ): StackConfig["serviceAccount"] {
-  const written = valueAt(declaration.spec, "serviceAccount");
-  const hasNamespace = typeof written === "string" && written.includes("/");
+  const declaredAccount = valueAt(declaration.spec, "serviceAccount");
+  const hasNamespace = typeof declaredAccount === "string" && declaredAccount.includes("/");
   return own.serviceAccount && { ...own.serviceAccount, ...(!hasNamespace && { namespace }) };
 }
 
-/** The parent's variables come first, and keep their namespace. */
+/**
+ * The child's variables override the parent's. The parent's ConfigMaps and Secrets are still read from
+ * the parent's namespace, unless they name one.
+ */
 function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["substitute"] {
   if (parent.substitute === undefined) return own.substitute;
   const inherited = parent.substitute.from.map((each) => ({
@@ -243,8 +249,8 @@ function mergeVariables(parent: StackConfig, own: StackConfig): StackConfig["sub
 }
 
 /**
- * Combines `allow` lists. An empty list allows everything, so the child's never replaces the parent's
- * if empty.
+ * Combines `allow` lists. An empty list allows everything, so the child's list replaces the parent's
+ * only if it has entries.
  */
 function narrowAllow(
   parent: StackConfig["allow"],
@@ -262,8 +268,8 @@ function narrowAllow(
 }
 
 /** Caps the child's `mode` at its parent's, and each per-kind entry of `modes` at the child's `mode`. */
-function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode" | "modes"> {
-  const mode = weakerOf(parent.mode, wanted);
+function limitModes(parent: StackConfig, declaredMode: Mode): Pick<StackConfig, "mode" | "modes"> {
+  const mode = weakerOf(parent.mode, declaredMode);
   return {
     mode,
     modes: parent.modes.map((each) => ({ ...each, mode: weakerOf(each.mode, mode) })),
@@ -274,7 +280,7 @@ function limitModes(parent: StackConfig, wanted: Mode): Pick<StackConfig, "mode"
  * Turns off field values and pull requests for a child with another source. Reports go to the top-level
  * stack's repository, whose readers may have no access to the child's.
  */
-function withoutValues(reports: StackConfig["reports"]): StackConfig["reports"] {
+function withoutValuesOrPullRequests(reports: StackConfig["reports"]): StackConfig["reports"] {
   return { ...reports, values: false, pullRequest: undefined };
 }
 
@@ -283,15 +289,15 @@ function withoutValues(reports: StackConfig["reports"]): StackConfig["reports"] 
  * is a change to that stack.
  */
 function mergeApply(
-  base: StackConfig["apply"],
+  inherited: StackConfig["apply"],
   { force, selfHeal, manual }: StackConfig["apply"],
-  declarer: StackConfig["apply"],
+  parent: StackConfig["apply"],
 ): StackConfig["apply"] {
   return {
-    ...base,
+    ...inherited,
     ...(force !== undefined && { force }),
     ...(selfHeal !== undefined && { selfHeal }),
-    ...((manual === true || declarer.manual === true) && { manual: true }),
+    ...((manual === true || parent.manual === true) && { manual: true }),
   };
 }
 
@@ -300,14 +306,14 @@ function mergeApply(
  * Application come from its project, and are not passed on to the Applications that it applies.
  */
 function mergeWindows(
-  declarer: StackConfig,
+  parent: StackConfig,
   own: StackConfig,
   { tool }: ChildInfo,
 ): StackConfig["windows"] {
-  const skipsDeclarerWindows = tool !== undefined && declarer.parent?.tool !== undefined;
-  const inherited = (declarer.windows ?? [])
-    .filter(({ inheritedFrom }) => inheritedFrom !== undefined || !skipsDeclarerWindows)
-    .map((each) => ({ ...each, inheritedFrom: each.inheritedFrom ?? declarer.name }));
+  const skipsParentsOwnWindows = tool !== undefined && parent.parent?.tool !== undefined;
+  const inherited = (parent.windows ?? [])
+    .filter(({ inheritedFrom }) => inheritedFrom !== undefined || !skipsParentsOwnWindows)
+    .map((each) => ({ ...each, inheritedFrom: each.inheritedFrom ?? parent.name }));
   return inherited.length === 0 ? own.windows : [...inherited, ...(own.windows ?? [])];
 }
 

@@ -29,11 +29,14 @@ export function rootNameOf({ name, parent }: Pick<StackConfig, "name" | "parent"
 }
 
 /** Whether the stack has this name, or had it before it was renamed. */
-function isNamed(stack: StackConfig, name: string): boolean {
+function hasOrHadName(stack: StackConfig, name: string): boolean {
   return stack.name === name || stack.renamedFrom.includes(name);
 }
 
-/** Whether a child may move from one parent to the other, with its objects and its inputs. */
+/**
+ * Whether a child may move from one parent to the other, with its objects and its inputs. Both parents
+ * must have the same top-level stack, service account and `allow` lists.
+ */
 export function mayExchangeChildren(a: StackConfig, b: StackConfig): boolean {
   const [rights, otherRights] = [a, b].map((each) => [
     rootNameOf(each),
@@ -58,12 +61,13 @@ export function findStateConflict(
     return undefined;
   }
   if (owner !== "foreign") {
-    const currentParent = isNamed(parent, owner.parent) ? parent : findStack(owner.parent);
+    const currentParent = hasOrHadName(parent, owner.parent) ? parent : findStack(owner.parent);
     if (currentParent !== undefined && mayExchangeChildren(currentParent, parent)) return undefined;
   }
-  const user = owner === "foreign" ? "another stack, or the agent" : `a child of ${owner.parent}`;
+  const ownerText =
+    owner === "foreign" ? "another stack, or the agent" : `a child of ${owner.parent}`;
   return {
-    what: `the name ${name} is in use: ${stackObjectName(name)} belongs to ${user}`,
+    what: `the name ${name} is in use: ${stackObjectName(name)} belongs to ${ownerText}`,
     expected: "another name, or this one in children.allow.stacks, in the agent's configuration",
   };
 }
@@ -81,18 +85,19 @@ function checkName(declaration: Declaration): Problem | undefined {
 /** Assigns each name to at most one stack, and enforces each top-level stack's `children.limit`. */
 export class StackNames {
   readonly #input: NameInput;
-  readonly #findPrevious: FindStack;
+  readonly #findPreviousStack: FindStack;
   readonly #usedNames: Set<string>;
-  readonly #countByRoot = new Map<string, number>();
+  readonly #childCountByRoot = new Map<string, number>();
 
-  constructor(input: NameInput, findPrevious: FindStack) {
+  constructor(input: NameInput, findPreviousStack: FindStack) {
     this.#input = input;
-    this.#findPrevious = findPrevious;
+    this.#findPreviousStack = findPreviousStack;
     this.#usedNames = new Set(input.configured.flatMap((each) => [each.name, ...each.renamedFrom]));
   }
 
+  /** Whether the name belongs to no stack of the previous tree, and has no state ConfigMap. */
   isNew(name = ""): boolean {
-    return this.#findPrevious(name) === undefined && this.#input.states?.has(name) !== true;
+    return this.#findPreviousStack(name) === undefined && this.#input.states?.has(name) !== true;
   }
 
   /**
@@ -107,10 +112,10 @@ export class StackNames {
 
   /** Reserves the declaration's name, or returns the reason why it cannot be used. */
   claim(parent: StackConfig, declaration: Declaration): Problem | undefined {
-    const invalid = checkName(declaration);
-    if (invalid !== undefined) return invalid;
+    const nameError = checkName(declaration);
+    if (nameError !== undefined) return nameError;
     const { name, where } = declaration;
-    if (this.#usedNames.has(name) || this.#isKeptByOther(name, parent)) {
+    if (this.#usedNames.has(name) || this.#isClaimedByAnotherParent(name, parent)) {
       return {
         where,
         what: `the name ${name} is used by another stack`,
@@ -118,10 +123,10 @@ export class StackNames {
       };
     }
     const owner = this.#input.states?.get(name);
-    const conflict = findStateConflict(name, owner, parent, this.#findPrevious);
+    const conflict = findStateConflict(name, owner, parent, this.#findPreviousStack);
     if (conflict !== undefined) return { where, ...conflict };
     const root = rootNameOf(parent);
-    const count = (this.#countByRoot.get(root) ?? 0) + 1;
+    const count = (this.#childCountByRoot.get(root) ?? 0) + 1;
     const { stacks = 0, depth = 0 } = parent.children?.limit ?? {};
     if (count > stacks) {
       const what = `stack ${root} has more than ${stacks} children`;
@@ -131,39 +136,40 @@ export class StackNames {
       const what = `children are nested more than ${depth} deep`;
       return { where, what, expected: "fewer levels, or a higher children.limit.depth" };
     }
-    this.#countByRoot.set(root, count);
+    this.#childCountByRoot.set(root, count);
     this.#usedNames.add(name);
     return undefined;
   }
 
   /** Whether the name's previous or recorded parent is another stack, which may still declare it. */
-  #isKeptByOther(name: string, parent: StackConfig): boolean {
+  #isClaimedByAnotherParent(name: string, parent: StackConfig): boolean {
     const owner = this.#input.states?.get(name);
-    const recordedName = owner === "foreign" ? undefined : owner?.parent;
-    const currentParentName = this.#findPrevious(name)?.parent?.name ?? recordedName ?? parent.name;
-    const currentParent = isNamed(parent, currentParentName)
+    const recordedParentName = owner === "foreign" ? undefined : owner?.parent;
+    const currentParentName =
+      this.#findPreviousStack(name)?.parent?.name ?? recordedParentName ?? parent.name;
+    const currentParent = hasOrHadName(parent, currentParentName)
       ? undefined
-      : this.#findPrevious(currentParentName);
+      : this.#findPreviousStack(currentParentName);
     if (currentParent === undefined || currentParent.parent?.isRemoved === true) return false;
     return (
       declaresChildren(currentParent) &&
       !this.#isBeingRemoved(currentParent, parent) &&
-      this.#mayDeclare(currentParent, name)
+      this.#mayStillDeclare(currentParent, name)
     );
   }
 
   /**
-   * Whether `stack`, or one of its ancestors, is a child that `ancestor` no longer declares. That child
-   * counts as removed only once none of `ancestor`'s declarations is rejected, so the names that it
-   * still declares must not cause a rejection.
+   * Whether `stack`, or one of its ancestors, is a child that `ancestor` no longer declares. Such a child
+   * must give up the names of its own children now. Otherwise `ancestor`'s declarations of those names
+   * would be rejected, and that rejection would in turn prevent the child's removal.
    */
   #isBeingRemoved(stack: StackConfig, ancestor: StackConfig): boolean {
     const path = [...(stack.parent?.lineage ?? []), stack.name];
     const child = path.find((_, index) => path[index - 1] === ancestor.name);
-    return child !== undefined && !this.#mayDeclare(ancestor, child);
+    return child !== undefined && !this.#mayStillDeclare(ancestor, child);
   }
 
-  #mayDeclare(parent: StackConfig, name: string): boolean {
+  #mayStillDeclare(parent: StackConfig, name: string): boolean {
     const declarations = this.#input.declarationsOf(parent);
     return (
       declarations?.isComplete !== true || declarations.children.some((each) => each.name === name)

@@ -3,13 +3,13 @@ import type { Problem } from "../../model/base/problem.ts";
 import { defaultsOf, type StackConfig } from "../agent-config.ts";
 import { listSecretUses } from "../secret-refs.ts";
 import { hasSameRepositoryAndRef } from "../tools/repositories.ts";
-import { wildcards } from "./folders.ts";
-import { type ChildConfig, type DeclaredStack, sets } from "./inheritance.ts";
+import { globToRegexSource } from "./folders.ts";
+import { type ChildConfig, type ParsedDeclaration, setsKey } from "./inheritance.ts";
 
 interface ChildRequest {
   readonly parent: StackConfig;
   readonly child: ChildConfig;
-  readonly declared: DeclaredStack;
+  readonly declared: ParsedDeclaration;
   readonly agentNamespace: string;
 }
 
@@ -21,7 +21,7 @@ const CHECKS: readonly ((request: ChildRequest) => Denial | undefined)[] = [
   checkServiceAccount,
   checkNamespaces,
   checkKinds,
-  checkVariableSources,
+  checkInputSources,
   checkSecretRefs,
   checkIgnore,
   checkStorageNamespace,
@@ -36,7 +36,7 @@ export function findPermissionErrors(request: ChildRequest): readonly Problem[] 
 
 /**
  * Another repository must be in `children.allow.repositories`. So must another ref of the parent's
- * repository, because that ref may not be reviewed as the parent's branch is.
+ * repository, because commits to that ref might get less review than those to the parent's branch.
  */
 function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   // An artifact's host must be in `source.allowHosts`, like a chart's.
@@ -53,9 +53,11 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
   };
 }
 
-/** A `*` matches within one name of the host or path, and no character that could end the host. */
+/** A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or `#`. */
 function matchesUrl(pattern: string, url: string): boolean {
-  return new RegExp(`^${wildcards(withoutGitSuffix(pattern), String.raw`[\w.-]*`)}$`).test(url);
+  return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]*`)}$`).test(
+    url,
+  );
 }
 
 function withoutGitSuffix(url: string): string {
@@ -65,7 +67,7 @@ function withoutGitSuffix(url: string): string {
 function checkPath({ child, declared }: ChildRequest): Denial | undefined {
   const { sharesCommit, isChartOnly, file } = child.parent;
   if (!sharesCommit || isChartOnly === true || child.parent.tool !== undefined) return undefined;
-  if (!sets(declared, "source", "path")) {
+  if (!setsKey(declared, "source", "path")) {
     return { what: "spec.source.path is missing", expected: "the child's folder, or helm.chart" };
   }
   const isFolderChild = declared.declaration.where === child.source.path;
@@ -77,22 +79,22 @@ function checkPath({ child, declared }: ChildRequest): Denial | undefined {
 }
 
 function checkServiceAccount({ parent, child }: ChildRequest): Denial | undefined {
-  const [inherited, wanted] = [parent, child].map(
+  const [parentAccount, childAccount] = [parent, child].map(
     ({ serviceAccount }) => serviceAccount && `${serviceAccount.namespace}/${serviceAccount.name}`,
   );
-  if (wanted === undefined || wanted === inherited) return undefined;
+  if (childAccount === undefined || childAccount === parentAccount) return undefined;
   // A tenant must not become another tenant, so only a top-level stack, or a child without a service
   // account, may choose its children's accounts.
-  const mayChoose = parent.parent === undefined || inherited === undefined;
+  const mayChoose = parent.parent === undefined || parentAccount === undefined;
   const isListed = parent.children?.allow.serviceAccounts.some((each) =>
-    new RegExp(`^${wildcards(each, "[^/]*")}$`).test(wanted),
+    new RegExp(`^${globToRegexSource(each, "[^/]*")}$`).test(childAccount),
   );
   if (mayChoose && isListed === true) return undefined;
   return {
-    what: `the service account ${wanted} is not allowed`,
+    what: `the service account ${childAccount} is not allowed`,
     expected: mayChoose
       ? "its name in children.allow.serviceAccounts, in the agent's configuration"
-      : `the parent's account, ${inherited}`,
+      : `the parent's account, ${parentAccount}`,
   };
 }
 
@@ -122,16 +124,12 @@ function checkKinds({ parent, child }: ChildRequest): Denial | undefined {
 
 /**
  * Checks `substitute.from` and `helm.valuesFrom` against `allow`. `AccessPolicy` exempts these reads,
- * because an administrator normally lists them, but in a child any committer can.
+ * because in a top-level stack an administrator chooses them. In a child, any committer can choose them.
  */
-function checkVariableSources({
-  child,
-  declared,
-  agentNamespace,
-}: ChildRequest): Denial | undefined {
+function checkInputSources({ child, declared, agentNamespace }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = child.allow ?? {};
   const { substitute, helm } = declared.own;
-  const refused = [
+  const deniedRef = [
     ...(substitute?.from ?? []).map((each) => ({ ...each, key: "substitute.from" })),
     ...(helm.valuesFrom ?? []).map((each) => ({ ...each, key: "helm.valuesFrom" })),
   ].find(
@@ -141,8 +139,8 @@ function checkVariableSources({
       (kinds.length > 0 && !kinds.includes(kind)),
   );
   return (
-    refused && {
-      what: `spec.${refused.key} may not read the ${refused.kind} ${refused.name}`,
+    deniedRef && {
+      what: `spec.${deniedRef.key} may not read the ${deniedRef.kind} ${deniedRef.name}`,
       expected: "an object that the stack's allow permits, outside the agent's namespace",
     }
   );
@@ -163,15 +161,15 @@ function checkSelfHeal({ parent, declared }: ChildRequest): Denial | undefined {
  */
 function checkSecretRefs({ parent, declared, agentNamespace }: ChildRequest): Denial | undefined {
   const { namespaces = [], kinds = [] } = parent.allow ?? {};
-  const refused = listSecretUses(declared.own).find(
+  const deniedRef = listSecretUses(declared.own).find(
     ({ ref: { namespace } }) =>
       namespace === agentNamespace ||
       (namespaces.length > 0 && !namespaces.includes(namespace)) ||
       (kinds.length > 0 && !kinds.includes("Secret")),
   );
   return (
-    refused && {
-      what: `spec.${refused.key} may not read the Secret ${refused.ref.namespace}/${refused.ref.name}`,
+    deniedRef && {
+      what: `spec.${deniedRef.key} may not read the Secret ${deniedRef.ref.namespace}/${deniedRef.ref.name}`,
       expected: "a Secret that the parent's allow permits, outside the agent's namespace",
     }
   );
@@ -185,7 +183,7 @@ function checkIgnore({ parent, declared }: ChildRequest): Denial | undefined {
   };
 }
 
-/** Helm's release records in a namespace outside `allow` would reveal another tenant's objects. */
+/** Reading Helm's release records from a namespace outside `allow` would reveal another tenant's objects. */
 function checkStorageNamespace({ child }: ChildRequest): Denial | undefined {
   const { storageNamespace } = child.helm;
   const allowed = child.allow?.namespaces ?? [];

@@ -24,12 +24,12 @@ const toolSchema = z.object({
  * no longer declares it. The record includes inherited rights, so that this prune cannot use rights
  * that the parent gains later.
  *
- * @param declared The valid declaration's `spec`, if there is one.
+ * @param validSpec The `spec` of the child's declaration, if that is valid.
  */
-export function recordOf(child: ChildConfig, declared: JsonObject | undefined): ChildRecord {
+export function recordOf(child: ChildConfig, validSpec: JsonObject | undefined): ChildRecord {
   // A child that never had a valid declaration gets a placeholder path, so that its record passes
   // validation.
-  const spec: JsonObject = declared ?? { source: { path: "(unknown)" } };
+  const spec: JsonObject = validSpec ?? { source: { path: "(unknown)" } };
   const { parent, serviceAccount, helm } = child;
   const settings = {
     file: parent.file,
@@ -52,7 +52,7 @@ export function recordOf(child: ChildConfig, declared: JsonObject | undefined): 
       dependsOn: spec["dependsOn"],
       associations: spec["associations"],
     },
-    ...(declared && withoutInputs(withInheritedManual(declared, child))),
+    ...(validSpec && storedDeclarationOf(withInheritedManual(validSpec, child))),
   };
   const [root = parent.name] = parent.lineage;
   return { parent: parent.name, root, settings: JSON.stringify(settings) };
@@ -65,20 +65,21 @@ function withInheritedManual(spec: JsonObject, { apply }: ChildConfig): JsonObje
 }
 
 /**
- * Leaves out the values, variables and patches. They may be large or private, and the child's inputs
- * Secret has them.
+ * The part of the record that `restoreDeclaration` reads. It leaves out values, variables and patches,
+ * which may be large or private and are in the child's inputs Secret. `isPartial` says that the child
+ * has such inputs.
  */
-function withoutInputs(spec: JsonObject): JsonObject {
-  // An ApplicationSet is not stored at all, because its template contains its Applications' values.
+function storedDeclarationOf(spec: JsonObject): JsonObject {
+  // An ApplicationSet's declaration is not stored at all, because its template contains its Applications' values.
   if ("applicationSet" in spec) return {};
-  const { helm: _, substitute: __, kustomize, commonMetadata, ...keys } = spec;
+  const { helm: _, substitute: __, kustomize, commonMetadata, ...otherKeys } = spec;
   const { values, parameters, postRenderers, ...helm } = objectAt(spec, "helm") ?? {};
   const { vars, ...substitute } = objectAt(spec, "substitute") ?? {};
-  // A parent with variables is not stored either. Its children inherit the variables, and would render
-  // new commits without them.
+  // Nor is the declaration of a parent with variables. If it were restored without them, its children,
+  // which inherit the variables, would render new commits wrongly.
   if (vars !== undefined && "children" in spec) return {};
   return {
-    declared: { ...keys, helm, ...("substitute" in spec && { substitute }) },
+    declared: { ...otherKeys, helm, ...("substitute" in spec && { substitute }) },
     isPartial:
       "valuesFrom" in helm ||
       [values, parameters, postRenderers, vars, kustomize, commonMetadata].some(
@@ -103,8 +104,8 @@ export function hasPlaceholderSettings({ parent }: StackConfig): boolean {
 }
 
 /**
- * The namespace, mode and path that a child's revision was applied with, as one string to compare. If
- * they change, the recorded revision would produce objects or writes that no commit has asked for.
+ * The namespace, mode and path that a child's revision was applied with, as one string to compare. With
+ * other settings, that revision would produce objects or writes that no commit has asked for.
  * Empty for a top-level stack or a removed child.
  */
 export function describeAppliedSettings({ parent, source, namespace, mode }: StackConfig): string {
@@ -123,20 +124,27 @@ export function chooseRecord(
   return keepsStored ? (stored ?? parent.record) : parent?.record;
 }
 
-/** The record as a declaration. It is validated like one from Git, because users can edit it. */
+/**
+ * The settings that the record keeps for pruning, as a declaration. It must be validated like one from
+ * Git, because users can edit the ConfigMap.
+ */
 export function declarationOf({ name, settings }: RecordedChild): Declaration {
   const json = parseJson(settings);
   const spec = objectAt(json, "spec");
   const where = `ConfigMap ${stackObjectName(name)}`;
   const file = textAt(json, "file") ?? where;
   const tool = toolSchema.safeParse(valueAt(json, "tool"));
-  const damage = { where, what: `${CHILD_SETTINGS_KEY} is damaged`, expected: "a JSON object" };
+  const damageError = {
+    where,
+    what: `${CHILD_SETTINGS_KEY} is damaged`,
+    expected: "a JSON object",
+  };
   return {
     name,
     spec: spec ?? {},
     file,
     where: file,
-    problems: spec === undefined ? [damage] : [],
+    problems: spec === undefined ? [damageError] : [],
     ...(tool.success && { tool: tool.data }),
   };
 }

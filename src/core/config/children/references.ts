@@ -21,7 +21,7 @@ export class ToolObjects {
   /** False while a stack that may declare more objects has not read its first commit. */
   readonly isComplete: boolean;
   readonly #entries: readonly Entry[];
-  readonly #byName: ReadonlyMap<string, readonly Entry[]>;
+  readonly #byKindAndName: ReadonlyMap<string, readonly Entry[]>;
 
   constructor(
     stacks: readonly StackConfig[],
@@ -34,11 +34,11 @@ export class ToolObjects {
     this.#entries = stacks.flatMap((stack) =>
       (declarationsOf(stack)?.toolObjects ?? []).map((object) => ({ object, stack })),
     );
-    const named = this.#entries.flatMap(({ object, stack }) => {
+    const keyedEntries = this.#entries.flatMap(({ object, stack }) => {
       const ids = [object.id, ...(TOOLS[object.tool].generatedIdsOf?.(object) ?? [])];
       return ids.map((id) => ({ object, stack, key: keyOf(id) }));
     });
-    this.#byName = groupBy(named, ({ key }) => key);
+    this.#byKindAndName = groupBy(keyedEntries, ({ key }) => key);
   }
 
   equals(other: ToolObjects): boolean {
@@ -56,19 +56,19 @@ export class ToolObjects {
   }
 
   /**
-   * The objects with this id that `referrer` may use: those in the stack itself or its nearest ancestor
-   * that has any, or else those in all stacks that it trusts. A namespace of `*` matches any.
+   * The objects with this id that `referrer` may use: those in `referrer` itself, or else in its nearest
+   * ancestor that has any, or else in all stacks that it trusts. A namespace of `*` matches any.
    */
   find(id: ObjectId, referrer: StackConfig): readonly ToolObject[] {
-    const entries = (this.#byName.get(keyOf(id)) ?? []).filter(({ object }) =>
+    const entries = (this.#byKindAndName.get(keyOf(id)) ?? []).filter(({ object }) =>
       ["*", object.id.namespace].includes(id.namespace),
     );
-    const nearest = [...(referrer.parent?.lineage ?? []), referrer.name].findLast((name) =>
+    const nearestStackName = [...(referrer.parent?.lineage ?? []), referrer.name].findLast((name) =>
       entries.some(({ stack }) => stack.name === name),
     );
     return entries
       .filter(({ stack }) =>
-        nearest === undefined ? trusts(referrer, stack) : stack.name === nearest,
+        nearestStackName === undefined ? trusts(referrer, stack) : stack.name === nearestStackName,
       )
       .map(({ object }) => object);
   }
@@ -91,10 +91,11 @@ function rightsOf(stack: StackConfig): Pick<StackConfig, "allow" | "serviceAccou
  * a stack that has more rights.
  */
 function trusts(referrer: StackConfig, other: StackConfig): boolean {
-  const [own, others] = [rightsOf(referrer), rightsOf(other)];
+  const [referrerRights, otherRights] = [rightsOf(referrer), rightsOf(other)];
   return (
-    own.root === others.root &&
-    (others.serviceAccount === undefined || dequal(own.serviceAccount, others.serviceAccount)) &&
-    (others.allow === undefined || dequal(own.allow, others.allow))
+    referrerRights.root === otherRights.root &&
+    (otherRights.serviceAccount === undefined ||
+      dequal(referrerRights.serviceAccount, otherRights.serviceAccount)) &&
+    (otherRights.allow === undefined || dequal(referrerRights.allow, otherRights.allow))
   );
 }

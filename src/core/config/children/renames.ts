@@ -4,10 +4,11 @@ import type { ChildConfig } from "./inheritance.ts";
 import type { StateOwners } from "./names.ts";
 
 /**
- * Detects renames. A child's former name is that of an undeclared sibling with the same Helm
- * release, or else the same files in the same namespace.
+ * Returns a function that finds a renamed child's former name. That is the name of an undeclared sibling
+ * with the same Helm release, or else the same files in the same namespace.
  *
- * @param undeclared The children that the parent no longer declares, as their states record them.
+ * @param undeclared The children that the parent no longer declares, as their state ConfigMaps
+ * record them.
  */
 export function indexFormerNames(
   undeclared: readonly ChildConfig[],

@@ -9,7 +9,7 @@ import type { Declaration } from "./declarations.ts";
 import { parseSpec } from "./spec.ts";
 
 /** The keys that change how the stack's own folder is rendered. */
-export const OWN_KEYS = [
+export const RENDER_KEYS = [
   "kustomize",
   "commonMetadata",
   "substitute",
@@ -22,16 +22,16 @@ export const OWN_KEYS = [
  * `flux bootstrap`.
  */
 export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): boolean {
-  const { source: root } = defaultsOf(parent);
+  const { source: rootSource } = defaultsOf(parent);
   const path = textAt(spec, "source", "path");
-  const isElsewhere = [["source", "url"], ["source", "artifact"], ["applicationSet"]].some(
+  const hasOtherSource = [["source", "url"], ["source", "artifact"], ["applicationSet"]].some(
     (steps) => valueAt(spec, ...steps) !== undefined,
   );
   return (
     path !== undefined &&
-    !isElsewhere &&
-    hasSameRepositoryAndRef(parent.source, root) &&
-    normalizeFolder(path) === normalizeFolder(root.path)
+    !hasOtherSource &&
+    hasSameRepositoryAndRef(parent.source, rootSource) &&
+    normalizeFolder(path) === normalizeFolder(rootSource.path)
   );
 }
 
@@ -55,7 +55,7 @@ export function readSelfDeclaration(
 ): SelfDeclaration {
   const prunes = valueAt(spec, "prune", "enabled") !== false;
   return {
-    problems: findOwnDifferences(object, spec, stack),
+    problems: findRenderDifferences(object, spec, stack),
     suspension,
     pruneBan: prunes
       ? undefined
@@ -87,38 +87,43 @@ export function withSelfDeclarationLimits(
  * Reports each render setting in which the top-level stack differs from the object that declares it.
  * With such a difference, Lockstep would not render what Flux or Argo CD renders.
  */
-function findOwnDifferences(
+function findRenderDifferences(
   object: ToolObject,
   spec: JsonObject,
   stack: StackConfig,
 ): readonly Problem[] {
   const { file, where } = object;
   const declaration = { name: stack.name, spec, file, where, problems: [] };
-  const own = parseSpec(declaration, stack.source.url);
-  if (!own.ok) return own.problems;
-  const differing = [
+  const parsed = parseSpec(declaration, stack.source.url);
+  if (!parsed.ok) return parsed.problems;
+  const differingKeys = [
     ...(["kustomize", "commonMetadata", "substitute"] as const).filter(
-      (key) => key in spec && !dequal(own.value[key], stack[key]),
+      (key) => key in spec && !dequal(parsed.value[key], stack[key]),
     ),
-    ...(hasOtherValues(own.value, stack) ? ["helm"] : []),
-    ...(selectsOtherFiles(own.value, stack) ? ["source.directory"] : []),
+    ...(hasOtherValues(parsed.value, stack) ? ["helm"] : []),
+    ...(selectsOtherFiles(parsed.value, stack) ? ["source.directory"] : []),
   ];
-  return differing.map((key) => ({
+  return differingKeys.map((key) => ({
     where,
     what: `${describeToolObject(object.id)} declares stack ${stack.name} itself, but with other ${key} settings`,
     expected: `the same ${key} in the agent's configuration; lockstep init <url> --from ${object.tool} --dry-run prints it`,
   }));
 }
 
-function selectsOtherFiles({ source: own }: StackConfig, { source }: StackConfig): boolean {
-  const [wanted = {}, actual] = [own.directory, source.directory];
-  // Without `directory`, the checkout reads subfolders only if the Application does.
-  const hasOtherDepth =
+function selectsOtherFiles(
+  { source: declaredSource }: StackConfig,
+  { source }: StackConfig,
+): boolean {
+  const [wanted = {}, actual] = [declaredSource.directory, source.directory];
+  // `recurse` is compared only if both set `directory`. A stack without it reads subfolders only if the
+  // Application does.
+  const differsInRecursion =
     actual !== undefined &&
-    own.directory !== undefined &&
+    declaredSource.directory !== undefined &&
     (actual.recurse ?? false) !== (wanted.recurse ?? false);
   return (
-    hasOtherDepth || (["include", "exclude"] as const).some((key) => wanted[key] !== actual?.[key])
+    differsInRecursion ||
+    (["include", "exclude"] as const).some((key) => wanted[key] !== actual?.[key])
   );
 }
 

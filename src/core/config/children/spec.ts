@@ -78,9 +78,9 @@ export function parseSpec(
     // Manifests are YAML 1.1, in which `off` is false.
     ...(spec["mode"] === false && { mode: "off" }),
   };
-  const input = configFileSchema.shape.stacks.element.safeParse(stack);
+  const parsed = configFileSchema.shape.stacks.element.safeParse(stack);
   const problems = [
-    ...(input.error?.issues ?? []).flatMap((issue) =>
+    ...(parsed.error?.issues ?? []).flatMap((issue) =>
       describeIssue(
         { ...issue, path: ["stacks", 0, ...issue.path] },
         asConfigFile(stack, where),
@@ -90,8 +90,8 @@ export function parseSpec(
     // The names in `dependsOn` are checked while the child runs, because they may be declared later.
     ...findConflicts(asConfigFile({ ...stack, dependsOn: [] }, where), KEY_PREFIX),
   ];
-  if (!input.success || problems.length > 0) return { ok: false, problems };
-  return { ok: true, value: normaliseStack(input.data, "") };
+  if (!parsed.success || problems.length > 0) return { ok: false, problems };
+  return { ok: true, value: normaliseStack(parsed.data, "") };
 }
 
 export function findRefusedKeys(spec: JsonObject, where: string): readonly Problem[] {

@@ -16,9 +16,9 @@ import {
   mayBeUnreadable,
   scanUnreadDeclaration,
 } from "./declarations.ts";
-import { holdEmptiedSet } from "./emptied-set.ts";
+import { guardEmptiedApplicationSet } from "./emptied-set.ts";
 import { isFolderDeclaration } from "./folders.ts";
-import { baseOf, type ChildConfig, inherit } from "./inheritance.ts";
+import { type ChildConfig, inherit, inheritableSettingsOf } from "./inheritance.ts";
 import { declaresChildren, type NameInput, StackNames } from "./names.ts";
 import { findPermissionErrors } from "./permissions.ts";
 import { declarationOf, recordOf, restoreDeclaration } from "./record.ts";
@@ -37,7 +37,7 @@ export interface Children extends Pick<ConvertedDeclarations, "leftOut" | "warni
    */
   readonly stacks: readonly ChildConfig[];
   /** The declarations, valid or not. */
-  readonly declared: readonly Declaration[];
+  readonly declarations: readonly Declaration[];
   /** Declarations that produce no stack: their name is invalid or in use, or a limit is reached. */
   readonly rejected: readonly Problem[];
   /** Whether a stack that is not in `stacks` is certainly not declared. */
@@ -74,22 +74,25 @@ interface TreeInput extends NameInput {
 
 export function buildStackTree(input: TreeInput): StackTree {
   const { configured, previous, declarationsOf } = input;
-  function index(stacks: readonly StackConfig[], last: ToolObjects | undefined): ToolObjects {
-    const found = new ToolObjects(
+  function indexToolObjects(
+    stacks: readonly StackConfig[],
+    previousIndex: ToolObjects | undefined,
+  ): ToolObjects {
+    const newIndex = new ToolObjects(
       stacks.filter((each) => declaresChildren(each) && each.parent?.isRemoved !== true),
       declarationsOf,
       input.isStarting,
     );
-    return last?.equals(found) === true ? last : found;
+    return previousIndex?.equals(newIndex) === true ? previousIndex : newIndex;
   }
   // A Flux or Argo CD object may refer to an object in a stack that this build adds or removes, so
   // build again until the index of objects stops changing.
-  let toolObjects = index(previous?.stacks ?? configured, previous?.toolObjects);
+  let toolObjects = indexToolObjects(previous?.stacks ?? configured, previous?.toolObjects);
   for (let round = 1; ; round += 1) {
     const tree = new TreeBuilder(input, toolObjects).build();
-    const found = index(tree.stacks, toolObjects);
-    if (found === toolObjects || round === ROUNDS_MAX) return { ...tree, toolObjects };
-    toolObjects = found;
+    const newIndex = indexToolObjects(tree.stacks, toolObjects);
+    if (newIndex === toolObjects || round === ROUNDS_MAX) return { ...tree, toolObjects };
+    toolObjects = newIndex;
   }
 }
 
@@ -99,7 +102,7 @@ const ROUNDS_MAX = 33;
 const NO_DECLARATIONS: Declarations = { children: [], isComplete: true };
 
 /** The children of one parent, while they are being found. */
-interface FoundChildren extends Children {
+interface MutableChildren extends Children {
   readonly stacks: ChildConfig[];
 }
 
@@ -108,7 +111,7 @@ class TreeBuilder {
   readonly #toolObjects: ToolObjects;
   readonly #names: StackNames;
   readonly #stacks: StackConfig[];
-  readonly #children = new Map<string, FoundChildren>();
+  readonly #children = new Map<string, MutableChildren>();
   readonly #lastGood = new Map<string, Declaration>();
   readonly #recordsByParent: ReadonlyMap<string, readonly RecordedChild[]>;
 
@@ -128,13 +131,13 @@ class TreeBuilder {
 
   build(): StackTree {
     const stacks = this.#stacks;
-    let readCount = 0;
+    let visitedCount = 0;
     for (const parent of stacks) {
       // Add all declared children before undeclared ones, because a child may have moved to another
       // parent.
-      for (let next = stacks[readCount]; next !== undefined; next = stacks[readCount]) {
+      for (let next = stacks[visitedCount]; next !== undefined; next = stacks[visitedCount]) {
         this.#addDeclared(next);
-        readCount += 1;
+        visitedCount += 1;
       }
       this.#addUndeclared(parent);
     }
@@ -147,43 +150,45 @@ class TreeBuilder {
     const declarations = this.#declarationsOf(parent);
     if (declarations === undefined) return;
     const names = this.#names;
-    const groups = groupBy(
-      this.#withoutUnreadableFolders(declarations, parent),
+    const declarationsByName = groupBy(
+      this.#withoutFallbackFolderDeclarations(declarations, parent),
       ({ name }) => name,
     );
     const findFormerName = indexFormerNames(
       this.#recordsOf(parent).flatMap((each) =>
-        groups.has(each.name) ? [] : this.#configureRecorded(each, parent),
+        declarationsByName.has(each.name) ? [] : this.#configureRecorded(each, parent),
       ),
       this.#input.states,
     );
-    const found: ChildConfig[] = [];
+    const childStacks: ChildConfig[] = [];
     const rejected = [...(declarations.problems ?? [])];
-    const unusable: Declaration[] = [];
+    const rejectedDeclarations: Declaration[] = [];
     // Existing children come first, so that a limit rejects the new ones.
-    const byName = [...groups.values()].toSorted(
+    const existingFirst = [...declarationsByName.values()].toSorted(
       (a, b) => Number(names.isNew(a[0]?.name)) - Number(names.isNew(b[0]?.name)),
     );
-    for (const [declaration, ...duplicates] of byName) {
+    for (const [declaration, ...duplicates] of existingFirst) {
       if (declaration === undefined) continue;
-      if (names.isNew(declaration.name) && isFolderOfInvalid(declaration, found)) continue;
+      if (names.isNew(declaration.name) && isFolderOfInvalidSibling(declaration, childStacks)) {
+        continue;
+      }
       const problem = names.claim(parent, declaration);
       if (problem !== undefined) {
         rejected.push(problem);
-        unusable.push(declaration, ...duplicates);
+        rejectedDeclarations.push(declaration, ...duplicates);
         continue;
       }
-      const { child, source } = resolveChild(parent, declaration, duplicates, this.#input);
+      const { child, lastGood } = resolveChild(parent, declaration, duplicates, this.#input);
       const formerName = findFormerName(child);
-      found.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
-      if (source !== undefined) this.#lastGood.set(child.name, source);
+      childStacks.push(formerName === undefined ? child : withChildInfo(child, { formerName }));
+      if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
-    const isUndeclared = this.#buildUndeclaredCheck(declarations, unusable);
-    const { children: declared, leftOut = [], warnings = [] } = declarations;
+    const isUndeclared = this.#buildUndeclaredCheck(declarations, rejectedDeclarations);
+    const { leftOut = [], warnings = [] } = declarations;
     const children = {
       stacks: [],
-      declared,
+      declarations: declarations.children,
       rejected,
       isComplete,
       isUndeclared,
@@ -191,7 +196,7 @@ class TreeBuilder {
       warnings,
     };
     this.#children.set(parent.name, children);
-    for (const child of found.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    for (const child of childStacks.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
       this.#add(child, children);
     }
   }
@@ -199,22 +204,23 @@ class TreeBuilder {
   #declarationsOf(parent: StackConfig): ConvertedDeclarations | undefined {
     if (parent.parent?.isRemoved === true) return NO_DECLARATIONS;
     const { declarationsOf, memos } = this.#input;
-    const found = declarationsOf(parent);
+    const declarations = declarationsOf(parent);
     const converted =
-      found && memos.call(convertDeclarations, found, parent, this.#toolObjects, memos);
-    return converted && holdEmptiedSet(converted, parent, this.#recordsOf(parent));
+      declarations &&
+      memos.call(convertDeclarations, declarations, parent, this.#toolObjects, memos);
+    return converted && guardEmptiedApplicationSet(converted, parent, this.#recordsOf(parent));
   }
 
   /**
    * While declarations are unreadable, drops the default declaration of each folder that had a Stack
    * document. The child must not fall back to the defaults because its document has a syntax error.
    */
-  #withoutUnreadableFolders(
+  #withoutFallbackFolderDeclarations(
     declarations: Declarations,
     parent: StackConfig,
   ): readonly Declaration[] {
     if (declarations.isComplete) return declarations.children;
-    const folders = new Set(
+    const foldersWithUnreadableDocument = new Set(
       this.#recordsOf(parent)
         .map((each) => this.#configureRecorded(each, parent))
         .filter(
@@ -224,7 +230,7 @@ class TreeBuilder {
         .map(({ source }) => source.path),
     );
     return declarations.children.filter(
-      (each) => !isFolderDeclaration(each) || !folders.has(each.file),
+      (each) => !isFolderDeclaration(each) || !foldersWithUnreadableDocument.has(each.file),
     );
   }
 
@@ -232,8 +238,8 @@ class TreeBuilder {
     declarations: Declarations,
     rejected: readonly Declaration[],
   ): Children["isUndeclared"] {
-    // A rejected name that has state may be a child moving to this parent. Remove no child here, or the
-    // moving one would be pruned together with its former parent.
+    // A rejected declaration whose name has a state ConfigMap may be a child that is moving to this
+    // parent. Remove no child then, or the moving child would be pruned together with its former parent.
     if (rejected.some(({ name }) => (this.#input.states?.get(name) ?? "foreign") !== "foreign")) {
       return () => false;
     }
@@ -254,17 +260,18 @@ class TreeBuilder {
         continue;
       }
       const unread = unreadDeclarationOf(recorded);
-      // An ApplicationSet's declarations are generated and cannot be unreadable, so report its own
-      // errors.
-      const hasCause = parent.applicationSet !== undefined && children.rejected.length > 0;
-      const declaration = hasCause ? { ...unread, problems: children.rejected } : unread;
-      const { child, source } = resolveChild(parent, declaration, [], this.#input);
+      // An ApplicationSet generates its declarations, so "cannot be read" would be misleading. Report the
+      // ApplicationSet's own errors instead.
+      const hasGeneratorErrors =
+        parent.applicationSet !== undefined && children.rejected.length > 0;
+      const declaration = hasGeneratorErrors ? { ...unread, problems: children.rejected } : unread;
+      const { child, lastGood } = resolveChild(parent, declaration, [], this.#input);
       this.#add(child, children);
-      if (source !== undefined) this.#lastGood.set(child.name, source);
+      if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
     }
   }
 
-  #add(child: ChildConfig, children: FoundChildren): void {
+  #add(child: ChildConfig, children: MutableChildren): void {
     const hasFormerChildren = !declaresChildren(child) && this.#recordsByParent.has(child.name);
     const { memos, declarationsOf } = this.#input;
     const stack = withDataObjects(
@@ -289,7 +296,10 @@ class TreeBuilder {
  * Whether a folder belongs to a sibling with an invalid declaration, such as one with a misspelled
  * path. It must not be applied twice.
  */
-function isFolderOfInvalid({ file }: Declaration, siblings: readonly ChildConfig[]): boolean {
+function isFolderOfInvalidSibling(
+  { file }: Declaration,
+  siblings: readonly ChildConfig[],
+): boolean {
   return siblings.some(
     ({ parent, source }) => parent.invalid !== undefined && source.path === file,
   );
@@ -307,15 +317,20 @@ function unreadDeclarationOf(recorded: RecordedChild): Declaration {
   return { ...declaration, problems: [{ where: declaration.where, what, expected }] };
 }
 
-/** @returns the child, and the valid declaration that its settings come from. */
+/**
+ * Configures a child from its declaration. If that is invalid, it falls back to the last valid
+ * declaration, then to the state ConfigMap, then to a placeholder.
+ *
+ * @returns the child, and the valid declaration that its settings come from (`lastGood`), if any.
+ */
 function resolveChild(
   parent: StackConfig,
   declaration: Declaration,
   duplicates: readonly Declaration[],
   input: TreeInput,
-): { readonly child: ChildConfig; readonly source: Declaration | undefined } {
+): { readonly child: ChildConfig; readonly lastGood: Declaration | undefined } {
   const { agentNamespace, memos, previous } = input;
-  const result = memos.call(configure, declaration, parent, agentNamespace);
+  const result = memos.call(configureChild, declaration, parent, agentNamespace);
   const problems = [
     ...(result.ok ? [] : result.problems),
     ...duplicates.map(({ name, where }) => ({
@@ -324,22 +339,25 @@ function resolveChild(
       expected: "a unique name",
     })),
   ];
-  if (result.ok && problems.length === 0) return { child: result.value, source: declaration };
+  if (result.ok && problems.length === 0) return { child: result.value, lastGood: declaration };
   // The last valid declaration is resolved again, because the parent's settings may have changed.
   const hasSameParent = previous?.byName.get(declaration.name)?.parent?.name === parent.name;
-  const source = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
-  const lastGoodResult = source && memos.call(configure, source, parent, agentNamespace);
-  const cause = { problems, ...(isWaiting(declaration, previous) && { isWaiting: true as const }) };
+  const lastGood = hasSameParent ? previous.lastGood.get(declaration.name) : undefined;
+  const lastGoodResult = lastGood && memos.call(configureChild, lastGood, parent, agentNamespace);
+  const failure = {
+    problems,
+    ...(isWaiting(declaration, previous) && { isWaiting: true as const }),
+  };
   if (lastGoodResult?.ok === true) {
     return {
-      child: withChildInfo(lastGoodResult.value, { invalid: { ...cause, hasLastGood: true } }),
-      source,
+      child: withChildInfo(lastGoodResult.value, { invalid: { ...failure, hasLastGood: true } }),
+      lastGood,
     };
   }
-  const { child = placeholderOf(parent, declaration), ...origin } =
+  const { child = placeholderChildOf(parent, declaration), ...restoration } =
     restoreFromState(parent, declaration.name, input) ?? {};
-  const invalid = { ...cause, hasLastGood: false, ...origin };
-  return { child: withChildInfo(child, { invalid }), source: undefined };
+  const invalid = { ...failure, hasLastGood: false, ...restoration };
+  return { child: withChildInfo(child, { invalid }), lastGood: undefined };
 }
 
 /**
@@ -351,7 +369,7 @@ function isWaiting(declaration: Declaration, previous: StackTree | undefined): b
   return declaration.isWaiting === true && (invalid === undefined || invalid.isWaiting === true);
 }
 
-/** The settings of a child's last valid declaration, from its state and under its parent's current limits. */
+/** The settings of a child's last valid declaration, from its state ConfigMap and under its parent's current limits. */
 function restoreFromState(
   parent: StackConfig,
   name: string,
@@ -359,17 +377,17 @@ function restoreFromState(
 ): { readonly child: ChildConfig; readonly restored: "complete" | "partial" } | undefined {
   const recorded = states?.get(name) ?? "foreign";
   if (recorded === "foreign" || recorded.parent !== parent.name) return undefined;
-  const found = memos.call(restoreDeclaration, recorded);
-  if (found === undefined) return undefined;
-  const result = memos.call(configure, found.declaration, parent, agentNamespace);
+  const restored = memos.call(restoreDeclaration, recorded);
+  if (restored === undefined) return undefined;
+  const result = memos.call(configureChild, restored.declaration, parent, agentNamespace);
   if (!result.ok) return undefined;
   // Keep the stored record. A record rebuilt from the restored settings would lose `isPartial`.
   const { root, settings } = recorded;
   const child = withChildInfo(result.value, { record: { parent: parent.name, root, settings } });
-  return { child, restored: found.isPartial ? "partial" : "complete" };
+  return { child, restored: restored.isPartial ? "partial" : "complete" };
 }
 
-function configure(
+function configureChild(
   declaration: Declaration,
   parent: StackConfig,
   agentNamespace: string,
@@ -380,7 +398,7 @@ function configure(
   const declared = { declaration, own: own.value };
   const child = inherit(parent, declared);
   const problems = findPermissionErrors({
-    parent: baseOf(parent, declaration),
+    parent: inheritableSettingsOf(parent, declaration),
     child,
     declared,
     agentNamespace,
@@ -401,15 +419,15 @@ export function configureRecorded(
   agentNamespace: string,
 ): ChildConfig {
   const declaration = declarationOf(recorded);
-  const result = configure(declaration, parent, agentNamespace);
+  const result = configureChild(declaration, parent, agentNamespace);
   if (result.ok) {
-    // Do not prune unless the parent prunes too. Flux and Argo CD would otherwise never delete the
-    // Kustomization or Application, and so would keep its objects.
+    // Prune only if the parent prunes too. If it does not, Flux or Argo CD would never delete the child's
+    // Kustomization or Application, and so would keep the child's objects.
     const { prune } = result.value;
     const isEnabled = prune.isEnabled && parent.prune.isEnabled;
     return { ...result.value, prune: { ...prune, isEnabled } };
   }
-  const child = placeholderOf(parent, declaration);
+  const child = placeholderChildOf(parent, declaration);
   const invalid = { problems: result.problems, hasLastGood: false };
   return withChildInfo(child, { invalid });
 }
@@ -419,7 +437,7 @@ function withRecord(child: ChildConfig, spec: JsonObject | undefined): ChildConf
 }
 
 /** A stack with only its parent's settings, which stands for an invalid declaration in the status. */
-function placeholderOf(parent: StackConfig, invalid: Declaration): ChildConfig {
+function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildConfig {
   const declaration = { ...invalid, spec: {} };
   const own = parseSpec(declaration, parent.source.url);
   invariant(own.ok, "an empty declaration with a valid name is valid");

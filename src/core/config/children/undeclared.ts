@@ -16,8 +16,8 @@ export function isLeftOut(
 }
 
 /**
- * The settings of a child that Git no longer declares. It follows its parent's commit, which removed
- * it. Its own source and stored inputs are used only to read the commits that applied its objects.
+ * The settings of a child that Git no longer declares. It syncs its parent's commit, because that is the
+ * commit that removed it. Its own source and stored inputs are used only to read the commits that applied its objects.
  *
  * @param byParent The declared children of each parent.
  */
@@ -26,7 +26,7 @@ export function asRemoved(
   byParent: ReadonlyMap<string, Siblings>,
 ): ChildConfig {
   const { chart: _, valuesFrom: __, ...helm } = child.helm;
-  const isEnabled = child.prune.isEnabled && !wouldToolKeep(child, byParent);
+  const isEnabled = child.prune.isEnabled && !wouldToolKeepObjects(child, byParent);
   return {
     ...child,
     helm,
@@ -41,18 +41,18 @@ export function asRemoved(
  * still in Git but is now left out (for example, it targets another cluster), or if an Application lost
  * only one of its sources and does not prune.
  */
-function wouldToolKeep(
+function wouldToolKeepObjects(
   { parent: { name, tool } }: ChildConfig,
   byParent: ReadonlyMap<string, Siblings>,
 ): boolean {
   if (tool === undefined) return false;
   if ([...byParent.values()].some((each) => isLeftOut(tool.id, each))) return true;
   const { stacks = [] } = byParent.get(name) ?? {};
-  const remaining = stacks.find(
+  const siblingFromSameObject = stacks.find(
     ({ parent }) => parent.isRemoved !== true && dequal(parent.tool?.id, tool.id),
   );
   return (
-    remaining !== undefined &&
-    (!remaining.prune.isEnabled || remaining.parent.invalid !== undefined)
+    siblingFromSameObject !== undefined &&
+    (!siblingFromSameObject.prune.isEnabled || siblingFromSameObject.parent.invalid !== undefined)
   );
 }

@@ -13,7 +13,10 @@ export interface Artifact extends SecretRefs {
   readonly insecure?: boolean | undefined;
 }
 
-/** Selects the commit to sync. At most one of the optional keys is set, and it overrides `branch`. */
+/**
+ * Selects the commit to sync. At most one of `tag`, `semver`, `commit`, `revision` and `artifact` is set,
+ * and it overrides `branch`.
+ */
 export interface SourceRef {
   readonly branch: string;
   /** Set by `plan --ref`: if `branch` does not exist, the tag of that name is used. */

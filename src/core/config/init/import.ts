@@ -31,13 +31,13 @@ export interface ImportResult {
 }
 
 /** The kinds that Lockstep can run only as child stacks, so they cannot be imported as top-level stacks. */
-const CHILD_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ApplicationSet"]);
+const CHILD_ONLY_KINDS: ReadonlySet<string> = new Set(["HelmRelease", "ApplicationSet"]);
 
 /**
  * An AppProject spec that permits everything. It replaces a project that is missing from the imported
  * objects.
  */
-const OPEN_PROJECT = {
+const UNRESTRICTED_PROJECT = {
   sourceRepos: ["*"],
   destinations: [{ server: "*", namespace: "*" }],
   clusterResourceWhitelist: [{ group: "*", kind: "*" }],
@@ -108,13 +108,14 @@ interface ImportContext {
 function convert(object: ToolObject, { tool, objects, parent }: ImportContext): Conversion {
   const advice = `run lockstep init <url> --from ${tool.name} on the repository that declares it`;
   const [name = "", ...otherNames] = tool.namesOf(object);
-  if (CHILD_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
+  if (CHILD_ONLY_KINDS.has(object.id.kind)) return `it runs only as a child stack; ${advice}`;
   if (otherNames.length > 0) return `it has several sources; ${advice}`;
   if (object.findings.some(({ field }) => field.endsWith(".plugin"))) {
     return "config management plugins are not supported";
   }
-  const used = new Set([object]);
+  const usedObjects = new Set([object]);
   const notes: string[] = [];
+  // `peek` only looks an object up. `find` also records it, so that its unsupported fields are reported.
   function peek(id: ObjectId): ToolObject | undefined {
     return objects.find(
       (each) =>
@@ -125,11 +126,16 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   }
   function find(id: ObjectId): ToolObject | undefined {
     const found = peek(id);
-    if (found !== undefined) used.add(found);
+    if (found !== undefined) usedObjects.add(found);
     if (found !== undefined || id.kind !== "AppProject" || id.name === "default") return found;
     notes.push("spec.project: it was not found; restrict the stack with allow and serviceAccount");
     const { namespace } = object.id;
-    return { ...object, id: { ...id, namespace }, body: { spec: OPEN_PROJECT }, findings: [] };
+    return {
+      ...object,
+      id: { ...id, namespace },
+      body: { spec: UNRESTRICTED_PROJECT },
+      findings: [],
+    };
   }
   const context = {
     parent,
@@ -150,7 +156,7 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
   if (mapping.spec["mode"] !== undefined) {
     notes.push(`suspend: ${tool.title} is not applying it, so Git may be ahead of the cluster`);
   }
-  const findings = [...used].flatMap((each) =>
+  const findings = [...usedObjects].flatMap((each) =>
     each.findings.map((finding) => describeFinding(finding, each.id)),
   );
   return { settings: mapping.spec, notes: [...findings, ...new Set(notes)] };
@@ -172,7 +178,7 @@ function validate(conversion: Conversion): Conversion {
 /** Names each stack after its object. If several objects share a name, the namespace is prepended. */
 function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, string> {
   const byName = groupBy(objects, ({ id }) => id.name);
-  const used = new Set<string>();
+  const usedNames = new Set<string>();
   return new Map(
     objects.map((object) => {
       const { namespace, name: ownName } = object.id;
@@ -180,8 +186,8 @@ function chooseNames(objects: readonly ToolObject[]): ReadonlyMap<ToolObject, st
       let name = dnsLabelOf(preferred, NAME_LENGTH_MAX) || "stack";
       // Leave room for a suffix of up to six characters, such as `-2`.
       const stem = name.slice(0, NAME_LENGTH_MAX - 6);
-      for (let count = 2; used.has(name); count += 1) name = `${stem}-${count}`;
-      used.add(name);
+      for (let count = 2; usedNames.has(name); count += 1) name = `${stem}-${count}`;
+      usedNames.add(name);
       return [object, name];
     }),
   );
@@ -196,14 +202,16 @@ function withImportedNames(
   names: ReadonlyMap<string | undefined, string>,
 ): StackDraft {
   const { dependsOn: _, gates: __, ...otherKeys } = settings;
-  const wanted = textsAt(settings, "dependsOn");
+  const originalDependsOn = textsAt(settings, "dependsOn");
   const { healthChecks, ...gates } = objectAt(settings, "gates") ?? {};
-  const dependsOn = wanted.flatMap((each) => names.get(each) ?? []);
+  const dependsOn = originalDependsOn.flatMap((each) => names.get(each) ?? []);
   return {
     settings: { ...otherKeys, ...withoutUnset({ dependsOn, gates }) },
     notes: [
       ...notes,
-      ...wanted.flatMap((each) => (names.has(each) ? [] : `dependsOn: ${each} is not imported`)),
+      ...originalDependsOn.flatMap((each) =>
+        names.has(each) ? [] : `dependsOn: ${each} is not imported`,
+      ),
       ...(healthChecks === undefined ? [] : ["healthChecks: set gates.healthChecks"]),
     ],
   };

@@ -12,7 +12,7 @@ import {
   valueAt,
 } from "../../model/object/json.ts";
 import type { Declaration } from "../children/declarations.ts";
-import { OWN_KEYS } from "../children/self-declaration.ts";
+import { RENDER_KEYS } from "../children/self-declaration.ts";
 import type { StackTree } from "../children/tree.ts";
 import { isRemoteUrl } from "../git/address.ts";
 import { repositoryKey } from "../values/git.ts";
@@ -24,11 +24,11 @@ interface Needs {
   readonly repositories: readonly string[];
   readonly serviceAccounts: readonly string[];
   /** The settings of the Flux or Argo CD object that declares the stack's own folder. */
-  readonly own: JsonObject;
+  readonly selfSettings: JsonObject;
 }
 
 /** The keys of a declaration that hold a server's URL. Each section may also have a `secretRef`. */
-const REMOTES = [
+const URL_FIELDS = [
   { section: ["source"], key: "url" },
   { section: ["source", "artifact"], key: "url" },
   { section: ["helm", "chart"], key: "repository" },
@@ -45,10 +45,12 @@ export function findNeeds(
   deniedHosts: readonly string[],
   secretHosts: readonly string[] | undefined,
 ): Needs {
-  const parents = [...(tree?.children.values() ?? [])];
-  const specs = parents.flatMap(({ declared }) => declared).map(({ spec }) => spec);
+  const childrenOfEachParent = [...(tree?.children.values() ?? [])];
+  const specs = childrenOfEachParent
+    .flatMap(({ declarations }) => declarations)
+    .map(({ spec }) => spec);
   const remotes = specs.flatMap((spec) =>
-    REMOTES.flatMap(({ section, key }) => {
+    URL_FIELDS.flatMap(({ section, key }) => {
       const url = textAt(spec, ...section, key);
       if (url === undefined) return [];
       const hasSecret = valueAt(spec, ...section, "secretRef") !== undefined;
@@ -70,15 +72,16 @@ export function findNeeds(
   );
   // Search all parents, because an ApplicationSet or an app of apps may declare the stack's own folder.
   const selfSpec =
-    parents.flatMap(({ leftOut = [] }) => leftOut).find((each) => each.selfSpec !== undefined)
-      ?.selfSpec ?? {};
+    childrenOfEachParent
+      .flatMap(({ leftOut = [] }) => leftOut)
+      .find((each) => each.selfSpec !== undefined)?.selfSpec ?? {};
   const isApplication = textAt(selfSpec, "source", "conventions") === "argocd";
   return {
-    hosts: sorted([...deniedHosts, ...chartHosts].filter(isAllowed)),
-    repositories: sorted(repositories.map(({ url }) => url)),
-    serviceAccounts: sorted(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
-    own: withoutUnset({
-      ...Object.fromEntries(OWN_KEYS.map((key) => [key, selfSpec[key]])),
+    hosts: sortedUnique([...deniedHosts, ...chartHosts].filter(isAllowed)),
+    repositories: sortedUnique(repositories.map(({ url }) => url)),
+    serviceAccounts: sortedUnique(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
+    selfSettings: withoutUnset({
+      ...Object.fromEntries(RENDER_KEYS.map((key) => [key, selfSpec[key]])),
       namespace: isApplication ? selfSpec["namespace"] : undefined,
       source: withoutUnset({ directory: valueAt(selfSpec, "source", "directory") }),
     }),
@@ -91,17 +94,17 @@ export function withNeeds(
     hosts,
     repositories,
     serviceAccounts,
-    own,
+    selfSettings,
     aliases,
   }: Needs & { readonly aliases: readonly string[] },
 ): JsonObject {
   const allow = withoutUnset({ repositories, serviceAccounts });
   return {
     ...stack,
-    ...own,
+    ...selfSettings,
     source: withoutUnset({
       ...objectAt(stack, "source"),
-      ...objectAt(own, "source"),
+      ...objectAt(selfSettings, "source"),
       allowHosts: hosts,
     }),
     children: withoutUnset({ ...objectAt(stack, "children"), aliases, allow }),
@@ -116,12 +119,13 @@ export function findAliases(
   declarations: readonly Declaration[],
   entries: readonly TreeEntry[],
 ): readonly string[] {
-  const existing = new Set(entries.flatMap(({ path }) => [path, ...ancestorsOf(path)]));
+  const existingPaths = new Set(entries.flatMap(({ path }) => [path, ...ancestorsOf(path)]));
   const byUrl = groupBy(declarations, ({ spec }) => textAt(spec, "source", "url") ?? "");
   return [...byUrl].flatMap(([url, group]) => {
     const paths = group.flatMap(({ spec }) => pathsOf(spec)).filter((path) => path !== ".");
-    const isOwn = paths.filter((path) => existing.has(path)).length > paths.length / 2;
-    return isOwn && isRemoteUrl(url) ? url : [];
+    const isThisRepository =
+      paths.filter((path) => existingPaths.has(path)).length > paths.length / 2;
+    return isThisRepository && isRemoteUrl(url) ? url : [];
   });
 }
 
@@ -130,14 +134,14 @@ function pathsOf(spec: JsonObject): readonly string[] {
   return [
     textAt(spec, "source", "path") ?? ".",
     ...textsAt(spec, "helm", "valuesFiles").filter((each) => each.startsWith("/")),
-    ...findPathKeys(spec["applicationSet"] ?? null),
+    ...collectPathValues(spec["applicationSet"] ?? null),
   ].map((path) => normalizeFolder(path.replace(/[^/]*[*?[{].*/s, "")));
 }
 
-function findPathKeys(value: Json): readonly string[] {
-  if (isJsonList(value)) return value.flatMap(findPathKeys);
+function collectPathValues(value: Json): readonly string[] {
+  if (isJsonList(value)) return value.flatMap(collectPathValues);
   if (!isJsonObject(value)) return [];
-  return [textAt(value, "path") ?? [], ...Object.values(value).map(findPathKeys)].flat();
+  return [textAt(value, "path") ?? [], ...Object.values(value).map(collectPathValues)].flat();
 }
 
 /** The host of a URL, with its port if it is an HTTP or OCI one. */
@@ -146,6 +150,6 @@ function hostOf(url: string): string {
   return authority ?? repositoryKey(url)?.split("/")[0] ?? "";
 }
 
-function sorted(values: readonly string[]): readonly string[] {
+function sortedUnique(values: readonly string[]): readonly string[] {
   return [...new Set(values)].toSorted();
 }

@@ -40,7 +40,9 @@ export function installManifests(install: Installation): readonly JsonObject[] {
   const ports = portsOf(install);
   return [
     { apiVersion: "v1", kind: "ServiceAccount", metadata },
-    ...[...install.rules].flatMap(([scope, rules]) => roleAndBindingOf(install, scope, rules)),
+    ...[...install.rules].flatMap(([roleNamespace, rules]) =>
+      roleAndBindingOf(install, roleNamespace, rules),
+    ),
     {
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -74,7 +76,7 @@ export function helmValuesOf(install: Installation): JsonObject {
     },
     rbac: {
       ...(grantsEverything(clusterRules) ? { clusterWide: true } : { cluster: clusterRules }),
-      namespaces: Object.fromEntries([...rules].filter(([scope]) => scope !== "")),
+      namespaces: Object.fromEntries([...rules].filter(([roleNamespace]) => roleNamespace !== "")),
     },
     // The configuration is passed as a string, because Helm drops null values and rounds large
     // numbers.
@@ -99,15 +101,15 @@ function portsOf({ config }: Installation): readonly { name: string; port: numbe
 
 function roleAndBindingOf(
   install: Installation,
-  scope: string,
+  roleNamespace: string,
   rules: readonly JsonObject[],
 ): readonly JsonObject[] {
   const apiVersion = `${RBAC_GROUP}/v1`;
-  const kind = scope === "" ? "ClusterRole" : "Role";
+  const kind = roleNamespace === "" ? "ClusterRole" : "Role";
   const name = roleName(install);
   const metadata = {
     name,
-    ...(scope === "" ? {} : { namespace: scope }),
+    ...(roleNamespace === "" ? {} : { namespace: roleNamespace }),
     labels: labelsOf(install),
   };
   return [

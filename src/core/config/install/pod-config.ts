@@ -42,7 +42,7 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
   const credentials: Credential[] = [];
   const parsed = locateYaml(text, "");
   const rewrittenConfig = objectAt(
-    moveCredentials(parsed.ok ? parsed.value.json : {}, credentials),
+    rewriteCredentialKeys(parsed.ok ? parsed.value.json : {}, credentials),
   );
   const hooks = objectAt(rewrittenConfig, "agent", "hooks");
   const { labels, annotations } = cluster;
@@ -69,18 +69,21 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
 /**
  * Points each `…File` key at the mounted Secret, and adds it and each `…Env` key to `credentials`.
  */
-function moveCredentials(value: Json, credentials: Credential[]): Json {
-  if (isJsonList(value)) return value.map((each) => moveCredentials(each, credentials));
+function rewriteCredentialKeys(value: Json, credentials: Credential[]): Json {
+  if (isJsonList(value)) return value.map((each) => rewriteCredentialKeys(each, credentials));
   if (!isJsonObject(value)) return value;
-  const entries = Object.entries(value).map(([key, child]): [string, Json] => {
-    if (typeof child !== "string") {
-      return [key, FREE_FORM_SECTIONS.has(key) ? child : moveCredentials(child, credentials)];
+  const entries = Object.entries(value).map(([key, fieldValue]): [string, Json] => {
+    if (typeof fieldValue !== "string") {
+      return [
+        key,
+        FREE_FORM_SECTIONS.has(key) ? fieldValue : rewriteCredentialKeys(fieldValue, credentials),
+      ];
     }
     if (key.endsWith("File")) {
-      return [key, `${CREDENTIALS_FOLDER}/${registerCredential("file", child, credentials)}`];
+      return [key, `${CREDENTIALS_FOLDER}/${registerCredential("file", fieldValue, credentials)}`];
     }
-    if (key.endsWith("Env")) registerCredential("env", child, credentials);
-    return [key, child];
+    if (key.endsWith("Env")) registerCredential("env", fieldValue, credentials);
+    return [key, fieldValue];
   });
   return Object.fromEntries(entries);
 }

@@ -70,13 +70,16 @@ export function rulesByNamespace(
 }
 
 function rulesOf(permissions: readonly Permission[]): readonly JsonObject[] {
-  const byTarget = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
+  const byResourceAndName = groupBy(permissions, (each) => keyOf({ ...each, verb: "" }));
   // A rule grants every combination of its resources and names, so it may list either several
-  // resources or several names.
-  const byRule = groupBy([...byTarget.values()], (target) =>
-    target.map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`).join(),
+  // resources or several names. Unnamed permissions merge if their group and verbs match. Named ones must
+  // also have the same resource.
+  const byRule = groupBy([...byResourceAndName.values()], (sameResource) =>
+    sameResource
+      .map(({ group, resource, name, verb }) => `${group} ${verb} ${name && resource}`)
+      .join(),
   );
-  return [...byRule.values()].map((targets) => ruleOf(targets.flat()));
+  return [...byRule.values()].map((groups) => ruleOf(groups.flat()));
 }
 
 function ruleOf(permissions: readonly Permission[]): JsonObject {

@@ -24,7 +24,7 @@ export function findConflicts(yaml: LocatedYaml, stackPrefix?: string): readonly
     ...findOrderConflicts(yaml.json, stacks),
     ...findReportBranchConflicts(yaml.json, stacks),
     ...findPullRequestConflicts(yaml.json, stacks),
-    ...stacks.flatMap(findStackConflicts),
+    ...stacks.flatMap(findTokenAndFolderConflicts),
     ...stacks.flatMap(findSourceConflicts),
     ...stacks.flatMap(findPruneConflicts),
     ...stacks.flatMap(findHealthConflicts),
@@ -55,8 +55,8 @@ function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {
 }
 
 /**
- * Finds report branches that collide with a source branch. Reports there would become desired
- * state.
+ * Finds report branches that collide with a source branch. Drift reports that were pushed to a source
+ * branch would be synced to the cluster.
  */
 function findReportBranchConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
@@ -78,7 +78,7 @@ function findReportBranchConflicts(config: Json, stacks: readonly Json[]): reado
 }
 
 /** Reports a source with both `tokenFile` and `tokenEnv`, and a source folder inside the reports folder. */
-function findStackConflicts(stack: Json, index: number): readonly Conflict[] {
+function findTokenAndFolderConflicts(stack: Json, index: number): readonly Conflict[] {
   const conflicts: Conflict[] = [];
   if (
     textAt(stack, "source", "tokenFile") !== undefined &&
@@ -134,8 +134,8 @@ function findPortConflicts(config: Json): readonly Conflict[] {
 }
 
 /**
- * Rejects `kubeconfig` and `context` where `connect` ignores them, since they suggest a different
- * cluster.
+ * Rejects `kubeconfig` and `context` if `connect` ignores them, because the user would expect another
+ * cluster than the one that Lockstep connects to.
  */
 function findUnusedClusterKeys(config: Json): readonly Conflict[] {
   const connect = textAt(config, "cluster", "connect") ?? "";
@@ -204,12 +204,12 @@ function findWebhookSecretConflicts(webhooks: Json): readonly Conflict[] {
 }
 
 function findWebhookPortConflicts(config: Json, webhooks: Json): readonly Conflict[] {
-  const own = parseListenOrDefault(textAt(webhooks, "listen"), DEFAULTS.webhooks);
+  const webhookAddress = parseListenOrDefault(textAt(webhooks, "listen"), DEFAULTS.webhooks);
   // Port 0 picks a free port, so it never collides.
-  if (own === undefined || own.port === 0) return [];
+  if (webhookAddress === undefined || webhookAddress.port === 0) return [];
   const isExplicit = valueAt(webhooks, "listen") !== undefined;
   return Object.entries(addressesOf(config))
-    .filter(([, other]) => other?.port === own.port)
+    .filter(([, other]) => other?.port === webhookAddress.port)
     .slice(0, 1)
     .map(([key]) => ({
       path: ["agent", "hooks", ...(isExplicit ? ["listen"] : [])],
@@ -245,19 +245,19 @@ function findSourceConflicts(stack: Json, index: number): readonly Conflict[] {
       ),
     );
   }
-  const [pinKey, ...otherPinKeys] = definedKeys("tag", "semver", "commit", "revision", "artifact");
-  if (pinKey === undefined) return conflicts;
+  const [refKey, ...otherRefKeys] = definedKeys("tag", "semver", "commit", "revision", "artifact");
+  if (refKey === undefined) return conflicts;
   // `branch` is allowed with `commit`: Lockstep searches that branch for the commit if the server
   // does not serve commits by SHA.
-  for (const key of pinKey === "commit"
-    ? otherPinKeys
-    : [...otherPinKeys, ...definedKeys("branch")]) {
-    conflicts.push(conflict(key, `cannot be combined with source.${pinKey}`, "only one of them"));
+  for (const key of refKey === "commit"
+    ? otherRefKeys
+    : [...otherRefKeys, ...definedKeys("branch")]) {
+    conflicts.push(conflict(key, `cannot be combined with source.${refKey}`, "only one of them"));
   }
   if (valueAt(stack, "reports", "pullRequest") !== undefined) {
     conflicts.push(
       conflict(
-        pinKey,
+        refKey,
         "cannot be combined with reports.pullRequest: a merge would not change the synced commit",
         "source.branch instead, or no reports.pullRequest",
       ),

@@ -20,18 +20,20 @@ export function readHelmValues(node: unknown): {
   readonly problems: readonly ContentProblem[];
 } {
   if (!isNode(node)) return { value: null, problems: [] };
-  const unresolved = node.clone();
-  visit(isNode(unresolved) ? unresolved : null, {
+  const copy = node.clone();
+  visit(isNode(copy) ? copy : null, {
     Scalar(position, scalar) {
+      // Discard the YAML 1.2 reading of the scalar, so that its text is parsed by Helm's rules.
       scalar.value = scalar.source;
       const parsed = parseTaggedScalar(scalar);
+      // `rounded` is set for an integer beyond 2^53, which a manifest rejects but Helm rounds.
       if (position === "key" || parsed.kind !== "refused" || parsed.rounded === undefined) return;
       scalar.value = parsed.rounded.toExponential();
       delete scalar.tag;
       scalar.type = Scalar.PLAIN;
     },
   });
-  const { value, problems } = convertYaml(unresolved, ALIASED_LENGTH_MAX);
+  const { value, problems } = convertYaml(copy, ALIASED_LENGTH_MAX);
   return { value, problems: problems.filter(({ isHarmless }) => isHarmless !== true) };
 }
 

@@ -47,7 +47,7 @@ export function describeIssue(
     issue.code === "invalid_value" ? suggestValue(issue.values, path, yaml) : undefined;
   if (suggestion !== undefined) {
     const what = `${name} has the unsupported value ${quoteKey(suggestion.written)}`;
-    return [{ where, what, ...didYouMean(suggestion.known) }];
+    return [{ where, what, ...didYouMean(suggestion.allowed) }];
   }
   return [
     { where, what: `${name} ${describeIssueCause(issue)}`, expected: describeExpectedValue(issue) },
@@ -59,10 +59,10 @@ function suggestValue(
   values: readonly unknown[],
   path: readonly Step[],
   yaml: LocatedYaml,
-): { readonly written: string; readonly known: string } | undefined {
+): { readonly written: string; readonly allowed: string } | undefined {
   const written = textAt(yaml.json, ...path);
   const allowed = written === undefined ? undefined : suggestKey(written, values.map(String));
-  return written === undefined || allowed === undefined ? undefined : { written, known: allowed };
+  return written === undefined || allowed === undefined ? undefined : { written, allowed };
 }
 
 function describeUnknownKey(

@@ -65,11 +65,15 @@ function findMissingGroup(kind: string, path: readonly Step[]): readonly Conflic
 export function findHealthConflicts(stack: Json, index: number): readonly Conflict[] {
   return checkKindEntries(stack, index, "health").flatMap(({ kind, path, entry, conflicts }) => [
     ...conflicts,
-    ...findEntryConflicts(entry, kind, path),
+    ...findHealthEntryConflicts(entry, kind, path),
   ]);
 }
 
-function findEntryConflicts(entry: Json, kind: string, path: readonly Step[]): readonly Conflict[] {
+function findHealthEntryConflicts(
+  entry: Json,
+  kind: string,
+  path: readonly Step[],
+): readonly Conflict[] {
   const hasCheck = [
     "ready",
     "cel",

@@ -51,7 +51,7 @@ export function parseConfig(
   };
 }
 
-/** Warns of `prune.protected`, whose name suggests the opposite of what it does. */
+/** Warns of `prune.protected`. Despite its name, it lists the kinds that may be deleted. */
 function warnOfProtectedKey({ stacks }: ConfigFile, yaml: LocatedYaml): readonly Warning[] {
   return stacks.flatMap(({ prune }, index) =>
     prune.protected.length === 0
@@ -181,7 +181,7 @@ function normalisePullRequest(
   const { tokenFile, tokenEnv } = hasToken ? input : stack.source;
   return {
     ...input,
-    ...locateForge(stack),
+    ...resolveForgeAddress(stack),
     tokenFile,
     tokenEnv,
     githubApp: hasToken ? undefined : normaliseGitHubApp(stack),
@@ -200,9 +200,9 @@ function normalisePreviews(stack: ConfigFileStack, cluster: string): StackConfig
  * is inferred from the source.
  */
 function normaliseForge(stack: ConfigFileStack, cluster: string): PullRequestConfig | undefined {
-  const { enabled, commitStatus: _, ...keys } = stack.previews ?? {};
+  const { enabled, commitStatus: _, ...previewForgeKeys } = stack.previews ?? {};
   const pullRequest = stack.reports.pullRequest ?? {
-    ...(enabled === true && keys),
+    ...(enabled === true && previewForgeKeys),
     labels: [],
     includeRights: false,
   };
@@ -211,10 +211,10 @@ function normaliseForge(stack: ConfigFileStack, cluster: string): PullRequestCon
 
 function normaliseGitHubApp(stack: ConfigFileStack): GitHubAppConfig | undefined {
   const { githubApp } = stack.source;
-  return githubApp && { ...githubApp, ...locateForge(stack) };
+  return githubApp && { ...githubApp, ...resolveForgeAddress(stack) };
 }
 
-function locateForge({
+function resolveForgeAddress({
   source,
   reports: { pullRequest },
 }: ConfigFileStack): Pick<PullRequestConfig, "forge" | "api" | "repository" | "caFile"> {

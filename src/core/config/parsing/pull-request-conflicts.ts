@@ -14,14 +14,14 @@ export function findPullRequestConflicts(
     const section = objectAt(stack, "reports", "pullRequest");
     const stackBranches = branches[index];
     if (section === undefined || stackBranches === undefined) {
-      if (isPreviewed(stack)) return findPreviewConflicts(stack, index);
+      if (hasPreviews(stack)) return findPreviewConflicts(stack, index);
       return valueAt(stack, "onFailure", "pullRequest") === true
         ? findOnFailureConflicts(stack, index)
         : findGitHubAppConflicts(stack, index);
     }
     return [
       ...findForgeConflicts(stack, { index, path: pullRequestPath(index), action: "opening" }),
-      ...(isPreviewed(stack) ? findPreviewConflicts(stack, index) : []),
+      ...(hasPreviews(stack) ? findPreviewConflicts(stack, index) : []),
       ...findBranchConflicts(stackBranches, branches),
     ];
   });
@@ -45,7 +45,7 @@ function findForgeConflicts(stack: Json, section: ForgeSection): readonly Confli
   ];
 }
 
-function isPreviewed(stack: Json): boolean {
+function hasPreviews(stack: Json): boolean {
   return valueAt(stack, "previews", "enabled") === true;
 }
 
@@ -92,8 +92,8 @@ function findOnFailureConflicts(stack: Json, index: number): readonly Conflict[]
       ),
     ];
   }
-  const local = findSourceUrlConflicts(stack, path);
-  if (!isRemoteUrl(textAt(stack, "source", "url") ?? "")) return local;
+  const urlConflicts = findSourceUrlConflicts(stack, path);
+  if (!isRemoteUrl(textAt(stack, "source", "url") ?? "")) return urlConflicts;
   const appConflicts = findGitHubAppConflicts(stack, index);
   if (appConflicts.length > 0) return appConflicts;
   if (findForgeConflicts(stack, { index, path, action: "opening" }).length === 0) return [];
@@ -216,15 +216,15 @@ function findBranchConflicts(
   return allBranches
     .filter((other) => other.repository === stackBranches.repository)
     .flatMap((other) => [
-      { branch: other.sourceBranch, of: `stacks[${other.index}].source.branch` },
-      { branch: other.reportBranch, of: `stacks[${other.index}].reports.branch` },
+      { branch: other.sourceBranch, configKey: `stacks[${other.index}].source.branch` },
+      { branch: other.reportBranch, configKey: `stacks[${other.index}].reports.branch` },
     ])
     .filter(({ branch }) => refsCollide(stackBranches.pullRequestBranch, branch))
     .slice(0, 1)
-    .map(({ of }) =>
+    .map(({ configKey }) =>
       conflictAt(
         pullRequestPath(stackBranches.index),
-        `uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${of} in the same repository`,
+        `uses the branch lockstep/<cluster>/<stack>-adopt, which conflicts with ${configKey} in the same repository`,
         "a different branch or stack name",
       ),
     );

@@ -41,12 +41,12 @@ function findDependencyConflicts(stacks: readonly Json[]): readonly Conflict[] {
       }
     }
   }
-  for (const members of findComponents(graph).filter(({ length }) => length > 1)) {
-    const index = names.findIndex((name) => members.includes(name));
+  for (const cycle of findComponents(graph).filter(({ length }) => length > 1)) {
+    const index = names.findIndex((name) => cycle.includes(name));
     conflicts.push(
       conflictAt(
         ["stacks", index, "dependsOn"],
-        `is part of a cycle between the stacks ${members.toSorted().join(", ")}`,
+        `is part of a cycle between the stacks ${cycle.toSorted().join(", ")}`,
         "one of their dependencies to be removed",
       ),
     );
@@ -68,13 +68,15 @@ function findPromotionConflict(
   const inSameRepository = stackEntries.filter(
     ({ repository }) => repository === stackEntry.repository,
   );
-  const isPinned = PIN_KEYS.some((key) => valueAt(stackEntry.stack, "source", key) !== undefined);
+  const hasNonBranchRef = NON_BRANCH_REF_KEYS.some(
+    (key) => valueAt(stackEntry.stack, "source", key) !== undefined,
+  );
   const reservedBranches = inSameRepository.flatMap(({ reportBranch, pullRequestBranch }) => [
     reportBranch,
     pullRequestBranch,
   ]);
   if (
-    [...reservedBranches, ...(isPinned ? [] : [stackEntry.sourceBranch])].some((each) =>
+    [...reservedBranches, ...(hasNonBranchRef ? [] : [stackEntry.sourceBranch])].some((each) =>
       refsCollide(each, branch),
     )
   ) {
@@ -107,12 +109,12 @@ function findPromotionConflict(
   };
 }
 
-const PIN_KEYS = ["tag", "semver", "commit", "revision", "artifact"];
+const NON_BRANCH_REF_KEYS = ["tag", "semver", "commit", "revision", "artifact"];
 
 function promotionSettingsKey({ stack, sourceBranch }: StackEntry): string {
   return JSON.stringify([
     sourceBranch,
-    ...PIN_KEYS.map((key) => valueAt(stack, "source", key)),
+    ...NON_BRANCH_REF_KEYS.map((key) => valueAt(stack, "source", key)),
     valueAt(stack, "promote", "after"),
     valueAt(stack, "promote", "pullRequest") ?? false,
   ]);

@@ -28,19 +28,26 @@ export const chartConfig = section({
   insecure: z.boolean().optional(),
   ...secretRefKeys,
 })
-  .refine(({ repository, name }) => isInGit(repository) || /^\w[\w.+-]{0,200}$/.test(name), {
-    path: ["name"],
-    message: "is not a valid chart name",
-    params: { expected: "the name without a repository, such as podinfo" },
-  })
-  .refine(({ repository, version = "", digest }) => fitsRepository(version, digest, repository), {
-    path: ["version"],
-    message: VERSION_ERROR.what,
-    params: { expected: VERSION_ERROR.expected },
-  })
+  .refine(
+    ({ repository, name }) => isGitRepository(repository) || /^\w[\w.+-]{0,200}$/.test(name),
+    {
+      path: ["name"],
+      message: "is not a valid chart name",
+      params: { expected: "the name without a repository, such as podinfo" },
+    },
+  )
+  .refine(
+    ({ repository, version = "", digest }) =>
+      isVersionValidForRepository(version, digest, repository),
+    {
+      path: ["version"],
+      message: VERSION_ERROR.what,
+      params: { expected: VERSION_ERROR.expected },
+    },
+  )
   .refine(
     ({ repository, secretRef, certSecretRef }) =>
-      !isInGit(repository) || (secretRef ?? certSecretRef) === undefined,
+      !isGitRepository(repository) || (secretRef ?? certSecretRef) === undefined,
     {
       message: "has a Secret for a Git repository",
       params: { expected: "its credentials in source.credentials" },
@@ -51,11 +58,11 @@ export const chartConfig = section({
     message: "needs a registry",
     params: { expected: "an oci:// URL in repository" },
   })
-  .transform(({ repository, name, version = "", digest, ...access }) => ({
+  .transform(({ repository, name, version = "", digest, ...connectionKeys }) => ({
     repository,
     name,
     version: digest === undefined ? version : `${splitDigest(version).tag}@${digest}`,
-    ...access,
+    ...connectionKeys,
   }));
 
 function checkRepository(url: string): Checked<string> {
@@ -71,21 +78,25 @@ function checkRepository(url: string): Checked<string> {
 
 function checkVersion(version: string): Checked<string> {
   const trimmed = version.trim();
-  if (isRegistryVersion(trimmed) || isRevision(trimmed)) return { ok: true, value: trimmed };
+  if (isRegistryVersion(trimmed) || isGitRevision(trimmed)) return { ok: true, value: trimmed };
   return invalid(VERSION_ERROR.what, VERSION_ERROR.expected);
 }
 
-function fitsRepository(version: string, digest: string | undefined, repository: string): boolean {
-  if (isInGit(repository)) return isRevision(version);
+function isVersionValidForRepository(
+  version: string,
+  digest: string | undefined,
+  repository: string,
+): boolean {
+  if (isGitRepository(repository)) return isGitRevision(version);
   if (!repository.startsWith("oci:")) return isRange(version);
   return version === "" ? digest !== undefined : isRegistryVersion(version);
 }
 
-function isInGit(repository: string): boolean {
+function isGitRepository(repository: string): boolean {
   return gitUrlOf(repository) !== undefined;
 }
 
-function isRevision(version: string): boolean {
+function isGitRevision(version: string): boolean {
   return checkRevision(splitCommit(version).revision).ok;
 }
 

@@ -11,9 +11,9 @@ const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
 export const childrenConfig = section({
   folders: z.array(text(checkFolderPattern)).default([]),
   from: z.array(z.enum(DECLARATION_FORMATS)).default([]),
-  /** Other URLs of the stack's repository, as the objects of Flux or Argo CD name it. */
+  /** Other URLs by which Flux or Argo CD objects refer to the stack's own repository. */
   aliases: z.array(text(STRING_CHECKS.plain)).optional(),
-  /** The unsupported fields of Flux or Argo CD objects to ignore, such as `OCIRepository.spec.verify`. */
+  /** Unsupported fields of Flux or Argo CD objects that cause no error or warning, such as `OCIRepository.spec.verify`. */
   accept: z.array(text(checkFieldName)).optional(),
   allow: section({
     repositories: z.array(text(STRING_CHECKS.plain)).default([]),

@@ -33,6 +33,7 @@ export const ignoreConfig = section({
   }).optional(),
   path: text(checkPath).optional(),
   pointer: text(checkPointer).optional(),
+  /** If true, only drift is ignored: a commit that changes the value at `pointer` is still applied. */
   driftOnly: z.boolean().optional(),
   manager: text(checkManagerPattern).optional(),
   until: text(checkTime).optional(),

@@ -21,7 +21,10 @@ export const helmRenderKeys = {
   ignoreMissingValuesFiles: z.boolean().optional(),
   /** The values files take the place of the chart's `values.yaml`. */
   replacesDefaultValues: z.boolean().optional(),
-  /** Appends a counter to the chart's version, as Flux does for a chart with values files. */
+  /**
+   * Ends the chart's version with the counter that Helm's last release has (or 1). Flux appends such a
+   * counter to a chart with values files.
+   */
   versionCounter: z.boolean().optional(),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(

@@ -69,7 +69,7 @@ test("init copies the settings of a generated Application for the stack's own fo
   });
   const set = applicationSet({ generators: [list({ name: "root" })], template });
   const agent = await runArgoParent({ "clusters/prod/set.yaml": set });
-  expect(findNeeds(agent.registry.children.tree, [], undefined).own).toMatchObject({
+  expect(findNeeds(agent.registry.children.tree, [], undefined).selfSettings).toMatchObject({
     namespace: "argocd",
     helm: { releaseName: "root" },
   });
