@@ -108,11 +108,12 @@ const registry = new StackRegistry();
 let connection:
   | (ReturnType<typeof connectKubernetes> & { readonly openLeasePort: () => LeasePort })
   | undefined;
-const clusterPins = new ClusterPins();
+/** Remembers the cluster's address, so that a changed kubeconfig cannot switch to another cluster. */
+const pinnedClusters = new ClusterPins();
 const sources = openSourcePool();
 const outputPool = new OutputPool(clock);
 const pullRequestPool = new PullRequestPool();
-const previewSources = openSourcePool();
+const previewSourcePool = openSourcePool();
 const previewRepositories = new PreviewRepositories();
 /** The embedded cluster, which is started on first use. */
 let embeddedClusterPromise: Promise<EmbeddedClusterHandle> | undefined;
@@ -295,12 +296,12 @@ async function createExample(
   stack: StackConfig,
   configFolder: string,
 ): Promise<string | undefined> {
-  const example = await seedExample(config, stack, configFolder);
+  const seedOutcome = await seedExample(config, stack, configFolder);
   const { url } = stack.source;
-  if (example === "created") {
+  if (seedOutcome === "created") {
     log.info(`created the example repository ${url} from manifests-example`);
   }
-  return example === "not-example"
+  return seedOutcome === "not-example"
     ? undefined
     : displayPath(resolve(configFolder, url), process.cwd());
 }
@@ -326,6 +327,7 @@ function homeFolder(): string {
 
 const workingTreeCache = new WorkingTreeCache();
 
+/** Opens a stack's source. `preview` holds the command line's overrides, such as a folder or commit. */
 function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
@@ -336,8 +338,8 @@ function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSo
 }
 
 /**
- * Opens a stack from the configuration of an agent that is installed in the cluster. It has no
- * access to Git or other credentials, and uses the cluster as the kubeconfig's own user.
+ * Opens a stack from the configuration of an agent that is installed in the cluster. The stack gets no
+ * access to Git or to the agent's credentials, and reaches the cluster as the kubeconfig's own user.
  */
 async function openInstalledStack(request: OpenStackOptions): Promise<OpenedStack> {
   const { cluster, openLeasePort } = await connectOnce(request);
@@ -407,8 +409,8 @@ async function openStack(request: OpenStackOptions): Promise<OpenedStack> {
 }
 
 /**
- * Opens the ports for previews. They have their own clones and downloads, so that the stack's
- * passes neither wait for them nor read what they fetched.
+ * Opens the ports for previews of pull requests. They have their own clones and downloads, so that the
+ * stack's passes neither wait for them nor read what they fetched.
  */
 function openPreviewPorts(
   { config, stack, configFolder, stacks }: OpenStackOptions,
@@ -435,21 +437,21 @@ function openPreviewPorts(
     // Signatures are not verified: often only the merge is signed, and a pull request is untrusted
     // either way.
     openSource: (each) =>
-      previewSources.open({ ...each.source, verify: undefined }, isolatedOptions(each)),
+      previewSourcePool.open({ ...each.source, verify: undefined }, isolatedOptions(each)),
     openRenderers: (each) =>
       openRenderers(each, { ...isolatedOptions(each), isUnmerged: true }, process.env),
   };
 }
 
 /** The top-level stack that a child descends from, or else the stack itself. */
-function rootOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
-  const configured = stacks?.current.all ?? config.stacks;
-  return configured.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
+function topLevelStackOf({ config, stack, stacks }: OpenStackOptions): StackConfig {
+  const allStacks = stacks?.current.all ?? config.stacks;
+  return allStacks.find(({ name }) => name === stack.parent?.lineage[0]) ?? stack;
 }
 
 function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefined {
   const { config, configFolder, preview } = request;
-  const root = rootOf(request);
+  const root = topLevelStackOf(request);
   if (preview.adHoc !== undefined || root.parent !== undefined) return undefined;
   return pullRequestPool.join(root, () => ({
     authorship: chooseCommitter(config, root, configFolder),
@@ -466,7 +468,7 @@ function openOutputs(request: OpenStackOptions): Outputs {
   if (preview.adHoc !== undefined) {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
   }
-  const root = rootOf(request);
+  const root = topLevelStackOf(request);
   return outputPool.join(stack, root, () => ({
     reportBranch: openReportBranch(
       root.source,
@@ -518,7 +520,7 @@ function connect(
     }),
     // A real cluster must keep the server address that it started with. An embedded cluster need
     // not, because another process may restart it on another port.
-    pins: kubeconfig === undefined ? clusterPins : undefined,
+    pins: kubeconfig === undefined ? pinnedClusters : undefined,
     manager,
     namespace,
     holder: `${hostname()}_${process.pid}_${randomBytes(4).toString("hex")}`,
@@ -575,14 +577,14 @@ function sourceOptionsOf(
     { config, stack, configFolder },
     { ...environment, token, clock },
   );
-  const connectNow = connectForSecrets;
+  const connectToCluster = connectForSecrets;
   return {
     ...options,
     githubApp: githubApp && openGitHubApp(githubApp, options),
     readSecret:
-      connectNow &&
+      connectToCluster &&
       openSecretReader(async (account) => {
-        const { cluster, clusterAs } = await connectNow(config);
+        const { cluster, clusterAs } = await connectToCluster(config);
         return account === undefined ? cluster : clusterAs(account);
       }),
     maskSecrets: (values) => log.maskSecrets(values),

@@ -78,7 +78,10 @@ export interface WatchState {
    * soon as it finishes.
    */
   readonly deletedJobs: ReadonlyMap<ObjectKey, JsonObject>;
-  /** For each object, the fields that individual writes removed or applied since the last list. */
+  /**
+   * For each object, the fields that each write removed or applied, as watch events have shown since the
+   * last list.
+   */
   readonly edits?: ReadonlyMap<ObjectKey, readonly WatchedEdit[]>;
   /** The newest resource version seen in a list, event or bookmark of this selection; empty before the first list. */
   readonly resourceVersion: string;
@@ -93,7 +96,7 @@ export interface WatchState {
   readonly changedAtMs: number;
 }
 
-/** Sorted lists of kinds, such as `Deployment.apps`. */
+/** The result of `findKindsOf`. Each list is sorted, and has entries such as `Deployment.apps`. */
 export interface KindSearchResult {
   /** Kinds with at least one matching object. */
   readonly kinds: readonly string[];
@@ -114,7 +117,7 @@ export interface DeleteRequest extends WriteGuard {
   readonly ref: ObjectRef;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** Leaves the object's dependents in place. Otherwise they are deleted first. */
+  /** Leaves the objects that it owns in place (orphan propagation). Otherwise they are deleted first. */
   readonly keepsDependents?: boolean;
 }
 
@@ -144,15 +147,15 @@ export interface ClusterEvent {
  */
 export interface ClusterPort {
   /**
-   * The kind at that version, or at the server's preferred one. It uses cached discovery, and
-   * reloads it once on a miss.
+   * Finds a kind at `version`, or else at the server's preferred version. If cached discovery lacks the
+   * kind, discovery is reloaded once.
    */
   findKind(kind: {
     readonly group: string;
     readonly kind: string;
     readonly version?: string;
     /** The kind is usually not served, so a miss reloads discovery at most once a minute. */
-    readonly isRare?: boolean;
+    readonly isRarelyServed?: boolean;
   }): Promise<ServedKind | undefined>;
   /**
    * The server's version and APIs, from cached discovery unless `isFresh`. The kinds of
@@ -166,11 +169,11 @@ export interface ClusterPort {
   /**
    * Fresh reads by name, with bounded concurrency. An API error becomes `unreadable`.
    *
-   * @param read Reads each object that a LIST has not already shown to be absent.
+   * @param readOne Replaces `read`. It is not called for objects that a LIST has shown to be absent.
    */
   readMany(
     refs: readonly ObjectRef[],
-    read?: (ref: ObjectRef) => Promise<Observation>,
+    readOne?: (ref: ObjectRef) => Promise<Observation>,
   ): Promise<ReadonlyMap<ObjectKey, Observation>>;
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
   list(selection: Selection): Promise<readonly JsonObject[]>;

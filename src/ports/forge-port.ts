@@ -1,7 +1,7 @@
 /** The pull requests (GitLab: merge requests) and commit statuses of one repository. Every method but `close` throws `ForgeError`. */
 export interface ForgePort {
   /**
-   * Finds the pull request from `head`: an open one into any branch, or else the newest that
+   * Finds the pull request from the branch `head`: an open one into any branch, or else the newest that
    * targeted `base` or has the number `knownNumber`. Those from forks are ignored.
    */
   findPullRequest(query: PullRequestQuery): Promise<PullRequest | undefined>;
@@ -68,7 +68,7 @@ export interface PullRequest {
   /** The web URL. */
   readonly url: string;
   readonly state: "open" | "merged" | "closed";
-  /** The tip of `head`. Some forges keep updating it after the pull request is closed. */
+  /** The tip of the pull request's branch. Some forges keep updating it after the pull request is closed. */
   readonly headCommit: string;
   /** The target branch, which users can change. */
   readonly base: string;

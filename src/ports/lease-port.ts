@@ -1,6 +1,6 @@
 /** Leader election, with one Kubernetes Lease per stack. Methods throw `ClusterError`. */
 export interface LeasePort {
-  /** Identifies this process in the heartbeats. */
+  /** Identifies this process among the agent's replicas. */
   readonly replicaId: string;
   /**
    * Renews our Lease, acquires a free or expired one, or reports its holder.
@@ -19,6 +19,7 @@ export interface LeasePort {
   remove(name: string): Promise<void>;
 }
 
+/** What a replica of the agent regularly writes to tell the others that it is alive. */
 export interface Heartbeat {
   /**
    * Identifies the set of stacks that the replica is configured with. Stacks are distributed only
@@ -38,8 +39,8 @@ export interface Heartbeat {
 
 export type LeaseState = LeaseHolder & {
   /**
-   * Whether the Lease vanished or went back in time, which suggests that the cluster was rebuilt or
-   * restored.
+   * Whether the Lease was deleted or replaced by an older state, which suggests that the cluster was
+   * rebuilt or restored.
    */
   readonly wasReset?: boolean;
 };

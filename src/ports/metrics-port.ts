@@ -12,11 +12,12 @@ export interface MetricsPort {
     readonly outcome: "in-sync" | "out-of-sync" | "problem" | "refusal";
     readonly durationMs: number;
   }): void;
+  /** Counts writes to the cluster. */
   written(sample: {
     readonly stack: string;
     /**
-     * `transfer` moves field ownership. `answer` removes the annotation of a handled revert
-     * request.
+     * `transfer` moves the ownership of fields to Lockstep. `answer` removes the annotation with which a
+     * user requested a revert, once the request is handled.
      */
     readonly verb: "apply" | "transfer" | "delete" | "answer";
     readonly count: number;
@@ -36,8 +37,8 @@ export interface MetricsPort {
 }
 
 /**
- * A field in a fight. `manager` is the first one seen, so a manager that changes its name adds no
- * series.
+ * A field in a fight. `manager` is the first field manager seen in the fight, so a manager that changes
+ * its name adds no series.
  */
 interface ContestedField {
   readonly object: string;

@@ -6,7 +6,7 @@ export interface PromotionPort {
    * Creates the branch or fast-forwards it to a commit that the repository has. It never removes a
    * commit from the branch.
    *
-   * @param mayPush Called after the history has been fetched.
+   * @param mayPush A last check before the push, called after the history has been fetched.
    * @returns whether the branch now contains the commit. False if it moved meanwhile, or `mayPush`
    * returned false.
    */

@@ -13,13 +13,17 @@ export interface Renderer {
    * of plain files.
    */
   readonly markers: readonly string[];
-  /** Finds the inputs. It runs for every commit, so it must be cheap. */
+  /**
+   * Finds the files that a render needs, and returns a job without running it. This runs for every
+   * commit, so it must be cheap.
+   */
   prepare(file: SelectedFile, context: RenderContext): Promise<RenderJob>;
   /** Asks a chart's repository for the newest version in its range. */
   readonly resolveVersion?: (chart: PublishedChart) => Promise<string>;
   /** Renders the chart in `chart/` with `values.json`, for Go templates that are not in a chart. */
   readonly renderChart?: (
     files: ReadonlyMap<string, string>,
+    /** Names the templates' location in messages. */
     where: string,
   ) => Promise<RenderedFile>;
 }
@@ -32,8 +36,8 @@ export interface RenderContext {
   readonly namespace: string;
   readonly helm: HelmSettings;
   /**
-   * The secret values in the stack's settings. A build protects them like values that it has
-   * decrypted.
+   * The secret values in the stack's settings. A render treats them as secret, like the values that it
+   * decrypts.
    */
   readonly secrets?: readonly string[] | undefined;
   /** The cluster's version and APIs. `undefined` without a cluster. */

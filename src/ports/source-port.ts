@@ -7,9 +7,9 @@ export type CommitRelation = "same" | "ancestor" | "descendant" | "diverged" | "
 export interface LocalPath {
   readonly isFile: boolean;
   /**
-   * Opens the source, and returns it with the stack's path in it. With a configured `stackPath`, a
-   * folder is either that path or the repository's root. Otherwise the folder or file is the whole
-   * stack.
+   * Opens the source, and returns it with the stack's path in it. If the configuration gives a
+   * `stackPath`, the local folder may be either that folder of the repository or its root. Without one,
+   * the local folder or file is the whole stack.
    */
   open(stackPath: string | undefined): {
     readonly source: SourcePort;

@@ -6,7 +6,7 @@ import { startServer } from "./http/server.ts";
 import { readPageAssets, startPageServer } from "./page-server.ts";
 import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
 
-interface AgentServers extends Probes, Omit<WebhookOptions, "readSecret"> {
+interface ServerInputs extends Probes, Omit<WebhookOptions, "readSecret"> {
   readonly view: LiveView;
   readonly metrics: Probes["metrics"] & WebhookOptions["metrics"];
   /** Reads the webhook secret. `undefined` if webhooks are not configured. */
@@ -19,20 +19,22 @@ interface AgentServers extends Probes, Omit<WebhookOptions, "readSecret"> {
  */
 export async function serveAgent(
   addresses: Pick<AgentConfig["agent"], "probes" | "page" | "hooks">,
-  servers: AgentServers,
+  inputs: ServerInputs,
 ): Promise<() => Promise<void>> {
-  const running: RunningServer[] = [];
+  const runningServers: RunningServer[] = [];
   async function stop(): Promise<void> {
-    await Promise.all(running.map(async (server) => server.close()));
+    await Promise.all(runningServers.map(async (server) => server.close()));
   }
   try {
-    running.push(await startProbesServer(addresses.probes, servers));
-    const { view, now, readSecret } = servers;
-    running.push(
+    runningServers.push(await startProbesServer(addresses.probes, inputs));
+    const { view, now, readSecret } = inputs;
+    runningServers.push(
       await startPageServer(addresses.page, { view, now, assets: await readPageAssets() }),
     );
     if (addresses.hooks !== undefined && readSecret !== undefined) {
-      running.push(await startWebhookServer(addresses.hooks.listen, { ...servers, readSecret }));
+      runningServers.push(
+        await startWebhookServer(addresses.hooks.listen, { ...inputs, readSecret }),
+      );
     }
     return stop;
   } catch (error) {
@@ -75,10 +77,10 @@ async function handleProbe(
 ): Promise<HttpResponse> {
   switch (path) {
     case "/healthz": {
-      const stuck = findStuck();
-      return stuck.length === 0
+      const stuckLoops = findStuck();
+      return stuckLoops.length === 0
         ? textResponse(200, "ok")
-        : textResponse(503, `stuck: ${stuck.join(", ")}`);
+        : textResponse(503, `stuck: ${stuckLoops.join(", ")}`);
     }
     case "/readyz":
       return isReady() ? textResponse(200, "ok") : textResponse(503, "not ready");

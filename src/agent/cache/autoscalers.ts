@@ -53,9 +53,9 @@ export class Autoscalers {
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {
-        // `isRare` keeps a miss from reloading discovery more than once a minute.
-        const isRare = !this.#isKedaInUse(kinds);
-        const servedKind = await this.#cluster.findKind({ group, kind, isRare });
+        // `isRarelyServed` keeps a miss from reloading discovery more than once a minute.
+        const isRarelyServed = !this.#isKedaInUse(kinds);
+        const servedKind = await this.#cluster.findKind({ group, kind, isRarelyServed });
         apiVersion = servedKind === undefined ? "" : apiVersionOf(servedKind);
         this.#apiVersions.set(kind, apiVersion);
       }

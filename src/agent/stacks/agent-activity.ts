@@ -161,7 +161,10 @@ export class AgentActivity {
   async #lookUp(kind: string): Promise<Discovered> {
     const retryAtMs = this.#ports.clock.now() + DISCOVERY_RETRY_MS;
     try {
-      const served = await this.#ports.agentCluster.findKind({ ...parseKind(kind), isRare: true });
+      const served = await this.#ports.agentCluster.findKind({
+        ...parseKind(kind),
+        isRarelyServed: true,
+      });
       return served ? { apiVersion: apiVersionOf(served), retryAtMs: Infinity } : { retryAtMs };
     } catch (error) {
       if (!(error instanceof ClusterError)) throw error;

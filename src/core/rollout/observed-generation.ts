@@ -17,7 +17,7 @@ import { findWriteTime } from "./write-times.ts";
  * @see
  * https://github.com/kubernetes/community/blob/master/contributors/devel/sig-architecture/api-conventions.md#typical-status-properties
  */
-export function isObserved(rollout: RolloutStatus): boolean {
+export function isGenerationObserved(rollout: RolloutStatus): boolean {
   const { object, facts } = rollout;
   const generation = generationOf(object);
   if (!facts.hasStatusSubresource || generation === undefined) return true;
@@ -29,9 +29,10 @@ export function isObserved(rollout: RolloutStatus): boolean {
   if (setting === "ignored") return true;
   const isRequired =
     setting === undefined ? requiresObservedGeneration(rollout) : setting === "required";
-  const observed = observedGenerationOf(valueAt(object, "status"));
+  const observedGeneration = observedGenerationOf(valueAt(object, "status"));
   const isAbsent = (valueAt(object, "status", "observedGeneration") ?? "") === "";
-  const isCurrent = observed === undefined ? isAbsent && !isRequired : observed >= generation;
+  const isCurrent =
+    observedGeneration === undefined ? isAbsent && !isRequired : observedGeneration >= generation;
   return isCurrent && areConditionsCurrent(object, generation);
 }
 
@@ -40,10 +41,10 @@ export function isObserved(rollout: RolloutStatus): boolean {
  * some operators advance that field only on success. A status written before the spec normally
  * rules that out.
  */
-export function mayFailAtCurrentSpec(object: JsonObject): boolean {
+export function mayFailureConcernCurrentSpec(object: JsonObject): boolean {
   if (!areConditionsCurrent(object, generationOf(object) ?? 0)) return false;
-  // These operators do not rewrite an unchanged failure, so the status's write time proves
-  // nothing.
+  // Such an operator, if the catalogue knows it, does not write the status again when a new
+  // spec fails in the same way, so an old write time does not rule out the current spec.
   if (rolloutFactsOf(object).observesGenerationOnlyOnSuccess === true) return true;
   return (findWriteTime(object, "status") ?? -1) >= (findWriteTime(object, "spec") ?? 0);
 }
@@ -81,26 +82,28 @@ function areConditionsCurrent(body: JsonObject, generation: number): boolean {
   if (workloadFamilyOf(body) === "Pod") return true;
   // If Ready is current, an older condition only records a past step, such as Initialized.
   const isReadyCurrent = (observedGenerationOf(conditionOf(body, "Ready")) ?? -1) >= generation;
-  const topLevel = isReadyCurrent ? [] : listAt(body, "status", "conditions");
-  const nested = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap((each) =>
-    listAt(each, "conditions"),
+  const topLevelConditions = isReadyCurrent ? [] : listAt(body, "status", "conditions");
+  const nestedConditions = NESTED_LISTS.flatMap((key) => listAt(body, "status", key)).flatMap(
+    (each) => listAt(each, "conditions"),
   );
-  return [...topLevel, ...nested].every(
+  return [...topLevelConditions, ...nestedConditions].every(
     (each) => (observedGenerationOf(each) ?? generation) >= generation,
   );
 }
 
 /** Reads `observedGeneration`. Some kinds, such as Argo's Rollout, write it as a string. */
 function observedGenerationOf(value: Json | undefined): number | undefined {
-  const observed = valueAt(value, "observedGeneration");
-  if (typeof observed === "number") return observed;
-  return typeof observed === "string" && /^\d+$/.test(observed) ? Number(observed) : undefined;
+  const observedGeneration = valueAt(value, "observedGeneration");
+  if (typeof observedGeneration === "number") return observedGeneration;
+  return typeof observedGeneration === "string" && /^\d+$/.test(observedGeneration)
+    ? Number(observedGeneration)
+    : undefined;
 }
 
 /** Describes a generation that is not observed yet: `generation 3 of the Kibana, observed 2`. */
 export function describeUnobservedGeneration(body: JsonObject): string {
-  const observed = observedGenerationOf(valueAt(body, "status")) ?? "none";
-  const staleSuffix = observed === generationOf(body) ? ", with older conditions" : "";
+  const observedGeneration = observedGenerationOf(valueAt(body, "status")) ?? "none";
+  const staleSuffix = observedGeneration === generationOf(body) ? ", with older conditions" : "";
   const kind = textAt(body, "kind") ?? "object";
-  return `generation ${generationOf(body)} of the ${kind}, observed ${observed}${staleSuffix}`;
+  return `generation ${generationOf(body)} of the ${kind}, observed ${observedGeneration}${staleSuffix}`;
 }

@@ -2,7 +2,9 @@
 type Message = (gate: {
   readonly want: string;
   readonly have: string;
+  /** The gate accepts any known version. */
   readonly anyVersion?: true;
+  /** The target's status has no version yet: since it was applied, or since it was recreated. */
   readonly unreportedVersion?: "pending" | "recreated";
 }) => string;
 
@@ -17,8 +19,8 @@ interface Reason {
    */
   readonly endsBy: "progress" | "write" | "user" | "unknown";
   /**
-   * Whether a plan lists the blocker under "Would fail". `own-object`: only if the blocker names the held
-   * object itself.
+   * Whether a plan lists the blocker under "Would fail". `own-object`: only if the blocker's target is
+   * the held object itself.
    */
   readonly failsPreview: "always" | "own-object" | "never";
   /** Whether the code is replaced by `Stalled` while the target is stalled. */
@@ -46,37 +48,37 @@ export const REASONS = {
     needsTargetChange: true,
     failureTitle: "Missing dependency",
     isPublic: true,
-    message: withDetail("it is neither in the cluster nor in Git"),
+    message: summaryWithDetail("it is neither in the cluster nor in Git"),
   },
   TargetNotApplied: {
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
-    message: withDetail("its own change is not applied yet"),
+    message: summaryWithDetail("its own change is not applied yet"),
   },
   TargetTerminating: {
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: false,
-    message: withDetail("it is being deleted"),
+    message: summaryWithDetail("it is being deleted"),
   },
   NotObserved: {
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: true,
-    message: withDetail("its controller has not seen the change yet"),
+    message: summaryWithDetail("its controller has not seen the change yet"),
   },
   RollingOut: {
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: true,
-    message: withDetail("it is rolling out"),
+    message: summaryWithDetail("it is rolling out"),
   },
   NotReady: {
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
-    message: withDetail("it is not ready"),
+    message: summaryWithDetail("it is not ready"),
   },
   VersionUnknown: {
     endsBy: "unknown",
@@ -123,19 +125,19 @@ export const REASONS = {
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
-    message: withWantedVersion(withDetail("its status is behind its pods")),
+    message: withWantedVersion(summaryWithDetail("its status is behind its pods")),
   },
   ExternalUnreachable: {
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: false,
-    message: withDetail("the external target is unavailable"),
+    message: summaryWithDetail("the external target is unavailable"),
   },
   Stalled: {
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
-    message: withDetail("it is making no progress"),
+    message: summaryWithDetail("it is making no progress"),
   },
   WaitingForWindow: {
     // A window may open days later, so `sync` does not wait for it.
@@ -149,26 +151,26 @@ export const REASONS = {
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
-    message: withDetail("the two are in a dependency cycle"),
+    message: summaryWithDetail("the two are in a dependency cycle"),
   },
   Unreadable: {
     endsBy: "unknown",
     failsPreview: "own-object",
     becomesStalled: false,
-    message: withDetail("it could not be read"),
+    message: summaryWithDetail("it could not be read"),
   },
   NotServed: {
     endsBy: "user",
     failsPreview: "own-object",
     becomesStalled: false,
     isPublic: true,
-    message: withDetail("the cluster does not serve its kind yet"),
+    message: summaryWithDetail("the cluster does not serve its kind yet"),
   },
   Refused: {
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
-    message: withDetail("it was rejected"),
+    message: summaryWithDetail("it was rejected"),
   },
   OwnedByOther: {
     endsBy: "user",
@@ -184,17 +186,20 @@ const UNKNOWN_REASON: Reason = {
   endsBy: "unknown",
   failsPreview: "never",
   becomesStalled: false,
-  message: withDetail("its gate is closed"),
+  message: summaryWithDetail("its gate is closed"),
 };
 
-const BY_CODE: ReadonlyMap<string, Reason> = new Map(Object.entries(REASONS));
+const REASONS_BY_CODE: ReadonlyMap<string, Reason> = new Map(Object.entries(REASONS));
 
 export function reasonInfo(code: string): Reason {
-  return BY_CODE.get(code) ?? UNKNOWN_REASON;
+  return REASONS_BY_CODE.get(code) ?? UNKNOWN_REASON;
 }
 
-/** Appends the observed detail (`2 of 3 pods updated`). An observation that is a sentence (`it is paused`) replaces the summary. */
-function withDetail(summary: string): Message {
+/**
+ * A message of the summary followed by `have` (`2 of 3 pods updated`). If `have` is a sentence (`it is
+ * paused`), it replaces the summary.
+ */
+function summaryWithDetail(summary: string): Message {
   return ({ have }) => {
     if (have === "" || have === summary) return summary;
     return isSentence(have) ? have : `${summary}: ${have}`;
@@ -212,12 +217,12 @@ function describeRunningVersion({ have }: Parameters<Message>[0]): string {
 }
 
 /**
- * Describes an unknown version. An operator takes time to write its first status, so an empty one
- * is not worded as an error.
+ * Describes an unknown version. An operator takes time to write its first status, so a status without a
+ * version is not worded as an error.
  */
 function describeUnknownVersion(gate: Parameters<Message>[0]): string {
   if (gate.unreportedVersion === undefined) {
-    return withDetail("the version that it runs is not known")(gate);
+    return summaryWithDetail("the version that it runs is not known")(gate);
   }
   const suffix = gate.unreportedVersion === "recreated" ? " (recreated since it was applied)" : "";
   return `it has not reported a version yet${suffix}`;

@@ -10,8 +10,8 @@ export interface KindFacts {
   /** The `specReplicasPath` of the kind's CRD, as a JSON Pointer. */
   readonly replicasPath?: string;
   /**
-   * The `status` fields in its CRD, and whether unknown fields are preserved. Absent if there is no
-   * readable CRD.
+   * The `status` fields in its CRD, and whether unknown fields are preserved (`isOpen`). Absent if there
+   * is no readable CRD.
    */
   readonly statusSchema?:
     | { readonly fields: readonly string[]; readonly isOpen: boolean }

@@ -4,13 +4,13 @@ import { type REASONS } from "./reasons.ts";
 /** Why a gate is closed. These codes are stable: logs, metrics and the JSON output use them. */
 export type ReasonCode = keyof typeof REASONS;
 
-/** The origin of a blocker whose `to` is the held object itself. */
-export const OWN_ORIGIN = "structure:object";
+/** The `origin` of a blocker that is about the held object itself, so that `to` is its own id. */
+export const SELF_BLOCKER_ORIGIN = "structure:object";
 
 /** The origin of a blocker that is about another stack: `to` is `Stack/<name>`. */
 export const STACK_ORIGIN = "config:dependsOn";
 
-/** Machine-readable details of what a blocker observed. */
+/** Machine-readable details of why a gate is closed. */
 export interface ObservedFacts {
   /** With `Unreadable`: RBAC or the stack's access policy forbids the read. */
   readonly denied?: true;
@@ -54,8 +54,8 @@ export type Verdict =
   | { readonly kind: "failed"; readonly message: string; readonly cause: StallCause | undefined };
 
 /**
- * The first cause of a stall. `pod` is a pod of the new revision, or empty if the cause is the
- * object itself.
+ * Why a rollout is stuck. `pod` is a pod of the new revision, or empty if the cause is the object
+ * itself.
  */
 export interface StallCause {
   readonly pod: string;

@@ -39,60 +39,60 @@ export function openFrameSeries(
   return {
     frame: () => frame,
     advance() {
-      const before = frame;
+      const previous = frame;
       renderCount += 1;
       frame = render();
-      if (!dequal(before.main, frame.main)) return before;
-      frame = before;
+      if (!dequal(previous.main, frame.main)) return previous;
+      frame = previous;
       return undefined;
     },
   };
 }
 
 /**
- * Reduces a frame for a client that has the previous one. An element with an `id` is replaced by a
+ * Shortens a frame for a client that has the previous one. An element with an `id` is replaced by a
  * reference if its content and parent are unchanged.
  */
-export function diffFrame(before: PageNode, next: PageNode): PageNode {
+export function diffFrame(previous: PageNode, next: PageNode): PageNode {
   const previousElements = new Map<string, PageNode>();
-  indexById(before, { previousElements, parent: "" });
-  return diffNode(next, { previousElements, parent: "" });
+  indexById(previous, { previousElements, parentId: "" });
+  return diffNode(next, { previousElements, parentId: "" });
 }
 
 interface DiffContext {
   /** The elements of the previous frame, by parent id and id. */
   readonly previousElements: Map<string, PageNode>;
   /** The `id` of the nearest ancestor that has one. */
-  readonly parent: string;
+  readonly parentId: string;
 }
 
 function indexById(node: PageNode, context: DiffContext): void {
-  const { previousElements, parent } = context;
+  const { previousElements, parentId } = context;
   const { id } = node.attributes;
-  if (id !== undefined) previousElements.set(nodeKey(parent, id), node);
+  if (id !== undefined) previousElements.set(nodeKey(parentId, id), node);
   for (const child of node.children) {
-    if (isNode(child)) indexById(child, { previousElements, parent: id ?? parent });
+    if (isNode(child)) indexById(child, { previousElements, parentId: id ?? parentId });
   }
 }
 
-function diffNode(node: PageNode, { previousElements, parent }: DiffContext): PageNode {
-  const childContext = { previousElements, parent: node.attributes["id"] ?? parent };
+function diffNode(node: PageNode, { previousElements, parentId }: DiffContext): PageNode {
+  const childContext = { previousElements, parentId: node.attributes["id"] ?? parentId };
   return { ...node, children: node.children.map((child) => diffChild(child, childContext)) };
 }
 
 function diffChild(child: PageChild, context: DiffContext): PageChild {
   if (!isNode(child)) return child;
   const { id } = child.attributes;
-  const { previousElements, parent } = context;
+  const { previousElements, parentId } = context;
   if (id === undefined) return diffNode(child, context);
-  const before = previousElements.get(nodeKey(parent, id));
-  if (before === undefined || !dequal(before, child)) return diffNode(child, context);
+  const previous = previousElements.get(nodeKey(parentId, id));
+  if (previous === undefined || !dequal(previous, child)) return diffNode(child, context);
   // Tells the client to keep its element with this id.
   return { kept: id };
 }
 
-function nodeKey(parent: string, id: string): string {
-  return `${parent} ${id}`;
+function nodeKey(parentId: string, id: string): string {
+  return `${parentId} ${id}`;
 }
 
 function isNode(child: PageChild): child is PageNode {

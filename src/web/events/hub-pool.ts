@@ -4,8 +4,8 @@ import { openFrameSeries } from "./frames.ts";
 import { DEFAULT_LIMITS, EventHub, type HubLimits } from "./hub.ts";
 
 /**
- * How many hubs without readers stay open. A browser connects a moment after it has loaded a page,
- * and needs the hub that rendered that page.
+ * How many hubs without a connected browser (a reader) stay open. A browser connects a moment after it
+ * has loaded a page, and needs the hub that rendered that page.
  */
 const IDLE_HUBS_MAX = 4;
 
@@ -62,7 +62,7 @@ export class EventHubPool {
       series: openFrameSeries(() => this.#view.read(), route, id),
       watch: (onChange) => this.#view.watch(onChange),
       now: this.#now,
-      timing: this.#limits,
+      limits: this.#limits,
     });
   }
 }

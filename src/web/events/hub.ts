@@ -9,6 +9,7 @@ export const DEFAULT_LIMITS = {
   /** The interval between heartbeats. Clients treat a longer silence as a lost connection. */
   heartbeatMs: 10_000,
   streamLifetimeMs: 15 * 60_000,
+  /** The most browsers (readers) that may be connected at once, over all pages. */
   readersMax: 20,
 } as const;
 
@@ -26,7 +27,7 @@ interface HubOptions {
   readonly watch: (onChange: () => void) => () => void;
   /** Returns the time in epoch milliseconds. */
   readonly now: () => number;
-  readonly timing: HubLimits;
+  readonly limits: HubLimits;
 }
 
 /**
@@ -36,7 +37,7 @@ interface HubOptions {
 export class EventHub {
   readonly #series: FrameSeries;
   readonly #now: () => number;
-  readonly #timing: HubLimits;
+  readonly #limits: HubLimits;
   readonly #clients = new Set<EventClient>();
   readonly #stopWatching: () => void;
   /** Neither timer keeps the process alive. */
@@ -46,10 +47,10 @@ export class EventHub {
   /** How long the last frame took to render and send, in milliseconds. */
   #lastFrameMs = 0;
 
-  constructor({ series, watch, now, timing }: HubOptions) {
+  constructor({ series, watch, now, limits }: HubOptions) {
     this.#series = series;
     this.#now = now;
-    this.#timing = timing;
+    this.#limits = limits;
     this.#stopWatching = watch(() => {
       this.#isStale = true;
       if (this.#clients.size > 0) this.#refreshSoon();
@@ -74,9 +75,9 @@ export class EventHub {
     const { id } = this.current();
     const client = openEventClient({
       body,
-      endsAtMs: this.#now() + this.#timing.streamLifetimeMs,
+      endsAtMs: this.#now() + this.#limits.streamLifetimeMs,
       clientFrameId,
-      newest: () => frameEvents(this.#series.frame(), undefined, this.#now()),
+      newestFrameEvents: () => frameEvents(this.#series.frame(), undefined, this.#now()),
     });
     this.#clients.add(client);
     body.on("close", () => {
@@ -85,8 +86,9 @@ export class EventHub {
     });
     this.#heartbeatTimer ??= setInterval(
       () => this.#sendHeartbeats(),
-      this.#timing.heartbeatMs,
+      this.#limits.heartbeatMs,
     ).unref();
+    // The time 0 skips the check for expiry, which a new stream does not need.
     if (clientFrameId === id) client.sendHeartbeat(heartbeatEvent(this.#now()), 0);
     else client.sendFrame(frameEvents(this.#series.frame(), undefined, this.#now()));
   }
@@ -106,7 +108,7 @@ export class EventHub {
   }
 
   #refreshSoon(): void {
-    const { coalesceMs } = this.#timing;
+    const { coalesceMs } = this.#limits;
     // Rendering a large page may use at most a tenth of the time, so that it does not delay passes.
     const delayMs = Math.min(this.#lastFrameMs * 9, FRAME_DELAY_MS_MAX);
     this.#frameTimer ??= setTimeout(() => this.#refresh(), Math.max(coalesceMs, delayMs)).unref();
@@ -185,7 +187,7 @@ interface ClientOptions {
   readonly endsAtMs: number;
   /** The frame that the client already has. */
   readonly clientFrameId: string;
-  readonly newest: () => FrameEvents;
+  readonly newestFrameEvents: () => FrameEvents;
 }
 
 /** A client that stays under backpressure for more heartbeats than this is dropped. */
@@ -195,12 +197,12 @@ export function openEventClient({
   body,
   endsAtMs,
   clientFrameId,
-  newest,
+  newestFrameEvents,
 }: ClientOptions): EventClient {
   let frameId = clientFrameId;
   let missedHeartbeats = 0;
   let hasBackpressure = false;
-  function write(event: string): void {
+  function writeEvent(event: string): void {
     if (body.writableEnded || body.destroyed) return;
     if (!body.write(event)) hasBackpressure = true;
   }
@@ -208,21 +210,21 @@ export function openEventClient({
     if (hasBackpressure || events.id === frameId) return;
     const event = events.previousFrameId === frameId ? events.delta() : events.full();
     frameId = events.id;
-    write(event);
+    writeEvent(event);
   }
   body.on("drain", () => {
     hasBackpressure = false;
     missedHeartbeats = 0;
-    sendFrame(newest());
+    sendFrame(newestFrameEvents());
   });
-  write(RETRY_FIELD);
+  writeEvent(RETRY_FIELD);
   return {
     sendFrame,
     sendHeartbeat(event, nowMs) {
       if (hasBackpressure) missedHeartbeats += 1;
       if (missedHeartbeats > MISSED_HEARTBEATS_MAX) body.destroy();
       else if (nowMs >= endsAtMs) body.end();
-      else if (!hasBackpressure) write(event);
+      else if (!hasBackpressure) writeEvent(event);
     },
     end() {
       body.end();

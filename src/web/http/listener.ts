@@ -105,16 +105,16 @@ function limitConnections(server: Server, connectionsMax: number): void {
   /** The sockets that have not sent a complete request yet, oldest first. */
   const waitingSockets = new Set<Socket>();
   /** The number of unanswered requests per socket. A client may pipeline several. */
-  const inFlight = new WeakMap<Socket, number>();
-  let count = 0;
+  const unansweredCounts = new WeakMap<Socket, number>();
+  let connectionCount = 0;
   server.on("connection", (socket: Socket) => {
-    count += 1;
+    connectionCount += 1;
     socket.on("close", () => {
-      count -= 1;
+      connectionCount -= 1;
       waitingSockets.delete(socket);
     });
     waitingSockets.add(socket);
-    if (count <= connectionsMax) return;
+    if (connectionCount <= connectionsMax) return;
     const [oldestSocket = socket] = waitingSockets;
     waitingSockets.delete(oldestSocket);
     oldestSocket.destroy();
@@ -126,10 +126,10 @@ function limitConnections(server: Server, connectionsMax: number): void {
       waitingSockets.add(socket);
       request.once("end", () => waitingSockets.delete(socket));
     }
-    inFlight.set(socket, (inFlight.get(socket) ?? 0) + 1);
+    unansweredCounts.set(socket, (unansweredCounts.get(socket) ?? 0) + 1);
     response.on("close", () => {
-      const remainingCount = (inFlight.get(socket) ?? 1) - 1;
-      inFlight.set(socket, remainingCount);
+      const remainingCount = (unansweredCounts.get(socket) ?? 1) - 1;
+      unansweredCounts.set(socket, remainingCount);
       if (remainingCount === 0 && !socket.destroyed) waitingSockets.add(socket);
     });
   });

@@ -4,7 +4,7 @@
  * @returns A function that filters again after the objects have changed.
  */
 export function startFilters(main: Element): () => void {
-  function apply(): void {
+  function applyAllFilters(): void {
     for (const stack of main.querySelectorAll(".stack")) applyFilter(stack);
   }
   main.addEventListener("input", ({ target }) => {
@@ -13,8 +13,8 @@ export function startFilters(main: Element): () => void {
   });
   document.documentElement.toggleAttribute("data-script-ready", true);
   // The browser may have restored the boxes' text after a reload.
-  apply();
-  return apply;
+  applyAllFilters();
+  return applyAllFilters;
 }
 
 function applyFilter(stack: Element): void {
@@ -34,6 +34,6 @@ function applyFilter(stack: Element): void {
     return isMatch;
   });
   stack.toggleAttribute("data-script-filtering", isFiltering);
-  const count = isFiltering ? `${matchingCards.length} of ${cards.length}` : "";
-  if (matchCounter.textContent !== count) matchCounter.textContent = count;
+  const countLabel = isFiltering ? `${matchingCards.length} of ${cards.length}` : "";
+  if (matchCounter.textContent !== countLabel) matchCounter.textContent = countLabel;
 }

@@ -35,7 +35,7 @@ export function watchEvents({
   onFrame,
   onHeartbeat,
 }: EventOptions): void {
-  let lastId = initialFrameId;
+  let lastFrameId = initialFrameId;
   let lastEventAtMs = Date.now();
   let source: EventSource | undefined;
   let retryTimer: ReturnType<typeof setTimeout> | undefined;
@@ -45,14 +45,17 @@ export function watchEvents({
     onHeartbeat(nowMs);
     showConnection(connection, { state: "live", text: "Live" });
   }
-  function open(): void {
+  function connect(): void {
     clearTimeout(retryTimer);
     source?.close();
-    const query = new URLSearchParams({ page: location.pathname + location.search, frame: lastId });
+    const query = new URLSearchParams({
+      page: location.pathname + location.search,
+      frame: lastFrameId,
+    });
     source = new EventSource(`/events?${query.toString()}`);
     source.addEventListener("frame", (event) => {
       const frame = readMessage(event);
-      lastId = event.lastEventId;
+      lastFrameId = event.lastEventId;
       onFrame(frame);
       markAlive(frame.nowMs);
     });
@@ -61,7 +64,7 @@ export function watchEvents({
       markAlive(readMessage(event).nowMs);
     });
     source.addEventListener("error", () => {
-      if (source?.readyState === EventSource.CLOSED) retryTimer = setTimeout(open, RETRY_MS);
+      if (source?.readyState === EventSource.CLOSED) retryTimer = setTimeout(connect, RETRY_MS);
     });
   }
   function checkConnection(): void {
@@ -73,16 +76,16 @@ export function watchEvents({
       text: `Connection lost; showing the status as of ${formatTime(lastEventAtMs)}. Reconnecting.`,
     });
     // The browser never times out an open but silent connection.
-    if (!isDisconnected && silentMs > SILENCE_MS * 2) open();
+    if (!isDisconnected && silentMs > SILENCE_MS * 2) connect();
   }
-  open();
+  connect();
   setInterval(checkConnection, 1000);
   addEventListener("pagehide", () => {
     clearTimeout(retryTimer);
     source?.close();
   });
   addEventListener("pageshow", (event) => {
-    if (event.persisted) open();
+    if (event.persisted) connect();
   });
 }
 
@@ -91,12 +94,12 @@ export function watchEvents({
  * write to a live region.
  */
 function showConnection(
-  connection: HTMLElement,
+  connectionIndicator: HTMLElement,
   next: { readonly state: "live" | "lost"; readonly text: string },
 ): void {
-  if (connection.dataset["connection"] === next.state) return;
-  connection.dataset["connection"] = next.state;
-  connection.textContent = next.text;
+  if (connectionIndicator.dataset["connection"] === next.state) return;
+  connectionIndicator.dataset["connection"] = next.state;
+  connectionIndicator.textContent = next.text;
   document.body.toggleAttribute("data-lost", next.state === "lost");
 }
 

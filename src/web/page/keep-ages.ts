@@ -11,7 +11,7 @@ export interface AgeUpdater {
 }
 
 /** Keeps ages current. An element is written only when its text changes. */
-export function startAgeUpdates(firstNowMs: number): AgeUpdater {
+export function startAgeUpdates(initialServerTimeMs: number): AgeUpdater {
   let clockOffsetMs = 0;
   function setNow(nowMs: number): void {
     clockOffsetMs = nowMs - Date.now();
@@ -23,7 +23,7 @@ export function startAgeUpdates(firstNowMs: number): AgeUpdater {
       if (time.textContent !== ageText) time.textContent = ageText;
     }
   }
-  setNow(firstNowMs);
+  setNow(initialServerTimeMs);
   tick();
   setInterval(tick, TICK_MS);
   return { setNow, tick };

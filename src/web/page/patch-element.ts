@@ -17,8 +17,8 @@ export function patchMain(main: HTMLElement, node: PageNode): void {
   patchElement(main, node);
   if (focused === null || focused.isConnected) return;
   // The focused element was removed. Focus the same object's new card, or else the main element.
-  const next = document.getElementById(focusedId)?.querySelector("summary") ?? main;
-  next.focus({ preventScroll: true });
+  const focusTarget = document.getElementById(focusedId)?.querySelector("summary") ?? main;
+  focusTarget.focus({ preventScroll: true });
 }
 
 function patchElement(target: Element, node: PageNode): void {
@@ -28,12 +28,12 @@ function patchElement(target: Element, node: PageNode): void {
   patchChildren(target, node.children);
 }
 
-function patchAttributes(target: Element, wanted: PageNode["attributes"]): void {
+function patchAttributes(target: Element, wantedAttributes: PageNode["attributes"]): void {
   for (const { name } of Array.from(target.attributes)) {
     const isClientControlled = USER_ATTRIBUTES.has(name) || name.startsWith(SCRIPT_ATTRIBUTE);
-    if (!isClientControlled && !(name in wanted)) target.removeAttribute(name);
+    if (!isClientControlled && !(name in wantedAttributes)) target.removeAttribute(name);
   }
-  for (const [name, value] of Object.entries(wanted)) {
+  for (const [name, value] of Object.entries(wantedAttributes)) {
     if (USER_ATTRIBUTES.has(name)) continue;
     if (target.getAttribute(name) !== value) target.setAttribute(name, value);
   }
@@ -45,16 +45,16 @@ function patchChildren(target: Element, children: readonly PageChild[]): void {
   let cursor = target.firstChild;
   for (const child of children) {
     const existing = findMatch(target, cursor, child);
-    const next = existing ?? buildChild(child);
-    if (next === undefined) continue;
-    if (next === cursor) cursor = cursor.nextSibling;
-    else placeBefore(target, next, cursor);
+    const domNode = existing ?? buildChild(child);
+    if (domNode === undefined) continue;
+    if (domNode === cursor) cursor = cursor.nextSibling;
+    else placeBefore(target, domNode, cursor);
     if (existing !== undefined) patchChild(existing, child);
   }
   while (cursor !== null) {
-    const after: ChildNode | null = cursor.nextSibling;
+    const nextSibling: ChildNode | null = cursor.nextSibling;
     cursor.remove();
-    cursor = after;
+    cursor = nextSibling;
   }
 }
 
@@ -119,13 +119,13 @@ function buildChild(child: PageChild): ChildNode | undefined {
 }
 
 function buildElement(node: PageNode): Element {
-  const created = SVG_TAGS.has(node.tag)
+  const newElement = SVG_TAGS.has(node.tag)
     ? document.createElementNS(SVG_NAMESPACE, node.tag)
     : document.createElement(node.tag);
-  for (const [name, value] of Object.entries(node.attributes)) created.setAttribute(name, value);
+  for (const [name, value] of Object.entries(node.attributes)) newElement.setAttribute(name, value);
   for (const child of node.children) {
-    const next = buildChild(child);
-    if (next !== undefined) created.append(next);
+    const domNode = buildChild(child);
+    if (domNode !== undefined) newElement.append(domNode);
   }
-  return created;
+  return newElement;
 }

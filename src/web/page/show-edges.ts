@@ -8,11 +8,14 @@ export function startEdgeHighlighting(main: Element): () => void {
   let hoveredCard: Element | null = null;
   let highlightedCard: Element | null = null;
   function redraw(): void {
-    const focused = main.querySelector(".card:has(:focus-visible)");
-    const next = [hoveredCard, focused].find((each) => each?.isConnected === true) ?? null;
+    const focusedCard = main.querySelector(".card:has(:focus-visible)");
+    const cardToHighlight =
+      [hoveredCard, focusedCard].find((each) => each?.isConnected === true) ?? null;
     if (highlightedCard !== null) hideEdges();
-    highlightedCard = next;
-    if (next !== null) drawEdges(next, next === hoveredCard ? "pointed" : "focused");
+    highlightedCard = cardToHighlight;
+    if (cardToHighlight !== null) {
+      drawEdges(cardToHighlight, cardToHighlight === hoveredCard ? "pointed" : "focused");
+    }
   }
   function trackPointer(event: Event): void {
     const card = event.target instanceof Element ? event.target.closest(".card") : null;
@@ -80,11 +83,11 @@ function pathBetween(board: Element, from: Element, to: Element): Element | unde
   const start = from.getBoundingClientRect();
   const end = to.getBoundingClientRect();
   if (start.height === 0 || end.height === 0) return undefined;
-  const left = board.scrollLeft - origin.left - board.clientLeft;
-  const top = board.scrollTop - origin.top - board.clientTop;
+  const offsetX = board.scrollLeft - origin.left - board.clientLeft;
+  const offsetY = board.scrollTop - origin.top - board.clientTop;
   // Lines attach 22 pixels below the top of each card.
-  const [x1, y1] = [start.right + left, start.top + top + 22];
-  const [x2, y2] = [end.left + left, end.top + top + 22];
+  const [x1, y1] = [start.right + offsetX, start.top + offsetY + 22];
+  const [x2, y2] = [end.left + offsetX, end.top + offsetY + 22];
   const bend = Math.max(18, (x2 - x1) / 2);
   const path = document.createElementNS(SVG_NAMESPACE, "path");
   path.setAttribute("d", `M${x1} ${y1}C${x1 + bend} ${y1} ${x2 - bend} ${y2} ${x2} ${y2}`);

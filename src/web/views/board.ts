@@ -10,22 +10,22 @@ import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";
 
 /** If there are more ready objects than this, the page initially hides them. */
-const READY_MAX = 60;
+const SHOWN_READY_MAX = 60;
 
 const GROUPS: readonly {
   readonly group: ObjectGroup;
-  readonly word: string;
+  readonly label: string;
   readonly icon: IconName;
 }[] = [
-  { group: "stalled", word: "Stalled", icon: "cross" },
-  { group: "held", word: "Held", icon: "pause" },
-  { group: "moving", word: "In progress", icon: "rolling" },
-  { group: "ready", word: "Ready", icon: "ready" },
+  { group: "stalled", label: "Stalled", icon: "cross" },
+  { group: "held", label: "Held", icon: "pause" },
+  { group: "moving", label: "In progress", icon: "rolling" },
+  { group: "ready", label: "Ready", icon: "ready" },
 ];
 
 /** The objects of a stack: tiers from left to right, with a filter and a switch for each group. */
 export function renderBoard(context: StackContext): PageNode {
-  const { name, objects } = context.stack.status;
+  const { name: stackName, objects } = context.stack.status;
   const visibleObjects = objects.filter(({ id }) => context.cardIdOf(id) !== undefined);
   const hiddenCount = objects.length - visibleObjects.length;
   return element(
@@ -35,22 +35,24 @@ export function renderBoard(context: StackContext): PageNode {
       "div",
       { class: "toolbar" },
       element("h3", {}, "Objects"),
-      renderGroupToggles(name, objects),
-      renderFilter(name),
+      renderGroupToggles(stackName, objects),
+      renderFilter(stackName),
     ),
     element(
       "div",
       {
-        id: elementId("board", name),
+        id: elementId("board", stackName),
         class: "board",
         role: "region",
         tabindex: "0",
-        "aria-label": `Tiers of ${name}, first to last`,
+        "aria-label": `Tiers of ${stackName}, first to last`,
       },
       element(
         "ol",
         { class: "tiers" },
-        groupByTier(visibleObjects).map(([tier, members]) => renderTier(tier, members, context)),
+        groupByTier(visibleObjects).map(([tier, tierObjects]) =>
+          renderTier(tier, tierObjects, context),
+        ),
       ),
     ),
     hiddenCount === 0
@@ -64,17 +66,17 @@ export function renderBoard(context: StackContext): PageNode {
   );
 }
 
-function renderGroupToggles(name: string, objects: readonly ObjectStatus[]): PageNode {
+function renderGroupToggles(stackName: string, objects: readonly ObjectStatus[]): PageNode {
   const groups = groupBy(objects, (object) => appearanceOf(object).group);
   function countOf(group: ObjectGroup): number {
     return groups.get(group)?.length ?? 0;
   }
   return element(
     "fieldset",
-    { id: elementId("switches", name), class: "switches" },
+    { id: elementId("switches", stackName), class: "switches" },
     // The class `unseen` shows text to screen readers only.
     element("legend", { class: "unseen" }, "Show objects that are"),
-    GROUPS.map(({ group, word, icon: iconName }) =>
+    GROUPS.map(({ group, label, icon: iconName }) =>
       element(
         "label",
         {
@@ -86,24 +88,24 @@ function renderGroupToggles(name: string, objects: readonly ObjectStatus[]): Pag
         element("input", {
           type: "checkbox",
           class: `show-${group}`,
-          checked: group !== "ready" || countOf(group) <= READY_MAX ? "" : undefined,
+          checked: group !== "ready" || countOf(group) <= SHOWN_READY_MAX ? "" : undefined,
         }),
         icon(iconName),
-        joinWithSpaces(element("span", {}, word), element("b", {}, String(countOf(group)))),
+        joinWithSpaces(element("span", {}, label), element("b", {}, String(countOf(group)))),
       ),
     ),
   );
 }
 
 /** Renders the search box. It needs the script, and is hidden until the script runs. */
-function renderFilter(name: string): PageNode {
+function renderFilter(stackName: string): PageNode {
   return element(
     "div",
-    { id: elementId("filter", name), class: "filter" },
+    { id: elementId("filter", stackName), class: "filter" },
     element(
       "label",
       {},
-      element("span", { class: "unseen" }, `Filter the objects of ${name}`),
+      element("span", { class: "unseen" }, `Filter the objects of ${stackName}`),
       element("input", {
         type: "search",
         placeholder: "Filter: name, kind, phase, version",
@@ -117,28 +119,28 @@ function renderFilter(name: string): PageNode {
 
 function renderTier(
   tier: number,
-  members: readonly ObjectStatus[],
+  tierObjects: readonly ObjectStatus[],
   context: StackContext,
 ): PageNode {
-  const { name } = context.stack.status;
-  const headingId = elementId("tier-name", name, String(tier));
-  const readyCount = members.filter((each) => appearanceOf(each).group === "ready").length;
+  const { name: stackName } = context.stack.status;
+  const headingId = elementId("tier-name", stackName, String(tier));
+  const readyCount = tierObjects.filter((each) => appearanceOf(each).group === "ready").length;
   return element(
     "li",
-    { id: elementId("tier", name, String(tier)), class: "tier" },
+    { id: elementId("tier", stackName, String(tier)), class: "tier" },
     element(
       "div",
       { class: "tier-head" },
       joinWithSpaces(
         element("h4", { id: headingId }, `Tier ${tier}`),
-        element("span", { class: "tier-count" }, `${readyCount} of ${members.length} ready`),
+        element("span", { class: "tier-count" }, `${readyCount} of ${tierObjects.length} ready`),
       ),
-      renderBar(members),
+      renderProgressBar(tierObjects),
     ),
     element(
       "ul",
       { class: "cards", "aria-labelledby": headingId },
-      members.map((object) => renderCard(object, context)),
+      tierObjects.map((object) => renderCard(object, context)),
     ),
     readyCount === 0
       ? undefined
@@ -150,16 +152,16 @@ function renderTier(
  * Renders a tier's progress bar. Widths are SVG attributes, because the Content-Security-Policy
  * forbids inline styles.
  */
-function renderBar(members: readonly ObjectStatus[]): PageNode {
-  const memberGroups = members.map((each) => appearanceOf(each).group);
+function renderProgressBar(tierObjects: readonly ObjectStatus[]): PageNode {
+  const objectGroups = tierObjects.map((each) => appearanceOf(each).group);
   const order: readonly ObjectGroup[] = ["ready", "moving", "held", "stalled"];
   let start = 0;
-  const parts: Content[] = [];
+  const segments: Content[] = [];
   for (const group of order) {
     const width =
-      (memberGroups.filter((each) => each === group).length / memberGroups.length) * 100;
+      (objectGroups.filter((each) => each === group).length / objectGroups.length) * 100;
     if (width > 0) {
-      parts.push(
+      segments.push(
         element("rect", {
           x: start.toFixed(2),
           y: "0",
@@ -180,6 +182,6 @@ function renderBar(members: readonly ObjectStatus[]): PageNode {
       "aria-hidden": "true",
       focusable: "false",
     },
-    parts,
+    segments,
   );
 }

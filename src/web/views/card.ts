@@ -26,7 +26,7 @@ const DIFF_LINES_MAX = 40;
 /** An object's card: its phase, versions and blockers, with its edges in a collapsed section. */
 export function renderCard(object: ObjectStatus, context: StackContext): PageNode {
   const appearance = appearanceOf(object);
-  const { kind, name, namespace } = partsOf(object.id, context);
+  const { kind, name, namespace } = displayPartsOf(object.id, context);
   const version = describeVersion(object, context.stack.status.rollback !== undefined);
   return element(
     "li",
@@ -71,7 +71,7 @@ export function renderCard(object: ObjectStatus, context: StackContext): PageNod
 }
 
 /** Splits an object id for display. An id that does not parse is used as the name. */
-function partsOf(
+function displayPartsOf(
   id: string,
   context: StackContext,
 ): { readonly kind: string; readonly name: string; readonly namespace: string } {
@@ -83,21 +83,21 @@ function partsOf(
 
 /** The ids of the cards that the script draws lines to, separated by spaces. */
 function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): string | undefined {
-  const ids = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
-  const cards = new Set(ids.flatMap((each) => context.cardIdOf(each.id) ?? []));
-  return cards.size === 0 ? undefined : [...cards].slice(0, DRAWN_EDGES_MAX).join(" ");
+  const targets = [...context.targetsOf(id), ...blockers.map(({ to }) => ({ id: to }))];
+  const cardIds = new Set(targets.flatMap((each) => context.cardIdOf(each.id) ?? []));
+  return cardIds.size === 0 ? undefined : [...cardIds].slice(0, DRAWN_EDGES_MAX).join(" ");
 }
 
 /** The notes that are visible while the card is collapsed. */
 function renderNotes(object: ObjectStatus, context: StackContext): Content {
   const { blockers, conditions, cause, takesOver = [] } = object;
-  const mode = explainMode(object);
+  const modeText = explainMode(object);
   const unmanagedPathsText = explainUnmanagedPaths(object);
   const notes = [
     ...(cause === undefined ? [] : [note("cross", "bad", explainCause(cause))]),
     ...blockers.slice(0, BLOCKERS_MAX).map((each) => renderBlocker(each, context)),
-    ...moreNote(blockers.length - BLOCKERS_MAX, "blockers"),
-    ...(mode === undefined ? [] : [note("alert", "quiet", mode)]),
+    ...omittedCountNote(blockers.length - BLOCKERS_MAX, "blockers"),
+    ...(modeText === undefined ? [] : [note("alert", "quiet", modeText)]),
     ...conditions.map(renderCondition),
     ...(takesOver.length === 0
       ? []
@@ -125,16 +125,16 @@ function ageOf(since: string): readonly Content[] {
 }
 
 /** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */
-function note(name: IconName, tone: string, ...content: readonly Content[]): PageNode {
+function note(iconName: IconName, tone: string, ...content: readonly Content[]): PageNode {
   return element(
     "li",
     { "data-tone": tone },
-    icon(name),
+    icon(iconName),
     element("span", { class: "note-text" }, content),
   );
 }
 
-function moreNote(count: number, what: string): readonly PageNode[] {
+function omittedCountNote(count: number, what: string): readonly PageNode[] {
   return count <= 0 ? [] : [note("alert", "quiet", `and ${count} more ${what}`)];
 }
 
@@ -172,13 +172,13 @@ function diffDefinition({ diff }: ObjectStatus): Content {
   ];
 }
 
-function definition(name: string, ...content: readonly Content[]): Content {
-  return [element("dt", {}, name), element("dd", {}, content)];
+function definition(term: string, ...content: readonly Content[]): Content {
+  return [element("dt", {}, term), element("dd", {}, content)];
 }
 
 /** A full-width entry of the details list, which shows edges with their gate and origin. */
-function edgesDefinition(name: string, edges: readonly EdgeView[], context: StackContext): Content {
-  if (edges.length === 0) return definition(name, "nothing");
+function edgesDefinition(term: string, edges: readonly EdgeView[], context: StackContext): Content {
+  if (edges.length === 0) return definition(term, "nothing");
   const items = edges
     .slice(0, LISTED_EDGES_MAX)
     .map(({ id, gate, origin }) =>
@@ -187,7 +187,7 @@ function edgesDefinition(name: string, edges: readonly EdgeView[], context: Stac
   const omittedCount = edges.length - LISTED_EDGES_MAX;
   const more = omittedCount <= 0 ? undefined : element("li", {}, `and ${omittedCount} more`);
   return [
-    element("dt", { class: "wide" }, name),
+    element("dt", { class: "wide" }, term),
     element("dd", { class: "wide" }, element("ul", {}, items, more)),
   ];
 }

@@ -39,11 +39,11 @@ const REVERTED_MAX = 5;
 
 /** The most restarts that are shown, and the most workloads that each one names. */
 const RESTARTS_MAX = 5;
-const CONSUMERS_MAX = 5;
+const WORKLOADS_PER_RESTART_MAX = 5;
 
 /**
- * The lists below the objects: promotion, drift, fights, restarts, proposed and declined changes,
- * orphans and warnings (`lints`).
+ * The lists below the objects: promotion, drift, fights, restarts, the drift pull request, changes that
+ * were declined in it, orphans, and warnings (the status field `lints`).
  */
 export function renderFindings(context: StackContext): readonly PageNode[] {
   const {
@@ -65,11 +65,17 @@ export function renderFindings(context: StackContext): readonly PageNode[] {
       entries:
         pullRequest === undefined
           ? []
-          : [entry("alert", "quiet", linkUrl(explainPullRequest(pullRequest), pullRequest.url))],
+          : [
+              simpleEntry(
+                "alert",
+                "quiet",
+                linkUrl(explainPullRequest(pullRequest), pullRequest.url),
+              ),
+            ],
     }),
     renderList(context, "Declined", {
       entries: declined.map((each) =>
-        entry(
+        simpleEntry(
           "alert",
           "quiet",
           linkPullRequest(explainDeclined(each, context.name), context.stack, each.pullRequest),
@@ -81,7 +87,7 @@ export function renderFindings(context: StackContext): readonly PageNode[] {
     }),
     renderList(context, "Warnings", {
       entries: [...lints, ...(context.stack.status.children?.warnings ?? [])].map(
-        ({ where, what }) => entry("alert", "quiet", [element("code", {}, where), " ", what]),
+        ({ where, what }) => simpleEntry("alert", "quiet", [element("code", {}, where), " ", what]),
       ),
     }),
   ].flatMap((each) => each ?? []);
@@ -91,21 +97,21 @@ function renderPromotion({ promotion }: StackStatus): readonly PageNode[] {
   if (promotion === undefined) return [];
   const iconName = promotion.state === "promoted" ? "ready" : "alert";
   const tone = promotion.state === "failed" ? "bad" : "quiet";
-  return [entry(iconName, tone, linkUrl(explainPromotion(promotion), promotion.url))];
+  return [simpleEntry(iconName, tone, linkUrl(explainPromotion(promotion), promotion.url))];
 }
 
 /** Shows present and recently reverted drift. Older reverts are collapsed. */
 function renderDrifts(context: StackContext): PageNode | undefined {
   const { drift, objects } = context.stack.status;
-  const reverted = drift.filter(({ action }) => action === "reverted");
-  const collapsedDrift = new Set(reverted.slice(REVERTED_MAX));
+  const revertedDrift = drift.filter(({ action }) => action === "reverted");
+  const collapsedDrift = new Set(revertedDrift.slice(REVERTED_MAX));
   const expandedDrift = drift.filter((each) => !collapsedDrift.has(each));
   return renderList(context, "Drift", {
     entries: expandedDrift.map((each) => renderDrift(each, context)),
     emptyText: objects.length === 0 ? "" : "No drift detected.",
     collapsed: [...collapsedDrift].map((each) => renderDrift(each, context)),
     note:
-      reverted.length === 0
+      revertedDrift.length === 0
         ? ""
         : `Reverted drift stays in this list until ${DRIFTS_KEPT_MAX} newer entries replace it. If the status is too large for the state ConfigMap, this history is not stored and is lost on restart.`,
   });
@@ -241,26 +247,26 @@ function renderFight(fight: FightStatus, context: StackContext): PageNode {
 }
 
 function renderRestart(restart: RestartStatus, context: StackContext): PageNode {
-  const { at, consumers } = restart;
-  const links = consumers.slice(0, CONSUMERS_MAX).map((id) => objectLink(context, id));
-  const more = consumers.length - CONSUMERS_MAX;
-  return entry("rolling", "quiet", [
+  const { at: time, consumers } = restart;
+  const links = consumers.slice(0, WORKLOADS_PER_RESTART_MAX).map((id) => objectLink(context, id));
+  const omittedCount = consumers.length - WORKLOADS_PER_RESTART_MAX;
+  return simpleEntry("rolling", "quiet", [
     `${explainRestart(restart)}, `,
-    timeElement(at),
+    timeElement(time),
     " ago: ",
     joinWith(", ", links),
-    more > 0 ? ` and ${more} more` : "",
+    omittedCount > 0 ? ` and ${omittedCount} more` : "",
   ]);
 }
 
 function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
-  return entry("trash", "quiet", [
+  return simpleEntry("trash", "quiet", [
     objectLink(context, orphan.id),
     `: ${explainOrphan(orphan, context.stack.status)}`,
   ]);
 }
 
 /** A list item with one paragraph. `tone` selects the colour, where `quiet` is neutral. */
-function entry(iconName: IconName, tone: string, content: Content): PageNode {
+function simpleEntry(iconName: IconName, tone: string, content: Content): PageNode {
   return entryElement({ iconName, tone }, element("p", {}, content));
 }

@@ -84,20 +84,24 @@ function renderTotals(
   );
 }
 
-function renderGroup(group: StackGroup, stacks: readonly PageStack[], wanted: number): PageNode {
-  const size = PAGE_SIZES[group];
-  const pageCount = Math.max(1, Math.ceil(stacks.length / size));
+function renderGroup(
+  group: StackGroup,
+  stacks: readonly PageStack[],
+  requestedPage: number,
+): PageNode {
+  const pageSize = PAGE_SIZES[group];
+  const pageCount = Math.max(1, Math.ceil(stacks.length / pageSize));
   // A group can shrink while one of its last pages is open.
-  const page = Math.min(wanted, pageCount);
-  const listed = stacks.slice((page - 1) * size, page * size);
+  const page = Math.min(requestedPage, pageCount);
+  const stacksOnPage = stacks.slice((page - 1) * pageSize, page * pageSize);
   const renderList = group === "in-sync" ? renderStackNames : renderStackRows;
   const name = GROUP_NAMES[group];
   const title = name.charAt(0).toUpperCase() + name.slice(1);
   return renderListing(
     { id: `group-${group}`, title, count: stacks.length },
-    listed.length === 0
+    stacksOnPage.length === 0
       ? element("p", { class: "hint" }, `No stack is ${name}.`)
-      : renderList(listed),
+      : renderList(stacksOnPage),
     pageCount === 1
       ? undefined
       : element(
@@ -120,25 +124,27 @@ function renderGroup(group: StackGroup, stacks: readonly PageStack[], wanted: nu
  */
 function renderPullRequests(stacks: readonly PageStack[]): PageNode | undefined {
   // Stacks that are promoted together share a pull request.
-  const byUrl = new Map<string, { readonly name: string; readonly text: string }>();
+  const pullRequestsByUrl = new Map<string, { readonly name: string; readonly text: string }>();
   for (const { status } of stacks) {
     const { name, pullRequest, promotion } = status;
     if (pullRequest !== undefined) {
-      byUrl.set(pullRequest.url, { name, text: explainPullRequest(pullRequest) });
+      pullRequestsByUrl.set(pullRequest.url, { name, text: explainPullRequest(pullRequest) });
     }
     if (promotion?.state === "proposed" && promotion.url !== undefined) {
-      byUrl.set(promotion.url, { name, text: explainPromotion(promotion) });
+      pullRequestsByUrl.set(promotion.url, { name, text: explainPromotion(promotion) });
     }
   }
-  if (byUrl.size === 0) return undefined;
-  const entries = [...byUrl].slice(0, PULL_REQUESTS_MAX).map(([url, { name, text }]) => {
-    const stackLink = element("a", { href: stackPath(name) }, name);
-    const sentence = element("p", {}, stackLink, ": ", linkUrl(text, url));
-    return entryElement({ iconName: "drift", tone: "drift" }, sentence);
-  });
-  const omittedCount = byUrl.size - entries.length;
+  if (pullRequestsByUrl.size === 0) return undefined;
+  const entries = [...pullRequestsByUrl]
+    .slice(0, PULL_REQUESTS_MAX)
+    .map(([url, { name, text }]) => {
+      const stackLink = element("a", { href: stackPath(name) }, name);
+      const sentence = element("p", {}, stackLink, ": ", linkUrl(text, url));
+      return entryElement({ iconName: "drift", tone: "drift" }, sentence);
+    });
+  const omittedCount = pullRequestsByUrl.size - entries.length;
   return renderListing(
-    { id: "pull-requests", title: "Open pull requests", count: byUrl.size },
+    { id: "pull-requests", title: "Open pull requests", count: pullRequestsByUrl.size },
     element("ul", { class: "entries" }, entries),
     omittedCount === 0
       ? undefined

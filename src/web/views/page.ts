@@ -68,7 +68,7 @@ function renderHome(
 ): Content {
   if (stacks.length === 0) return renderNoStacks();
   if (stacks.length > DETAILED_STACKS_MAX) return renderOverview(stacks);
-  return [renderContents(stacks), stacks.map(renderInFull)];
+  return [renderTableOfContents(stacks), stacks.map(renderInFull)];
 }
 
 function renderNavigation(route: Route): PageNode {
@@ -91,7 +91,7 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
 }
 
 /** Links to the stacks further down the page. */
-function renderContents(stacks: readonly PageStack[]): Content {
+function renderTableOfContents(stacks: readonly PageStack[]): Content {
   if (stacks.length < 2) return undefined;
   return element(
     "nav",

@@ -6,7 +6,7 @@ import { type Content, element, type PageNode } from "../html/node.ts";
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
-/** The most steps that are listed for one pass. */
+/** The most steps (actions on one object) that are listed for one pass. */
 const STEPS_MAX = 20;
 
 /** Renders the history of passes, newest first. */
@@ -78,8 +78,8 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
     [counts.refused, "failed"],
     [counts.held, "held"],
   ] as const;
-  const nonZero = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
-  const words = inSync ? [...nonZero, "in sync"] : nonZero;
+  const countTexts = parts.flatMap(([count, word]) => (count === 0 ? [] : [`${count} ${word}`]));
+  const words = inSync ? [...countTexts, "in sync"] : countTexts;
   return words.length === 0 ? "nothing written" : words.join(", ");
 }
 

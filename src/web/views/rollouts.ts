@@ -50,29 +50,31 @@ export function renderRollouts(context: StackContext): PageNode | undefined {
   const records = parseRollouts(rollouts);
   if (records.length === 0) return undefined;
   const lastGood = findLastGood(records);
-  const entries = records.map((record, at) => {
+  const entries = records.map((record, index) => {
     // The history may have gaps, because good rollouts are kept longer than others. An adjacent
     // record is the next or previous rollout only if its number is consecutive.
-    const [next, previous] = [-1, 1].map((step) =>
-      records[at + step]?.number === record.number - step ? records[at + step] : undefined,
+    const [next, previous] = [-1, 1].map((offset) =>
+      records[index + offset]?.number === record.number - offset
+        ? records[index + offset]
+        : undefined,
     );
     return renderEntry({ record, previous, next, isLastGood: record === lastGood }, context);
   });
-  const count = Math.max(EXPANDED_MIN, records.findIndex((each) => each === lastGood) + 1);
-  const older = entries.slice(count);
+  const expandedCount = Math.max(EXPANDED_MIN, records.findIndex((each) => each === lastGood) + 1);
+  const olderEntries = entries.slice(expandedCount);
   const id = elementId("rollouts", status.name);
   return element(
     "section",
     { id, class: "findings rollouts" },
     element("h3", {}, "Rollouts"),
-    element("ol", { class: "entries" }, entries.slice(0, count)),
-    older.length === 0
+    element("ol", { class: "entries" }, entries.slice(0, expandedCount)),
+    olderEntries.length === 0
       ? undefined
       : element(
           "details",
           { id: `${id}-older`, class: "older" },
-          element("summary", {}, `${older.length} older`),
-          element("ol", { class: "entries" }, older),
+          element("summary", {}, `${olderEntries.length} older`),
+          element("ol", { class: "entries" }, olderEntries),
         ),
   );
 }
@@ -98,7 +100,7 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
     ),
     renderFacts(entry, context.stack),
     cause === undefined ? undefined : element("p", { class: "rollout-cause" }, cause),
-    renderHeld(held, context),
+    renderHeldObjects(held, context),
     renderVersions(record, context),
   );
 }
@@ -107,8 +109,9 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   const { author, start, trigger } = record;
   const duration = describeDuration(record);
   const comparison = findComparison(record, previous);
-  // Show the commit's author and pull request only if the commit caused the rollout, or was `found`
-  // already in sync. They did not cause a rollback or a change of inputs.
+  // Show the commit's author and pull request only if the commit caused the rollout, or was already in
+  // sync when the history began (`found`). For a rollback or a change of inputs, naming them would
+  // mislead.
   const isCausedByCommit = trigger === "commit" || trigger === "found";
   const pullRequest = isCausedByCommit ? findPullRequest(record) : undefined;
   return entryDetails(
@@ -131,7 +134,7 @@ function link(href: string | undefined, text: string): Content {
   return href === undefined ? undefined : element("a", { href }, text);
 }
 
-function renderHeld(ids: readonly string[], context: StackContext): Content {
+function renderHeldObjects(ids: readonly string[], context: StackContext): Content {
   if (ids.length === 0) return undefined;
   const links = ids
     .slice(0, LISTED_MAX)
@@ -140,8 +143,8 @@ function renderHeld(ids: readonly string[], context: StackContext): Content {
         ? `stack ${id.slice(HELD_STACK_PREFIX.length)}`
         : objectLink(context, id),
     );
-  const more = ids.length > LISTED_MAX ? ` and ${ids.length - LISTED_MAX} more` : "";
-  return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), more);
+  const omittedText = ids.length > LISTED_MAX ? ` and ${ids.length - LISTED_MAX} more` : "";
+  return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), omittedText);
 }
 
 function renderVersions({ versions }: RolloutRecord, context: StackContext): Content {

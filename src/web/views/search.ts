@@ -112,22 +112,27 @@ function findObjects(
   stacks: readonly PageStack[],
   words: readonly string[],
 ): readonly FoundObject[] {
-  const found: Record<Appearance["group"], FoundObject[]> = {
+  const matchesByGroup: Record<Appearance["group"], FoundObject[]> = {
     stalled: [],
     held: [],
     moving: [],
     ready: [],
   };
   for (const { status } of stacks) {
-    const otherWords = words.filter((word) => word !== status.name);
-    const objectWords = otherWords.length === 0 ? words : otherWords;
+    const wordsBesidesStackName = words.filter((word) => word !== status.name);
+    const objectWords = wordsBesidesStackName.length === 0 ? words : wordsBesidesStackName;
     for (const object of status.objects) {
       const text = status.notEnforcing === undefined ? objectText(object) : object.id.toLowerCase();
       if (!hasWords(text, objectWords)) continue;
-      found[appearanceIn(status, object).group].push({ status, object });
+      matchesByGroup[appearanceIn(status, object).group].push({ status, object });
     }
   }
-  return [...found.stalled, ...found.held, ...found.moving, ...found.ready];
+  return [
+    ...matchesByGroup.stalled,
+    ...matchesByGroup.held,
+    ...matchesByGroup.moving,
+    ...matchesByGroup.ready,
+  ];
 }
 
 function objectText(object: ObjectStatus): string {
@@ -142,14 +147,14 @@ function hasWords(text: string, words: readonly string[]): boolean {
   return words.every((word) => text.includes(word));
 }
 
-const UNKNOWN: Appearance = { label: "Unknown", icon: "dash", group: "held" };
+const UNKNOWN_APPEARANCE: Appearance = { label: "Unknown", icon: "dash", group: "held" };
 
 /**
- * While a stack is not enforcing, Lockstep cannot compare it with the cluster. Its objects' stored
+ * `notEnforcing` is set while Lockstep cannot compare the stack with the cluster. Its objects' stored
  * phases may be outdated, so they are shown as unknown.
  */
 function appearanceIn({ notEnforcing }: StackStatus, object: ObjectStatus): Appearance {
-  return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN;
+  return notEnforcing === undefined ? appearanceOf(object) : UNKNOWN_APPEARANCE;
 }
 
 function renderObjectRow({ status, object }: FoundObject): PageNode {
@@ -166,7 +171,7 @@ function renderObjectRow({ status, object }: FoundObject): PageNode {
       { class: "row-text" },
       joinWithSpaces(
         element("span", { class: "tag" }, appearance.label),
-        appearance === UNKNOWN ? undefined : explainObject(status, object),
+        appearance === UNKNOWN_APPEARANCE ? undefined : explainObject(status, object),
       ),
     ),
     element("p", { class: "row-facts" }, "stack ", element("a", { href: path }, status.name)),

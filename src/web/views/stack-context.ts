@@ -27,6 +27,7 @@ const CARDS_MAX = 2000;
 
 export function createStackContext(stack: PageStack): StackContext {
   const { status, edges } = stack;
+  // While Lockstep cannot compare the stack with the cluster (`notEnforcing`), no object gets a card.
   const cardIds = new Map(
     chooseVisibleObjects(status.notEnforcing === undefined ? status.objects : []).map(
       ({ id }) => [id, elementId("object", status.name, id)] as const,

@@ -96,7 +96,7 @@ function renderObjects(context: StackContext): PageNode | undefined {
     return undefined;
   }
   if (objects.length === 0 && (children?.total ?? 0) > 0) return undefined;
-  return objects.length === 0 ? renderEmpty(context.stack) : renderBoard(context);
+  return objects.length === 0 ? renderNoObjects(context.stack) : renderBoard(context);
 }
 
 function renderFacts(stack: PageStack): PageNode {
@@ -143,7 +143,7 @@ function fact(name: string, ...content: readonly Content[]): PageNode {
 }
 
 /** Explains why the stack has no objects, and what to do. */
-function renderEmpty({ status, source, lastPassAt }: PageStack): PageNode {
+function renderNoObjects({ status, source, lastPassAt }: PageStack): PageNode {
   const pathText = source.path === "." ? "" : ` under ${source.path}`;
   if (lastPassAt === "") {
     return emptyNote(

@@ -9,7 +9,7 @@ import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
 import { type HttpResponse, textResponse, writeHead } from "../http/response.ts";
-import { isSigned, readWebhookSignatures } from "./signature.ts";
+import { hasValidSignature, readWebhookSignatures } from "./signature.ts";
 
 export interface WebhookOptions {
   /**
@@ -80,8 +80,10 @@ export async function startWebhookServer(
     },
   });
   // Log a missing secret at startup, rather than at the first push.
-  const secret = await readSecret(options);
-  if (typeof secret !== "string") logOutcome(secret.outcome, secret.fields ?? {});
+  const secretOrFailure = await readSecretOrFailure(options);
+  if (typeof secretOrFailure !== "string") {
+    logOutcome(secretOrFailure.outcome, secretOrFailure.fields ?? {});
+  }
   return server;
 }
 
@@ -120,7 +122,7 @@ async function handleWebhook(
   const signatures = readWebhookSignatures(headers);
   // Reject unsigned requests before reading their body.
   if (signatures.length === 0) return { outcome: "unsigned" };
-  const secret = await readSecret(options);
+  const secret = await readSecretOrFailure(options);
   if (typeof secret !== "string") return secret;
   const hmac = createHmac("sha256", secret);
   const body = await readBody(request, {
@@ -129,11 +131,13 @@ async function handleWebhook(
     onChunk: (chunk) => void hmac.update(chunk),
   });
   if (typeof body === "string") return { outcome: body };
-  if (!isSigned(signatures, { secret, hmac: hmac.digest() })) return { outcome: "forged" };
+  if (!hasValidSignature(signatures, { secret, hmac: hmac.digest() })) return { outcome: "forged" };
   return triggerStacks(findNamedRepositories(body.toString("utf8"), contentType), options);
 }
 
-async function readSecret({ readSecret: read }: WebhookOptions): Promise<string | WebhookResult> {
+async function readSecretOrFailure({
+  readSecret: read,
+}: WebhookOptions): Promise<string | WebhookResult> {
   try {
     return await read();
   } catch (error) {
@@ -178,7 +182,7 @@ function send(request: IncomingMessage, response: ServerResponse, reply: HttpRes
 /** Each kind of rejection is logged at most once in this interval. */
 const LOG_INTERVAL_MS = 60_000;
 
-const MESSAGES: Readonly<Record<Exclude<WebhookOutcome, "rung">, string>> = {
+const LOG_MESSAGES: Readonly<Record<Exclude<WebhookOutcome, "rung">, string>> = {
   "no-stack": "webhook ignored: no stack uses its repository; check source.url",
   unsigned: "webhook rejected: it has no signature; set the webhook secret on the forge",
   forged: "webhook rejected: its signature does not match the secret in agent.hooks",
@@ -203,17 +207,17 @@ function createWebhookLog(
   const lastLogged = new Map<WebhookOutcome, { readonly atMs: number; suppressedCount: number }>();
   return (outcome, fields) => {
     if (outcome === "rung") return;
-    const last = lastLogged.get(outcome);
-    if (last !== undefined && now() < last.atMs + LOG_INTERVAL_MS) {
-      last.suppressedCount += 1;
+    const lastLog = lastLogged.get(outcome);
+    if (lastLog !== undefined && now() < lastLog.atMs + LOG_INTERVAL_MS) {
+      lastLog.suppressedCount += 1;
       return;
     }
     lastLogged.set(outcome, { atMs: now(), suppressedCount: 0 });
     const suppressedField =
-      last === undefined || last.suppressedCount === 0
+      lastLog === undefined || lastLog.suppressedCount === 0
         ? {}
-        : { moreSinceTheLast: last.suppressedCount };
-    log.warn(MESSAGES[outcome], { ...fields, ...suppressedField });
+        : { moreSinceTheLast: lastLog.suppressedCount };
+    log.warn(LOG_MESSAGES[outcome], { ...fields, ...suppressedField });
   };
 }
 

@@ -41,7 +41,7 @@ export function readWebhookSignatures(headers: IncomingHttpHeaders): readonly We
 }
 
 /** Whether any signature matches the secret. The comparison takes constant time. */
-export function isSigned(
+export function hasValidSignature(
   signatures: readonly WebhookSignature[],
   { secret, hmac }: { readonly secret: string; readonly hmac: Buffer },
 ): boolean {

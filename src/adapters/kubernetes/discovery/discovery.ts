@@ -20,7 +20,7 @@ export interface KindQuery {
   readonly kind: string;
   readonly version?: string | undefined;
   /** Set for a kind that few clusters serve. Not finding it reloads discovery at most once a minute. */
-  readonly isRare?: boolean;
+  readonly isRarelyServed?: boolean;
 }
 
 const AGGREGATED_DISCOVERY_ACCEPT =
@@ -116,7 +116,7 @@ export class Discovery {
     const key = `${kindKey(query)} ${query.version ?? ""}`;
     const now = Date.now();
     const lastReloadAtMs = this.#lastReloadAtMsByKind.get(key);
-    const retryMs = query.isRare === true ? RARE_MISS_RETRY_MS : MISS_RETRY_MS;
+    const retryMs = query.isRarelyServed === true ? RARE_MISS_RETRY_MS : MISS_RETRY_MS;
     if (lastReloadAtMs !== undefined && now - lastReloadAtMs < retryMs) return false;
     if (this.#lastReloadAtMsByKind.size >= TRACKED_MISSES_MAX) this.#lastReloadAtMsByKind.clear();
     this.#lastReloadAtMsByKind.set(key, now);

@@ -21,7 +21,7 @@ import {
   type ObjectKey,
   objectKey,
 } from "../../model/object/object-id.ts";
-import { isObserved } from "../../rollout/observed-generation.ts";
+import { isGenerationObserved } from "../../rollout/observed-generation.ts";
 import { findLivePods, findOwnedReplicaSets, isFinished } from "../../rollout/pods/owned-pods.ts";
 import { mayRunOlderSpec } from "../../rollout/pods/revisions.ts";
 import type { RolloutStatus } from "../../rollout/rollout-status.ts";
@@ -225,7 +225,7 @@ function findPossibleUse(
   // manifest and the pods.
   if (memos.call(possibleReferencesIn, rollout.object).has(id.name)) return possibleUseIf(true);
   if (UNUSED_BY_PODS.has(kindKey(id))) return findUseInEarlierManifest(plan, orphan, context);
-  if (!isObserved(rollout)) return possibleUseIf(true);
+  if (!isGenerationObserved(rollout)) return possibleUseIf(true);
   return findUseInEarlierManifest(plan, orphan, context) ?? findOperatorPodUse(plan, id, context);
 }
 
@@ -258,7 +258,7 @@ function findWorkloadUse(
  */
 function mayCreateOlderPod(rollout: RolloutStatus): boolean {
   const { object } = rollout;
-  if (!isObserved(rollout)) return true;
+  if (!isGenerationObserved(rollout)) return true;
   return (
     textAt(object, "status", "currentRevision") !== textAt(object, "status", "updateRevision") &&
     findLivePods(rollout).filter((pod) => !isTerminating(pod)).length <

@@ -22,9 +22,9 @@ import {
 } from "../../rollout/restart/rules.ts";
 import { configSourceId } from "../../rollout/restart/source-view.ts";
 import {
+  configReferenceFieldsOf,
   findConfigSources,
   findOperatorSources,
-  sourceFieldsOf,
 } from "../../rollout/restart/sources.ts";
 import { type PlanContext, type Queried, withoutQueries } from "../context/plan-context.ts";
 import { type DesiredObject, withRestartMarks } from "../desired/desired-object.ts";
@@ -52,7 +52,8 @@ export function withRestartState(item: ObjectState, context: PlanContext): Queri
   const podTemplatePath = podTemplatePathOf(manifest.id, restarts);
   const associationIndex = memos.call(indexAssociations, associations);
   const hasSources =
-    podTemplatePath !== undefined || sourceFieldsOf(manifest.id, associationIndex).length > 0;
+    podTemplatePath !== undefined ||
+    configReferenceFieldsOf(manifest.id, associationIndex).length > 0;
   if (!hasSources || item.mode.mode === "off") return withoutQueries(item);
   const templatePath = podTemplatePath ?? [];
   const liveMarks = live && readMarks(live, { managers: [manager, ...renamedFrom], templatePath });
@@ -101,17 +102,20 @@ interface RestartInputs {
 function applyRestartDecision(inputs: RestartInputs, context: PlanContext): ObjectState {
   const { item, templatePath, liveMarks } = inputs;
   const timing = findTiming(inputs, context);
-  // `recorded` marks leave the pod template alone; `restarted` marks change it.
-  const { recorded, restarted } = timing.markDecision;
+  const { ifNotRestarted, ifRestarted } = timing.markDecision;
   const reportedDecision = decideReportedSources(inputs, timing, context);
-  const recordedSources = recordSources(reportedDecision.recorded, liveMarks);
+  const recordedSources = recordSources(reportedDecision.ifNotRestarted, liveMarks);
   if (canStayUnmarked(inputs, timing)) {
     return { ...item, restart: { ...item.restart, recordedSources } };
   }
   const markOptions = { template: templatePath, digest: context.snapshot.digest };
-  const wanted = withRestartMarks(item.wanted, timing.isDue ? restarted : recorded, markOptions);
-  const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? recorded, markOptions);
-  const withRecordedMarks = markLastApplied(item.lastApplied, recorded, markOptions);
+  const wanted = withRestartMarks(
+    item.wanted,
+    timing.isDue ? ifRestarted : ifNotRestarted,
+    markOptions,
+  );
+  const lastApplied = markLastApplied(item.lastApplied, liveMarks ?? ifNotRestarted, markOptions);
+  const withRecordedMarks = markLastApplied(item.lastApplied, ifNotRestarted, markOptions);
   return {
     ...item,
     wanted,
@@ -226,7 +230,7 @@ function findBaselineMarks(inputs: RestartInputs, context: PlanContext): Restart
   const marks = chooseHistoryOrLiveMarks(item.history.recordedSources, liveMarks);
   if (isUnmarkedWithChartRestarts(inputs) && marks === liveMarks) {
     const sources = observedSources.map(({ current }) => current);
-    return decideSourceMarks(inputs, sources, liveMarks, context).recorded;
+    return decideSourceMarks(inputs, sources, liveMarks, context).ifNotRestarted;
   }
   if (item.lastApplied.kind === "known") return marks;
   return item.lastApplied.kind === "none" ? liveMarks && withoutBaselines(liveMarks) : liveMarks;

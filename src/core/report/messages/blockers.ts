@@ -3,7 +3,7 @@ import { maskedExcerpt } from "../../model/base/masking.ts";
 import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { formatCycle } from "../../rollout/graph/order/cycles.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
-import { OWN_ORIGIN, type ReasonCode } from "../../rollout/verdict.ts";
+import { type ReasonCode, SELF_BLOCKER_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus } from "../documents/status-document.ts";
 import type { ObjectNamer } from "./objects.ts";
 
@@ -34,7 +34,7 @@ export function heldSentence<Target>(
   const { note } = blocker;
   const text = `${explainBlocker(blocker)}${note === undefined ? "" : `; ${note}`}`;
   if (reasonInfo(blocker.reason).isWholeSentence === true) return [text];
-  if (blocker.origin === OWN_ORIGIN) return [`is held: ${text}`];
+  if (blocker.origin === SELF_BLOCKER_ORIGIN) return [`is held: ${text}`];
   return ["waits for ", target(blocker.to), `: ${text}`];
 }
 

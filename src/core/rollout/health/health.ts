@@ -22,8 +22,8 @@ import { isTerminating } from "../../model/object/live-object.ts";
 import { findCatalogueRule, type HealthRule } from "../health-rule.ts";
 import {
   describeUnobservedGeneration,
-  isObserved,
-  mayFailAtCurrentSpec,
+  isGenerationObserved,
+  mayFailureConcernCurrentSpec,
 } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus, formatCondition, hasStatus, NO_STATUS } from "../status-fields.ts";
@@ -35,8 +35,9 @@ import { assessOwnedWorkloads } from "./owned-workloads.ts";
 import { findStallCause, isFailFast } from "./stall-cause.ts";
 
 /**
- * Assesses an object's health from one read: generic checks first, then the rule of its kind, and
- * for a custom resource also its workloads. Versions are not checked.
+ * Assesses an object's health from one read: generic checks first, then the rule of its kind, and for a
+ * custom resource also its workloads. `rollout` holds the live object and its pods. Versions are not
+ * checked.
  *
  * @see https://github.com/kubernetes-sigs/cli-utils/blob/master/pkg/kstatus/README.md for the rules
  * that these extend
@@ -44,16 +45,18 @@ import { findStallCause, isFailFast } from "./stall-cause.ts";
 export function assessHealth(rollout: RolloutStatus): Verdict {
   const genericVerdict = assessGeneric(rollout);
   if (isBuiltInKind(rollout.object)) {
-    return genericVerdict.kind === "ok" ? withCause(rollout, assessKind(rollout)) : genericVerdict;
+    return genericVerdict.kind === "ok"
+      ? withStallCause(rollout, assessKind(rollout))
+      : genericVerdict;
   }
   if (isTerminating(rollout.object)) return genericVerdict;
   const workloadVerdict = assessOwnedWorkloads(rollout, assessHealth);
   const statusVerdict =
     genericVerdict.kind === "ok" ? withPauseNote(rollout, assessKind(rollout)) : genericVerdict;
   return combineVerdicts(
-    isObserved(rollout)
+    isGenerationObserved(rollout)
       ? statusVerdict
-      : withUnobservedFailure(rollout, statusVerdict, workloadVerdict),
+      : withFailureFromOutdatedStatus(rollout, statusVerdict, workloadVerdict),
     workloadVerdict,
   );
 }
@@ -68,10 +71,11 @@ function combineVerdicts(statusVerdict: Verdict, workloadVerdict: Verdict): Verd
 }
 
 /**
- * Reports a failure in the status even if the observed generation is old. If the failure may
- * predate the spec, or the workloads are still rolling out, it is only added to the message.
+ * Reports a failure in the status even though `observedGeneration` is old, because some operators
+ * advance that field only on success. If the failure predates the spec, or the workloads are not ready,
+ * the verdict stays `waiting` and its message mentions the failure.
  */
-function withUnobservedFailure(
+function withFailureFromOutdatedStatus(
   rollout: RolloutStatus,
   notObservedVerdict: Verdict,
   workloadVerdict: Verdict,
@@ -80,9 +84,9 @@ function withUnobservedFailure(
   if (notObservedVerdict.kind === "ok" || conditionStatus(object, "Reconciling") === "True") {
     return notObservedVerdict;
   }
-  const verdict = firstNotOk([assessStalled(object), assessKind(rollout)]);
+  const verdict = firstNotOk([assessStalledCondition(object), assessKind(rollout)]);
   if (verdict.kind !== "failed") return notObservedVerdict;
-  if (workloadVerdict.kind === "ok" && mayFailAtCurrentSpec(object)) return verdict;
+  if (workloadVerdict.kind === "ok" && mayFailureConcernCurrentSpec(object)) return verdict;
   const writtenAtMs = findWriteTime(object, "status");
   if (writtenAtMs === undefined) return notObservedVerdict;
   const earlierFailure = `status of ${formatTime(writtenAtMs)}: ${verdict.message}`;
@@ -98,7 +102,7 @@ function withPauseNote({ object }: RolloutStatus, verdict: Verdict): Verdict {
     : verdict;
 }
 
-function assessStalled(object: JsonObject): Verdict {
+function assessStalledCondition(object: JsonObject): Verdict {
   return conditionStatus(object, "Stalled") === "True"
     ? failed(formatCondition(object, "Stalled"))
     : OK;
@@ -108,11 +112,13 @@ function assessGeneric(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   return firstNotOk([
     isTerminating(object) ? waiting("TargetTerminating", "it is being deleted") : OK,
-    isObserved(rollout) ? OK : waiting("NotObserved", describeUnobservedGeneration(object)),
+    isGenerationObserved(rollout)
+      ? OK
+      : waiting("NotObserved", describeUnobservedGeneration(object)),
     conditionStatus(object, "Reconciling") === "True"
       ? waiting("RollingOut", formatCondition(object, "Reconciling"))
       : OK,
-    assessStalled(object),
+    assessStalledCondition(object),
   ]);
 }
 
@@ -141,7 +147,7 @@ function assessCustomKind(rollout: RolloutStatus): Verdict {
  * Adds the pod that blocks a rollout to the verdict. A pod error that waiting cannot fix fails the rollout
  * immediately, unless the workload is paused.
  */
-function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
+function withStallCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok" || valueAt(rollout.object, "spec", "paused") === true) return verdict;
   const cause = findStallCause(rollout);
   if (cause === undefined) return verdict;
@@ -152,9 +158,9 @@ function withCause(rollout: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Whether a custom resource should report its health but reports nothing. Such a resource opens no gate, and
- * eventually gets the condition `HealthUnknown`. A kind in the catalogue is known to report health, so it
- * counts as stalled instead.
+ * Whether a custom resource should report its health but reports nothing. Such a resource opens no gate,
+ * and eventually gets the condition `HealthUnknown`. A kind with a `ready` rule in the catalogue is
+ * known to report health, so such a resource eventually stalls instead.
  */
 export function isHealthUnknown(rollout: RolloutStatus): boolean {
   const { object, rule } = rollout;
@@ -244,12 +250,15 @@ function isWellFormed(key: string, value: Json, status: JsonObject): boolean {
     case "conditions":
       return isConditionList(value);
     default:
-      return hasWellFormedParts(isJsonList(value) ? value : [value]);
+      return haveWellFormedConditions(isJsonList(value) ? value : [value]);
   }
 }
 
-/** Whether all parts have valid conditions if any part has them, as in `status.ingress[]`. */
-function hasWellFormedParts(parts: readonly Json[]): boolean {
+/**
+ * Checks the items of a status field such as `status.ingress[]`. If any item has a list of conditions,
+ * all items must be objects, and all their conditions must be well formed.
+ */
+function haveWellFormedConditions(parts: readonly Json[]): boolean {
   return (
     !parts.some((part) => isJsonList(valueAt(part, "conditions"))) ||
     parts.every((part) => isJsonObject(part) && isConditionList(part["conditions"] ?? []))

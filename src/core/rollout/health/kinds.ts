@@ -110,10 +110,12 @@ function assessClaim(rollout: RolloutStatus): Verdict {
 /** Fails a claim whose resize is infeasible, such as `NodeResizeInfeasible`. */
 function assessResize(body: JsonObject): Verdict {
   const states = objectAt(body, "status", "allocatedResourceStatuses") ?? {};
-  const infeasible = Object.values(states).find(
+  const infeasibleState = Object.values(states).find(
     (state) => typeof state === "string" && state.endsWith("Infeasible"),
   );
-  return typeof infeasible === "string" ? failed(`it cannot be resized: ${infeasible}`) : OK;
+  return typeof infeasibleState === "string"
+    ? failed(`it cannot be resized: ${infeasibleState}`)
+    : OK;
 }
 
 /**
@@ -139,8 +141,9 @@ function assessVolume({ object }: RolloutStatus): Verdict {
  * @see https://kubernetes.io/docs/concepts/storage/storage-classes/#volume-binding-mode
  */
 function waitsForFirstPod({ object, related = [] }: RolloutStatus): boolean {
+  const [storageClass] = related;
   return (
-    textAt(related[0], "volumeBindingMode") === "WaitForFirstConsumer" &&
+    textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer" &&
     textAt(object, "spec", "volumeName") === undefined &&
     annotationOf(object, "volume.kubernetes.io/selected-node") === undefined
   );
@@ -156,10 +159,10 @@ function assessCrd({ object }: RolloutStatus): Verdict {
   if (conditionStatus(object, "NamesAccepted") === "False") {
     return failed(formatCondition(object, "NamesAccepted"));
   }
-  const established = conditionStatus(object, "Established");
-  if (established === "True") return OK;
+  const establishedStatus = conditionStatus(object, "Established");
+  if (establishedStatus === "True") return OK;
   const isInstalling = textAt(conditionOf(object, "Established"), "reason") === "Installing";
-  return established === "False" && !isInstalling
+  return establishedStatus === "False" && !isInstalling
     ? failed(formatCondition(object, "Established"))
     : waiting("NotReady", "it is not established yet");
 }
@@ -237,7 +240,7 @@ function assessNamespace({ object }: RolloutStatus): Verdict {
 }
 
 /** Reasons that keep an autoscaler from scaling until its spec changes. */
-const PERMANENT_REASONS: ReadonlySet<string | undefined> = new Set([
+const AUTOSCALER_SPEC_ERROR_REASONS: ReadonlySet<string | undefined> = new Set([
   "InvalidSelector",
   "InvalidMetricSourceType",
 ]);
@@ -254,7 +257,7 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
   const activeCondition = conditionOf(object, "ScalingActive");
   if (
     textAt(activeCondition, "status") === "False" &&
-    PERMANENT_REASONS.has(textAt(activeCondition, "reason"))
+    AUTOSCALER_SPEC_ERROR_REASONS.has(textAt(activeCondition, "reason"))
   ) {
     return failed(formatCondition(object, "ScalingActive"));
   }
@@ -262,7 +265,7 @@ function assessAutoscaler(rollout: RolloutStatus): Verdict {
 }
 
 /**
- * A PodDisruptionBudget is ready once its controller has counted its pods, which `isObserved`
+ * A PodDisruptionBudget is ready once its controller has counted its pods, which `isGenerationObserved`
  * checks. The number of allowed disruptions does not matter.
  *
  * @see https://kubernetes.io/docs/tasks/run-application/configure-pdb/

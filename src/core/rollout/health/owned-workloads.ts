@@ -1,9 +1,9 @@
 import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { describeUnobservedGeneration, isObserved } from "../observed-generation.ts";
+import { describeUnobservedGeneration, isGenerationObserved } from "../observed-generation.ts";
 import { assessTemplate } from "../owned/template-workload.ts";
-import { assessReplicaSets, findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
+import { assessReplicaSets, findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { failed, firstNotOk, OK, type Verdict, waiting } from "../verdict.ts";
 import { findStallCause } from "./stall-cause.ts";
@@ -21,7 +21,7 @@ export function assessOwnedWorkloads(
   if (owned.unreadable !== undefined) {
     return waiting("Unreadable", `its workloads could not be read: ${owned.unreadable}`);
   }
-  const workloads = findWorkloads(rollout);
+  const workloads = findOwnedWorkloads(rollout);
   const templateVerdict = assessTemplate(rollout, workloads);
   // Until the operator has observed a new template, its workloads still reflect the old one.
   if (templateVerdict.kind === "waiting" && templateVerdict.reason === "NotObserved") {
@@ -29,7 +29,7 @@ export function assessOwnedWorkloads(
   }
   const verdicts = workloads
     .filter((each) => !isOldReplicaSet(each))
-    .map((each) => withName(each, assessWorkload(each)));
+    .map((each) => asOwnerVerdict(each, assessWorkload(each)));
   return firstNotOk([
     ...verdicts.filter(({ kind }) => kind === "failed"),
     ...verdicts,
@@ -41,7 +41,8 @@ export function assessOwnedWorkloads(
   ]);
 }
 
-function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
+/** Turns a workload's verdict into its owner's, by adding the workload's name and why it is stuck. */
+function asOwnerVerdict(workload: RolloutStatus, verdict: Verdict): Verdict {
   if (verdict.kind === "ok") return verdict;
   const { kind, name } = idOf(workload.object);
   const message = `${kind} ${name}: ${verdict.message}`;
@@ -55,8 +56,9 @@ function withName(workload: RolloutStatus, verdict: Verdict): Verdict {
 }
 
 /**
- * Waits for a custom resource between the owner and its workloads, which may not have processed a
- * change yet.
+ * Checks a custom resource that sits between the top owner and the workloads in the chain of owner
+ * references. Until its operator has observed its generation, the workloads may not have received the
+ * change.
  */
 function assessIntermediateOwner(
   object: JsonObject,
@@ -66,7 +68,7 @@ function assessIntermediateOwner(
     (entry) => textAt(entry, "subresource") === "status",
   );
   const facts = { hasStatusSubresource, declaresObservedGeneration: false };
-  return isObserved({ object, pods: [], replicaSets: [], facts, readAtMs, freshness })
+  return isGenerationObserved({ object, pods: [], replicaSets: [], facts, readAtMs, freshness })
     ? OK
     : waiting("RollingOut", `${idOf(object).name}: ${describeUnobservedGeneration(object)}`);
 }

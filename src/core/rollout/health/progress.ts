@@ -2,7 +2,7 @@ import { describeProgress } from "../../catalogue/expression/description.ts";
 import { canonicalText, objectAt, valueAt } from "../../model/object/json.ts";
 import { isBuiltInKind } from "../../model/object/kind-family.ts";
 import { isTerminating } from "../../model/object/live-object.ts";
-import { findWorkloads } from "../owned/workloads.ts";
+import { findOwnedWorkloads } from "../owned/workloads.ts";
 import { findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { summarizeConditions } from "../status-fields.ts";
@@ -13,7 +13,7 @@ import { findStateFields } from "./conventions/fields.ts";
  * Status fields that change as a rollout progresses. Retry counts and timestamps are left out,
  * because they change without progress.
  */
-const STATUS_FIELDS = [
+const PROGRESS_FIELDS = [
   "active",
   "availableNodes",
   "availableReplicas",
@@ -47,14 +47,14 @@ export function fingerprintProgress(rollout: RolloutStatus, options: VersionOpti
   const { object, rule } = rollout;
   const { updated, old, updatedNotTerminating } = findPodRevisions(rollout);
   return canonicalText({
-    status: STATUS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
+    status: PROGRESS_FIELDS.map((field) => valueAt(object, "status", field) ?? null),
     conditions: summarizeConditions(object).toSorted(),
     rule: rule?.ready === undefined ? "" : describeProgress(rule.ready, object),
     states: isBuiltInKind(object)
       ? []
       : findStateFields(objectAt(object, "status") ?? {}).map(({ text }) => text),
     versions: readVersions(rollout, options).running,
-    workloads: findWorkloads(rollout)
+    workloads: findOwnedWorkloads(rollout)
       .map((each) => fingerprintProgress(each, options))
       .toSorted(),
     pods: [

@@ -1,7 +1,7 @@
 import { type Json, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf } from "../../model/object/live-object.ts";
-import { findWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
+import { findOwnedWorkloads, isOldReplicaSet } from "../owned/workloads.ts";
 import { currentReplicaSet, findPodRevisions } from "../pods/revisions.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionOf, conditionStatus, formatCondition } from "../status-fields.ts";
@@ -26,7 +26,7 @@ const STUCK_CONTAINER_REASONS: ReadonlySet<string> = new Set([
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#failed-deployment
  */
 export function findStallCause(rollout: RolloutStatus): StallCause | undefined {
-  if (workloadFamilyOf(rollout.object) === undefined) return findOwnedCause(rollout);
+  if (workloadFamilyOf(rollout.object) === undefined) return findCauseInOwnedWorkloads(rollout);
   const pods = findPodRevisions(rollout).updated;
   return (
     pods.flatMap((pod) => stuckContainerOf(pod) ?? [])[0] ??
@@ -40,8 +40,8 @@ export function findStallCause(rollout: RolloutStatus): StallCause | undefined {
  * Finds the cause among a custom resource's workloads. If none is stuck, it reports an unready pod,
  * because the resource's own status names no pod.
  */
-function findOwnedCause(rollout: RolloutStatus): StallCause | undefined {
-  const workloads = findWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
+function findCauseInOwnedWorkloads(rollout: RolloutStatus): StallCause | undefined {
+  const workloads = findOwnedWorkloads(rollout).filter((each) => !isOldReplicaSet(each));
   const causes = workloads.flatMap((each) => findStallCause(each) ?? []);
   if (causes.length > 0) return causes.find(isFailFast) ?? causes[0];
   const pod = workloads
@@ -85,8 +85,8 @@ function creationFailureOf(body: JsonObject | undefined): StallCause | undefined
   return causeOf(conditionOf(body, "ReplicaFailure"), "", "ReplicaFailure");
 }
 
-/** A cause from a condition. `pod` is the name of the pod, or empty for a workload. */
-function causeOf(condition: Json | undefined, pod: string, defaultReason: string): StallCause {
+/** A cause from a condition. `podName` is empty if the condition is a workload's. */
+function causeOf(condition: Json | undefined, podName: string, defaultReason: string): StallCause {
   const reason = textAt(condition, "reason") ?? defaultReason;
-  return { pod, reason, message: textAt(condition, "message") ?? "" };
+  return { pod: podName, reason, message: textAt(condition, "message") ?? "" };
 }

@@ -26,17 +26,17 @@ const NO_DEADLINE = 2_147_483_647;
 export function assessDeployment(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
-  const assessCount = countAssessor(object, desiredCount);
+  const requireCount = createCountCheck(object, desiredCount);
   return firstNotOk([
     assessPause(object),
     assessDeadline(object),
     assessRevisions(findPodRevisions(rollout), desiredCount),
-    assessCount("replicas", "created", "RollingOut"),
-    assessCount("updatedReplicas", "updated", "RollingOut"),
+    requireCount("replicas", "created", "RollingOut"),
+    requireCount("updatedReplicas", "updated", "RollingOut"),
     assessSurgePods(object, desiredCount),
-    assessCount("availableReplicas", "available", "NotReady"),
-    assessCount("readyReplicas", "ready", "NotReady"),
-    assessConditions(object),
+    requireCount("availableReplicas", "available", "NotReady"),
+    requireCount("readyReplicas", "ready", "NotReady"),
+    assessDeploymentConditions(object),
   ]);
 }
 
@@ -59,7 +59,7 @@ function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
     : OK;
 }
 
-function assessConditions(body: JsonObject): Verdict {
+function assessDeploymentConditions(body: JsonObject): Verdict {
   const deadline = numberAt(body, "spec", "progressDeadlineSeconds") ?? NO_DEADLINE;
   const isProgressComplete =
     deadline === NO_DEADLINE ||
@@ -79,19 +79,20 @@ function assessConditions(body: JsonObject): Verdict {
 export function assessStatefulSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
-  const assessCount = countAssessor(object, desiredCount);
+  const requireCount = createCountCheck(object, desiredCount);
   const pods = findPodRevisions(rollout);
   return firstNotOk([
     textAt(object, "status", "updateRevision") === undefined
       ? waiting("NotObserved", "its status has no update revision")
       : OK,
     withStrategyNote(object, assessRevisions(pods, desiredCount)),
-    assessCount("replicas", "created", "RollingOut"),
-    withStrategyNote(object, assessCount("updatedReplicas", "updated", "RollingOut")),
-    // Just after `spec.ordinals` changes, the status describes the previous pods and omits the new one.
+    requireCount("replicas", "created", "RollingOut"),
+    withStrategyNote(object, requireCount("updatedReplicas", "updated", "RollingOut")),
+    // Count the pods themselves too: just after `spec.ordinals` changes, `status.replicas` does not
+    // include the pod with the new ordinal yet.
     assessSurplus(object, desiredCount, pods.updated.length + pods.old.length),
-    assessCount("readyReplicas", "ready", "NotReady"),
-    assessCount("availableReplicas", "available", "NotReady"),
+    requireCount("readyReplicas", "ready", "NotReady"),
+    requireCount("availableReplicas", "available", "NotReady"),
   ]);
 }
 
@@ -105,13 +106,13 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = statusCount(object, "desiredNumberScheduled");
   if (desiredCount === undefined) return waiting("NotObserved", "its status has no node count yet");
-  const assessCount = countAssessor(object, desiredCount);
+  const requireCount = createCountCheck(object, desiredCount);
   return firstNotOk([
-    assessCount("currentNumberScheduled", "created", "RollingOut"),
+    requireCount("currentNumberScheduled", "created", "RollingOut"),
     withStrategyNote(object, assessRevisions(findPodRevisions(rollout), desiredCount)),
-    withStrategyNote(object, assessCount("updatedNumberScheduled", "updated", "RollingOut")),
-    assessCount("numberAvailable", "available", "NotReady"),
-    assessCount("numberReady", "ready", "NotReady"),
+    withStrategyNote(object, requireCount("updatedNumberScheduled", "updated", "RollingOut")),
+    requireCount("numberAvailable", "available", "NotReady"),
+    requireCount("numberReady", "ready", "NotReady"),
   ]);
 }
 
@@ -124,14 +125,14 @@ export function assessDaemonSet(rollout: RolloutStatus): Verdict {
 export function assessReplicaSet(rollout: RolloutStatus): Verdict {
   const { object } = rollout;
   const desiredCount = numberAt(object, "spec", "replicas") ?? 1;
-  const assessCount = countAssessor(object, desiredCount);
+  const requireCount = createCountCheck(object, desiredCount);
   return firstNotOk([
     conditionStatus(object, "ReplicaFailure") === "True"
       ? waiting("NotReady", formatCondition(object, "ReplicaFailure"))
       : OK,
-    assessCount("fullyLabeledReplicas", "labelled", "RollingOut"),
-    assessCount("availableReplicas", "available", "NotReady"),
-    assessCount("readyReplicas", "ready", "NotReady"),
+    requireCount("fullyLabeledReplicas", "labelled", "RollingOut"),
+    requireCount("availableReplicas", "available", "NotReady"),
+    requireCount("readyReplicas", "ready", "NotReady"),
     assessSurplus(object, desiredCount),
   ]);
 }
@@ -140,7 +141,7 @@ export function assessReplicaSet(rollout: RolloutStatus): Verdict {
  * Returns a check that waits while a status count is below `desiredCount`: `2 of 3 pods ready`. A
  * missing count is zero.
  */
-function countAssessor(
+function createCountCheck(
   body: JsonObject,
   desiredCount: number,
 ): (field: string, stateName: string, reason: ReasonCode) => Verdict {
@@ -192,9 +193,9 @@ export function isPausedByStrategy(body: JsonObject): boolean {
 
 function isPartitionDone(body: JsonObject, partition: number): boolean {
   const desiredCount = numberAt(body, "spec", "replicas") ?? 1;
-  const observed = numberAt(body, "status", "observedGeneration") ?? 0;
+  const observedGeneration = numberAt(body, "status", "observedGeneration") ?? 0;
   return (
-    observed >= (numberAt(body, "metadata", "generation") ?? 0) &&
+    observedGeneration >= (numberAt(body, "metadata", "generation") ?? 0) &&
     (statusCount(body, "updatedReplicas") ?? 0) >= desiredCount - partition &&
     (statusCount(body, "readyReplicas") ?? 0) >= desiredCount
   );

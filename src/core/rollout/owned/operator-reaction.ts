@@ -17,23 +17,23 @@ export interface AwaitedReaction {
   /** The result of `fingerprintWorkloads` before the write. */
   readonly fingerprint: string;
   /**
-   * When the wait expires. It is set in the next pass, because the current pass may still have many
-   * writes to send.
+   * When the wait expires. It is unset until the pass after the write, so that the remaining writes of a
+   * long pass do not use up the wait.
    */
   readonly untilMs?: number;
 }
 
 /**
- * Starts waiting for the operator to react to a spec change. The rollout status must be from before
- * the write.
+ * Starts waiting for the operator to react to a spec change. Returns `undefined` if the write did not
+ * change the spec, or the custom resource has no workloads.
  */
 export function expectReaction(
-  rollout: RolloutStatus | undefined,
+  beforeWrite: RolloutStatus | undefined,
   appliedObject: JsonObject,
 ): AwaitedReaction | undefined {
-  if (rollout?.owned === undefined) return undefined;
-  const fingerprint = fingerprintWorkloads(rollout);
-  const isNewSpec = generationOf(appliedObject) !== generationOf(rollout.object);
+  if (beforeWrite?.owned === undefined) return undefined;
+  const fingerprint = fingerprintWorkloads(beforeWrite);
+  const isNewSpec = generationOf(appliedObject) !== generationOf(beforeWrite.object);
   return isNewSpec && fingerprint !== "" ? { fingerprint } : undefined;
 }
 

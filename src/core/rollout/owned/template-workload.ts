@@ -24,8 +24,9 @@ export function findTemplateWorkload(object: JsonObject): ObjectKey | undefined 
 }
 
 /**
- * Returns `waiting` until the operator has observed the referenced workload's current template, and every copy
- * of that template is up to date.
+ * Checks a custom resource that takes its pod template from another workload (the original), which its
+ * operator copies into the workloads that it creates. Returns `waiting` until the operator has observed
+ * the original's generation and every copy is up to date.
  */
 export function assessTemplate(
   { object, owned }: RolloutStatus,
@@ -33,11 +34,20 @@ export function assessTemplate(
 ): Verdict {
   const original = owned?.templateWorkload;
   if (original === undefined) return OK;
-  const name = `${idOf(original).kind} ${idOf(original).name}`;
+  const originalName = `${idOf(original).kind} ${idOf(original).name}`;
   const generation = generationOf(original);
-  const observed = Number(valueAt(object, "status", "workloadObservedGeneration") || Number.NaN);
-  if (generation !== undefined && Number.isInteger(observed) && observed !== generation) {
-    return waiting("NotObserved", `generation ${generation} of ${name}, observed ${observed}`);
+  const observedGeneration = Number(
+    valueAt(object, "status", "workloadObservedGeneration") || Number.NaN,
+  );
+  if (
+    generation !== undefined &&
+    Number.isInteger(observedGeneration) &&
+    observedGeneration !== generation
+  ) {
+    return waiting(
+      "NotObserved",
+      `generation ${generation} of ${originalName}, observed ${observedGeneration}`,
+    );
   }
   const originalSpec = podSpecOf(original);
   const { copySuffix = "" } = rolloutFactsOf(object);
@@ -54,7 +64,7 @@ export function assessTemplate(
   });
   if (outdatedWorkload === undefined) return OK;
   const id = idOf(outdatedWorkload.object);
-  return waiting("RollingOut", `${id.kind} ${id.name} has an older template than ${name}`);
+  return waiting("RollingOut", `${id.kind} ${id.name} has an older template than ${originalName}`);
 }
 
 /**

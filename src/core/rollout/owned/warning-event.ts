@@ -24,13 +24,15 @@ export function quoteLastWarning(
   events: readonly JsonObject[],
   agentNames: readonly string[],
 ): string {
-  const last = events
+  const lastWarning = events
     .filter((each) => textAt(each, "type") === "Warning" && !agentNames.includes(reporterOf(each)))
     .toSorted((a, b) => timeOf(a) - timeOf(b))
     .at(-1);
-  if (last === undefined) return "";
-  const text = [textAt(last, "reason"), textAt(last, "message")].filter(Boolean).join(": ");
-  return `last Warning Event (${formatTime(timeOf(last))}): ${escapeInvisibleCharacters(maskedName(text))}`;
+  if (lastWarning === undefined) return "";
+  const text = [textAt(lastWarning, "reason"), textAt(lastWarning, "message")]
+    .filter(Boolean)
+    .join(": ");
+  return `last Warning Event (${formatTime(timeOf(lastWarning))}): ${escapeInvisibleCharacters(maskedName(text))}`;
 }
 
 function reporterOf(event: JsonObject): string {

@@ -17,24 +17,27 @@ import { OK, type Verdict, waiting } from "../verdict.ts";
 const WORKLOAD_FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: true };
 
 /**
- * The rollout status of each workload and standalone pod of a custom resource. It omits pods that
- * run to completion, and ReplicaSets that are scaled down and empty or kept for a rollback.
+ * The rollout status of each workload and standalone pod of a custom resource. It omits pods that run to
+ * completion, ReplicaSets that are scaled to zero and have no pods, and ReplicaSets that the operator
+ * keeps for its own rollback.
  */
-export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
+export function findOwnedWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] {
   const { owned, object, readAtMs, freshness } = rollout;
   if (owned === undefined) return [];
   const pods = owned.objects.filter((each) => workloadFamilyOf(each) === "Pod");
   const replicaSets = owned.objects.filter((each) => workloadFamilyOf(each) === "ReplicaSet");
   const sharedFields = { pods, replicaSets, facts: WORKLOAD_FACTS, readAtMs, freshness };
   const workloads = owned.objects.filter((each) => workloadFamilyOf(each) !== undefined);
-  const uids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
+  const workloadUids = new Set(workloads.map(uidOf).filter((uid) => uid !== ""));
   const { rollbackAnnotation = "" } = rolloutFactsOf(object);
-  // Without permission to list workloads, only the pods found by label can be assessed.
+  // If listing workloads failed and none was found, assess the pods that the kind's `podLabel` selects
+  // instead.
   const labelledPods = owned.isPartial && workloads.length === 0 ? rollout.pods : [];
-  return [...workloads.filter((each) => !uids.has(controllerUidOf(each))), ...labelledPods]
+  return [...workloads.filter((each) => !workloadUids.has(controllerUidOf(each))), ...labelledPods]
     .map((each): RolloutStatus => ({ ...sharedFields, object: each }))
     .filter(
-      (each) => annotationOf(each.object, rollbackAnnotation) === undefined && isRunning(each),
+      (each) =>
+        annotationOf(each.object, rollbackAnnotation) === undefined && isRelevantToRollout(each),
     );
 }
 
@@ -42,15 +45,15 @@ export function findWorkloads(rollout: RolloutStatus): readonly RolloutStatus[] 
 export function findRollbackPods({ object, owned }: RolloutStatus): readonly JsonObject[] {
   if (owned === undefined) return [];
   const { rollbackAnnotation = "" } = rolloutFactsOf(object);
-  const keptReplicaSets = owned.objects.filter(
+  const rollbackReplicaSets = owned.objects.filter(
     (each) => annotationOf(each, rollbackAnnotation) !== undefined,
   );
-  return keptReplicaSets.flatMap((replicaSet) =>
+  return rollbackReplicaSets.flatMap((replicaSet) =>
     owned.objects.filter((pod) => controllerUidOf(pod) === uidOf(replicaSet)),
   );
 }
 
-function isRunning(rollout: RolloutStatus): boolean {
+function isRelevantToRollout(rollout: RolloutStatus): boolean {
   const { object } = rollout;
   const family = workloadFamilyOf(object);
   if (family !== "Pod") return !isOldReplicaSet(rollout) || findLivePods(rollout).length > 0;
@@ -72,10 +75,10 @@ export function assessReplicaSets(workloads: readonly RolloutStatus[]): Verdict 
   const replicaSets = workloads.filter(({ object }) => workloadFamilyOf(object) === "ReplicaSet");
   const oldReplicaSet = replicaSets.find(isOldReplicaSet);
   if (oldReplicaSet !== undefined) {
-    const pods = countText(findLivePods(oldReplicaSet).length, "old pod");
+    const oldPodsText = countText(findLivePods(oldReplicaSet).length, "old pod");
     return waiting(
       "RollingOut",
-      `ReplicaSet ${idOf(oldReplicaSet.object).name}: ${pods} remaining`,
+      `ReplicaSet ${idOf(oldReplicaSet.object).name}: ${oldPodsText} remaining`,
     );
   }
   const sameSelectorSets = [...groupBy(replicaSets, workloadKeyOf).values()].find(
@@ -102,7 +105,7 @@ function workloadKeyOf({ object }: RolloutStatus): string {
  * are none.
  */
 export function fingerprintWorkloads(rollout: RolloutStatus): string {
-  return findWorkloads(rollout)
+  return findOwnedWorkloads(rollout)
     .map(({ object }) => `${uidOf(object)} ${generationOf(object)}`)
     .join();
 }

@@ -13,10 +13,10 @@ import { type VersionPaths, versionRuleOf } from "../graph/declared-version.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 
 /**
- * A workload's pods that may still run, sorted by name. They match its selector and are owned by
- * it, for a Deployment through its ReplicaSets. Finished pods are excluded, but terminating ones
- * count because they may still serve. A custom resource's pods are found by its `podLabel`, or else
- * by owner references.
+ * A workload's pods that may still run, sorted by name. They match its selector and are owned by it, for
+ * a Deployment through its ReplicaSets. Finished pods are excluded, but terminating ones count because
+ * they may still serve. A custom resource's pods are found by the label that holds its name (`podLabel`
+ * in its version rule), or else by owner references.
  */
 export function findLivePods(rollout: RolloutStatus, paths?: VersionPaths): readonly JsonObject[] {
   return findAllOwnedPods(rollout, paths)
@@ -67,6 +67,7 @@ function podsOfCustomKind(
   if (podLabel !== undefined) {
     return pods.filter((pod) => labelOf(pod, podLabel) === idOf(object).name);
   }
+  // For a custom resource, `related` holds the pods that it owns at any depth, if they were read.
   return related ?? pods.filter((pod) => controllerUidOf(pod) === uidOf(object));
 }
 

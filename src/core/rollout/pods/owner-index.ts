@@ -33,7 +33,7 @@ export interface CustomOwner {
 export class OwnerIndex {
   readonly #objects = new Map<ObjectKey, JsonObject>();
   /** Objects by the keys that owner references use to name them. */
-  readonly #byOwnerKey = new Map<string, JsonObject>();
+  readonly #ownersByOwnerKey = new Map<string, JsonObject>();
   /** The keys of the owned objects, by owner key. */
   readonly #ownedKeys = new Index<ObjectKey>();
   readonly #customOwners = new Map<string, CustomOwner>();
@@ -52,41 +52,47 @@ export class OwnerIndex {
    * `customOwners` changed.
    */
   set(key: ObjectKey, object: JsonObject | undefined): boolean {
-    const before = this.#objects.get(key);
+    const previousObject = this.#objects.get(key);
     if (!setOrDelete(this.#objects, key, object)) return false;
-    if (before !== undefined) {
-      for (const ownerKey of keysAsOwner(before)) this.#byOwnerKey.delete(ownerKey);
-      for (const owner of referencedOwnerKeys(before)) this.#ownedKeys.delete(owner, key);
+    if (previousObject !== undefined) {
+      for (const ownerKey of keysAsOwner(previousObject)) this.#ownersByOwnerKey.delete(ownerKey);
+      for (const owner of referencedOwnerKeys(previousObject)) this.#ownedKeys.delete(owner, key);
     }
     if (object !== undefined) {
-      for (const ownerKey of keysAsOwner(object)) this.#byOwnerKey.set(ownerKey, object);
+      for (const ownerKey of keysAsOwner(object)) this.#ownersByOwnerKey.set(ownerKey, object);
       for (const owner of referencedOwnerKeys(object)) this.#ownedKeys.add(owner, key);
     }
-    return [before, object].map((each) => each && this.#updateCustomOwners(each)).includes(true);
+    return [previousObject, object]
+      .map((each) => each && this.#updateCustomOwners(each))
+      .includes(true);
   }
 
   /** The objects that an owner owns directly or indirectly, sorted by key. */
   findDescendants(uid: string): readonly JsonObject[] {
-    const found = new Map<ObjectKey, JsonObject>();
+    const descendants = new Map<ObjectKey, JsonObject>();
     const ownerKeys = new Set([uid]);
     for (const ownerKey of ownerKeys) {
       for (const key of this.#ownedKeys.get(ownerKey)) {
         const object = this.#objects.get(key);
-        if (object === undefined || (isNameKey(ownerKey) && this.#hasIndexedOwner(object))) {
+        // A match by Deployment name counts only for a pod whose ReplicaSet is gone.
+        if (
+          object === undefined ||
+          (isDeploymentNameKey(ownerKey) && this.#hasIndexedOwner(object))
+        ) {
           continue;
         }
-        found.set(key, object);
+        descendants.set(key, object);
         for (const each of keysAsOwner(object)) ownerKeys.add(each);
       }
     }
-    return [...found].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
+    return [...descendants].toSorted(([a], [b]) => compareText(a, b)).map(([, object]) => object);
   }
 
   /** The owner keys of all direct and indirect owners, which include their uids. */
   findAncestors(key: ObjectKey): ReadonlySet<string> {
     const ownerKeys = new Set(referencedOwnerKeys(this.#objects.get(key) ?? {}));
     for (const ownerKey of ownerKeys) {
-      for (const owner of referencedOwnerKeys(this.#byOwnerKey.get(ownerKey) ?? {})) {
+      for (const owner of referencedOwnerKeys(this.#ownersByOwnerKey.get(ownerKey) ?? {})) {
         ownerKeys.add(owner);
       }
     }
@@ -94,12 +100,14 @@ export class OwnerIndex {
   }
 
   #hasIndexedOwner(object: JsonObject): boolean {
-    return referencesOf(object).some((each) => this.#byOwnerKey.has(textAt(each, "uid") ?? ""));
+    return ownerReferencesOf(object).some((each) =>
+      this.#ownersByOwnerKey.has(textAt(each, "uid") ?? ""),
+    );
   }
 
   #updateCustomOwners(object: JsonObject): boolean {
-    const { size } = this.#customOwners;
-    for (const reference of referencesOf(object)) {
+    const { size: previousSize } = this.#customOwners;
+    for (const reference of ownerReferencesOf(object)) {
       const [apiVersion = "", kind = "", name = "", uid = ""] = REFERENCE_FIELDS.map((field) =>
         textAt(reference, field),
       );
@@ -107,13 +115,13 @@ export class OwnerIndex {
       const owner = { apiVersion, kind, name, namespace: idOf(object).namespace };
       setOrDelete(this.#customOwners, uid, this.#ownedKeys.get(uid).size === 0 ? undefined : owner);
     }
-    return size !== this.#customOwners.size;
+    return previousSize !== this.#customOwners.size;
   }
 }
 
 const REFERENCE_FIELDS = ["apiVersion", "kind", "name", "uid"];
 
-function referencesOf(object: JsonObject): readonly Json[] {
+function ownerReferencesOf(object: JsonObject): readonly Json[] {
   return listAt(object, "metadata", "ownerReferences");
 }
 
@@ -128,13 +136,14 @@ function keysAsOwner(object: JsonObject): readonly string[] {
 }
 
 function referencedOwnerKeys(object: JsonObject): readonly string[] {
-  return referencesOf(object).flatMap((owner) => {
+  return ownerReferencesOf(object).flatMap((owner) => {
     const [uid = "", name = ""] = [textAt(owner, "uid"), textAt(owner, "name")];
     if (textAt(owner, "kind") !== "ReplicaSet") return [uid];
+    // A Deployment names its ReplicaSets `<deployment>-<hash>`.
     return [uid, `${idOf(object).namespace}/${name.slice(0, name.lastIndexOf("-"))}`];
   });
 }
 
-function isNameKey(ownerKey: string): boolean {
+function isDeploymentNameKey(ownerKey: string): boolean {
   return ownerKey.includes("/");
 }

@@ -27,26 +27,29 @@ export interface RelatedReads {
 /**
  * The extra reads that an object's health or version needs, if any.
  *
- * @param isVersionGated Whether a gate needs the object's version (`findVersionGated`). Only then
- * are pods read for their version, because otherwise the image tag need not match the spec.
+ * @param isVersionGated Whether a gate needs the object's version (`findVersionGated`). Only then are a
+ * custom resource's pods read for their version. Without such a gate, Lockstep does not require their
+ * image tag to match the version in the spec.
  */
 export function findRelatedReads(
   object: JsonObject,
-  paths: VersionPaths,
+  versionPaths: VersionPaths,
   isVersionGated: boolean,
 ): RelatedReads | undefined {
   const id = idOf(object);
   if (kindKey(id) === "PersistentVolumeClaim") {
-    const name = textAt(object, "spec", "storageClassName") ?? "";
-    if (name === "" || textAt(object, "status", "phase") !== "Pending") return undefined;
+    const className = textAt(object, "spec", "storageClassName") ?? "";
+    if (className === "" || textAt(object, "status", "phase") !== "Pending") return undefined;
     return {
-      sources: [{ apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "", name }],
+      sources: [
+        { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "", name: className },
+      ],
       pick: (classes) => classes,
     };
   }
   if (claimTemplatesOf(object).length > 0) return claimReadsOf(object);
-  const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, paths);
-  if (!needsPods || versionRuleOf(object, paths).podLabel !== undefined) return undefined;
+  const needsPods = isVersionGated && id.namespace !== "" && isVersionInPods(object, versionPaths);
+  if (!needsPods || versionRuleOf(object, versionPaths).podLabel !== undefined) return undefined;
   return {
     sources: OWNED_KINDS.map((kind) => ({ ...kind, namespace: id.namespace, name: "" })),
     pick: (objects) => findDescendantPods(object, objects),
@@ -59,17 +62,17 @@ export function findRelatedReads(
  */
 function claimReadsOf(statefulSet: JsonObject): RelatedReads {
   const { namespace } = idOf(statefulSet);
-  const classes = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
+  const storageClassRead = { apiVersion: "storage.k8s.io/v1", kind: "StorageClass", namespace: "" };
   const templates = claimTemplatesOf(statefulSet);
   return {
     sources: [
       { apiVersion: "v1", kind: "PersistentVolumeClaim", namespace, name: "" },
-      { ...classes, name: "", isOptional: true },
+      { ...storageClassRead, name: "", isOptional: true },
     ],
     pick: (objects) =>
       objects.filter(
         (each) =>
-          each["kind"] === classes.kind ||
+          each["kind"] === storageClassRead.kind ||
           templates.some((template) => findPodOfClaim(statefulSet, template, claimNameOf(each))),
       ),
   };

@@ -2,7 +2,7 @@ import { ordinalsOf } from "../../model/object/claim-templates.ts";
 import { type JsonObject, numberAt, textAt } from "../../model/object/json.ts";
 import { workloadFamilyOf } from "../../model/object/kind-family.ts";
 import { idOf, isTerminating } from "../../model/object/live-object.ts";
-import { isObserved } from "../observed-generation.ts";
+import { isGenerationObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { conditionStatus } from "../status-fields.ts";
 import { findPodRevisions } from "./revisions.ts";
@@ -31,21 +31,26 @@ export function findUnreplacedPods(rollout: RolloutStatus): UnreplacedPods | und
   const family = workloadFamilyOf(object);
   const isOrdered =
     family === "StatefulSet" && textAt(object, "spec", "podManagementPolicy") !== "Parallel";
-  if (family === undefined || !(isOnDelete || isOrdered) || !isObserved(rollout)) return undefined;
-  const old = findPodRevisions(rollout).old.filter((pod) => !isTerminating(pod));
-  const unready = old.filter((pod) => conditionStatus(pod, "Ready") !== "True");
+  if (family === undefined || !(isOnDelete || isOrdered) || !isGenerationObserved(rollout)) {
+    return undefined;
+  }
+  const oldPods = findPodRevisions(rollout).old.filter((pod) => !isTerminating(pod));
+  const unreadyPods = oldPods.filter((pod) => conditionStatus(pod, "Ready") !== "True");
   if (isOnDelete) {
-    const pods = [...unready, ...old.filter((pod) => !unready.includes(pod)).toReversed()];
+    const pods = [
+      ...unreadyPods,
+      ...oldPods.filter((pod) => !unreadyPods.includes(pod)).toReversed(),
+    ];
     const why = "update strategy OnDelete replaces no pods; delete them one at a time";
     return describeUnreplaced(pods, why, []);
   }
-  const blocking = unready.filter((pod) => isToBeUpdated(pod, object));
+  const blocking = unreadyPods.filter((pod) => isInUpdatedOrdinalRange(pod, object));
   const why =
     "a StatefulSet does not replace a pod that is not ready; unless it recovers, delete it";
   return describeUnreplaced(blocking, why, blocking);
 }
 
-function isToBeUpdated(pod: JsonObject, statefulSet: JsonObject): boolean {
+function isInUpdatedOrdinalRange(pod: JsonObject, statefulSet: JsonObject): boolean {
   const { start, count } = ordinalsOf(statefulSet);
   const index = Number(idOf(pod).name.split("-").at(-1)) - start;
   const partition =
@@ -62,9 +67,9 @@ function describeUnreplaced(
   const [first] = ids;
   if (first === undefined) return undefined;
   const names = ids.slice(0, NAMES_MAX).map(({ name }) => name);
-  const more = ids.length > NAMES_MAX ? ` and ${ids.length - NAMES_MAX} more` : "";
+  const omittedText = ids.length > NAMES_MAX ? ` and ${ids.length - NAMES_MAX} more` : "";
   const subject =
-    ids.length === 1 ? `pod ${first.name} has` : `pods ${names.join(", ")}${more} have`;
+    ids.length === 1 ? `pod ${first.name} has` : `pods ${names.join(", ")}${omittedText} have`;
   const command = `kubectl delete pod ${first.name} -n ${first.namespace}`;
   return { blocking, message: `${subject} an older template, and ${why}: ${command}` };
 }

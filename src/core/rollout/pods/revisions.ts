@@ -18,7 +18,7 @@ import {
   uidOf,
 } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
-import { isObserved } from "../observed-generation.ts";
+import { isGenerationObserved } from "../observed-generation.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { statusCount } from "../status-fields.ts";
 import { controllerUidOf, findLivePods, findOwnedReplicaSets } from "./owned-pods.ts";
@@ -38,7 +38,7 @@ const TEMPLATE_GENERATION_ANNOTATION = "deprecated.daemonset.template.generation
 /** Splits a workload's live pods into those of the current template and those of older ones. */
 export function findPodRevisions(rollout: RolloutStatus): PodRevisions {
   const pods = findLivePods(rollout);
-  const isUpdated = isUpdatedPredicate(rollout, pods);
+  const isUpdated = createIsUpdated(rollout, pods);
   const updated = pods.filter(isUpdated);
   return {
     updated,
@@ -61,7 +61,7 @@ export function currentReplicaSet(rollout: RolloutStatus): JsonObject | undefine
     .toSorted((a, b) => (createdAt(a) < createdAt(b) ? -1 : 1))[0];
 }
 
-function isUpdatedPredicate(
+function createIsUpdated(
   rollout: RolloutStatus,
   pods: readonly JsonObject[],
 ): (pod: JsonObject) => boolean {
@@ -76,7 +76,7 @@ function isUpdatedPredicate(
       return (pod) => revision !== undefined && labelOf(pod, REVISION_HASH_LABEL) === revision;
     }
     case "DaemonSet": {
-      const hash = newestDaemonHash(rollout, pods);
+      const hash = currentDaemonSetHash(rollout, pods);
       return (pod) => labelOf(pod, REVISION_HASH_LABEL) === hash;
     }
     case "ReplicaSet":
@@ -89,23 +89,27 @@ function isUpdatedPredicate(
 }
 
 /**
- * Infers a DaemonSet's current revision, which its status does not name. Normally it is that of a
- * pod whose template generation matches the DaemonSet's annotation. Without those markers, the
- * newest pod decides. A rolled-back template has a new generation but reuses the old revision and
- * its pods, so then the status decides.
+ * Infers a DaemonSet's current revision, which its status does not name. Normally it is that of a pod
+ * whose template generation matches the DaemonSet's annotation. If that annotation or the pods' label is
+ * missing, it is the newest pod's revision. A rolled-back template has a new generation but reuses the
+ * old revision and its pods, so no pod matches; the counts in the status then show whether the pods are
+ * current.
  */
-function newestDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
+function currentDaemonSetHash(
+  rollout: RolloutStatus,
+  pods: readonly JsonObject[],
+): string | undefined {
   const generation = annotationOf(rollout.object, TEMPLATE_GENERATION_ANNOTATION);
   const hasGenerationLabels = pods.some(
     (pod) => labelOf(pod, TEMPLATE_GENERATION_LABEL) !== undefined,
   );
   if (generation === undefined || !hasGenerationLabels) {
-    const newest = pods.toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))[0];
-    return newest === undefined ? "" : labelOf(newest, REVISION_HASH_LABEL);
+    const newestPod = pods.toSorted((a, b) => (createdAt(a) > createdAt(b) ? -1 : 1))[0];
+    return newestPod === undefined ? "" : labelOf(newestPod, REVISION_HASH_LABEL);
   }
   const currentPod = pods.find((pod) => labelOf(pod, TEMPLATE_GENERATION_LABEL) === generation);
   return currentPod === undefined
-    ? reusedDaemonHash(rollout, pods)
+    ? rolledBackDaemonSetHash(rollout, pods)
     : labelOf(currentPod, REVISION_HASH_LABEL);
 }
 
@@ -113,15 +117,19 @@ function newestDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): 
  * The revision that all pods share, if the controller has observed the template and counts them all
  * as updated. Otherwise empty.
  */
-function reusedDaemonHash(rollout: RolloutStatus, pods: readonly JsonObject[]): string | undefined {
+function rolledBackDaemonSetHash(
+  rollout: RolloutStatus,
+  pods: readonly JsonObject[],
+): string | undefined {
   const { object } = rollout;
-  const updated = statusCount(object, "updatedNumberScheduled") ?? 0;
-  const isFullyUpdated = updated > 0 && updated === statusCount(object, "desiredNumberScheduled");
+  const updatedCount = statusCount(object, "updatedNumberScheduled") ?? 0;
+  const isFullyUpdated =
+    updatedCount > 0 && updatedCount === statusCount(object, "desiredNumberScheduled");
   const nonTerminating = pods.filter((pod) => !isTerminating(pod));
   const [hash, ...otherHashes] = new Set(
     nonTerminating.map((pod) => labelOf(pod, REVISION_HASH_LABEL)),
   );
-  return isObserved(rollout) && isFullyUpdated && otherHashes.length === 0 ? hash : "";
+  return isGenerationObserved(rollout) && isFullyUpdated && otherHashes.length === 0 ? hash : "";
 }
 
 function withoutHash(template: JsonObject | undefined): Json {
@@ -158,7 +166,7 @@ export function mayRunOlderSpec(rollout: RolloutStatus): boolean {
     textAt(object, "status", key),
   );
   return (
-    !isObserved(rollout) ||
+    !isGenerationObserved(rollout) ||
     currentRevision !== updateRevision ||
     findPodRevisions(rollout).old.length > 0 ||
     findOwnedReplicaSets(rollout).some(

@@ -18,7 +18,7 @@ export interface PodSelection {
 export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSelection | undefined {
   const family = workloadFamilyOf(object);
   if (family === "Pod") return undefined;
-  if (family === "CronJob") return { selector: JOB_PODS, hasReplicaSets: false };
+  if (family === "CronJob") return { selector: ALL_JOB_PODS_SELECTOR, hasReplicaSets: false };
   if (family !== undefined) {
     const selector = objectAt(object, "spec", "selector") ?? MATCH_NOTHING;
     return { selector, hasReplicaSets: family === "Deployment" };
@@ -29,7 +29,9 @@ export function podSelectionOf(object: JsonObject, paths?: VersionPaths): PodSel
 }
 
 /** Selects the pods of all Jobs. A CronJob has no selector of its own. */
-const JOB_PODS: JsonObject = { matchExpressions: [{ key: "job-name", operator: "Exists" }] };
+const ALL_JOB_PODS_SELECTOR: JsonObject = {
+  matchExpressions: [{ key: "job-name", operator: "Exists" }],
+};
 
 /** Selects no pods, because no label has an empty key. */
 const MATCH_NOTHING: JsonObject = { matchExpressions: [{ key: "", operator: "Exists" }] };

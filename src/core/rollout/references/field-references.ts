@@ -12,9 +12,13 @@ export interface FieldReference {
 
 /** One field of an entry of `secrets.references`. */
 interface ReferenceField {
+  /** The pattern of the field's path. */
   readonly field: string;
+  /** The kind that the field names: `Secret` or `ConfigMap`. */
   readonly target: string;
+  /** Used if the field gives no namespace. Defaults to that of the custom resource. */
   readonly namespace?: string | undefined;
+  /** If set, only a Secret or ConfigMap with this annotation counts. */
   readonly annotation?: string | undefined;
 }
 
@@ -39,8 +43,8 @@ export function findFieldReferences(
     const name = textAt(value) ?? textAt(value, "name") ?? textAt(value, "secretName") ?? "";
     const explicitNamespace = textAt(value, "namespace") ?? "";
     const namespace = explicitNamespace === "" ? defaultNamespace : explicitNamespace;
-    const type = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
-    const isOfKind = (textAt(value, "kind") ?? type ?? kind) === kind;
+    const kindInTypeField = ["Secret", "ConfigMap"].find((each) => each === textAt(value, "type"));
+    const isOfKind = (textAt(value, "kind") ?? kindInTypeField ?? kind) === kind;
     return isOfKind && namespace !== "" && OBJECT_NAME.test(name)
       ? [{ id: { group: "", kind, namespace, name }, location: path.slice(1) }]
       : [];
@@ -48,19 +52,22 @@ export function findFieldReferences(
 }
 
 /** Whether a Secret or ConfigMap has the annotation that the entry requires, if any. */
-export function acceptsTarget({ annotation }: ReferenceField, target: JsonObject = {}): boolean {
-  return annotation === undefined || annotationOf(target, annotation) !== undefined;
+export function hasRequiredAnnotation(
+  { annotation }: ReferenceField,
+  secretOrConfigMap: JsonObject = {},
+): boolean {
+  return annotation === undefined || annotationOf(secretOrConfigMap, annotation) !== undefined;
 }
 
-function findMatches(from: FieldValue, steps: readonly string[]): readonly FieldValue[] {
-  const { path, value } = from;
+function findMatches(current: FieldValue, steps: readonly string[]): readonly FieldValue[] {
+  const { path, value } = current;
   if (isJsonList(value)) {
     return value.flatMap((item, index) =>
       findMatches({ path: `${path}[${index}]`, value: item }, steps),
     );
   }
   const [step] = steps;
-  if (step === undefined) return [from];
+  if (step === undefined) return [current];
   if (!isJsonObject(value)) return [];
   const isAnyDepth = step === "**";
   const remainingSteps = steps.slice(1);
@@ -68,8 +75,11 @@ function findMatches(from: FieldValue, steps: readonly string[]): readonly Field
     .filter(
       ([key]) => isAnyDepth || (step.startsWith("*") ? key.endsWith(step.slice(1)) : key === step),
     )
-    .flatMap(([key, member]) =>
-      findMatches({ path: `${path}.${key}`, value: member }, isAnyDepth ? steps : remainingSteps),
+    .flatMap(([key, childValue]) =>
+      findMatches(
+        { path: `${path}.${key}`, value: childValue },
+        isAnyDepth ? steps : remainingSteps,
+      ),
     );
-  return isAnyDepth ? [...findMatches(from, remainingSteps), ...childMatches] : childMatches;
+  return isAnyDepth ? [...findMatches(current, remainingSteps), ...childMatches] : childMatches;
 }

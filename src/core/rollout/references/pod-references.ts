@@ -19,15 +19,15 @@ export type PodTemplates = ReadonlyMap<string, readonly string[]>;
  */
 export function findPodSpecs(
   { id, body }: { readonly id: ObjectId; readonly body: JsonObject },
-  templates: PodTemplates,
+  templatePaths: PodTemplates,
 ): readonly JsonObject[] {
-  const standardSpecs =
+  const usualSpecs =
     id.group === "" && id.kind === "Pod" ? [objectAt(body, "spec")] : findUsualSpecs(body);
-  const templatePath = templates.get(kindKey(id));
+  const templatePath = templatePaths.get(kindKey(id));
   const specs =
     templatePath === undefined
-      ? standardSpecs
-      : [...standardSpecs, objectAt(body, ...templatePath, "spec")];
+      ? usualSpecs
+      : [...usualSpecs, objectAt(body, ...templatePath, "spec")];
   return [...new Set(specs.filter(isJsonObject))];
 }
 

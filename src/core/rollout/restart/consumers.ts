@@ -6,7 +6,7 @@ import type { Observation } from "../../model/object/observation.ts";
 import type { Consumer } from "../../report/documents/consumers.ts";
 import { type Association, indexAssociations } from "../graph/associations/association-index.ts";
 import { type ConfigReference, findConfigReferences } from "../references/config-references.ts";
-import { acceptsTarget, findFieldReferences } from "../references/field-references.ts";
+import { findFieldReferences, hasRequiredAnnotation } from "../references/field-references.ts";
 import { findPodSpecs } from "../references/pod-references.ts";
 import {
   hasWatchLabel,
@@ -15,7 +15,7 @@ import {
   restartAnnotationOf,
   restartSettingOf,
 } from "./rules.ts";
-import { sourceFieldsOf } from "./sources.ts";
+import { configReferenceFieldsOf } from "./sources.ts";
 
 export interface ConsumerInputs {
   /** The agent's name, as in the `watched-by` label. */
@@ -32,36 +32,38 @@ export interface ConsumerInputs {
  * each.
  */
 export function describeConsumers(
-  source: ObjectId,
+  secretOrConfigMap: ObjectId,
   manifests: readonly Manifest[],
   inputs: ConsumerInputs,
 ): readonly Consumer[] {
   const { associations = [], observation } = inputs;
   const associationIndex = indexAssociations(associations);
-  const live = observation.kind === "present" ? observation.object : undefined;
+  const liveSource = observation.kind === "present" ? observation.object : undefined;
   return manifests.flatMap((manifest) => {
-    const specs =
-      manifest.id.namespace === source.namespace
+    const podSpecs =
+      manifest.id.namespace === secretOrConfigMap.namespace
         ? findPodSpecs(manifest, inputs.restarts.templates)
         : [];
-    const references = specs
+    const podReferences = podSpecs
       .flatMap(findConfigReferences)
-      .filter(({ kind, name }) => kind === source.kind && name === source.name);
-    const fields = sourceFieldsOf(manifest.id, associationIndex);
-    const fieldReferences = fields
-      .filter((entry) => acceptsTarget(entry, live))
+      .filter(
+        ({ kind, name }) => kind === secretOrConfigMap.kind && name === secretOrConfigMap.name,
+      );
+    const operatorFields = configReferenceFieldsOf(manifest.id, associationIndex);
+    const fieldReferences = operatorFields
+      .filter((entry) => hasRequiredAnnotation(entry, liveSource))
       .flatMap((entry) => findFieldReferences(manifest, entry))
-      .filter(({ id }) => objectKey(id) === objectKey(source));
+      .filter(({ id }) => objectKey(id) === objectKey(secretOrConfigMap));
     const places = [
-      ...new Set([...references, ...fieldReferences].map(({ location }) => location)),
+      ...new Set([...podReferences, ...fieldReferences].map(({ location }) => location)),
     ];
     if (places.length === 0) return [];
     const mayRestart =
-      references.length > 0 && podTemplatePathOf(manifest.id, inputs.restarts) !== undefined;
+      podReferences.length > 0 && podTemplatePathOf(manifest.id, inputs.restarts) !== undefined;
     const effect =
-      fields.length > 0 && !mayRestart
+      operatorFields.length > 0 && !mayRestart
         ? noEffect("its operator handles restarts")
-        : effectOn(manifest, references, inputs);
+        : effectOn(manifest, podReferences, inputs);
     return [{ id: objectKey(manifest.id), places, ...effect }];
   });
 }
@@ -70,12 +72,12 @@ type Effect = Pick<Consumer, "effect" | "why">;
 
 function effectOn(
   manifest: Manifest,
-  references: readonly ConfigReference[],
+  podReferences: readonly ConfigReference[],
   inputs: ConsumerInputs,
 ): Effect {
   const { id } = manifest;
   if (podTemplatePathOf(id, inputs.restarts) === undefined) return effectByKind(id);
-  const reason = findNoRestartReason(manifest, references, inputs);
+  const reason = findNoRestartReason(manifest, podReferences, inputs);
   return reason === undefined
     ? { effect: "restart", why: explainWatch(manifest, inputs) }
     : noEffect(reason);
@@ -103,7 +105,7 @@ function noEffect(why: string): Effect {
 /** Why a restartable workload is not restarted, or `undefined` if it is. */
 function findNoRestartReason(
   manifest: Manifest,
-  references: readonly ConfigReference[],
+  podReferences: readonly ConfigReference[],
   inputs: ConsumerInputs,
 ): string | undefined {
   const { restarts } = inputs;
@@ -113,7 +115,7 @@ function findNoRestartReason(
   if (mode !== "enforce") return `its mode is ${mode}`;
   if (
     !restarts.imagePullSecrets &&
-    references.every(({ isImagePullSecret }) => isImagePullSecret)
+    podReferences.every(({ isImagePullSecret }) => isImagePullSecret)
   ) {
     return "it is only used as an image pull secret, and secrets.imagePullSecrets is false";
   }

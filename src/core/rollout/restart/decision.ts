@@ -35,9 +35,9 @@ export interface ConfigSource {
  */
 export interface MarkDecision {
   /** The marks with new baselines recorded, but without changes to the pod template. */
-  readonly recorded: RestartMarks;
+  readonly ifNotRestarted: RestartMarks;
   /** The marks with the changed digests on the pod template too, which restarts the pods. */
-  readonly restarted: RestartMarks;
+  readonly ifRestarted: RestartMarks;
   /** The sources that differ from their baseline, in reference order. */
   readonly changed: readonly ConfigSource[];
 }
@@ -59,36 +59,43 @@ export interface MarkInputs {
 /**
  * Decides a workload's restart marks.
  *
- * The first time a source is seen, its digest is recorded as the baseline without touching the pod
- * template. Only content that differs from the baseline restarts the pods. If the baseline is
- * missing or its digest key is unknown, a new baseline is recorded. Recreating a source with the
- * same content is not a change.
+ * The first time a source (a Secret or ConfigMap) is seen, its digest is recorded as the baseline
+ * without touching the pod template. Only content that differs from the baseline restarts the pods. If
+ * the baseline is missing or its digest key is unknown, a new baseline is recorded. Recreating a source
+ * with the same content is not a change.
  */
 export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs): MarkDecision {
-  const before = inputs.liveMarks?.bySlot ?? new Map<string, RestartMark>();
+  const liveMarksBySlot = inputs.liveMarks?.bySlot ?? new Map<string, RestartMark>();
   const decisions = new Map(
     sources.map(
       (source) =>
-        [source.slot, { source, ...decideMark(source, before.get(source.slot), inputs) }] as const,
+        [
+          source.slot,
+          { source, ...decideMark(source, liveMarksBySlot.get(source.slot), inputs) },
+        ] as const,
     ),
   );
   // A source that Git no longer references keeps its annotation on the pod template until Git changes the
   // template, because removing it would restart the pods.
-  const unreferenced = [...before]
+  const unreferencedDecisions = [...liveMarksBySlot]
     .filter(([slot]) => !decisions.has(slot) && !inputs.isTemplateChanging)
-    .map(([slot, mark]) => [slot, withoutRestart(withoutBaseline(mark))] as const);
-  const allDecisions = [...decisions, ...unreferenced];
+    .map(([slot, mark]) => [slot, decideNoRestart(withoutBaseline(mark))] as const);
+  const allDecisions = [...decisions, ...unreferencedDecisions];
   const uids = findUids(
     [...sources, ...(inputs.labelOnly ?? [])],
     inputs.liveMarks?.uids ?? new Set(),
   );
   return {
-    recorded: {
-      bySlot: marksOf(allDecisions.map(([slot, { recorded }]) => [slot, recorded])),
+    ifNotRestarted: {
+      bySlot: definedMarksBySlot(
+        allDecisions.map(([slot, { ifNotRestarted }]) => [slot, ifNotRestarted]),
+      ),
       uids,
     },
-    restarted: {
-      bySlot: marksOf(allDecisions.map(([slot, { restarted }]) => [slot, restarted])),
+    ifRestarted: {
+      bySlot: definedMarksBySlot(
+        allDecisions.map(([slot, { ifRestarted }]) => [slot, ifRestarted]),
+      ),
       uids,
     },
     changed: [...decisions.values()].flatMap(({ source, isChanged }) =>
@@ -97,7 +104,7 @@ export function decideMarks(sources: readonly ConfigSource[], inputs: MarkInputs
   };
 }
 
-function marksOf(
+function definedMarksBySlot(
   marks: readonly (readonly [string, RestartMark | undefined])[],
 ): ReadonlyMap<string, RestartMark> {
   return new Map(
@@ -106,8 +113,8 @@ function marksOf(
 }
 
 interface DecidedMark {
-  readonly recorded: RestartMark | undefined;
-  readonly restarted: RestartMark | undefined;
+  readonly ifNotRestarted: RestartMark | undefined;
+  readonly ifRestarted: RestartMark | undefined;
   readonly isChanged: boolean;
 }
 
@@ -118,13 +125,13 @@ function decideMark(
 ): DecidedMark {
   switch (state.kind) {
     case "unknown":
-      return withoutRestart(mark);
+      return decideNoRestart(mark);
     case "unwatched":
-      return withoutRestart(mark === undefined ? undefined : withoutBaseline(mark));
+      return decideNoRestart(mark === undefined ? undefined : withoutBaseline(mark));
     case "absent":
       // Pods start without an optional source, so creating it later is a change. They cannot start
-      // without a required one, so they always get its first content.
-      return withoutRestart(
+      // without a required one, so its creation needs no restart.
+      return decideNoRestart(
         mark ?? (isOptional ? { baseline: ABSENT, content: undefined } : undefined),
       );
     case "present":
@@ -132,8 +139,8 @@ function decideMark(
   }
 }
 
-function withoutRestart(mark: RestartMark | undefined): DecidedMark {
-  return { recorded: mark, restarted: mark, isChanged: false };
+function decideNoRestart(mark: RestartMark | undefined): DecidedMark {
+  return { ifNotRestarted: mark, ifRestarted: mark, isChanged: false };
 }
 
 function decidePresent(
@@ -141,18 +148,18 @@ function decidePresent(
   mark: RestartMark | undefined,
   { keys, liveMarks }: MarkInputs,
 ): DecidedMark {
-  if (keys === undefined) return withoutRestart(mark);
+  if (keys === undefined) return decideNoRestart(mark);
   const baseline = keys.digest(object);
-  const updated = { baseline, content: baseline };
-  if (liveMarks === undefined) return withoutRestart(updated);
+  const currentMark = { baseline, content: baseline };
+  if (liveMarks === undefined) return decideNoRestart(currentMark);
   if (mark === undefined || mark.baseline === NOT_WATCHED) {
-    return withoutRestart({ baseline, content: mark?.content });
+    return decideNoRestart({ baseline, content: mark?.content });
   }
   const isSame = mark.baseline !== ABSENT && keys.isSame(object, mark.baseline);
   // `isSame` is `undefined` if the digest's key no longer exists. Neither that nor a key rotation counts as a
   // change.
-  if (isSame !== false) return withoutRestart({ baseline, content: mark.content });
-  return { recorded: mark, restarted: updated, isChanged: true };
+  if (isSame !== false) return decideNoRestart({ baseline, content: mark.content });
+  return { ifNotRestarted: mark, ifRestarted: currentMark, isChanged: true };
 }
 
 /**
@@ -169,11 +176,11 @@ function withoutBaseline({ content }: RestartMark): RestartMark | undefined {
  */
 function findUids(
   sources: readonly ConfigSource[],
-  before: ReadonlySet<string>,
+  liveUids: ReadonlySet<string>,
 ): ReadonlySet<string> {
   const presentUids = sources.flatMap(({ state }) =>
     state.kind === "present" && uidOf(state.object) !== "" ? [uidOf(state.object)] : [],
   );
-  const isUnknown = sources.some(({ state }) => state.kind === "unknown");
-  return new Set(isUnknown ? [...before, ...presentUids] : presentUids);
+  const isAnyUnreadable = sources.some(({ state }) => state.kind === "unknown");
+  return new Set(isAnyUnreadable ? [...liveUids, ...presentUids] : presentUids);
 }

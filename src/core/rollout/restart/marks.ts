@@ -6,7 +6,7 @@ import { type Json, type JsonObject, objectAt } from "../../model/object/json.ts
 import { findOwners } from "../../plan/inventory/membership.ts";
 import type { ConfigReference } from "../references/config-references.ts";
 
-/** What a workload's annotations record about one Secret or ConfigMap. */
+/** What a workload's annotations record about one Secret or ConfigMap (a "source"). */
 export interface RestartMark {
   /**
    * The digest of the last known content. It is `absent` if the source did not exist, and `none` if
@@ -73,8 +73,8 @@ function templateAnnotationsPath(templatePath: readonly string[]): readonly stri
  * Reads the restart marks of a live workload. A mark counts if Lockstep's Apply entry owns it, or
  * if it is unowned after a reset of `managedFields`.
  *
- * If only the template annotation remains, it serves as the baseline. Removing the other annotation
- * therefore cannot hide a change.
+ * If only the template annotation remains, it serves as the baseline. Removing the workload's own
+ * `lockstep.dev/seen-<slot>` annotation therefore cannot hide a change.
  *
  * @param managers Lockstep's current and earlier field managers.
  * @param templatePath The path of the pod template.
@@ -86,7 +86,8 @@ export function readMarks(
     templatePath,
   }: { readonly managers: readonly string[]; readonly templatePath: readonly string[] },
 ): RestartMarks {
-  const templateMarks = readOwned(
+  // The digest on the template is used as both the baseline and the content.
+  const templateMarks = readLockstepEntries(
     live,
     managers,
     templateAnnotationsPath(templatePath),
@@ -96,19 +97,22 @@ export function readMarks(
       [slot, parseMark(`${stringOrEmpty(value)} ${stringOrEmpty(value)}`)] as const,
   );
   // `lockstep.dev/seen-<slot>` on the workload holds the baseline, and overrides the template.
-  const baselineMarks = readOwned(live, managers, ANNOTATIONS_PATH, CONTROL_PREFIXES.seen).map(
-    ([slot, value]) => [slot, parseMark(stringOrEmpty(value))] as const,
-  );
+  const baselineMarks = readLockstepEntries(
+    live,
+    managers,
+    ANNOTATIONS_PATH,
+    CONTROL_PREFIXES.seen,
+  ).map(([slot, value]) => [slot, parseMark(stringOrEmpty(value))] as const);
   return {
     bySlot: new Map([...templateMarks, ...baselineMarks]),
     uids: new Set(
-      readOwned(live, managers, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid),
+      readLockstepEntries(live, managers, LABELS_PATH, CONTROL_PREFIXES.source).map(([uid]) => uid),
     ),
   };
 }
 
 /** Reads Lockstep's entries with a prefix from a map, and strips the prefix. */
-function readOwned(
+function readLockstepEntries(
   live: JsonObject,
   managers: readonly string[],
   mapPath: readonly string[],
@@ -177,14 +181,14 @@ export function withMarks(
   return mergeAt(withBaselines, templateAnnotationsPath(templatePath), templateMarks);
 }
 
-/** Adds members to the map at `path`, and creates the map if it is missing. */
+/** Adds entries to the map at `path`, and creates the map if it is missing. */
 function mergeAt(
   body: JsonObject,
   path: readonly string[],
-  members: readonly (readonly [string, string])[],
+  entries: readonly (readonly [string, string])[],
 ): JsonObject {
-  if (members.length === 0) return body;
+  if (entries.length === 0) return body;
   const [field, ...remainingPath] = path;
-  if (field === undefined) return { ...body, ...Object.fromEntries(members) };
-  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, remainingPath, members) };
+  if (field === undefined) return { ...body, ...Object.fromEntries(entries) };
+  return { ...body, [field]: mergeAt(objectAt(body, field) ?? {}, remainingPath, entries) };
 }

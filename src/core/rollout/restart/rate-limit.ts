@@ -35,21 +35,26 @@ export function rateLimitRules(
  */
 export function recordChangedSources(
   history: RestartRateLimit,
-  changed: readonly ObjectKey[],
-  clock: FightContext,
+  changedSources: readonly ObjectKey[],
+  rulesAndTime: FightContext,
 ): RestartRateLimit {
-  const updated = recordForeignChanges(history, changed.map(asForeignChange), clock);
-  const isExpired = updated.whole === undefined || isQuiet(updated.whole, clock);
-  return isExpired ? NO_FIGHTS : updated;
+  const updatedHistory = recordForeignChanges(
+    history,
+    changedSources.map(asForeignChange),
+    rulesAndTime,
+  );
+  const isExpired =
+    updatedHistory.whole === undefined || isQuiet(updatedHistory.whole, rulesAndTime);
+  return isExpired ? NO_FIGHTS : updatedHistory;
 }
 
 /** Records a restart for these sources. */
 export function recordRestart(
   history: RestartRateLimit,
   sources: readonly ObjectKey[],
-  clock: FightContext,
+  rulesAndTime: FightContext,
 ): RestartRateLimit {
-  return recordReverts(history, sources.map(asForeignChange), clock);
+  return recordReverts(history, sources.map(asForeignChange), rulesAndTime);
 }
 
 /**
@@ -58,11 +63,11 @@ export function recordRestart(
  */
 export function findDeferredUntil(
   history: RestartRateLimit,
-  changed: readonly ObjectKey[],
-  clock: FightContext,
+  changedSources: readonly ObjectKey[],
+  rulesAndTime: FightContext,
 ): number | undefined {
-  const { atMs } = chooseRevertTime(history, changed.map(asForeignChange), clock);
-  return atMs === undefined || atMs <= clock.nowMs ? undefined : atMs;
+  const { atMs } = chooseRevertTime(history, changedSources.map(asForeignChange), rulesAndTime);
+  return atMs === undefined || atMs <= rulesAndTime.nowMs ? undefined : atMs;
 }
 
 /** A source that has restarted a workload too often. */
@@ -91,6 +96,7 @@ export function listRateLimitedSources(
   });
 }
 
+/** Presents a changed source to the fight logic as a drifted field, whose path is the source's key. */
 function asForeignChange(source: ObjectKey): ForeignChange {
   return { path: source, managers: [], isNeverStopped: true };
 }

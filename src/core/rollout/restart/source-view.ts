@@ -6,8 +6,8 @@ import type { ConfigReference } from "../references/config-references.ts";
 /** The result of one GET of a Secret or ConfigMap. */
 export interface ConfigSourceRead {
   /**
-   * Whether the read was made for this decision. A result from an earlier pass only shows that the
-   * object was absent, or present without the `watched-by` label.
+   * Whether the read was made for this decision. A result from an earlier pass has no `object`. It only
+   * says that the object was absent, or present without the `watched-by` label.
    */
   readonly isFresh: boolean;
   readonly observation:
@@ -28,7 +28,7 @@ export interface ConfigSourceView {
   readonly lists: ReadonlyMap<string, string>;
   /** The objects that were read individually. */
   readonly read: ReadonlyMap<ObjectKey, ConfigSourceRead>;
-  /** The number of objects beyond the limit of individual watches. */
+  /** How many objects need a watch of their own, but have none because such watches are limited. */
   readonly unwatchedCount: number;
 }
 

@@ -16,7 +16,8 @@ export interface UsedConfigSource {
   /** Where it is referenced, such as `volume config`. */
   readonly places: readonly string[];
   /**
-   * The custom resource's operator handles changes, so the source only adds a label with its uid.
+   * Lockstep only labels the custom resource with this object's uid, and leaves restarts to the
+   * operator.
    */
   readonly isLabelOnly?: boolean;
 }
@@ -57,11 +58,11 @@ export function searchConfigSources(
   const references = findConfigReferences(spec).filter(
     ({ isImagePullSecret }) => imagePullSecrets || !isImagePullSecret,
   );
-  const all = [...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values()].flatMap(
-    (group) => mergeReferences(group),
-  );
-  const used = all.slice(0, SOURCES_MAX);
-  return { used, unwatchedCount: all.length - used.length };
+  const allSources = [
+    ...groupBy(references, ({ kind, name }) => `${kind}/${name}`).values(),
+  ].flatMap((group) => mergeReferences(group));
+  const used = allSources.slice(0, SOURCES_MAX);
+  return { used, unwatchedCount: allSources.length - used.length };
 }
 
 function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfigSource[] {
@@ -78,7 +79,7 @@ function mergeReferences(group: readonly ConfigReference[]): readonly UsedConfig
 }
 
 /** The fields of a kind that name Secrets and ConfigMaps for its operator. Lockstep never restarts pods for them. */
-export function sourceFieldsOf(
+export function configReferenceFieldsOf(
   id: ObjectId,
   associationIndex: AssociationIndex,
 ): readonly Association[] {
@@ -86,19 +87,19 @@ export function sourceFieldsOf(
 }
 
 /**
- * The Secrets and ConfigMaps that a custom resource references in its own namespace. Each adds a
- * uid label to the resource.
+ * The Secrets and ConfigMaps that a custom resource references in its own namespace. The resource gets a
+ * label with the uid of each.
  */
 export function findOperatorSources(
   manifest: Manifest,
   associationIndex: AssociationIndex,
 ): readonly UsedConfigSource[] {
-  const found = sourceFieldsOf(manifest.id, associationIndex)
+  const references = configReferenceFieldsOf(manifest.id, associationIndex)
     .filter(({ uidLabel, annotation }) => uidLabel !== false && annotation === undefined)
     .flatMap((entry) => findFieldReferences(manifest, entry))
     .filter(({ id }) => id.namespace === manifest.id.namespace);
   return uniqueBy(
-    found.map(({ id }) => id),
+    references.map(({ id }) => id),
     objectKey,
   )
     .slice(0, SOURCES_MAX)

@@ -8,21 +8,21 @@ import type { ConfigSourceView } from "./source-view.ts";
 import { searchConfigSources } from "./sources.ts";
 
 /**
- * Warns that restarts will be missed because of a failed list, an unreadable source or unavailable
- * digest keys.
+ * Warns that restarts will be missed because of a failed list, an unreadable Secret or ConfigMap (a
+ * source), or unavailable digest keys.
  */
 export function warnOfUnwatchedSources(sources: ConfigSourceView | undefined): readonly Warning[] {
   if (sources === undefined) return [];
   const { unwatchedCount } = sources;
   const failedLists = [...sources.lists].filter(([, reason]) => reason !== "");
   return [
-    ...(sources.reason === "" ? [] : [warning("Secrets and ConfigMaps", sources)]),
+    ...(sources.reason === "" ? [] : [failedReadWarning("Secrets and ConfigMaps", sources)]),
     ...failedLists.map(([list, reason]) => {
       const [kind = "", namespace = ""] = list.split("/");
-      return warning(`${kind}s in namespace ${namespace}`, { reason });
+      return failedReadWarning(`${kind}s in namespace ${namespace}`, { reason });
     }),
     ...[...sources.read].flatMap(([key, { observation }]) =>
-      observation.kind === "unreadable" ? [warning(key, observation)] : [],
+      observation.kind === "unreadable" ? [failedReadWarning(key, observation)] : [],
     ),
     ...(unwatchedCount === 0 ? [] : [{ where: "", what: explainWatchLimit(unwatchedCount) }]),
   ];
@@ -37,11 +37,14 @@ export function explainWatchLimit(unwatchedCount: number): string {
  * The warning for a failed read. It gives advice only for a denied permission, because a slow or failed
  * request is retried.
  */
-function warning(what: string, failure: Parameters<typeof isDenial>[0]): Warning {
+function failedReadWarning(subject: string, failure: Parameters<typeof isDenial>[0]): Warning {
   const advice = isDenial(failure)
     ? "; grant the agent read access, or set secrets.watch: off"
     : "";
-  return { where: "", what: `changes to ${what} do not restart pods: ${failure.reason}${advice}` };
+  return {
+    where: "",
+    what: `changes to ${subject} do not restart pods: ${failure.reason}${advice}`,
+  };
 }
 
 /**
@@ -53,8 +56,9 @@ export function warnOfOtherAgents(
   agent: string,
 ): readonly Warning[] {
   return manifests.flatMap(({ id, body, location }): readonly Warning[] => {
-    const isSource = id.group === "" && (id.kind === "Secret" || id.kind === "ConfigMap");
-    const labelValue = isSource ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
+    const isSecretOrConfigMap =
+      id.group === "" && (id.kind === "Secret" || id.kind === "ConfigMap");
+    const labelValue = isSecretOrConfigMap ? labelOf(body, CONTROL_KEYS.watchedBy) : undefined;
     if (labelValue === undefined || labelValue === agent) return [];
     const what = `${objectKey(id)}: label ${CONTROL_KEYS.watchedBy} is "${labelValue}", but this agent is "${agent}", so it restarts no pods when the object changes`;
     return [{ where: formatLocation(location), what }];

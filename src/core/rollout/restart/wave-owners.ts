@@ -18,15 +18,17 @@ export interface WaveOwner {
  */
 export const WAVE_FINALIZER = "wave.pusher.com/finalizer";
 
-const KINDS: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
+const WAVE_OWNER_KINDS: ReadonlySet<string> = new Set(["Deployment", "StatefulSet", "DaemonSet"]);
 
 /**
  * The ownerReferences of a Secret or ConfigMap that have exactly the form that Wave writes. They
  * make the garbage collector delete the object with its last owner.
  * @see https://github.com/wave-k8s/wave/blob/master/pkg/core/owner_references.go
  */
-export function findWaveOwners(source: JsonObject): readonly WaveOwner[] {
-  return listAt(source, "metadata", "ownerReferences").flatMap((each) => asWaveOwner(each) ?? []);
+export function findWaveOwners(secretOrConfigMap: JsonObject): readonly WaveOwner[] {
+  return listAt(secretOrConfigMap, "metadata", "ownerReferences").flatMap(
+    (each) => asWaveOwner(each) ?? [],
+  );
 }
 
 function asWaveOwner(reference: Json): WaveOwner | undefined {
@@ -38,7 +40,7 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
     blockOwnerDeletion === true &&
     Object.keys(otherFields).length === 0;
   const isNamed = typeof kind === "string" && typeof name === "string" && typeof uid === "string";
-  return hasWaveShape && isNamed && KINDS.has(kind) ? { kind, name, uid } : undefined;
+  return hasWaveShape && isNamed && WAVE_OWNER_KINDS.has(kind) ? { kind, name, uid } : undefined;
 }
 
 /**
@@ -46,15 +48,21 @@ function asWaveOwner(reference: Json): WaveOwner | undefined {
  * guarded by the resourceVersion.
  */
 export function planOwnerRemoval(
-  source: JsonObject,
-  uids: ReadonlySet<string>,
+  secretOrConfigMap: JsonObject,
+  ownerUids: ReadonlySet<string>,
 ): readonly Operation[] {
-  const remaining = listAt(source, "metadata", "ownerReferences").filter(
-    (each) => !uids.has(asWaveOwner(each)?.uid ?? ""),
+  const remainingReferences = listAt(secretOrConfigMap, "metadata", "ownerReferences").filter(
+    (each) => !ownerUids.has(asWaveOwner(each)?.uid ?? ""),
   );
   const path = "/metadata/ownerReferences";
   return [
-    remaining.length === 0 ? { op: "remove", path } : { op: "replace", path, value: remaining },
-    { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(source) },
+    remainingReferences.length === 0
+      ? { op: "remove", path }
+      : { op: "replace", path, value: remainingReferences },
+    {
+      op: "replace",
+      path: "/metadata/resourceVersion",
+      value: resourceVersionOf(secretOrConfigMap),
+    },
   ];
 }

@@ -9,7 +9,7 @@ import { parseVersion } from "./version.ts";
 
 /** A target outside the cluster. */
 export interface ExternalTarget {
-  /** The Secret that describes it. */
+  /** The Secret with its URL and credentials. */
   readonly ref: ObjectRef;
   /** The target's `Kind.group`: `Kibana.kibana.k8s.elastic.co`. */
   readonly kind: string;
@@ -45,7 +45,7 @@ export type ExternalErrorCode = keyof typeof EXTERNAL_ERRORS;
 export type ExternalResult =
   /** It has not been polled yet, or its Secret cannot be read. */
   | { readonly kind: "unpolled" }
-  /** A version, or `serverless`. */
+  /** A version, or `serverless` for a hosted service that has none. */
   | { readonly kind: "version"; readonly version: string }
   | { readonly kind: "unreachable"; readonly error: ExternalErrorCode };
 
@@ -80,15 +80,18 @@ const VERSION_PATTERN =
 /** Where a kind reports its version. A configured entry replaces the catalogue's. */
 export function findEndpoint(
   kind: string,
-  configured: readonly EndpointEntry[] = [],
+  configuredEndpoints: readonly EndpointEntry[] = [],
 ): EndpointEntry | undefined {
-  return [...configured, ...ENDPOINTS].find((each) => each.kind === kind);
+  return [...configuredEndpoints, ...ENDPOINTS].find((each) => each.kind === kind);
 }
 
 /** The version in a response, or `serverless`; `undefined` when it holds neither. */
 export function readExternalVersion(endpoint: EndpointEntry, response: Json): string | undefined {
-  const serverless = compileExpression(endpoint.serverless);
-  if (serverless !== undefined && evaluateExpression(serverless, response) === "true") {
+  const serverlessExpression = compileExpression(endpoint.serverless);
+  if (
+    serverlessExpression !== undefined &&
+    evaluateExpression(serverlessExpression, response) === "true"
+  ) {
     return "serverless";
   }
   const version = VERSION_PATTERN.exec(

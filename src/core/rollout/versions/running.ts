@@ -16,14 +16,17 @@ import {
   versionRuleOf,
 } from "../graph/declared-version.ts";
 import type { Edge } from "../graph/model/edge.ts";
-import { isObserved } from "../observed-generation.ts";
+import { isGenerationObserved } from "../observed-generation.ts";
 import { findLivePods } from "../pods/owned-pods.ts";
 import type { RolloutStatus } from "../rollout-status.ts";
 import { compareVersions, lowestOf, parseVersion, parseVersions } from "./version.ts";
 
 export interface VersionOptions {
   readonly paths: VersionPaths;
-  /** `pods` trusts the visible pods of a kind whose `status.version` lags behind them. */
+  /**
+   * With `pods`, a custom resource's running version is read from its pods if any are found, even if its
+   * `status.version` lags behind them.
+   */
   readonly trust: Edge["trust"];
 }
 
@@ -32,8 +35,8 @@ export interface VersionStatus {
   /** The version in the live spec. */
   readonly declared: string | undefined;
   /**
-   * The versions of the live pods, or `status.version` if pods are not visible. Sorted and unique.
-   * Empty for a CronJob, whose Jobs are never updated and end on their own.
+   * The versions of the live pods, or `status.version` unless `hasVisiblePods`. Sorted and unique. Empty
+   * for a CronJob, whose Jobs are never updated and end on their own.
    */
   readonly running: readonly string[];
   /** The versions of all live pods and of the live spec. Sorted and unique. */
@@ -45,7 +48,8 @@ export interface VersionStatus {
   /** Set if `unknown` names the status and not pods. */
   readonly statusLacksVersion?: true;
   /**
-   * The pods are visible, so `all` is complete. Otherwise `running` has only the lowest version.
+   * The versions were read from pods, so `all` is complete. Otherwise they come from the status, which
+   * reports only the lowest running version.
    */
   readonly hasVisiblePods: boolean;
   /** `running` comes from a status of an older generation, so it may have changed since. */
@@ -101,14 +105,14 @@ function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionS
 function readFromStatus(rollout: RolloutStatus, options: VersionOptions): VersionStatus {
   const { object } = rollout;
   const declared = declaredVersion(object, options.paths);
-  const reported = reportedVersion(object, options.paths);
-  const pods = readPodVersions(rollout, options.paths);
-  const podVersions = pods.flatMap(({ text }) => listIfDefined(text));
+  const statusVersion = reportedVersion(object, options.paths);
+  const versionsByPod = readPodVersions(rollout, options.paths);
+  const podVersions = versionsByPod.flatMap(({ text }) => listIfDefined(text));
   const isReadFromPods = isVersionInPods(object, options.paths);
-  const statusBehindPods = isBehind(reported, podVersions);
+  const statusBehindPods = isStatusBehindPods(statusVersion, podVersions);
   const hasVisiblePods = (isReadFromPods || options.trust === "pods") && podVersions.length > 0;
   const isScaledDown = podVersions.length === 0 && isScaleDownComplete(rollout, options.paths);
-  const observedVersions = hasVisiblePods ? podVersions : listIfDefined(reported);
+  const observedVersions = hasVisiblePods ? podVersions : listIfDefined(statusVersion);
   const running = isScaledDown ? [] : observedVersions;
   const statusLacksVersion = declared !== undefined && !isScaledDown && running.length === 0;
   return {
@@ -117,10 +121,12 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
     all: sortedUnique([...running, ...listIfDefined(declared)]),
     unknown: statusLacksVersion
       ? ["status"]
-      : pods.filter(({ text }) => isReadFromPods && text === undefined).map(({ pod }) => pod),
+      : versionsByPod
+          .filter(({ text }) => isReadFromPods && text === undefined)
+          .map(({ pod }) => pod),
     ...(statusLacksVersion && { statusLacksVersion }),
     hasVisiblePods,
-    isOutdated: !hasVisiblePods && running.length > 0 && !isObserved(rollout),
+    isOutdated: !hasVisiblePods && running.length > 0 && !isGenerationObserved(rollout),
     statusBehindPods,
     isScaledDown,
   };
@@ -132,28 +138,32 @@ function readFromStatus(rollout: RolloutStatus, options: VersionOptions): Versio
  */
 function isScaleDownComplete(rollout: RolloutStatus, paths: VersionPaths): boolean {
   const { object } = rollout;
-  const { runningReplicas } = versionRuleOf(object, paths);
-  const counts = runningReplicas?.map((path) => fieldAt(object, path)) ?? [
+  const { runningReplicas: replicaCountPaths } = versionRuleOf(object, paths);
+  const counts = replicaCountPaths?.map((path) => fieldAt(object, path)) ?? [
     numberAt(object, "status", "replicas"),
   ];
   return (
     isScaledToZero(object, paths) &&
-    isObserved(rollout) &&
+    isGenerationObserved(rollout) &&
     counts.every((count) => (count ?? 0) === 0)
   );
 }
 
-function isBehind(reported: string | undefined, podVersions: readonly string[]): boolean {
-  const pods = parseVersions(podVersions);
-  const lowestPodVersion = pods.length === podVersions.length ? lowestOf(pods) : undefined;
-  const statusVersion = parseVersion(reported);
+function isStatusBehindPods(
+  statusVersionText: string | undefined,
+  podVersions: readonly string[],
+): boolean {
+  const parsedPodVersions = parseVersions(podVersions);
+  const lowestPodVersion =
+    parsedPodVersions.length === podVersions.length ? lowestOf(parsedPodVersions) : undefined;
+  const statusVersion = parseVersion(statusVersionText);
   if (lowestPodVersion === undefined || statusVersion === undefined) return false;
   return compareVersions(statusVersion, lowestPodVersion, "full") < 0;
 }
 
 /**
- * Whether a pod has no version at the location that its template uses. Another location would not
- * be comparable.
+ * Whether a pod has no version at the place, such as a container's image tag, where its template has
+ * one. A version from another place would not be comparable.
  */
 function lacksVersion(pod: JsonObject, location: VersionLocation | undefined): boolean {
   return location !== undefined && versionAt(pod, location) === undefined;
@@ -167,21 +177,26 @@ function listIfDefined(text: string | undefined): readonly string[] {
   return text === undefined ? [] : [text];
 }
 
-function sortedUnique(podVersions: readonly string[]): readonly string[] {
-  return [...new Set(podVersions)].toSorted();
+function sortedUnique(versions: readonly string[]): readonly string[] {
+  return [...new Set(versions)].toSorted();
 }
 
-/** The version of each of a custom resource's pods; `undefined` for a pod that should have one and does not. */
+/**
+ * The version (`text`) of each of a custom resource's pods. It is `undefined` for a pod that should have
+ * one and does not.
+ */
 function readPodVersions(
   rollout: RolloutStatus,
   paths: VersionPaths,
 ): readonly { readonly pod: string; readonly text: string | undefined }[] {
   const rule = versionRuleOf(rollout.object, paths);
-  const { container, declared, podField } = rule;
+  const { container, declared: declaredVersionPath, podField } = rule;
   const pods = isUnversioned(rollout.object, rule) ? [] : findLivePods(rollout, paths);
-  const image = textAt(fieldAt(rollout.object, declared)) ?? "";
+  const image = textAt(fieldAt(rollout.object, declaredVersionPath)) ?? "";
   const containerNames = new Set(
-    container === undefined ? pods.flatMap((pod) => containersRunning(pod, image)) : [container],
+    container === undefined
+      ? pods.flatMap((pod) => namesOfContainersWithImage(pod, image))
+      : [container],
   );
   return pods.flatMap((pod) => {
     const locations =
@@ -200,7 +215,7 @@ function readPodVersions(
  * The names of the pod's containers that run the image. The caller looks for these names in every pod, so that
  * old pods still count after a switch to another image.
  */
-function containersRunning(pod: JsonObject, image: string): readonly string[] {
+function namesOfContainersWithImage(pod: JsonObject, image: string): readonly string[] {
   return listAt(pod, "spec", "containers")
     .filter((each) => imageName(textAt(each, "image") ?? "") === imageName(image))
     .flatMap((each) => textAt(each, "name") ?? []);
@@ -217,8 +232,8 @@ function locationsOf(
 }
 
 /**
- * An image's name without its registry, path and tag. A mirroring webhook may rewrite the first
- * two.
+ * An image's name without its registry, path and tag. A mirroring webhook may rewrite the registry and
+ * path.
  */
 function imageName(image: string): string | undefined {
   return image.slice(image.lastIndexOf("/") + 1).split(/[:@]/)[0];

@@ -47,15 +47,17 @@ const DATE_OR_HASH = /^(?:[-_]\d|[-_]g?[\da-f]{7,}$|[\da-f]+$)/;
  */
 export function parseVersion(text = ""): Version | undefined {
   const { numbers, suffix = "", build = "" } = VERSION.exec(text.trim())?.groups ?? {};
-  const parts = splitSuffix(suffix);
-  if (numbers === undefined || parts === undefined) return undefined;
+  const suffixParts = splitSuffix(suffix);
+  if (numbers === undefined || suffixParts === undefined) return undefined;
   const isOneNumber = !numbers.includes(".");
   if (isOneNumber && (numbers.length > MAJOR_ONLY_DIGITS_MAX || DATE_OR_HASH.test(suffix))) {
     return undefined;
   }
-  const { prerelease, variant } = parts;
-  const release = `${numbers}.0.0`.split(".", 3).join(".");
-  const parsed = semver.parse(prerelease === "" ? release : `${release}-${prerelease}`);
+  const { prerelease, variant } = suffixParts;
+  const threePartVersion = `${numbers}.0.0`.split(".", 3).join(".");
+  const parsed = semver.parse(
+    prerelease === "" ? threePartVersion : `${threePartVersion}-${prerelease}`,
+  );
   if (parsed === null) return undefined;
   const { version: canonical, major, minor } = parsed;
   return {
@@ -92,16 +94,16 @@ function splitSuffix(
 }
 
 /**
- * Returns a negative number if `a` is certainly lower, and a positive one if it is certainly
- * higher. A major-only version is neither above nor below its own releases. `minor` compares major
+ * Returns a negative number if `a` is certainly lower, and a positive one if it is certainly higher. A
+ * major-only version is neither above nor below its own releases. The precision `minor` compares major
  * and minor only, as Elastic does.
  */
 export function compareVersions(a: Version, b: Version, precision: Edge["compare"]): number {
   if (a.isMajorOnly || b.isMajorOnly) return a.major - b.major;
-  return compareLowest(a, b, precision);
+  return compareCanonical(a, b, precision);
 }
 
-function compareLowest(a: Version, b: Version, precision: Edge["compare"]): number {
+function compareCanonical(a: Version, b: Version, precision: Edge["compare"]): number {
   if (precision === "full") return semver.compare(a.canonical, b.canonical);
   return a.major - b.major || a.minor - b.minor;
 }
@@ -112,7 +114,7 @@ function compareLowest(a: Version, b: Version, precision: Edge["compare"]): numb
  */
 export function mayExceed(a: Version, b: Version, precision: Edge["compare"]): boolean {
   if (a.isMajorOnly && a.major === b.major) return !b.isMajorOnly;
-  return compareLowest(a, b, precision) > 0;
+  return compareCanonical(a, b, precision) > 0;
 }
 
 /**
@@ -151,15 +153,15 @@ function rangeOfMajor({ major }: Version): string {
 
 /** Whether the range has neither an upper bound nor gaps. */
 export function hasNoUpperBound(range: string): boolean {
-  const parts = new semver.Range(range).set;
-  return parts.length === 1 && semver.satisfies(HIGHEST, range, { includePrerelease: true });
+  const alternatives = new semver.Range(range).set;
+  return alternatives.length === 1 && semver.satisfies(HIGHEST, range, { includePrerelease: true });
 }
 
 /** Higher than any real version. */
 const HIGHEST = "999999999.0.0";
 
 export function lowestOf(versions: readonly Version[]): Version | undefined {
-  return versions.toSorted((a, b) => compareLowest(a, b, "full"))[0];
+  return versions.toSorted((a, b) => compareCanonical(a, b, "full"))[0];
 }
 
 export function highestOf(versions: readonly Version[]): Version | undefined {
@@ -169,9 +171,9 @@ export function highestOf(versions: readonly Version[]): Version | undefined {
 }
 
 /**
- * Whether the running version is the declared one. Other tags and digests must be equal strings.
- * Any 8.x.y matches a declared `8`. Builds (`+k3s1`) and variants (`-alpine`) must agree if both
- * versions have one.
+ * Whether the running version is the declared one. Tags that are not versions, and digests, must be
+ * equal strings. Any 8.x.y matches a declared `8`. Builds (`+k3s1`) and variants (`-alpine`) must agree
+ * if both versions have one.
  */
 export function isSameVersion(running: string, declared: string): boolean {
   if (running === declared) return true;

@@ -24,7 +24,7 @@ function slowClient(clientFrameId = ""): {
     body,
     endsAtMs: 1000,
     clientFrameId,
-    newest: () => frame(9, 8),
+    newestFrameEvents: () => frame(9, 8),
   });
   async function drain(): Promise<void> {
     while (finishWrite !== undefined) {
@@ -74,7 +74,7 @@ test("a client that keeps up is sent differences", async () => {
     body,
     endsAtMs: 1000,
     clientFrameId: "1",
-    newest: () => frame(9, 8),
+    newestFrameEvents: () => frame(9, 8),
   });
   for (const next of [frame(2, 1), frame(2, 1), frame(3, 2), frame(5, 4)]) reader.sendFrame(next);
   reader.sendHeartbeat("heartbeat;", 0);

@@ -1,4 +1,4 @@
-import { type Blocker, OWN_ORIGIN } from "../../../rollout/verdict.ts";
+import { type Blocker, SELF_BLOCKER_ORIGIN } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
 import type { CandidateWrite } from "../../desired/desired-object.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
@@ -48,7 +48,7 @@ export function ownBlocker(
   { manifest }: ObjectState,
   cause: Pick<Blocker, "reason" | "want" | "have" | "denied">,
 ): Blocker {
-  return { to: manifest.id, gate: "exists", origin: OWN_ORIGIN, ...cause };
+  return { to: manifest.id, gate: "exists", origin: SELF_BLOCKER_ORIGIN, ...cause };
 }
 
 /** Whether the write only restarts pods for a changed Secret or ConfigMap. */

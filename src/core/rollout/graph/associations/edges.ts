@@ -11,7 +11,7 @@ import {
   objectKey,
   parseKind,
 } from "../../../model/object/object-id.ts";
-import { acceptsTarget, findFieldReferences } from "../../references/field-references.ts";
+import { findFieldReferences, hasRequiredAnnotation } from "../../references/field-references.ts";
 import { type Edge, makeEdge, parseGate } from "../model/edge.ts";
 import type { FoundEdges, GraphObject, ObjectSet } from "../model/object-set.ts";
 import { toPlainReference } from "./argo-references.ts";
@@ -77,7 +77,7 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
   // `source` is a reference to a Secret or ConfigMap, from `secrets.references`.
   if (selector === "source") {
     const edges = findFieldReferences(object, entry)
-      .filter(({ id }) => acceptsTarget(entry, set.byKey.get(objectKey(id))?.body))
+      .filter(({ id }) => hasRequiredAnnotation(entry, set.byKey.get(objectKey(id))?.body))
       .map(({ id }) =>
         makeEdge({
           dependent: object.id,

@@ -9,9 +9,9 @@ import {
 } from "../../../model/object/json.ts";
 import { readCountsOfComponent } from "./counts.ts";
 import {
-  currentStateKeys,
   flagOf,
   isMistypedState,
+  keysAboutPresent,
   MAIN_STATE_KEYS,
   statusPath,
   unexpectedTypeSignal,
@@ -68,7 +68,7 @@ export function readComponents(groups: ComponentGroups, object: JsonObject): rea
 
 /** The components under each field of the status. */
 export function findComponentGroups(status: JsonObject): ComponentGroups {
-  return currentStateKeys(status)
+  return keysAboutPresent(status)
     .filter((key) => !AUXILIARY_FIELD.test(key))
     .map((key) => {
       const value = status[key] ?? null;

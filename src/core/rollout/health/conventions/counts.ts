@@ -14,8 +14,8 @@ import { type Signal, wordSet, wordsOf } from "./vocabulary.ts";
 type CountRole = "unhealthy" | "updated" | "ready" | "total";
 
 /**
- * The words that give a count its role. The first match wins: `updatedReadyReplicas` counts updated
- * replicas.
+ * The words in a status field's name that say what the field counts (its role). The first match wins:
+ * `updatedReadyReplicas` counts updated replicas.
  */
 const ROLES: readonly (readonly [CountRole, ReadonlySet<string>])[] = [
   ["unhealthy", wordSet("degraded failed not offline unavailable unhealthy unready")],
@@ -44,13 +44,13 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
   const status = objectAt(object, "status") ?? {};
   // Go omits a count of zero from JSON, so a missing `readyReplicas` that the schema declares means that none
   // is ready.
-  const isNoneReady =
+  const omitsZeroReadyCount =
     numberAt(status, "replicas") !== undefined &&
     facts.statusSchema?.fields.includes("readyReplicas") === true &&
     !countsIn(status).some(({ role, unit }) => role === "ready" && unit === "replica");
-  const counts = isNoneReady ? { ...status, readyReplicas: 0 } : status;
+  const statusWithReadyCount = omitsZeroReadyCount ? { ...status, readyReplicas: 0 } : status;
   const unhealthy = hasReadyCondition(status) ? [] : readUnhealthyCounts(status);
-  return [...compareCounts(counts, [], specReplicasOf(object)), ...unhealthy];
+  return [...compareCounts(statusWithReadyCount, [], specReplicasOf(object)), ...unhealthy];
 }
 
 /**
@@ -58,14 +58,19 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
  * compared with the spec's replica count.
  */
 export function readCountsOfComponent(
-  part: JsonObject,
-  steps: readonly Step[],
+  component: JsonObject,
+  parentPath: readonly Step[],
   object: JsonObject,
 ): readonly Signal[] {
-  const isNoneReady =
-    part["updatedReplicas"] !== undefined && !countsIn(part).some(({ role }) => role === "ready");
-  const specReplicas = steps.at(-1) === "cluster" ? specReplicasOf(object) : undefined;
-  return compareCounts(isNoneReady ? { readyReplicas: 0, ...part } : part, steps, specReplicas);
+  const omitsZeroReadyCount =
+    component["updatedReplicas"] !== undefined &&
+    !countsIn(component).some(({ role }) => role === "ready");
+  const specReplicas = parentPath.at(-1) === "cluster" ? specReplicasOf(object) : undefined;
+  return compareCounts(
+    omitsZeroReadyCount ? { readyReplicas: 0, ...component } : component,
+    parentPath,
+    specReplicas,
+  );
 }
 
 function specReplicasOf(object: JsonObject): number | undefined {
@@ -76,14 +81,14 @@ function specReplicasOf(object: JsonObject): number | undefined {
 
 function compareCounts(
   parent: JsonObject,
-  steps: readonly Step[],
+  parentPath: readonly Step[],
   specReplicas: number | undefined,
 ): readonly Signal[] {
   const counts = countsIn(parent);
   return counts.flatMap((count): Signal[] => {
     const { key, role, unit, value } = count;
     if (role !== "ready" && role !== "updated") return [];
-    const path = statusPath(...steps, key);
+    const path = statusPath(...parentPath, key);
     if (typeof value === "string" && /^\d+\/\d+$/.test(value)) {
       // A ratio such as `3/3` is ready if both numbers are equal and not zero.
       const meaning = /^([1-9]\d*)\/\1$/.test(value) ? "ready" : "waiting";
@@ -92,7 +97,7 @@ function compareCounts(
     const actual = workerCountOf(count);
     if (actual === undefined) return [];
     if (unit === "replica" && typeof (parent["replicas"] ?? 0) !== "number") {
-      return [unexpectedTypeSignal(...steps, "replicas")];
+      return [unexpectedTypeSignal(...parentPath, "replicas")];
     }
     const expected = expectedCount(unit, counts, specReplicas);
     if (expected === undefined) return [];
@@ -118,12 +123,17 @@ function countsIn(parent: JsonObject): readonly Count[] {
   return Object.entries(parent).flatMap(([key, value]) => {
     const words = wordsOf(key.replace(/upToDate/i, "Uptodate"));
     if (words.some((word) => /^(?:last|max|min|prev|previous)$/.test(word))) return [];
-    const role = ROLES.find(([, set]) => words.some((word) => set.has(word)))?.[0] ?? "total";
-    // For a total, keep the words of other roles in its unit: `expectedUpdatedReplicas` is not the total of
-    // all replicas.
+    const role =
+      ROLES.find(([, roleWords]) => words.some((word) => roleWords.has(word)))?.[0] ?? "total";
+    // The unit is the field name without its role words. A total keeps the words of other roles, so
+    // `expectedUpdatedReplicas` has the unit `updated replica` and is not taken for the total of all
+    // replicas.
     const strippedRoles = ROLES.filter(([each]) => role !== "total" || each === "total");
     const unit = words
-      .filter((word) => !IGNORED_WORDS.has(word) && !strippedRoles.some(([, set]) => set.has(word)))
+      .filter(
+        (word) =>
+          !IGNORED_WORDS.has(word) && !strippedRoles.some(([, roleWords]) => roleWords.has(word)),
+      )
       .join(" ")
       .replace(/s$/, "");
     return [{ key, role, unit, value }];
@@ -131,11 +141,14 @@ function countsIn(parent: JsonObject): readonly Count[] {
 }
 
 function isWorker(unit: string): boolean {
-  const last = unit.slice(unit.lastIndexOf(" ") + 1);
-  return REPLICA_WORDS.has(last) || WORKER_WORDS.has(last);
+  const lastWord = unit.slice(unit.lastIndexOf(" ") + 1);
+  return REPLICA_WORDS.has(lastWord) || WORKER_WORDS.has(lastWord);
 }
 
-/** A count's value, or `undefined` if it does not count workers. An unreadable count is zero. */
+/**
+ * A count's value, or `undefined` if it does not count workers. A value that is not a number counts as
+ * zero, except that a list of workers, such as `readyNodes`, counts as its length.
+ */
 function workerCountOf({ key, unit, value }: Count): number | undefined {
   if (unit === "" ? key === "available" : !isWorker(unit)) return undefined;
   if (typeof value === "number") return value;
@@ -146,8 +159,9 @@ function workerCountOf({ key, unit, value }: Count): number | undefined {
 }
 
 /**
- * The number that a count must reach: the highest of the matching totals and the spec's count. The
- * totals include surplus pods of the previous revision. It is zero only if the spec asks for zero.
+ * The number that a ready or updated count must reach: the highest of the spec's replica count and the
+ * status totals for the same unit, which include surplus pods of the previous revision. The result is
+ * zero only if the spec asks for zero.
  */
 function expectedCount(
   unit: string,

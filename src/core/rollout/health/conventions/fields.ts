@@ -48,7 +48,8 @@ interface StateField {
   readonly isMain: boolean;
 }
 
-export function currentStateKeys(parent: JsonObject): readonly string[] {
+/** The keys of a status or of a part of it, without those about past or desired state. */
+export function keysAboutPresent(parent: JsonObject): readonly string[] {
   return Object.keys(parent).filter((key) => !PAST_OR_DESIRED_KEY.test(key));
 }
 
@@ -57,20 +58,21 @@ export function statusPath(...steps: readonly Step[]): string {
 }
 
 function statePaths(status: JsonObject): readonly (readonly string[])[] {
-  return currentStateKeys(status)
+  return keysAboutPresent(status)
     .filter((key) => MAIN_STATE_KEYS.includes(key) || OTHER_STATE_KEY.test(key))
     .flatMap((key) => [[key], ...MAIN_STATE_KEYS.map((inner) => [key, inner])]);
 }
 
 /**
- * Whether a state field has a type other than string that may hide a failure. Lists of objects, and
- * objects without an unhealthy word, are accepted.
+ * Whether a state field that should be a string has a shape that may hide a failure: a list with items
+ * that are not objects, or an object with an unhealthy word under a key that is not in
+ * `MAIN_STATE_KEYS`.
  */
 export function isMistypedState(value: Json | undefined): boolean {
   if (isJsonList(value)) return !value.every(isJsonObject);
   return (
     isJsonObject(value) &&
-    currentStateKeys(value).some(
+    keysAboutPresent(value).some(
       (key) => !MAIN_STATE_KEYS.includes(key) && isUnhealthyWord(textAt(value, key) ?? ""),
     )
   );
@@ -92,24 +94,24 @@ export function findStateFields(
 export function readStates(status: JsonObject, kind: string): readonly Signal[] {
   const paths = statePaths(status);
   const fields = findStateFields(status, paths);
-  const hasSummary = fields.some(({ isMain }) => isMain) || hasSummaryCondition(status);
-  const states = fields.flatMap(({ path, text, isMain }): Signal[] => {
+  const hasOverallState = fields.some(({ isMain }) => isMain) || hasSummaryCondition(status);
+  const stateSignals = fields.flatMap(({ path, text, isMain }): Signal[] => {
     const meaning = meaningOfState(text, kind);
     // A state such as `specStatus: Valid` does not prove readiness.
     if (meaning === "ready" && !isTaskKind(kind) && isIntermediateStep(path, kind)) return [];
-    const isOverridden = isMain ? hasReadyCondition(status) : hasSummary;
-    return meaning === "unknown" && isOverridden
+    const hasBetterEvidence = isMain ? hasReadyCondition(status) : hasOverallState;
+    return meaning === "unknown" && hasBetterEvidence
       ? []
       : [{ meaning, message: `${path} is ${quoted(text)}` }];
   });
-  const unhealthyKeys = currentStateKeys(status).filter((key) =>
+  const unhealthyKeys = keysAboutPresent(status).filter((key) =>
     isUnhealthyWord(textAt(status, key) ?? ""),
   );
-  const mistyped = paths.filter((steps) => isMistypedState(valueAt(status, ...steps)));
+  const mistypedPaths = paths.filter((steps) => isMistypedState(valueAt(status, ...steps)));
   return [
-    ...states,
+    ...stateSignals,
     ...unhealthyKeys.map((key) => waitingSignal(status, key)),
-    ...mistyped.map((steps) => unexpectedTypeSignal(...steps)),
+    ...mistypedPaths.map((steps) => unexpectedTypeSignal(...steps)),
   ];
 }
 
@@ -123,21 +125,23 @@ function meaningOfState(text: string, kind: string): Meaning {
 }
 
 /**
- * Reads free-text errors. They hold the gate but do not count as failures, because the operator may
- * retry.
+ * Reads free-text errors. They keep the object from being ready but do not count as failures, because
+ * the operator may retry.
  */
 export function readErrors(status: JsonObject): readonly Signal[] {
-  const isReady = hasReadyCondition(status);
-  return currentStateKeys(status).flatMap((key): Signal[] => {
+  const isReadyConditionTrue = hasReadyCondition(status);
+  return keysAboutPresent(status).flatMap((key): Signal[] => {
     const text = messageAt(status, key);
     if (ERROR_KEYS.includes(key)) return text === "" ? [] : [waitingSignal(status, key)];
-    if (isReady) return [];
-    const isError = OTHER_ERROR_KEY.test(key);
-    if (isError && listAt(status, key).length > 0) {
+    if (isReadyConditionTrue) return [];
+    const isErrorKey = OTHER_ERROR_KEY.test(key);
+    if (isErrorKey && listAt(status, key).length > 0) {
       return [{ meaning: "waiting", message: `${statusPath(key)} is not empty` }];
     }
     const isErrorMessage = (key === "message" || key === "reason") && ERROR_MESSAGE.test(text);
-    return isErrorMessage || (isError && !NO_ERROR.test(text)) ? [waitingSignal(status, key)] : [];
+    return isErrorMessage || (isErrorKey && !NO_ERROR.test(text))
+      ? [waitingSignal(status, key)]
+      : [];
   });
 }
 
@@ -155,7 +159,7 @@ export function unexpectedTypeSignal(...steps: readonly Step[]): Signal {
 
 /** Flags that must be true even if the condition `Ready` is. */
 const REQUIRED_FLAG = /^(?:ready|isReady|readyToUse|available|healthy|synced|applied|valid)$/;
-/** Flags that may be false, as they are for an idle object. */
+/** Flags that may be false on a healthy object, for example while it is idle. */
 const OPTIONAL_FLAG = /^(?:is)?(?:active|running)$/i;
 /**
  * Flags that say nothing about health: they repeat a setting, or may be true of an object that has failed or
@@ -165,18 +169,20 @@ const NEUTRAL_FLAG = /(?:^configured|enabled|finished|idle|open|updated|upgraded
 
 /** Flags about the whole object, such as `ready` or `isValid`, and those that report unfinished work. */
 export function readFlags(status: JsonObject, kind: string): readonly Signal[] {
-  const isReady = hasReadyCondition(status);
-  return currentStateKeys(status).flatMap((key) => {
+  const isReadyConditionTrue = hasReadyCondition(status);
+  return keysAboutPresent(status).flatMap((key) => {
     const flag = flagOf(status[key]);
     if (flag === undefined) return [];
-    const meaning = flag ? meaningIfTrue(key, kind) : meaningIfFalse(key, kind, isReady);
+    const meaning = flag
+      ? meaningIfTrue(key, kind)
+      : meaningIfFalse(key, kind, isReadyConditionTrue);
     return meaning === "unknown" ? [] : [{ meaning, message: `${statusPath(key)} is ${flag}` }];
   });
 }
 
 /** Flags about a part, such as `serverReady`. A false one may belong to a feature that is not in use. */
 export function readComponentFlags(status: JsonObject, kind: string): readonly Signal[] {
-  return currentStateKeys(status).flatMap((key): Signal[] => {
+  return keysAboutPresent(status).flatMap((key): Signal[] => {
     const flag = flagOf(status[key]);
     if (flag === undefined || NEUTRAL_FLAG.test(key) || meaningOf(key, kind) !== "ready") return [];
     if (flag && isIntermediateStep(key, kind)) return [];
@@ -197,11 +203,13 @@ function meaningIfTrue(key: string, kind: string): Meaning {
   return key === "readyToUse" || isHealthyFlag(key, kind) ? "ready" : "unknown";
 }
 
-function meaningIfFalse(key: string, kind: string, isReady: boolean): Meaning {
+function meaningIfFalse(key: string, kind: string, isReadyConditionTrue: boolean): Meaning {
   const isNeededForReadiness =
     /^(?:configured|initialized)$/.test(key) ||
     (isHealthyFlag(key, kind) && !OPTIONAL_FLAG.test(key));
-  return REQUIRED_FLAG.test(key) || (isNeededForReadiness && !isReady) ? "waiting" : "unknown";
+  return REQUIRED_FLAG.test(key) || (isNeededForReadiness && !isReadyConditionTrue)
+    ? "waiting"
+    : "unknown";
 }
 
 function isHealthyFlag(key: string, kind: string): boolean {

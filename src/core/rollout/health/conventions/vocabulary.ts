@@ -63,7 +63,7 @@ const READY_ALONE_WORDS = wordSet("exists idle inuse open present up");
  * Words that mean ready for a record (a kind without a workload, such as a user or bucket), but are
  * intermediate steps for other kinds.
  */
-const CREATED_WORDS = wordSet(
+const READY_FOR_RECORD_WORDS = wordSet(
   "added allocated approved assigned created generated granted validated",
 );
 
@@ -96,15 +96,15 @@ export function meaningOf(text: string, kind = ""): Meaning {
 }
 
 function isWaitingWord(word: string): boolean {
-  const isNegated = word.startsWith("un") && meansReady([word.slice(2)], "");
-  return isNegated || WAITING_WORDS.has(word) || UNHEALTHY_WORDS.has(word);
+  const isNegatedReadyWord = word.startsWith("un") && meansReady([word.slice(2)], "");
+  return isNegatedReadyWord || WAITING_WORDS.has(word) || UNHEALTHY_WORDS.has(word);
 }
 
 function meansReady(words: readonly string[], kind: string): boolean {
   if (endsIn(words, FINISHED_WORDS)) return true;
   if (words.at(-1) === "successfully") return meansReady(words.slice(0, -1), kind);
   if (isTaskKind(kind)) return false;
-  if (isRecordKind(kind) && endsIn(words, CREATED_WORDS)) return true;
+  if (isRecordKind(kind) && endsIn(words, READY_FOR_RECORD_WORDS)) return true;
   const startsWithAble = words[0] === "able";
   return (
     endsIn(words, RUNNING_WORDS) ||
@@ -131,18 +131,23 @@ function isBusy(words: readonly string[]): boolean {
 }
 
 /**
- * Whether a positive state covers only a prerequisite or one step of a kind that runs to completion. Words in
- * the kind's name are exempt: `SecretSynced` is final for an ExternalSecret.
+ * Whether a state that sounds ready describes only a prerequisite (`CertificatesReady`), or only one
+ * step of a kind that runs to completion (`UploadCompleted`). Words in the kind's name are exempt:
+ * `SecretSynced` is final for an ExternalSecret.
  */
 export function isIntermediateStep(text: string, kind: string): boolean {
-  const name = kind.toLowerCase();
-  const wordsNotInKind = wordsOf(text).filter((word) => !name.includes(word.replace(/s$/, "")));
-  if (isTaskKind(kind)) return wordsNotInKind.filter((word) => !TASK_WORDS.has(word)).length > 1;
+  const lowerCaseKind = kind.toLowerCase();
+  const wordsNotInKind = wordsOf(text).filter(
+    (word) => !lowerCaseKind.includes(word.replace(/s$/, "")),
+  );
+  if (isTaskKind(kind)) {
+    return wordsNotInKind.filter((word) => !TASK_FILLER_WORDS.has(word)).length > 1;
+  }
   return !isRecordKind(kind) && wordsNotInKind.some((word) => PREREQUISITE_WORDS.has(word));
 }
 
 /** Words that `isIntermediateStep` ignores for a kind that runs to completion, because they name no step. */
-const TASK_WORDS = wordSet("all is job jobs successfully to use");
+const TASK_FILLER_WORDS = wordSet("all is job jobs successfully to use");
 
 /** Whether the text names work in progress, as `Progressing` does and `Degraded` does not. */
 export function isWorkInProgress(text: string): boolean {

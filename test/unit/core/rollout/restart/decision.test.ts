@@ -173,7 +173,7 @@ describe("the mark of a live workload for one source", () => {
       keys: KEYS,
       isTemplateChanging: false,
     });
-    expect([marksText(decision.recorded), marksText(decision.restarted)]).toEqual([
+    expect([marksText(decision.ifNotRestarted), marksText(decision.ifRestarted)]).toEqual([
       recorded,
       restarted,
     ]);
@@ -185,11 +185,14 @@ describe("the marks of a whole workload", () => {
   const inputs = { keys: KEYS, isTemplateChanging: false };
 
   test("a new workload gets the digests on its pod template at once", () => {
-    const { recorded, restarted, changed } = decideMarks([source(presentSource("one", "u1"))], {
-      ...inputs,
-      liveMarks: undefined,
-    });
-    expect([marksText(recorded), marksText(restarted), changed]).toEqual([
+    const { ifNotRestarted, ifRestarted, changed } = decideMarks(
+      [source(presentSource("one", "u1"))],
+      {
+        ...inputs,
+        liveMarks: undefined,
+      },
+    );
+    expect([marksText(ifNotRestarted), marksText(ifRestarted), changed]).toEqual([
       "k2.one k2.one\nu1",
       "k2.one k2.one\nu1",
       [],
@@ -207,17 +210,17 @@ describe("the marks of a whole workload", () => {
         isTemplateChanging,
         liveMarks: marksWith(MARK_WITH_CONTENT),
       });
-      expect(marksText(decision.recorded)).toBe(expected);
+      expect(marksText(decision.ifNotRestarted)).toBe(expected);
     },
   );
 
   test("marks are kept while the digest keys are unavailable", () => {
-    const { recorded, changed } = decideMarks([source(presentSource("two"))], {
+    const { ifNotRestarted, changed } = decideMarks([source(presentSource("two"))], {
       ...inputs,
       keys: undefined,
       liveMarks: marksWith(MARK_WITH_CONTENT),
     });
-    expect([marksText(recorded), changed]).toEqual(["k2.one k2.one", []]);
+    expect([marksText(ifNotRestarted), changed]).toEqual(["k2.one k2.one", []]);
   });
 
   test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
@@ -230,9 +233,9 @@ describe("the marks of a whole workload", () => {
       ...inputs,
       liveMarks: before,
     });
-    expect([[...whenReadable.recorded.uids], [...whenUnreadable.recorded.uids]]).toEqual([
-      ["new"],
-      ["old"],
-    ]);
+    expect([
+      [...whenReadable.ifNotRestarted.uids],
+      [...whenUnreadable.ifNotRestarted.uids],
+    ]).toEqual([["new"], ["old"]]);
   });
 });
