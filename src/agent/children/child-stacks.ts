@@ -76,7 +76,7 @@ export class ChildStacks {
   }
 
   /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
-  get #runsChildren(): boolean {
+  get runsChildren(): boolean {
     return this.onChange !== undefined;
   }
 
@@ -188,7 +188,7 @@ export class ChildStacks {
    * such as `plan` runs no children, and pins the commit of each stack instead.
    */
   followsParent({ parent }: StackConfig): boolean {
-    return this.#runsChildren && parent?.sharesCommit === true && this.#relays.has(parent.name);
+    return this.runsChildren && parent?.sharesCommit === true && this.#relays.has(parent.name);
   }
 
   /**
@@ -242,7 +242,7 @@ export class ChildStacks {
       },
       onActivated: async () => {
         if (!declaresChildren(config)) return;
-        if (this.#runsChildren && this.#findRunningStack(config.name) === stack) {
+        if (this.runsChildren && this.#findRunningStack(config.name) === stack) {
           this.#stateWatch ??= new StateWatch({ agentNamespace, ports }, (name) =>
             this.#onOwnerChanged(name),
           );
@@ -261,7 +261,7 @@ export class ChildStacks {
 
   /** `undefined` for a stack without children, and in a process that does not run them. */
   summarize(parent: StackConfig): ChildrenStatus | undefined {
-    if (!declaresChildren(parent) || !this.#runsChildren) return undefined;
+    if (!declaresChildren(parent) || !this.runsChildren) return undefined;
     const children = this.#tree.children.get(parent.name);
     const { stacks = [], rejected = [] } = children ?? {};
     const states = stacks.map((each) => this.#childStateOf(each));

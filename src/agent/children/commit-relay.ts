@@ -9,7 +9,7 @@ import { shortCommit } from "../../core/model/base/text.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions, Difference } from "../source/comparer.ts";
-import type { PassedPin } from "../source/pins.ts";
+import type { PinForChildren } from "../source/pins.ts";
 import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -54,7 +54,7 @@ export class CommitRelay {
    * back to, because a child may already be ahead of that revision.
    */
   #parentCommit = "";
-  #pin: PassedPin = {};
+  #pin: PinForChildren = {};
   /** The commit of each child that has called `findTip`. */
   readonly #tipsByChild = new Map<string, string>();
   /** The children that wait for the parent to have a valid tip. */
@@ -84,12 +84,14 @@ export class CommitRelay {
   get isAtTip(): boolean {
     const parent = this.#parts.running(this.#parentName);
     return (
-      parent !== undefined && isTipActive(parent) && parent.source.target === this.#parentCommit
+      parent !== undefined &&
+      isTipActive(parent) &&
+      parent.source.wantedCommit === this.#parentCommit
     );
   }
 
   /** The parent's pin when it last passed on a commit. */
-  get pin(): PassedPin {
+  get pin(): PinForChildren {
     return this.#pin;
   }
 
@@ -118,7 +120,7 @@ export class CommitRelay {
    * have activated or rejected a commit. Calls must not overlap.
    */
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
-    const { active, target: tip, isTipRejected } = parent.source;
+    const { active, wantedCommit: tip, isTipRejected } = parent.source;
     const isTipValid = isTipActive(parent);
     const isNew = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
     const commitChanges =
@@ -145,7 +147,7 @@ export class CommitRelay {
    * changed. While the parent has no valid tip, the children stay at their commit, so they keep the previous
    * pin. Only the end of a rollback is passed on then.
    */
-  #forwardPin(parentPin: PassedPin, isTipValid: boolean): void {
+  #forwardPin(parentPin: PinForChildren, isTipValid: boolean): void {
     const previous = this.#pin;
     const rollback = parentPin.rollback && previous.rollback;
     this.#pin = isTipValid ? parentPin : { ...previous, rollback };
@@ -303,6 +305,6 @@ export function hasSourceFailed({ source, errors }: RunningStack): boolean {
 }
 
 function isTipActive({ source, errors }: RunningStack): boolean {
-  if (source.pins.isPinned) return source.isCurrent(source.target);
+  if (source.pins.isPinned) return source.isCurrent(source.wantedCommit);
   return source.isCurrent(source.tip) && !source.isTipRejected && !errors.has("source");
 }

@@ -5,7 +5,7 @@ import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { CompareOptions, Difference } from "../source/comparer.ts";
-import { declarationsByName, pathsIn } from "../source/revision-content.ts";
+import { declarationsByName, pathsInDeclaration } from "../source/revision-content.ts";
 import type { RunningStack } from "./running-stack.ts";
 
 /** How many children render at once. */
@@ -56,9 +56,10 @@ export async function compareChildren(
   );
   const activeDeclarations = declarationsByName(active);
   const childrenWithChangedFiles = [...declarationsAfter].flatMap(([name, each]) => {
-    const paths = pathsIn(each);
+    const paths = pathsInDeclaration(each);
     const hasRendered = running(name)?.source.active !== undefined;
-    const canRender = hasRendered && paths.join() === pathsIn(activeDeclarations.get(name)).join();
+    const canRender =
+      hasRendered && paths.join() === pathsInDeclaration(activeDeclarations.get(name)).join();
     return !canRender && paths.length > 0 && changes.touches(paths) ? [name] : [];
   });
   const results = await pLimit(CONCURRENCY).map(declaredChildren, async (config) => {

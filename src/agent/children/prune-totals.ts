@@ -188,7 +188,7 @@ export class PruneTotals {
       this.#lookup.relayOf(parent?.name ?? "")?.isAtTip === true;
     if (isAboutToGetParentCommit) return undefined;
     if (isBroken(stack)) return { orphans: 0, members: plannedCount?.members ?? 0 };
-    return plannedCount?.revision === source.target ? plannedCount : undefined;
+    return plannedCount?.revision === source.wantedCommit ? plannedCount : undefined;
   }
 }
 

@@ -13,7 +13,7 @@ export interface RunningStack {
   readonly source: Pick<
     SourceTracker,
     | "tip"
-    | "target"
+    | "wantedCommit"
     | "pins"
     | "active"
     | "isCurrent"

@@ -154,12 +154,12 @@ export class HotfixPullRequests {
     active: DesiredState,
     drifts: readonly ProposedDrift[],
   ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
-    const { atTip, pins } = this.#parts.source;
-    if (pins.isPinned && atTip !== undefined) {
-      const adoption = await planOwnEdits(this.#parts, atTip.desired, drifts);
+    const { tipRevision, pins } = this.#parts.source;
+    if (pins.isPinned && tipRevision !== undefined) {
+      const adoption = await planOwnEdits(this.#parts, tipRevision.desired, drifts);
       // `git-moved` means that Git has changed the field since the edit was detected.
       const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
-      if (!hasConflict) return { adoption, base: atTip.desired.revision };
+      if (!hasConflict) return { adoption, base: tipRevision.desired.revision };
     }
     return { adoption: await planOwnEdits(this.#parts, active, drifts), base: active.revision };
   }

@@ -67,7 +67,7 @@ export async function runStack(stack: Reconciler, options: RunOptions): Promise<
    * Helm lookups.
    */
   function startScheduleIfNeeded(): void {
-    const needsSchedule = hasVersionRange(setup.config.helm.chart) || source.hasLookups;
+    const needsSchedule = hasVersionRange(setup.config.helm.chart) || source.looksUpForeignObjects;
     if (signal.aborted || (stack.followsParent && !needsSchedule)) return;
     stopSchedule ??= options.schedule.repeat(setup.config.schedule, () => {
       source.chart.check();

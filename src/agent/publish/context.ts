@@ -15,7 +15,7 @@ export interface PublisherContext {
   readonly currentStatus: () => StackStatus;
   readonly source: Pick<
     SourceTracker,
-    "tip" | "atTip" | "desired" | "pins" | "inputs" | "privateValues"
+    "tip" | "tipRevision" | "desired" | "pins" | "inputs" | "privateValues"
   >;
   readonly elector: Pick<LeaderElector, "isLeader">;
   readonly state: Pick<StateStore, "write">;

@@ -239,8 +239,8 @@ export class Reconciler {
     if (this.#dependencies.isWaiting) return false;
     if (this.planning.history.hasPendingEarlyRetry) return false;
     return (
-      source.target !== "" &&
-      (status.revision === source.target || source.isTipRejected) &&
+      source.wantedCommit !== "" &&
+      (status.revision === source.wantedCommit || source.isTipRejected) &&
       isAtRest(status)
     );
   }
@@ -503,7 +503,8 @@ export class Reconciler {
       if (planned.plan.queries.length > 0) return { ...planned, isComplete: false };
       // Planning rereads the state ConfigMap. If a rollback has begun or ended there, the wrong revision was
       // planned.
-      const isComplete = !source.pins.isOutdated && (await source.confirmRelease(planned.snapshot));
+      const isComplete =
+        !source.pins.hasRollbackChanged && (await source.confirmRelease(planned.snapshot));
       if (isComplete || attempt === PLANS_MAX) return { ...planned, isComplete };
     }
   }
@@ -521,7 +522,7 @@ export class Reconciler {
     await this.hotfixes.update(undefined, isLeader);
     this.#status.markNotEnforcing({ tip, problems, lints: [], refusals: this.errors.list() });
     if (isLeader()) await this.recorder.record(undefined, isLeader);
-    return { ...this.#idleResult(), needsRequeue: this.source.pins.isOutdated };
+    return { ...this.#idleResult(), needsRequeue: this.source.pins.hasRollbackChanged };
   }
 
   #idleResult(): PassResult {

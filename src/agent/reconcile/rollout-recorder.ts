@@ -40,7 +40,7 @@ import {
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import { digestContent, digestDeclarations, hasSecret } from "../source/revision-content.ts";
+import { digestContent, digestDeclarations, mayContainSecret } from "../source/revision-content.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
 import type { StateStore } from "../state/store.ts";
@@ -256,7 +256,7 @@ export class RolloutRecorder {
     // A changed declaration begins a rollout by itself: it takes effect without a write, and its child may
     // follow another repository.
     if (newest.declarations !== origin.declarations) return true;
-    if (source.active?.declarations?.toolObjects?.some(hasSecret) !== true) return false;
+    if (source.active?.declarations?.toolObjects?.some(mayContainSecret) !== true) return false;
     const difference = await source.pins.comparer.compare(newest, origin);
     return typeof difference !== "string" && difference.has(setup.config.name);
   }

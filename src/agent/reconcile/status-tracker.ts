@@ -288,7 +288,7 @@ export class StatusTracker {
     const chart = source.chart.describe(source.inputs.applied.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
-    if (source.isRendering || source.chart.isProvisional || source.pins.isPending) {
+    if (source.isRendering || source.chart.isProvisional || source.pins.isWindowDecisionPending) {
       return { ...fields, reconciling: true };
     }
     // A new chart version needs no commit, so report the rollout as incomplete until it is applied.

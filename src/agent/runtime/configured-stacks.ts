@@ -4,13 +4,13 @@ import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { StackSet } from "../../core/plan/stacks/stack-set.ts";
 
 /**
- * The stacks of the configuration, which can be replaced while they run. The stacks of a process
- * share one instance, and read it at each use, so a change causes no work for the others.
+ * The stacks of the configuration, which can be replaced while they run. The stacks of a process share one
+ * instance and read it at each use, so replacing one stack causes no work for the others.
  */
 export class ConfiguredStacks {
   /**
-   * Looks for a change that has been made but not noticed yet, and applies it. A stack calls this
-   * before it prunes, because the objects may be moving to a stack that it does not know.
+   * Checks whether the configuration has changed, and loads it if so. A stack calls this before it prunes,
+   * because its orphans may be moving to a stack that has just been added.
    */
   readonly refresh: () => Promise<void>;
   #current: StackSet;
@@ -20,7 +20,7 @@ export class ConfiguredStacks {
     this.refresh = refresh;
   }
 
-  /** The set and each stack in it keep their identity until they change. */
+  /** The set, and each stack in it, stays the same object until its content changes. */
   get current(): StackSet {
     return this.#current;
   }
@@ -28,8 +28,10 @@ export class ConfiguredStacks {
   replace(stacks: readonly StackConfig[]): void {
     const previous = this.#current;
     const next = stacks.map((stack) => {
-      const known = previous.get(stack.name);
-      return known !== undefined && isDeepStrictEqual(known, stack) ? known : stack;
+      const previousStack = previous.get(stack.name);
+      return previousStack !== undefined && isDeepStrictEqual(previousStack, stack)
+        ? previousStack
+        : stack;
     });
     if (!haveSameItems(next, previous.all)) this.#current = new StackSet(next);
   }

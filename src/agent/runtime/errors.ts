@@ -7,8 +7,8 @@ import { describeMissingPermissions, markTenant } from "../../core/report/messag
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
-/** The name of each service in the status. */
-const SERVICES = {
+/** For each part of the agent that can fail, the `service` that the status names in its error. */
+const SERVICE_BY_ORIGIN = {
   source: "repository",
   pin: "repository",
   cluster: "cluster",
@@ -19,44 +19,47 @@ const SERVICES = {
   chart: "chart",
 } as const;
 
-type Service = keyof typeof SERVICES;
+type ErrorOrigin = keyof typeof SERVICE_BY_ORIGIN;
 
-/** The current error of each service that a stack uses. Errors of single objects are part of the plan. */
+/** A stack's current errors, at most one for each origin. Errors of single objects are part of the plan. */
 export class StackErrors {
   readonly #setup: StackSetup;
-  readonly #errors = new Map<Service, ErrorStatus>();
+  readonly #errors = new Map<ErrorOrigin, ErrorStatus>();
 
   constructor(setup: StackSetup) {
     this.#setup = setup;
   }
 
-  /** Logs the error unless it is the current one. @returns whether it is new. */
+  /** Stores the error, and logs it unless its message is unchanged. @returns whether it is new. */
   set(
-    service: Service,
+    origin: ErrorOrigin,
     { code, message: rawMessage }: Pick<ErrorStatus, "code" | "message">,
   ): boolean {
     // For an RBAC denial, name the rule that is missing.
     const message = withMissingRule(rawMessage);
-    const isNew = this.#errors.get(service)?.message !== message;
+    const isNew = this.#errors.get(origin)?.message !== message;
     const { name: stack, serviceAccount } = this.#setup.config;
-    const error = markTenant({ id: "", code, message, service: SERVICES[service] }, serviceAccount);
+    const error = markTenant(
+      { id: "", code, message, service: SERVICE_BY_ORIGIN[origin] },
+      serviceAccount,
+    );
     const [text = message] = describeMissingPermissions([error]);
     if (isNew) this.#setup.ports.log.warn(text, { stack, code });
-    this.#errors.set(service, error);
+    this.#errors.set(origin, error);
     return isNew;
   }
 
   /** @returns whether there was an error. */
-  clear(service: Service): boolean {
-    return this.#errors.delete(service);
+  clear(origin: ErrorOrigin): boolean {
+    return this.#errors.delete(origin);
   }
 
-  get(service: Service): ErrorStatus | undefined {
-    return this.#errors.get(service);
+  get(origin: ErrorOrigin): ErrorStatus | undefined {
+    return this.#errors.get(origin);
   }
 
-  has(service: Service): boolean {
-    return this.#errors.has(service);
+  has(origin: ErrorOrigin): boolean {
+    return this.#errors.has(origin);
   }
 
   list(): readonly ErrorStatus[] {

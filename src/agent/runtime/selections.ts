@@ -56,7 +56,7 @@ export function selectionKey(selection: Selection): string {
   return [apiVersion, kind, namespace, labelSelector, name].join("\n");
 }
 
-/** The kind key, such as `Deployment.apps`. */
+/** The kind and its API group, such as `Deployment.apps`. */
 export function kindKeyOf({ apiVersion, kind }: KindAtVersion): string {
   return kindKey({ group: groupOf(apiVersion), kind });
 }

@@ -36,7 +36,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import { ScopedCluster } from "./access/scoped-cluster.ts";
 import { ConfiguredStacks } from "./configured-stacks.ts";
 import { LazyHealthRules } from "./health-rules.ts";
-import { allowInstallers, compileToolRules } from "./tool-rules.ts";
+import { compileToolRules, installerAllowRules } from "./tool-rules.ts";
 
 export interface StackPorts {
   /**
@@ -54,9 +54,9 @@ export interface StackPorts {
   readonly metrics: MetricsPort;
   readonly digest: Digest;
   readonly contentKeys: ContentKeysPort;
-  /** The forge and the branch for pull requests. Absent if the stack opens none. */
+  /** The forge and branch for pull requests that propose drift. Absent if the stack opens none. */
   readonly proposals?: ProposalPorts | undefined;
-  /** For reverts and hot-fixes. Absent if the configured stack has no forge. */
+  /** Opens the pull requests of reverts and hot-fixes. Absent if the top-level stack has no forge. */
   readonly pullRequests?: PullRequestPorts | undefined;
   readonly promotion?: PromotionPort | undefined;
   readonly receivers?: readonly NotificationPort[];
@@ -67,7 +67,9 @@ interface StackIds
   extends Pick<StackRules, "applySetId" | "earlierApplySetIds">,
     Pick<StackSetup, "stateId" | "earlierStateIds"> {}
 
-/** The ports and settings of a stack. While it runs, only the other stacks may change. */
+/**
+ * The ports and settings of a stack. They are fixed while it runs; only the set of other stacks may change.
+ */
 export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "ports" | "clusterAs"> {
   readonly ports: StackPorts;
   readonly cryptography: Cryptography;
@@ -104,7 +106,7 @@ export interface StackSetup extends Omit<SetupOptions, "sha256" | "memos" | "por
    * by placeholders.
    */
   readonly isUnmerged?: boolean;
-  /** In a preview: what the other stacks of its root prune after the merge. */
+  /** In a preview: what the other stacks of the same family would prune after the merge. */
   readonly previewedPrunes?: FamilyPrunes | undefined;
   /** In a preview: another stack's content after the merge, if it is known without a render. */
   readonly checkoutOf?: (
@@ -238,7 +240,7 @@ function compileRules(
     progressDeadlineMs: stack.gates.progressDeadlineMs,
     startsPostHooksAtOnce: stack.gates.startsPostHooksAtOnce,
     unknownVersion: stack.gates.unknownVersion,
-    allow: [...stack.ownership.allow.map(compileAllowRule), ...allowInstallers(stack)],
+    allow: [...stack.ownership.allow.map(compileAllowRule), ...installerAllowRules(stack)],
     isStrict: stack.ownership.isStrict === true,
     // Further field manager names that count as people.
     people: stack.reports.people.map(compilePattern),

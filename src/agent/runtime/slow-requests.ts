@@ -31,7 +31,7 @@ export class SlowRequests {
   readonly #backgroundRequests = new Map<Promise<void>, readonly ObjectKey[]>();
   readonly #internalErrors: unknown[] = [];
   #isEnabled = false;
-  #hasStopped = false;
+  #wasDisabled = false;
 
   constructor(setup: StackSetup, queue: WorkQueue, watchdog: Watchdog) {
     this.#setup = setup;
@@ -40,8 +40,8 @@ export class SlowRequests {
   }
 
   /**
-   * Whether slow requests move to the background. Only the reconcile loop can use a late result, so
-   * a single pass waits for every request.
+   * Whether slow requests move to the background. True while the reconcile loop runs, because only the loop
+   * can use a late result. A one-off pass waits for every request.
    */
   get isEnabled(): boolean {
     return this.#isEnabled;
@@ -49,7 +49,7 @@ export class SlowRequests {
 
   /** Whether the stack's loop has run and stopped. */
   get hasLoopStopped(): boolean {
-    return this.#hasStopped && !this.#isEnabled;
+    return this.#wasDisabled && !this.#isEnabled;
   }
 
   get heldKeys(): readonly ObjectKey[] {
@@ -66,11 +66,12 @@ export class SlowRequests {
    */
   async disable(): Promise<void> {
     this.#isEnabled = false;
-    this.#hasStopped = true;
+    this.#wasDisabled = true;
     await Promise.all(this.#backgroundRequests.keys());
     this.throwInternalError();
   }
 
+  /** Rethrows the oldest unexpected exception of a background request, if there is one. */
   throwInternalError(): void {
     if (this.#internalErrors.length > 0) throw this.#internalErrors.shift();
   }

@@ -18,7 +18,10 @@ export async function pause(
   });
 }
 
-/** Waits for the work or the signal, whichever comes first. Abandoned work goes on unobserved. */
+/**
+ * Waits for the work or the signal, whichever comes first. After an abort, the work continues and its
+ * result is ignored.
+ */
 export async function untilAborted(work: Promise<unknown>, signal: AbortSignal): Promise<void> {
   await new Promise<void>((resolve, reject) => {
     function finish(): void {

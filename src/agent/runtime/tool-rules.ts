@@ -12,7 +12,7 @@ import type { StackRules } from "../../core/plan/model/snapshot.ts";
  * Rules that allow the installer of Flux or Argo CD to keep co-owning the fields of the Namespace that it
  * created.
  */
-export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
+export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
   return toolsOf(stack)
     .flatMap(({ name }) => AGENTS[name].installer ?? [])
     .map((text) => ({
@@ -25,16 +25,16 @@ export function allowInstallers(stack: StackConfig): readonly AllowRule[] {
 }
 
 /**
- * The rules that let a user return to Flux or Argo CD later. Empty for a stack that reads the objects of
- * neither.
+ * The rules for a stack that reads the objects of Flux or Argo CD (the tools). They honour a tool's
+ * suspension and prune setting, and let a user return to the tool later. Empty for any other stack.
  */
 export function compileToolRules(
   stack: StackConfig,
 ): Pick<StackRules, "tools" | "suspendedInGit" | "pruneBan"> {
   const tools = toolsOf(stack);
   if (tools.length === 0) return {};
-  const origin = stack.parent?.tool?.id;
-  const isHelmRelease = origin !== undefined && kindKey(origin) === HELM_RELEASE;
+  const toolObjectId = stack.parent?.tool?.id;
+  const isHelmRelease = toolObjectId !== undefined && kindKey(toolObjectId) === HELM_RELEASE;
   return {
     suspendedInGit: stack.parent?.suspendedInGit,
     pruneBan: explainPruneBan(stack),
@@ -58,7 +58,10 @@ export function compileToolRules(
   };
 }
 
-/** Why a child does not prune, unless the cause is `prune.enabled` of an ancestor. */
+/**
+ * Why the child of a Flux or Argo CD object does not prune. `undefined` if it does prune, if its
+ * declaration is invalid, or if an ancestor's `prune.enabled` is the cause.
+ */
 function explainPruneBan({ parent, prune }: StackConfig): string | undefined {
   if (prune.isEnabled || parent?.tool === undefined) return undefined;
   if (parent.invalid !== undefined || parent.defaults?.prune.isEnabled === false) return undefined;

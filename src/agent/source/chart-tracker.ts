@@ -18,8 +18,11 @@ import type { SlowRequests } from "../runtime/slow-requests.ts";
 import { Timer } from "../runtime/timers.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 
-/** How long a running agent's first pass waits for the repository, to avoid two upgrades in a row. */
-const FIRST_CHECK_MS = 2_000;
+/**
+ * How long a running agent's first pass waits for the chart repository. Without the wait, a commit could
+ * roll out with the old chart version, followed at once by a second upgrade.
+ */
+const FIRST_CHECK_WAIT_MS = 2_000;
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
 
@@ -48,9 +51,9 @@ export class ChartTracker {
   #newestMatch: string | undefined;
   #failure: FailedCheck | undefined;
   #runningCheck: Promise<void> | undefined;
-  #hasWaited = false;
-  /** What `pin` last returned, and whether a check had ended by then. */
-  #pinned: { readonly helm: HelmSettings; readonly isChecked: boolean };
+  #hasAwaitedFirstCheck = false;
+  /** What `chooseVersion` last returned, and whether a check had ended by then. */
+  #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
   constructor(setup: Pick<StackSetup, "config" | "ports" | "renderers">, parts: Parts) {
@@ -58,20 +61,20 @@ export class ChartTracker {
     this.#setup = setup;
     this.#parts = parts;
     this.#rangedChart = hasVersionRange(helm.chart) ? helm.chart : undefined;
-    this.#pinned = { helm, isChecked: this.#rangedChart === undefined };
+    this.#chosen = { helm, isChecked: this.#rangedChart === undefined };
   }
 
   /** Whether the version is provisional, because the first check has not ended. */
   get isProvisional(): boolean {
-    return !this.#pinned.isChecked;
+    return !this.#chosen.isChecked;
   }
 
   /** Whether no version is known, so that the stack's new inputs cannot be rendered. */
   get isUnresolved(): boolean {
-    return hasVersionRange(this.#pinned.helm.chart);
+    return hasVersionRange(this.#chosen.helm.chart);
   }
 
-  /** Why no version is known, unless the cause is an outage. */
+  /** The validation error that explains why no version is known. Empty during an outage of the repository. */
   get problems(): readonly Problem[] {
     return this.#problems;
   }
@@ -93,7 +96,7 @@ export class ChartTracker {
   reset(): void {
     this.#newestMatch = undefined;
     this.#failure = undefined;
-    this.#hasWaited = false;
+    this.#hasAwaitedFirstCheck = false;
   }
 
   /**
@@ -101,31 +104,36 @@ export class ChartTracker {
    * than an applied version that is still in the range. The range is kept if neither is known. The same
    * object is returned until the version changes.
    */
-  async pin(readApplied: () => Promise<PublishedChart | undefined>): Promise<HelmSettings> {
+  async chooseVersion(
+    readApplied: () => Promise<PublishedChart | undefined>,
+  ): Promise<HelmSettings> {
     const { helm } = this.#setup.config;
     const chart = this.#rangedChart;
     if (chart === undefined) return helm;
     await this.#checkIfDue();
-    const floor = findVersionToKeep(chart, await readApplied());
+    const appliedVersion = findVersionToKeep(chart, await readApplied());
     const newest = this.#newestMatch;
-    const isBelowFloor =
-      newest !== undefined && floor !== undefined && isLowerVersion(newest, floor);
-    const version = (isBelowFloor ? floor : (newest ?? floor)) ?? chart.version;
-    const previous = this.#pinned.helm;
-    this.#pinned = {
+    const wouldDowngrade =
+      newest !== undefined &&
+      appliedVersion !== undefined &&
+      isLowerVersion(newest, appliedVersion);
+    const version = (wouldDowngrade ? appliedVersion : (newest ?? appliedVersion)) ?? chart.version;
+    const previous = this.#chosen.helm;
+    this.#chosen = {
       helm:
         previous.chart?.version === version ? previous : { ...helm, chart: { ...chart, version } },
       isChecked: this.#hasResult,
     };
-    this.#report(
-      this.#failure?.error ?? (isBelowFloor ? downgradeError(chart, floor, newest) : undefined),
+    this.#reportError(
+      this.#failure?.error ??
+        (wouldDowngrade ? downgradeError(chart, appliedVersion, newest) : undefined),
     );
-    return this.#pinned.helm;
+    return this.#chosen.helm;
   }
 
   /** @param active The chart of the active revision. */
   describe(active: PublishedChart | undefined): ChartStatus | undefined {
-    const chosen = this.#pinned.helm.chart;
+    const chosen = this.#chosen.helm.chart;
     if (chosen === undefined) return undefined;
     const { repository, name } = chosen;
     const version = active?.repository === repository && active.name === name ? active.version : "";
@@ -149,12 +157,12 @@ export class ChartTracker {
   async #checkIfDue(): Promise<void> {
     const { clock } = this.#setup.ports;
     if (!this.#hasResult || clock.now() >= (this.retryAtMs ?? Infinity)) this.check();
-    if (this.#hasWaited) return;
-    this.#hasWaited = true;
+    if (this.#hasAwaitedFirstCheck) return;
+    this.#hasAwaitedFirstCheck = true;
     const timer = new Timer(clock);
     await new Promise<void>((resolve, reject) => {
       Promise.resolve(this.#runningCheck).then(resolve, reject);
-      if (this.#parts.requests.isEnabled) timer.set(FIRST_CHECK_MS, resolve);
+      if (this.#parts.requests.isEnabled) timer.set(FIRST_CHECK_WAIT_MS, resolve);
     });
     timer.stop();
   }
@@ -180,7 +188,7 @@ export class ChartTracker {
   }
 
   /** Puts an expected error into the stack's status, and rethrows an internal one in the pass. */
-  #report(error: unknown): void {
+  #reportError(error: unknown): void {
     const { errors } = this.#parts;
     this.#problems = error instanceof RenderError && this.isUnresolved ? [error.problem] : [];
     if (error === undefined || this.#problems.length > 0) errors.clear("chart");

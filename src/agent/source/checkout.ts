@@ -24,18 +24,16 @@ import { compileTemplates } from "../../core/rollout/restart/rules.ts";
 import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
-import { isSetStack } from "./render/application-set.ts";
+import { isApplicationSetStack } from "./render/application-set.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
-import { checkDeclarations, findUnreadable } from "./render/declarations.ts";
+import { checkDeclarations, findUnreadableInputs } from "./render/declarations.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
-const ERRORS_MAX = 200;
+const PROBLEMS_MAX = 200;
 
 export interface CheckOutOptions extends ContentOptions, BuildOptions {
-  /**
-   * The policy to check the manifests against. Absent for earlier commits, which may predate it.
-   */
+  /** The policy to check the manifests against. Absent for earlier commits, which may predate the policy. */
   readonly policy?: AccessPolicy | undefined;
   /** The stack's variables, or the errors from reading them. */
   readonly variables?: Parsed<Variables | undefined>;
@@ -97,10 +95,10 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
   const content =
     options.isRemoved === true ? NO_CONTENT : await readContent(commit, options, variables);
   const { skippedInputs, retryAtMs } = content;
-  const assembled = await builder.assemble(content.objects, options);
-  const { assembly, samples, scopeOf } = assembled;
+  const assemblyResult = await builder.assemble(content.objects, options);
+  const { assembly, samples, scopeOf } = assemblyResult;
   const isPartial = content.problems.length > 0;
-  const graph = builder.buildGraph(assembled, options, isPartial);
+  const graph = builder.buildGraph(assemblyResult, options, isPartial);
   const secrets = secretsOf(content, variables, options);
   options.onSecrets?.(secrets);
   const secretValues = new SecretValues(secrets);
@@ -117,11 +115,11 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
       ...(assembly.ok ? policyViolations : assembly.problems),
       // Dependency errors, such as cycles.
       ...[...graph.refused.values()].flat(),
-    ].slice(0, ERRORS_MAX);
+    ].slice(0, PROBLEMS_MAX);
     return secretValues.maskMessages({ ok: false, problems, skippedInputs, retryAtMs });
   }
   const { skipped } = assembly.value;
-  const manifests = await withDigests(assembly.value.manifests, options);
+  const manifests = await addDigests(assembly.value.manifests, options);
   const warnings = mergeRepeatedWarnings([
     ...builder.findRendered(manifests).flatMap(describeGenerated),
     ...content.warnings,
@@ -134,18 +132,19 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     manifests,
     graph: maskGraph(graph, secretValues),
     skipped,
-    hasChildren: hasChildrenIn(options.path, content),
+    hasChildren: declaresChildrenIn(options.path, content),
   };
   const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
-  const unreadable = findUnreadable(skippedInputs, unknownObjects);
+  const unreadable = findUnreadableInputs(skippedInputs, unknownObjects);
   const { unparsed } = content.children;
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
     isComplete: unreadable.length + content.children.problems.length === 0,
-    // List the unparsed files of declarations only if they are the only unreadable inputs. Each is also
-    // counted in `unreadable`.
-    ...(unreadable.length === unparsed.length && options.setStack === undefined && { unparsed }),
+    // `unreadable` includes the `unparsed` declaration files. List those separately only if nothing else is
+    // unreadable, because only then is it known which children may be affected.
+    ...(unreadable.length === unparsed.length &&
+      options.applicationSetStack === undefined && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
     problems: secretValues.maskMessages(content.children.problems),
   };
@@ -155,8 +154,8 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
 }
 
 /**
- * The manifests of an earlier commit, sorted by key; none if it has errors. Unlike `checkOut`, this builds no graph, and
- * the next commit is still built from the active one.
+ * The manifests of an earlier commit, sorted by key; none if it has errors. Unlike `checkOut`, this builds
+ * no graph, and leaves the base revision of incremental builds unchanged.
  */
 export async function readManifests(
   commit: string,
@@ -168,14 +167,14 @@ export async function readManifests(
   options.onSecrets?.(secretsOf(content, variables, options));
   if (content.problems.length > 0) return [];
   const { assembly } = await options.cache.builder.assemble(content.objects, options);
-  return assembly.ok ? withDigests(assembly.value.manifests, options) : [];
+  return assembly.ok ? addDigests(assembly.value.manifests, options) : [];
 }
 
 /**
- * Whether the stack's path declares children. A child folder outside the path does not count, because it is
- * found even if the path is wrong.
+ * Whether the stack's path declares children, and so does not count as empty. A child folder outside the
+ * path does not count, because it would be found even if `source.path` were mistyped.
  */
-function hasChildrenIn(path: string, { children }: Content): boolean {
+function declaresChildrenIn(path: string, { children }: Content): boolean {
   const { documents, toolDocuments, folders } = children;
   return (
     documents.length + toolDocuments.length > 0 ||
@@ -202,7 +201,7 @@ function secretsOf(
   return secrets.length === 0 ? secrets : withoutKindsAndNames(secrets, content.objects.flat());
 }
 
-async function withDigests(
+async function addDigests(
   manifests: readonly Manifest[],
   options: CheckOutOptions,
 ): Promise<readonly Manifest[]> {
@@ -265,8 +264,8 @@ export function checkOutSettingsOf(
     directory: config.source.directory,
     children: config.children,
     allow: config.allow,
-    configuredStack: config.parent === undefined ? config : undefined,
-    setStack: isSetStack(config) ? config : undefined,
+    topLevelStack: config.parent === undefined ? config : undefined,
+    applicationSetStack: isApplicationSetStack(config) ? config : undefined,
     isChartOnly: config.parent?.isChartOnly,
     isRemoved: config.parent?.isRemoved,
     path: config.source.path,

@@ -4,7 +4,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "./checkout.ts";
 import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
-import { findRedeclared, haveSameContent } from "./revision-content.ts";
+import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
 
 /** How long a comparison that failed is not repeated. */
 export const RETRY_MS = 30_000;
@@ -25,7 +25,7 @@ export interface CommitWithInputs {
 export type Difference = ReadonlySet<string> | "pending" | "unknown";
 
 export interface CompareOptions {
-  /** Whether the commit that `helm.versionSuffix` adds to a chart's version makes no difference. */
+  /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
   readonly ignoresSuffix?: boolean;
 }
 
@@ -42,7 +42,7 @@ interface Parts {
   readonly compareChildren: CompareChildren;
 }
 
-const NONE: ReadonlySet<string> = new Set();
+const NO_DIFFERENCE: ReadonlySet<string> = new Set();
 
 /** Tells whether a change of commit or inputs changes a stack. Methods throw `ClusterError`. */
 export class Comparer {
@@ -68,7 +68,7 @@ export class Comparer {
       after.inputs,
       options.ignoresSuffix,
     ].join();
-    if (before.commit === after.commit && before.inputs === after.inputs) return NONE;
+    if (before.commit === after.commit && before.inputs === after.inputs) return NO_DIFFERENCE;
     const { clock } = this.#setup.ports;
     this.#results ??= new LRUCache({ max: RESULTS_MAX });
     const cached = this.#results.get(key);
@@ -94,29 +94,35 @@ export class Comparer {
     return this.#compare([before, current], [after, current], options);
   }
 
-  async #compare(first: Subject, second: Subject, options: CompareOptions): Promise<Difference> {
+  async #compare(
+    earlier: RenderRequest,
+    later: RenderRequest,
+    options: CompareOptions,
+  ): Promise<Difference> {
     try {
-      const after = await this.#render(second);
+      const after = await this.#render(later);
       // An invalid commit is never applied, so it changes nothing.
-      if (after === "invalid") return NONE;
+      if (after === "invalid") return NO_DIFFERENCE;
       const before = await this.#render(
-        first,
-        options.ignoresSuffix === true ? second[0] : undefined,
+        earlier,
+        options.ignoresSuffix === true ? later[0] : undefined,
       );
       if (before === "unknown" || after === "unknown") return "unknown";
       const { name } = this.#setup.config;
       if (before === "invalid") return new Set([name]);
-      const changedOwn = haveSameContent(before, after)
+      const directlyChanged = haveSameContent(before, after)
         ? []
-        : [name, ...findRedeclared(before, after)];
+        : [name, ...findChildrenWithChangedDeclaration(before, after)];
       const changedChildren = await this.#parts.compareChildren(
         before.desired.revision,
         after,
         options,
       );
-      if (typeof changedChildren !== "string") return new Set([...changedOwn, ...changedChildren]);
-      return changedChildren === "unknown" && changedOwn.length > 0
-        ? new Set(changedOwn)
+      if (typeof changedChildren !== "string") {
+        return new Set([...directlyChanged, ...changedChildren]);
+      }
+      return changedChildren === "unknown" && directlyChanged.length > 0
+        ? new Set(directlyChanged)
         : changedChildren;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
@@ -125,7 +131,7 @@ export class Comparer {
   }
 
   async #render(
-    [commit, inputs]: Subject,
+    [commit, inputs]: RenderRequest,
     suffixCommit?: string,
   ): Promise<Checkout | "invalid" | "unknown"> {
     if (inputs === undefined) return "unknown";
@@ -138,7 +144,7 @@ export class Comparer {
   }
 }
 
-type Subject = readonly [commit: string, inputs: InputOptions | undefined];
+type RenderRequest = readonly [commit: string, inputs: InputOptions | undefined];
 
 export function isSame(difference: Difference): boolean {
   return typeof difference !== "string" && difference.size === 0;

@@ -27,7 +27,7 @@ export async function readEarlierManifests(
   wantedDigests: ReadonlyMap<ObjectKey, string | undefined>,
   { setup, ...reader }: Reader,
 ): Promise<EarlierManifests> {
-  if (!isCommitOf(setup.config.source, commit)) return "lost";
+  if (!isValidRevisionId(setup.config.source, commit)) return "lost";
   const foundManifests = new Map<ObjectKey, Manifest>();
   async function search(inputs: InputOptions): Promise<void> {
     const manifests = await reader.readManifests(inputs);
@@ -43,10 +43,10 @@ export async function readEarlierManifests(
     await setup.ports.source.readTree(commit);
     isInGit = true;
     await search(reader.inputs.applied);
-    const hasHistory =
+    const mayNeedEarlierInputs =
       setup.config.substitute !== undefined ||
       [...wantedDigests.values()].some((digest) => digest !== undefined);
-    if (!hasHistory || foundManifests.size === wantedDigests.size) return foundManifests;
+    if (!mayNeedEarlierInputs || foundManifests.size === wantedDigests.size) return foundManifests;
     for (const inputs of await reader.inputs.readHistory()) {
       await search(inputs);
       if (foundManifests.size === wantedDigests.size) break;
@@ -73,8 +73,8 @@ export async function readEarlierManifests(
   }
 }
 
-/** An artifact's revision is a SHA-256 digest. */
-function isCommitOf({ artifact }: StackSetup["config"]["source"], id: string): boolean {
+/** The revision of an OCI artifact is a SHA-256 digest, and that of a Git source is a commit id. */
+function isValidRevisionId({ artifact }: StackSetup["config"]["source"], id: string): boolean {
   return (artifact === undefined ? /^[0-9a-f]{40}$/ : /^[0-9a-f]{64}$/).test(id);
 }
 

@@ -15,16 +15,18 @@ import type { InputOptions, StackInputs } from "./inputs.ts";
  */
 export async function findFallbackInputs(
   config: StackConfig,
-  { revision, target }: StoredState,
+  { revision, target: appliedSettings }: StoredState,
   { inputs, tip }: { readonly inputs: StackInputs; readonly tip: string },
 ): Promise<InputOptions | undefined> {
   const { invalid } = config.parent ?? {};
   const hasSameSettings =
-    target === undefined || ["", target].includes(describeAppliedSettings(config));
+    appliedSettings === undefined ||
+    ["", appliedSettings].includes(describeAppliedSettings(config));
   if (revision === "" || hasPlaceholderSettings(config) || !hasSameSettings) return undefined;
   const lastGood = await inputs.readLastGood();
   if (hasVersionRange(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;
+  // After a `partial` restore of a child's settings, the current inputs lack its values and variables.
   const isUsable = invalid === undefined ? revision !== tip : invalid.restored !== "partial";
   return isUsable ? lastGood : undefined;
 }

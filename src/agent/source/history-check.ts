@@ -8,15 +8,16 @@ import type { StackSetup } from "../runtime/setup.ts";
 /** Detects a commit that does not descend from the one that the cluster records. */
 export class HistoryCheck {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
-  #lastAccepted = "";
+  #lastAcceptedCommit = "";
   /**
-   * Whether a tip has passed since this replica became the leader. Until then, the repository may
-   * lag behind the cluster.
+   * Whether a tip has passed this check since this replica became the leader. Until then, the repository
+   * may be behind the commit that the cluster records.
    */
   #hasCaughtUpWithCluster = false;
   #failure:
     | { readonly recordedRevision: string; readonly commit: string; readonly error: SourceError }
     | undefined;
+  /** Counts resets, so that a result from before a reset is not stored. */
   #epoch = 0;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">) {
@@ -30,7 +31,7 @@ export class HistoryCheck {
 
   reset(): void {
     this.#epoch += 1;
-    this.#lastAccepted = "";
+    this.#lastAcceptedCommit = "";
     this.#hasCaughtUpWithCluster = false;
   }
 
@@ -44,7 +45,7 @@ export class HistoryCheck {
     commit: string,
     isTip: boolean,
   ): Promise<SourceError | undefined> {
-    if (commit !== this.#lastAccepted) {
+    if (commit !== this.#lastAcceptedCommit) {
       const epoch = this.#epoch;
       const error = await this.#compareWithRecorded(recordedRevision, commit);
       if (epoch !== this.#epoch) return error;
@@ -52,7 +53,7 @@ export class HistoryCheck {
         this.#failure = { recordedRevision, commit, error };
         return error;
       }
-      this.#lastAccepted = commit;
+      this.#lastAcceptedCommit = commit;
     }
     if (isTip) this.#hasCaughtUpWithCluster = true;
     return undefined;
@@ -64,14 +65,14 @@ export class HistoryCheck {
   ): Promise<SourceError | undefined> {
     if (recordedRevision === "" || recordedRevision === commit) return undefined;
     if (leavesHistoryToParent(this.#setup.config)) return undefined;
-    const lastError = this.#failure;
+    const lastFailure = this.#failure;
     // Searching for a missing commit is too costly to repeat in each pass.
     if (
-      lastError?.error.code === "behind-cluster" &&
-      lastError.recordedRevision === recordedRevision &&
-      lastError.commit === commit
+      lastFailure?.error.code === "behind-cluster" &&
+      lastFailure.recordedRevision === recordedRevision &&
+      lastFailure.commit === commit
     ) {
-      return lastError.error;
+      return lastFailure.error;
     }
     try {
       return await this.#checkRewrite(recordedRevision, commit);
@@ -101,7 +102,7 @@ export class HistoryCheck {
     if (!isBranch && this.#hasCaughtUpWithCluster) return undefined;
     const rewrite = await findRewrite(ports.source, recordedRevision, commit);
     if (rewrite === undefined) return undefined;
-    if (!this.#hasCaughtUpWithCluster && mayBeLag(rewrite, config.source)) {
+    if (!this.#hasCaughtUpWithCluster && mayBeMirrorLag(rewrite, config.source)) {
       return new SourceError(
         "behind-cluster",
         `nothing is applied: commit ${shortCommit(commit)} may be older than ${shortCommit(recordedRevision)}, which the cluster records. Waiting for the mirror to catch up. After a force-push or a change of source, run: lockstep sync --stack ${config.name} --confirm-reset ${shortCommit(commit)}`,
@@ -109,7 +110,7 @@ export class HistoryCheck {
     }
     if (!isBranch) return undefined;
     ports.log.warn(
-      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITES[rewrite]}`,
+      `commit ${shortCommit(commit)} is not a descendant of the previous revision ${shortCommit(recordedRevision)}: ${REWRITE_DESCRIPTIONS[rewrite]}`,
       { stack: config.name, commit, before: recordedRevision },
     );
     return undefined;
@@ -125,14 +126,14 @@ function leavesHistoryToParent({ parent, source }: StackConfig): boolean {
 }
 
 /** Why a tip does not descend from the revision before it. */
-const REWRITES = {
+const REWRITE_DESCRIPTIONS = {
   reset: "the branch was reset to an earlier commit",
   replaced: "the branch's history was rewritten",
   older: "it is not newer, so the branch was reset or its history was rewritten",
   lost: "the previous revision is not in the repository; the history was rewritten or this is a different repository",
 };
 
-type Rewrite = keyof typeof REWRITES;
+type Rewrite = keyof typeof REWRITE_DESCRIPTIONS;
 
 /**
  * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite. @throws
@@ -165,7 +166,7 @@ async function findRewrite(
  * Whether the rewrite could be a lagging mirror. A tag or commit in the configuration may go back
  * on purpose.
  */
-function mayBeLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
+function mayBeMirrorLag(rewrite: Rewrite, { mirror, tag, commit }: SourceConfig): boolean {
   if (mirror !== true || commit !== undefined) return false;
   return tag === undefined ? rewrite !== "replaced" : rewrite === "lost";
 }

@@ -88,7 +88,7 @@ export class InputHistory {
    * The digest key in base64, stored as `k1` in the Secret. A new key is stored before the first
    * object is written.
    */
-  #key: string | undefined;
+  #digestKey: string | undefined;
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;
   readonly #currentState: (() => StoredState | undefined) | undefined;
@@ -141,10 +141,10 @@ export class InputHistory {
   async keyedDigest(): Promise<Digest> {
     await this.read();
     if (this.#accessError !== undefined) throw this.#accessError;
-    return this.#openKey();
+    return this.#openKeyedDigest();
   }
 
-  /** Identifies the settings and variables, but not the state of the cluster or of the release. */
+  /** An id for the settings and variables. It ignores the cluster's capabilities and the Helm revision. */
   async identify(inputs: Inputs): Promise<string> {
     if (hasSecrets(inputs) && this.#secret === undefined) await this.read();
     return this.#idOf(inputs);
@@ -159,7 +159,7 @@ export class InputHistory {
     // Normalize the inputs to their stored form, so that the id is the same after they are read again.
     const stored = historySchema.element.parse({ helm, kustomize, commonMetadata, variables });
     const text = canonicalText(z.json().parse(JSON.parse(JSON.stringify(stored))));
-    const digest = hasSecrets(inputs) ? this.#openKey() : this.#setup.ports.digest;
+    const digest = hasSecrets(inputs) ? this.#openKeyedDigest() : this.#setup.ports.digest;
     return digest(text).slice(-ID_LENGTH);
   }
 
@@ -167,7 +167,7 @@ export class InputHistory {
    * Selects the entries that fit in the Secret, and keeps their order. The priority is: the newest, those
    * that a rollback needs, the recent ones, and those of older rollouts.
    */
-  #retain(entries: readonly Inputs[], keptId?: string): readonly Inputs[] {
+  #selectEntriesToKeep(entries: readonly Inputs[], unappliedId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
     const records = parseRollouts(state?.rollouts);
     const rollback = parseRollback(state?.rollback);
@@ -175,19 +175,25 @@ export class InputHistory {
     function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
     }
-    const good = records.filter(({ outcome }) => outcome === "succeeded").slice(0, 2);
-    const ranked = new Set([
+    const lastSuccessfulRollouts = records
+      .filter(({ outcome }) => outcome === "succeeded")
+      .slice(0, 2);
+    const byPriority = new Set([
       ...entries.slice(0, 1),
-      ...entriesOf([rollback?.toInputs, ...good.map(({ inputs }) => inputs), rollback?.fromInputs]),
-      ...entriesOf([keptId ?? rollback?.seen?.baseline?.inputs]),
+      ...entriesOf([
+        rollback?.toInputs,
+        ...lastSuccessfulRollouts.map(({ inputs }) => inputs),
+        rollback?.fromInputs,
+      ]),
+      ...entriesOf([unappliedId ?? rollback?.seen?.baseline?.inputs]),
       ...entries.slice(0, RECENT_ENTRIES_MAX),
       ...entriesOf(records.map(({ inputs }) => inputs)),
     ]);
-    const kept = new Set(takeFitting([...ranked].slice(0, ENTRIES_MAX), BYTES_MAX));
+    const kept = new Set(takeFitting([...byPriority].slice(0, ENTRIES_MAX), BYTES_MAX));
     return entries.filter((each) => kept.has(each));
   }
 
-  #openKey(): Digest {
+  #openKeyedDigest(): Digest {
     const keys = this.#setup.ports.contentKeys.open({ data: { k1: this.#getOrCreateKey() } });
     if (keys === undefined) {
       const name = objectKey(inputsSecretId(this.#setup.stateId));
@@ -207,7 +213,7 @@ export class InputHistory {
     const text = JSON.stringify(historySchema.element.parse(inputs));
     const olderEntries = this.#entries.filter((each) => JSON.stringify(each) !== text);
     const entries = historySchema.parse([inputs, ...olderEntries]);
-    const retained = this.#retain(entries);
+    const retained = this.#selectEntriesToKeep(entries);
     // If the entry is too large to store, keep it in memory for this process.
     this.#entries = retained.length > 0 ? retained : entries.slice(0, RECENT_ENTRIES_MAX);
     if (this.#accessError !== undefined) throw this.#accessError;
@@ -215,12 +221,12 @@ export class InputHistory {
   }
 
   /** Adds inputs as the oldest entry, because they were not applied. */
-  async keep(inputs: Inputs): Promise<void> {
+  async addUnapplied(inputs: Inputs): Promise<void> {
     const entries = await this.read();
     const id = this.#idOf(inputs);
     // Do not add to an empty history, because the first entry counts as the applied one.
     if (entries.length === 0 || entries.some((each) => this.#idOf(each) === id)) return;
-    this.#entries = this.#retain(historySchema.parse([...entries, inputs]), id);
+    this.#entries = this.#selectEntriesToKeep(historySchema.parse([...entries, inputs]), id);
     if (this.#accessError === undefined) await this.#store(this.#entries);
   }
 
@@ -258,12 +264,12 @@ export class InputHistory {
   }
 
   #getOrCreateKey(): string {
-    this.#key ??= textAt(this.#setup.ports.contentKeys.generate(), "k1") ?? "";
-    return this.#key;
+    this.#digestKey ??= textAt(this.#setup.ports.contentKeys.generate(), "k1") ?? "";
+    return this.#digestKey;
   }
 
   #load(secret: JsonObject): void {
-    this.#key = textAt(secret, "data", "k1") ?? this.#key;
+    this.#digestKey = textAt(secret, "data", "k1") ?? this.#digestKey;
     const text = Buffer.from(textAt(secret, "data", HISTORY_KEY) ?? "", "base64").toString();
     try {
       this.#entries = historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);

@@ -29,8 +29,8 @@ export function resolveOffline(config: InputSettings): ResolvedInputs {
   return resolveInputs(config, () => ({ state: "unknown" }));
 }
 
-interface Cached {
-  readonly versions: string;
+interface CachedInputs {
+  readonly watchVersions: string;
   readonly helm: HelmSettings;
   readonly inputs: ResolvedInputs;
 }
@@ -42,7 +42,7 @@ export class InputSources {
   readonly #onChange: (() => void) | undefined;
   readonly #sources: readonly DataObjectId[];
   #watches: readonly ResourceWatch[] | undefined;
-  #cached: Cached | undefined;
+  #cached: CachedInputs | undefined;
 
   /** @param onChange If omitted, nothing is watched, and every `read` sends requests. */
   constructor(config: InputSettings, cluster: ClusterPort, onChange?: () => void) {
@@ -60,39 +60,42 @@ export class InputSources {
       this.#cluster.watch(namedSelection(refOf(id)), onChange),
     );
     const states = this.#watches.map((watch) => watch.state());
-    const versions = states.map(({ version }) => version).join();
-    const isWatched = states.every(({ kind }) => kind === "synced");
+    const watchVersions = states.map(({ version }) => version).join();
+    const areWatchesSynced = states.every(({ kind }) => kind === "synced");
     const cached = this.#cached;
     if (
-      isWatched &&
-      cached?.versions === versions &&
+      areWatchesSynced &&
+      cached?.watchVersions === watchVersions &&
       cached.helm === helm &&
       cached.inputs.variables.ok
     ) {
       return cached.inputs;
     }
     const inputs = await this.#resolve(helm);
-    this.#cached = { versions, helm, inputs };
+    this.#cached = { watchVersions, helm, inputs };
     return inputs;
   }
 
   /**
-   * Reads the inputs of settings that a pull request declares, with placeholders for secret values.
-   *
-   * @param trusted The ConfigMaps that the running stack takes values from. Others count as Secrets.
+   * Reads the inputs for the settings of an unmerged pull request, with placeholders for secret values.
+   * @param trustedConfigMaps Those that the running stack takes values from. Any other is treated as a
+   * Secret.
    */
   async readUnmerged(
     helm: HelmSettings,
-    trusted: readonly DataObjectId[],
+    trustedConfigMaps: readonly DataObjectId[],
   ): Promise<ResolvedInputs> {
-    return this.#resolve(helm, trusted);
+    return this.#resolve(helm, trustedConfigMaps);
   }
 
   close(): void {
     for (const watch of this.#watches ?? []) watch.stop();
   }
 
-  async #resolve(helm: HelmSettings, trusted?: readonly DataObjectId[]): Promise<ResolvedInputs> {
+  async #resolve(
+    helm: HelmSettings,
+    trustedConfigMaps?: readonly DataObjectId[],
+  ): Promise<ResolvedInputs> {
     const states: SourceState[] = [];
     for (const id of this.#sources) states.push(await this.#readSource(id));
     return resolveInputs(
@@ -101,7 +104,7 @@ export class InputSources {
         states[this.#sources.findIndex((each) => isSameDataObject(each, id))] ?? {
           state: "absent",
         },
-      trusted && { trusted },
+      trustedConfigMaps && { trustedConfigMaps },
     );
   }
 

@@ -53,14 +53,20 @@ interface ActiveInputs {
   readonly options: InputOptions;
   readonly release: ReleaseRevision | undefined;
   /** `options`, with the charts rendered at `release`. */
-  readonly pinnedOptions: InputOptions;
-  /** The digest of a fixed text, which shows whether the key is still the same. */
+  readonly optionsAtRelease: InputOptions;
+  /**
+   * The keyed digest of a fixed text, which shows whether the stack's digest key has changed. `undefined`
+   * if no manifest has a keyed digest.
+   */
   readonly keyFingerprint: string | undefined;
-  /** How much the history has stored: `settings` is everything except a change of capabilities. */
+  /**
+   * How much of these inputs is stored in the history. `settings` is everything except changed
+   * capabilities.
+   */
   recordedLevel: "nothing" | "settings" | "all";
 }
 
-interface Links {
+interface Connections {
   readonly onChange?: () => void;
   readonly sharedSecrets?: StackSecrets;
   readonly currentState?: () => StoredState | undefined;
@@ -78,7 +84,7 @@ export class StackInputs {
   /** The cluster's version and APIs. `undefined` until a renderer needs them. */
   #capabilities: Capabilities | undefined;
   #storedRelease: ReleaseRevision | undefined;
-  #tip = "";
+  #lastRefreshedTip = "";
   #keyFingerprint: string | undefined;
   #secretStrings: ReadonlySet<string> = new Set();
   #secretValues: SecretValues;
@@ -87,7 +93,7 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState }: Links = {}) {
+  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState }: Connections = {}) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
@@ -105,7 +111,7 @@ export class StackInputs {
 
   /** The inputs that the active revision was rendered with. */
   get applied(): InputOptions {
-    return this.#active?.pinnedOptions ?? this.#current;
+    return this.#active?.optionsAtRelease ?? this.#current;
   }
 
   /** The Helm release of the active revision. */
@@ -132,13 +138,16 @@ export class StackInputs {
     return this.#active?.id;
   }
 
-  /** An id that reveals no secret. `undefined` if the commit alone determines the checkout. */
+  /**
+   * The id of a checkout's inputs, which reveals no secret. `undefined` if the commit alone determines the
+   * checkout.
+   */
   async identify(options: InputOptions, checkout: Checkout): Promise<string | undefined> {
     const { children = [], toolObjects = [] } = checkout.declarations ?? {};
-    const isUsed =
+    const dependsOnInputs =
       this.#digestsOf(checkout.desired.manifests).length > 0 ||
       (children.length + toolObjects.length > 0 && hasSettings(options));
-    return isUsed ? this.idOf(options) : undefined;
+    return dependsOnInputs ? this.idOf(options) : undefined;
   }
 
   async idOf(options: InputOptions): Promise<string> {
@@ -162,9 +171,9 @@ export class StackInputs {
   }
 
   /** Stores inputs that were not applied, so that `find` returns them after a restart. */
-  async keep(options: InputOptions): Promise<void> {
+  async storeUnapplied(options: InputOptions): Promise<void> {
     const { capabilities: _, release: __, variables, ...settings } = options;
-    await this.#history.keep({ ...settings, variables: valueOf(variables) });
+    await this.#history.addUnapplied({ ...settings, variables: valueOf(variables) });
   }
 
   /** The inputs with this id, with the cluster's current capabilities. `undefined` if they are not stored. */
@@ -194,8 +203,10 @@ export class StackInputs {
   async refresh(tip: string, helm: HelmSettings): Promise<boolean> {
     const { variables, ...resolved } = await this.#sources.read(helm);
     const previousCapabilities = this.#capabilities;
-    if (previousCapabilities !== undefined) await this.#readCapabilities(tip !== this.#tip);
-    this.#tip = tip;
+    if (previousCapabilities !== undefined) {
+      await this.#readCapabilities(tip !== this.#lastRefreshedTip);
+    }
+    this.#lastRefreshedTip = tip;
     if (
       isSame(resolved.helm, this.#current.helm) &&
       isSame(resolved.secrets, this.#current.secrets) &&
@@ -259,7 +270,8 @@ export class StackInputs {
     this.#active = {
       options,
       release,
-      pinnedOptions: release === undefined ? options : { ...options, release: async () => release },
+      optionsAtRelease:
+        release === undefined ? options : { ...options, release: async () => release },
       id,
       keyFingerprint,
       recordedLevel: "nothing",
@@ -279,7 +291,7 @@ export class StackInputs {
     if (active?.id === undefined || [requiredLevel, "all"].includes(active.recordedLevel)) {
       return;
     }
-    await this.#checkKey(active);
+    await this.#checkDigestKeyUnchanged(active);
     const { helm, kustomize, commonMetadata, variables, secrets, capabilities } = active.options;
     const [newest] = await this.#history.read();
     const usedCapabilities =
@@ -296,11 +308,11 @@ export class StackInputs {
         capabilities: hasWrites ? usedCapabilities : (newest?.capabilities ?? usedCapabilities),
       });
     } catch (error) {
-      const isOptional =
+      const mayContinueWithoutStoring =
         error instanceof ClusterError &&
         error.code === "forbidden" &&
         active.keyFingerprint === undefined;
-      if (!isOptional) throw error;
+      if (!mayContinueWithoutStoring) throw error;
       this.#setup.ports.log.warn(`cannot store the stack's inputs: ${error.message}`, {
         stack: this.#setup.config.name,
         code: error.code,
@@ -317,9 +329,9 @@ export class StackInputs {
   }
 
   /**
-   * The Helm revision to store. A revision is stored once it counts as applied: with its first write, or at
-   * once if an earlier one is stored and the stack may write. An install by an earlier version of Lockstep
-   * is never stored.
+   * The Helm revision to store. A new revision is stored once it counts as applied: with its first write,
+   * or at once if an earlier one is stored and the stack's mode allows writes. A revision without
+   * `lookups`, which an earlier version of Lockstep installed, is never stored.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,
@@ -349,7 +361,7 @@ export class StackInputs {
     return this.#active?.keyFingerprint;
   }
 
-  async #checkKey({ keyFingerprint }: ActiveInputs): Promise<void> {
+  async #checkDigestKeyUnchanged({ keyFingerprint }: ActiveInputs): Promise<void> {
     if (
       keyFingerprint === undefined ||
       (await this.#history.keyedDigest())("") === keyFingerprint
@@ -384,9 +396,12 @@ export class StackInputs {
         this.#keyFingerprint = keyed("");
         return { plain, keyed };
       },
-      onSecrets: (found) => {
-        if (found.every((secret) => this.#secretStrings.has(secret))) return;
-        this.#secretStrings = new Set([...[...this.#secretStrings].slice(-SECRETS_MAX), ...found]);
+      onSecrets: (foundSecrets) => {
+        if (foundSecrets.every((secret) => this.#secretStrings.has(secret))) return;
+        this.#secretStrings = new Set([
+          ...[...this.#secretStrings].slice(-SECRETS_MAX),
+          ...foundSecrets,
+        ]);
         this.#secretValues = new SecretValues(this.#secretStrings, this.#sharedSecrets);
       },
     };

@@ -36,12 +36,12 @@ export interface LoadedRevision extends RenderedInputs {
  * What a parent passes on to its children about its pin: the rollback or closed window that keeps it at an
  * earlier revision.
  */
-export interface PassedPin {
+export interface PinForChildren {
   /** When the rollback was requested, in RFC 3339. Set if the parent's revision is that of a rollback. */
   readonly rolledBackAt?: string | undefined;
   /** Absent once that rollback has ended, even if the parent is still at its revision. */
   readonly rollback?: RollbackStatus | undefined;
-  /** Set while a window holds changes of these stacks. */
+  /** Set while a window holds a revision. `stacks` names the stacks that the revision would change. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
   readonly overrodeWindow?: boolean;
   readonly origin?: Origin | undefined;
@@ -55,9 +55,9 @@ export interface PinParts {
   readonly errors: StackErrors;
   readonly calendar: WindowCalendar;
   /** The pin that came with the stack's commit and declaration. */
-  readonly parentPin: () => PassedPin | undefined;
-  /** The pins of all ancestors. `undefined` if the stack's declaration is outdated. */
-  readonly ancestorPins: () => readonly PassedPin[] | undefined;
+  readonly parentPin: () => PinForChildren | undefined;
+  /** The pins of all ancestors. `undefined` if the stack is about to restart with a changed declaration. */
+  readonly ancestorPins: () => readonly PinForChildren[] | undefined;
   readonly compareChildren: CompareChildren;
 }
 
@@ -71,10 +71,11 @@ interface Loader {
   ) => Promise<LoadedRevision | undefined>;
 }
 
+/** The result of `choose`. It has no effect until it is passed to `applyChoice`. */
 interface Choice {
   /** Set if the newest valid revision must not be active. */
   readonly pin?: {
-    readonly point?: CommitWithInputs;
+    readonly commitWithInputs?: CommitWithInputs;
     readonly loaded?: LoadedRevision | undefined;
   };
   readonly rollback?: StoredRollback;
@@ -93,14 +94,14 @@ export class Pins {
   readonly #parts: PinParts;
   readonly #loader: Loader;
   #choice = NO_CHOICE;
-  #passedPin: PassedPin = {};
+  #pinForChildren: PinForChildren = {};
   #isPreview = false;
   #previewedRollback: StoredRollback | undefined;
   #storedRollback: { readonly text: string; readonly rollback?: StoredRollback | undefined } = {
     text: "",
   };
-  #failure: { readonly key: string; readonly untilMs: number } | undefined;
-  readonly #review: RollbackReview;
+  #loadFailure: { readonly key: string; readonly untilMs: number } | undefined;
+  readonly #rollbackReview: RollbackReview;
   readonly #digestContent = memoize(digestContent);
 
   constructor(setup: StackSetup, parts: PinParts, loader: Loader) {
@@ -108,7 +109,11 @@ export class Pins {
     this.#parts = parts;
     this.#loader = loader;
     this.comparer = new Comparer(setup, { ...loader, compareChildren: parts.compareChildren });
-    this.#review = new RollbackReview(setup, { ...parts, ...loader, comparer: this.comparer });
+    this.#rollbackReview = new RollbackReview(setup, {
+      ...parts,
+      ...loader,
+      comparer: this.comparer,
+    });
   }
 
   /** Whether the stack's own rollback or window keeps it at an earlier revision, or without any revision. */
@@ -121,26 +126,28 @@ export class Pins {
     return this.isPinned || Object.keys(this.status).length > 0;
   }
 
+  /** Whether `applyChoice` has been called. */
   get hasChosen(): boolean {
     return this.#choice !== NO_CHOICE;
   }
 
+  /** The commit that the stack's own rollback or window pins. */
   get commit(): string | undefined {
-    return this.#choice.pin?.point?.commit;
+    return this.#choice.pin?.commitWithInputs?.commit;
   }
 
   /** Whether the active revision is that of a rollback, of this stack or of an ancestor. */
   get isRollback(): boolean {
-    return this.#passedPin.rolledBackAt !== undefined;
+    return this.#pinForChildren.rolledBackAt !== undefined;
   }
 
   get rollback(): RollbackStatus | undefined {
-    return this.#passedPin.rollback;
+    return this.#pinForChildren.rollback;
   }
 
-  /** Whether a trailer has let the active revision begin outside a window. */
+  /** Whether a commit trailer allowed the active revision to roll out although the windows were closed. */
   get overrodeWindow(): boolean {
-    return this.#passedPin.overrodeWindow === true;
+    return this.#pinForChildren.overrodeWindow === true;
   }
 
   /**
@@ -151,35 +158,35 @@ export class Pins {
     return ["held", "unchanged"].includes(this.#choice.window?.kind ?? "");
   }
 
-  get pinForChildren(): PassedPin {
-    return this.#passedPin;
+  get pinForChildren(): PinForChildren {
+    return this.#pinForChildren;
   }
 
-  get wantsRollback(): boolean {
+  get isRollbackRequested(): boolean {
     return this.#requestedRollback !== undefined;
   }
 
   /** Whether a rollback was requested or ended after the last activation. */
-  get isOutdated(): boolean {
-    return keyOf(this.#requestedRollback) !== keyOf(this.#choice.rollback);
+  get hasRollbackChanged(): boolean {
+    return rollbackKey(this.#requestedRollback) !== rollbackKey(this.#choice.rollback);
   }
 
   /** Whether it is not known yet if a window holds a change, because a child is starting. */
-  get isPending(): boolean {
+  get isWindowDecisionPending(): boolean {
     const { window } = this.#choice;
     return window?.kind === "held" && window.difference === "pending";
   }
 
   get status(): Pick<StackStatus, "rollback" | "window"> {
-    const { rollback, window } = this.#passedPin;
-    const isOwn = this.#choice.window?.kind === "held";
-    const isHeld = window !== undefined && (isOwn || window.stacks.has(this.#name));
+    const { rollback, window } = this.#pinForChildren;
+    const isHeldByOwnWindow = this.#choice.window?.kind === "held";
+    const isHeld = window !== undefined && (isHeldByOwnWindow || window.stacks.has(this.#name));
     return { ...(rollback && { rollback }), ...(isHeld && { window: window.status }) };
   }
 
   get warnings(): Checkout["warnings"] {
     const { rollback } = this.#choice;
-    return rollback === undefined ? [] : this.#review.warningsOf(rollback);
+    return rollback === undefined ? [] : this.#rollbackReview.warningsOf(rollback);
   }
 
   /** When the choice may change without an event. */
@@ -187,7 +194,7 @@ export class Pins {
     const { window, rollback } = this.#choice;
     const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
     if (window?.kind !== "held") {
-      return rollback && this.#review.hasComparisonFailed ? laterMs : undefined;
+      return rollback && this.#rollbackReview.hasComparisonFailed ? laterMs : undefined;
     }
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
@@ -218,19 +225,22 @@ export class Pins {
   ): Promise<Choice> {
     const rollback = this.#requestedRollback;
     if (rollback !== undefined) {
-      const point = { commit: rollback.to, inputs: rollback.toInputs };
-      const pin = { point, loaded: await this.#load(point, active, true) };
+      const commitWithInputs = { commit: rollback.to, inputs: rollback.toInputs };
+      const pin = { commitWithInputs, loaded: await this.#load(commitWithInputs, active, true) };
       const window = rollback.seen?.isHeld === true ? await this.#decideWindow(newest) : undefined;
       return { rollback, pin, ...(window?.kind === "held" && { window }) };
     }
     const window = await this.#decideWindow(newest);
-    if (window?.kind !== "held" || window.point === undefined) {
-      this.#failure = undefined;
+    if (window?.kind !== "held" || window.begunRollout === undefined) {
+      this.#loadFailure = undefined;
       this.#parts.errors.clear("pin");
       return { ...(window && { window }), ...(window?.kind === "held" && { pin: {} }) };
     }
-    const { point } = window;
-    return { window, pin: { point, loaded: await this.#load(point, active, false) } };
+    const commitWithInputs = window.begunRollout;
+    return {
+      window,
+      pin: { commitWithInputs, loaded: await this.#load(commitWithInputs, active, false) },
+    };
   }
 
   /**
@@ -240,16 +250,17 @@ export class Pins {
   applyChoice(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
     const { pin, rollback, window } = choice;
     this.#choice = choice;
-    const parent = this.#parts.parentPin();
+    const parentPin = this.#parts.parentPin();
     const isAtTip = isTip && pin === undefined;
-    const own = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
-    const inherited = isAtTip
+    const ownRollback = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
+    const inheritedRollback = isAtTip
       ? this.#inheritRollback(active?.commit)
       : this.#findEndedRollback(active);
-    const hold = window?.kind === "held" ? describeHold(window) : this.#inheritWindow(parent);
-    this.#passedPin = {
-      ...(own ?? inherited),
-      ...(hold && { window: hold }),
+    const windowHold =
+      window?.kind === "held" ? describeHold(window) : this.#inheritWindow(parentPin);
+    this.#pinForChildren = {
+      ...(ownRollback ?? inheritedRollback),
+      ...(windowHold && { window: windowHold }),
       overrodeWindow: window?.kind === "overridden",
       origin:
         active && declaresChildren(this.#setup.config)
@@ -259,10 +270,11 @@ export class Pins {
   }
 
   /**
-   * Ends the stored rollback if the tip has changed the stack since. The first call records the tip to
-   * compare with.
+   * Ends the stored rollback if the tip has changed the stack since the rollback began. The first call
+   * stores the tip as `seen`, for later calls to compare with.
    * @param rendered The tip's checkout, if it is valid.
-   * @returns whether to choose again, because the rollback has ended or a window now holds its end.
+   * @returns whether to call `choose` again: the rollback has ended, or a window holds (or held) the commit
+   * that would end it.
    */
   async review(
     tip: string,
@@ -270,8 +282,8 @@ export class Pins {
     isLeader: () => boolean,
   ): Promise<boolean> {
     const rollback = this.#requestedRollback;
-    if (rollback === undefined || this.isOutdated) return false;
-    const next = await this.#review.assess(
+    if (rollback === undefined || this.hasRollbackChanged) return false;
+    const next = await this.#rollbackReview.assess(
       rollback,
       tip,
       rendered,
@@ -279,7 +291,7 @@ export class Pins {
     );
     if (next === rollback) return false;
     const isWritten = await this.#parts.state.write((newest) =>
-      isLeader() && keyOf(parseRollback(newest.rollback)) === keyOf(rollback)
+      isLeader() && rollbackKey(parseRollback(newest.rollback)) === rollbackKey(rollback)
         ? { rollback: next === undefined ? "" : JSON.stringify(next) }
         : {},
     );
@@ -315,15 +327,16 @@ export class Pins {
     }
     const { commit, inputsId: inputs, revision } = newest;
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
-    const content = (): string => this.#digestContent(revision.desired.manifests, ports.digest);
+    const contentDigest = (): string =>
+      this.#digestContent(revision.desired.manifests, ports.digest);
     const isOverriddenByAncestor = this.#parts.parentPin()?.overrodeWindow === true;
     return decideWindow(
-      { commit, inputs, message: revision.message, isOverriddenByAncestor, content },
+      { commit, inputs, message: revision.message, isOverriddenByAncestor, contentDigest },
       { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
   }
 
-  #inheritWindow({ window }: PassedPin = {}): PassedPin["window"] {
+  #inheritWindow({ window }: PinForChildren = {}): PinForChildren["window"] {
     const { name } = this.#setup.config.parent ?? {};
     if (window === undefined || name === undefined) return undefined;
     return { ...window, status: { inheritedFrom: name, ...window.status } };
@@ -333,7 +346,7 @@ export class Pins {
    * The parent's rollback, if this child follows it. A child with its own repository follows it only to a
    * commit that the child has rolled out before.
    */
-  #inheritRollback(commit: string | undefined): PassedPin | undefined {
+  #inheritRollback(commit: string | undefined): PinForChildren | undefined {
     const { rolledBackAt, rollback } = this.#parts.parentPin() ?? {};
     const { parent } = this.#setup.config;
     if (rolledBackAt === undefined || parent === undefined) return undefined;
@@ -350,10 +363,10 @@ export class Pins {
   }
 
   /**
-   * Keeps the rules of an ended rollback while the stack is still at its revision. The stack would
-   * otherwise run the old hooks, and prune the data that the rollback kept.
+   * Treats the active revision as a rollback if it was last rolled out by one, even if that rollback has
+   * ended. The stack would otherwise run the old hooks, and prune the data that the rollback kept.
    */
-  #findEndedRollback(active: LoadedRevision | undefined): PassedPin | undefined {
+  #findEndedRollback(active: LoadedRevision | undefined): PinForChildren | undefined {
     const [newest] = parseRollouts(this.#parts.state.current?.content.rollouts);
     const isAtRolledBackRevision =
       newest?.trigger === "rollback" && newest.commit === active?.commit;
@@ -362,25 +375,26 @@ export class Pins {
 
   /** `undefined` if the revision is unavailable, which becomes the stack's error. */
   async #load(
-    point: CommitWithInputs,
+    commitWithInputs: CommitWithInputs,
     active: LoadedRevision | undefined,
     isRollback: boolean,
   ): Promise<LoadedRevision | undefined> {
     const { errors } = this.#parts;
     const { clock } = this.#setup.ports;
-    const key = `${point.commit} ${point.inputs}`;
+    const key = `${commitWithInputs.commit} ${commitWithInputs.inputs}`;
     const isLoaded =
-      this.commit === point.commit && this.#choice.pin?.point?.inputs === point.inputs;
+      this.commit === commitWithInputs.commit &&
+      this.#choice.pin?.commitWithInputs?.inputs === commitWithInputs.inputs;
     if (isLoaded && active !== undefined) return active;
-    if (this.#failure?.key === key && clock.now() < this.#failure.untilMs) return undefined;
+    if (this.#loadFailure?.key === key && clock.now() < this.#loadFailure.untilMs) return undefined;
     try {
-      const loaded = await this.#render(point, isRollback);
+      const loaded = await this.#render(commitWithInputs, isRollback);
       errors.clear("pin");
       return loaded;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      this.#failure = { key, untilMs: clock.now() + LOAD_RETRY_MS };
-      const commit = shortCommit(point.commit);
+      this.#loadFailure = { key, untilMs: clock.now() + LOAD_RETRY_MS };
+      const commit = shortCommit(commitWithInputs.commit);
       const message = isRollback
         ? `cannot roll back to ${commit}, so nothing is applied: ${error.message}. Choose another commit, or run: lockstep resume ${this.#name}`
         : `cannot stay at ${commit}, so nothing is applied until a window opens: ${error.message}`;
@@ -414,7 +428,7 @@ export class Pins {
   }
 }
 
-function keyOf(rollback: StoredRollback | undefined): string {
+function rollbackKey(rollback: StoredRollback | undefined): string {
   return rollback === undefined ? "" : `${rollback.to} ${rollback.toInputs} ${rollback.since}`;
 }
 
@@ -426,7 +440,7 @@ function statusOf(rollback: StoredRollback): RollbackStatus {
 function describeHold({
   status,
   difference,
-}: Extract<WindowDecision, { kind: "held" }>): PassedPin["window"] {
+}: Extract<WindowDecision, { kind: "held" }>): PinForChildren["window"] {
   if (difference === "pending") return undefined;
   return { status, stacks: difference === "unknown" ? new Set() : difference };
 }

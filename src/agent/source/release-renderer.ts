@@ -29,20 +29,23 @@ export interface Rendered {
 }
 
 /**
- * Checks out a stack's commits with its charts at the right revision. The revision advances when
- * the charts or values change, or when something that they read changes their output. Async methods
- * throw `ClusterError` and `SourceError`.
+ * Checks out a stack's commits with its charts at the right Helm revision. The revision advances when the
+ * charts or values change, or when a changed `lookup` response or capability changes their output. Async
+ * methods throw `ClusterError` and `SourceError`.
  */
 export class ReleaseRenderer {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
   readonly #parts: Parts;
   readonly #revisions: Revisions;
+  /** The last known Helm revision, from which the next is numbered. */
   #baseline: Baseline = { kind: "inherited", revision: 0 };
-  /** What an earlier version of Lockstep applied, once that has been determined. */
-  #untracked: { readonly baseline: Baseline | undefined } | undefined;
-  #newest: ReleaseRevision | undefined;
-  /** The id of the last lookups whose edits changed no output. */
-  #ineffectiveEdits = "";
+  /** The result of `#readUntrackedInstall`, once it has run. */
+  #untrackedInstall: { readonly baseline: Baseline | undefined } | undefined;
+  #newestRevision: ReleaseRevision | undefined;
+  /**
+   * The id of the last lookups with live edits that left the output unchanged. They are not rendered again.
+   */
+  #ineffectiveLookupsId = "";
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
     this.#setup = setup;
@@ -52,12 +55,12 @@ export class ReleaseRenderer {
 
   /** Whether the newest render may change without a commit, through an object that it looked up. */
   get readsForeignObjects(): boolean {
-    return this.#newest?.lookups?.readsForeignObjects === true;
+    return this.#newestRevision?.lookups?.readsForeignObjects === true;
   }
 
   /** Forgets what was read, because another process may have applied a new revision. */
   reset(): void {
-    this.#untracked = undefined;
+    this.#untrackedInstall = undefined;
     this.#revisions.reset();
   }
 
@@ -66,7 +69,7 @@ export class ReleaseRenderer {
     const rendered = await this.#checkOut(commit, inputs, async (key) => {
       const baseline = await this.#readBaseline(key, inputs);
       this.#baseline = baseline;
-      return this.#refresh(baseline, key, this.#revisions.current(baseline, key));
+      return this.#openWithFreshLookups(baseline, key, this.#revisions.current(baseline, key));
     });
     const { result, release } = rendered;
     if (release === undefined) return rendered;
@@ -74,15 +77,15 @@ export class ReleaseRenderer {
     const next = this.#revisions.next(baseline);
     // A chart may refuse to render as an install over an existing release.
     const mustAdvance = result.ok
-      ? isBaseline(baseline, release) && this.#hasOtherOutput(release, result.value)
+      ? isBaseline(baseline, release) && this.#hasOutputChanged(release, result.value)
       : baseline.kind === "inherited" && baseline.revision === 1 && result.retryAtMs === undefined;
     if (!mustAdvance || next === release.revision) {
-      return this.#accept(rendered, await this.#probeLookups(commit, inputs, rendered));
+      return this.#recordOutput(rendered, await this.#probeLookups(commit, inputs, rendered));
     }
     const advanced = await this.#checkOut(commit, inputs, async (key) =>
-      this.#refresh(baseline, key, next),
+      this.#openWithFreshLookups(baseline, key, next),
     );
-    return this.#accept(advanced);
+    return this.#recordOutput(advanced);
   }
 
   /** Checks out the last good commit, with the lookups that it was applied with. */
@@ -92,7 +95,7 @@ export class ReleaseRenderer {
       this.#baseline = baseline;
       return this.#revisions.open(baseline, key, this.#revisions.current(baseline, key));
     });
-    return rendered.release?.outputDigest === undefined ? this.#accept(rendered) : rendered;
+    return rendered.release?.outputDigest === undefined ? this.#recordOutput(rendered) : rendered;
   }
 
   /**
@@ -110,28 +113,31 @@ export class ReleaseRenderer {
   }
 
   /**
-   * Compares the active revision with the cluster, which the checkout could not see.
-   *
-   * @returns `wrong` if another revision is due, so that this one must not be applied, and `missing`
-   * if the release has just been found missing, so that a rejected commit may render as an install.
+   * Checks the number of the active Helm revision against the live objects, which the checkout could not
+   * see.
+   * @returns `wrong-revision` if another number is due, so that this revision must not be applied.
+   * `release-missing` if the release has just been found missing; a commit that was rejected as an upgrade
+   * may then render as an install.
    */
   review(
     release: ReleaseRevision,
     stored: ReleaseRevision | undefined,
     snapshot: Snapshot,
-  ): "right" | "wrong" | "missing" {
+  ): "confirmed" | "wrong-revision" | "release-missing" {
     if (stored !== undefined) {
       this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
     }
     if (isUntracked(this.#baseline) && snapshot.members.size === 0) {
       // The stack has no members, so it only observed a release that another tool installed.
-      this.#untracked = { baseline: undefined };
+      this.#untrackedInstall = { baseline: undefined };
       this.#revisions.reset();
-      return "wrong";
+      return "wrong-revision";
     }
     const wasMissing = this.#revisions.isMissing;
-    if (!this.#revisions.review(release, this.#baseline, snapshot)) return "wrong";
-    return this.#revisions.isMissing && !wasMissing ? "missing" : "right";
+    if (!this.#revisions.checkAgainstCluster(release, this.#baseline, snapshot)) {
+      return "wrong-revision";
+    }
+    return this.#revisions.isMissing && !wasMissing ? "release-missing" : "confirmed";
   }
 
   /**
@@ -149,7 +155,7 @@ export class ReleaseRenderer {
     if (
       lookups === undefined ||
       lookups === release.lookups ||
-      lookups.id === this.#ineffectiveEdits
+      lookups.id === this.#ineffectiveLookupsId
     ) {
       return undefined;
     }
@@ -157,10 +163,10 @@ export class ReleaseRenderer {
       ...release,
       lookups,
     }));
-    if (rendered.result.ok && this.#hasOtherOutput(release, rendered.result.value)) {
-      return this.#accept(rendered);
+    if (rendered.result.ok && this.#hasOutputChanged(release, rendered.result.value)) {
+      return this.#recordOutput(rendered);
     }
-    this.#ineffectiveEdits = lookups.id;
+    this.#ineffectiveLookupsId = lookups.id;
     return undefined;
   }
 
@@ -180,21 +186,25 @@ export class ReleaseRenderer {
     return { result, release };
   }
 
-  async #refresh(baseline: Baseline, key: string, revision: number): Promise<ReleaseRevision> {
+  async #openWithFreshLookups(
+    baseline: Baseline,
+    key: string,
+    revision: number,
+  ): Promise<ReleaseRevision> {
     const release = this.#revisions.open(baseline, key, revision);
-    this.#newest = release;
+    this.#newestRevision = release;
     const lookups = await release.lookups?.refresh(isBaseline(baseline, release));
-    this.#newest = this.#revisions.keep({ ...release, lookups });
-    return this.#newest;
+    this.#newestRevision = this.#revisions.remember({ ...release, lookups });
+    return this.#newestRevision;
   }
 
-  #hasOtherOutput({ outputDigest }: ReleaseRevision, { desired }: Checkout): boolean {
+  #hasOutputChanged({ outputDigest }: ReleaseRevision, { desired }: Checkout): boolean {
     const digest = digestOutput(desired.manifests, this.#setup.ports.digest);
     return outputDigest !== undefined && digest !== undefined && digest !== outputDigest;
   }
 
   /** Records the output of a valid checkout, and adds the warnings about its lookups. */
-  #accept({ result, release }: Rendered, probe?: ReleaseRevision): Rendered {
+  #recordOutput({ result, release }: Rendered, probedRelease?: ReleaseRevision): Rendered {
     if (!result.ok || release === undefined) return { result, release };
     const { desired, warnings } = result.value;
     const outputDigest = digestOutput(desired.manifests, this.#setup.ports.digest);
@@ -203,13 +213,13 @@ export class ReleaseRenderer {
       ...result.value,
       warnings: [
         ...warnings,
-        ...warnOfDenials((probe ?? release).lookups),
+        ...warnOfDenials((probedRelease ?? release).lookups),
         ...warnOfDroppedObjects(helmIds ?? [], desired.manifests),
       ],
     };
     return {
       result: { ok: true, value },
-      release: this.#revisions.keep({ ...release, outputDigest }),
+      release: this.#revisions.remember({ ...release, outputDigest }),
     };
   }
 
@@ -223,14 +233,14 @@ export class ReleaseRenderer {
     { result, release }: Rendered,
   ): Promise<ReleaseRevision | undefined> {
     if (!result.ok || release === undefined || release.lookups !== undefined) return undefined;
-    const opened = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
-    if (opened.lookups?.responses.length !== 0) return opened;
+    const nextRelease = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
+    if (nextRelease.lookups?.responses.length !== 0) return nextRelease;
     await this.#parts
-      .readManifests(commit, { ...inputs, release: async () => opened })
+      .readManifests(commit, { ...inputs, release: async () => nextRelease })
       .catch((error: unknown) => {
         if (!(error instanceof SourceError)) throw error;
       });
-    return opened;
+    return nextRelease;
   }
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<Baseline> {
@@ -245,11 +255,13 @@ export class ReleaseRenderer {
       return { kind: "inherited", revision: Number(state.release) };
     }
     if (release === undefined && state.revision !== "") {
-      this.#untracked ??= { baseline: await this.#readUntracked(state.revision, options) };
-      const { baseline } = this.#untracked;
+      this.#untrackedInstall ??= {
+        baseline: await this.#readUntrackedInstall(state.revision, options),
+      };
+      const { baseline } = this.#untrackedInstall;
       // If revisions cannot be stored, every render remains an install.
-      const isFrozen = !this.#parts.inputs.isHistoryAccessible;
-      if (baseline) return isFrozen ? { kind: "applied", revision: 1, key } : baseline;
+      const cannotStoreRevisions = !this.#parts.inputs.isHistoryAccessible;
+      if (baseline) return cannotStoreRevisions ? { kind: "applied", revision: 1, key } : baseline;
     }
     return this.#readFromHelm();
   }
@@ -263,7 +275,7 @@ export class ReleaseRenderer {
    * The install that an earlier version of Lockstep rendered for a commit, or `undefined` if the
    * commit has no chart.
    */
-  async #readUntracked(commit: string, inputs: InputOptions): Promise<Baseline | undefined> {
+  async #readUntrackedInstall(commit: string, inputs: InputOptions): Promise<Baseline | undefined> {
     const { digest } = this.#setup.ports;
     let key: string | undefined;
     const manifests = await this.#parts
@@ -276,9 +288,9 @@ export class ReleaseRenderer {
       })
       .catch((error: unknown) => {
         // A registry that only this commit uses must not block the commit that replaces it.
-        const isFinal =
+        const shouldGiveUp =
           error instanceof SourceError && (key !== undefined || error.retry !== "after-wait");
-        if (isFinal) return [];
+        if (shouldGiveUp) return [];
         throw error;
       });
     const outputDigest = manifests.length === 0 ? undefined : digestOutput(manifests, digest);

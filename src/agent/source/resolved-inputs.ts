@@ -31,16 +31,16 @@ export type SourceState =
 export interface ResolvedInputs {
   /** With `valuesFrom` merged into the values. */
   readonly helm: HelmSettings;
-  /** `undefined` when substitution is off. It also holds the errors of `valuesFrom`. */
+  /** The value is `undefined` when substitution is off. The problems include those of `helm.valuesFrom`. */
   readonly variables: Parsed<Variables | undefined>;
   /** The secret values in the stack's settings. */
   readonly secrets: readonly string[] | undefined;
 }
 
-/** Set for a pull request's settings. */
-interface Unmerged {
+/** Set when the settings come from an unmerged pull request. */
+interface PreviewLimits {
   /** The ConfigMaps in the cluster whose values may be shown. */
-  readonly trusted: readonly DataObjectId[];
+  readonly trustedConfigMaps: readonly DataObjectId[];
 }
 
 type Reference = Pick<ValuesReference, "kind" | "name" | "namespace" | "optional">;
@@ -48,7 +48,7 @@ type Reference = Pick<ValuesReference, "kind" | "name" | "namespace" | "optional
 interface Source {
   readonly id: DataObjectId;
   readonly where: string;
-  readonly found: SourceState;
+  readonly sourceState: SourceState;
   readonly isInGit: boolean;
 }
 
@@ -56,19 +56,19 @@ interface Source {
 export function resolveInputs(
   config: InputSettings,
   stateOf: (id: DataObjectId) => SourceState,
-  unmerged?: Unmerged,
+  preview?: PreviewLimits,
 ): ResolvedInputs {
   const { helm, parent, substitute } = config;
   function locate<Entry extends Reference>(entry: Entry): Entry & Source {
     const { kind, name, namespace = config.namespace } = entry;
     const id = { kind, namespace, name };
     const inGit = parent?.dataObjects?.find((each) => isSameDataObject(each, id));
-    const found: SourceState = inGit ? { state: "present", ...inGit } : stateOf(id);
+    const sourceState: SourceState = inGit ? { state: "present", ...inGit } : stateOf(id);
     return {
       ...entry,
       id,
       where: objectKey({ group: "", ...id }),
-      found,
+      sourceState,
       isInGit: inGit !== undefined,
     };
   }
@@ -82,7 +82,7 @@ export function resolveInputs(
       ...checkKey(each),
     ]),
   ];
-  const texts = valueSources.flatMap((each) => readText(each, secrets, unmerged) ?? []);
+  const texts = valueSources.flatMap((each) => readText(each, secrets, preview) ?? []);
   const merged: Parsed<HelmSettings> =
     helm.valuesFrom === undefined ? { ok: true, value: helm } : mergeReferencedValues(helm, texts);
   if (!merged.ok) problems.push(...merged.problems);
@@ -98,16 +98,16 @@ export function resolveInputs(
 }
 
 function checkSource(
-  { where, found, optional }: Reference & Source,
+  { where, sourceState, optional }: Reference & Source,
   key: "substitute.from" | "helm.valuesFrom",
   { serviceAccount }: InputSettings,
 ): readonly Problem[] {
   const subject = `this source of ${key === "substitute.from" ? "variables" : "values"}`;
-  if (found.state === "unreadable") {
+  if (sourceState.state === "unreadable") {
     const expected = `permission to get, list and watch it; run ${serviceAccount === undefined ? "lockstep install and apply its output" : "lockstep check and grant what it lists"}`;
-    return [{ where, what: `${subject} cannot be read: ${found.reason}`, expected }];
+    return [{ where, what: `${subject} cannot be read: ${sourceState.reason}`, expected }];
   }
-  if (found.state !== "absent" || optional === true) return [];
+  if (sourceState.state !== "absent" || optional === true) return [];
   const expected = `the object in the cluster, or optional: true in ${key}`;
   return [{ where, what: `${subject} does not exist`, expected }];
 }
@@ -115,8 +115,12 @@ function checkSource(
 const DEFAULT_KEY = "values.yaml";
 
 function checkKey(source: ValuesReference & Source): readonly Problem[] {
-  const { where, found, optional, valuesKey = DEFAULT_KEY } = source;
-  if (found.state !== "present" || optional === true || Object.hasOwn(found.data, valuesKey)) {
+  const { where, sourceState, optional, valuesKey = DEFAULT_KEY } = source;
+  if (
+    sourceState.state !== "present" ||
+    optional === true ||
+    Object.hasOwn(sourceState.data, valuesKey)
+  ) {
     return [];
   }
   const expected = "the key, another valuesKey, or optional: true in helm.valuesFrom";
@@ -130,39 +134,41 @@ function checkKey(source: ValuesReference & Source): readonly Problem[] {
 function readText(
   source: ValuesReference & Source,
   secrets: Set<string>,
-  unmerged: Unmerged | undefined,
+  preview: PreviewLimits | undefined,
 ): ReferencedText | undefined {
-  const { where, found, targetPath, literal, valuesKey = DEFAULT_KEY } = source;
+  const { where, sourceState, targetPath, literal, valuesKey = DEFAULT_KEY } = source;
   const reference = { where, targetPath, literal };
   // Without a cluster, a value that the chart requires must still be set.
-  if (found.state === "unknown" && targetPath !== undefined) {
+  if (sourceState.state === "unknown" && targetPath !== undefined) {
     return { ...reference, text: "placeholder" };
   }
-  if (found.state !== "present" || !Object.hasOwn(found.data, valuesKey)) return undefined;
-  const { data, secrets: contained = [] } = found;
+  if (sourceState.state !== "present" || !Object.hasOwn(sourceState.data, valuesKey)) {
+    return undefined;
+  }
+  const { data, secrets: embeddedSecrets = [] } = sourceState;
   const text = data[valuesKey] ?? "";
   // Skip a text that is encrypted as a whole and was not decrypted, because it cannot be parsed as values.
   if (isPlaceholder(text) && targetPath === undefined) return undefined;
   function onValue(value: string | number): string | number {
-    const used = unmerged === undefined ? value : hideValue(value);
-    secrets.add(String(used));
-    return used;
+    const effectiveValue = preview === undefined ? value : hideValue(value);
+    secrets.add(String(effectiveValue));
+    return effectiveValue;
   }
-  if (isSecretSource(source, unmerged)) return { ...reference, text, onValue };
-  for (const secret of contained) onValue(secret);
-  return { ...reference, text: unmerged === undefined ? text : hideSecrets(text, contained) };
+  if (isSecretSource(source, preview)) return { ...reference, text, onValue };
+  for (const secret of embeddedSecrets) onValue(secret);
+  return { ...reference, text: preview === undefined ? text : hideSecrets(text, embeddedSecrets) };
 }
 
 /**
  * Whether a source's values are treated as secrets. In a preview that includes untrusted ConfigMaps,
  * because the author of a pull request could otherwise print any of them.
  */
-function isSecretSource({ id, isInGit }: Source, unmerged: Unmerged | undefined): boolean {
+function isSecretSource({ id, isInGit }: Source, preview: PreviewLimits | undefined): boolean {
   if (id.kind === "Secret") return true;
   return (
-    unmerged !== undefined &&
+    preview !== undefined &&
     !isInGit &&
-    !unmerged.trusted.some((each) => isSameDataObject(each, id))
+    !preview.trustedConfigMaps.some((each) => isSameDataObject(each, id))
   );
 }
 
@@ -178,14 +184,16 @@ function collectVariables(
       if (VARIABLE_NAME.test(name)) byName.set(name, { value, isSecret });
     }
   }
-  for (const { id, found } of sources) {
-    if (found.state === "present") add(found.data, id.kind === "Secret" ? "all" : found.secrets);
+  for (const { id, sourceState } of sources) {
+    if (sourceState.state === "present") {
+      add(sourceState.data, id.kind === "Secret" ? "all" : sourceState.secrets);
+    }
   }
   add(substitute.vars, parent?.secrets);
-  const isIncomplete = sources.some(({ found }) => found.state === "unknown");
+  const isIncomplete = sources.some(({ sourceState }) => sourceState.state === "unknown");
   // Without a single variable, Flux leaves even `${NAME:=default}` and `$$` as they are.
-  const isSkipped = parent?.tool?.name === "flux" && substitute.always !== true;
-  if (isSkipped && byName.size === 0 && !isIncomplete) return undefined;
+  const skipsWithoutVariables = parent?.tool?.name === "flux" && substitute.always !== true;
+  if (skipsWithoutVariables && byName.size === 0 && !isIncomplete) return undefined;
   const entries = [...byName];
   const multilineNames = entries.flatMap(([name, { value }]) =>
     value.trim().includes("\n") ? [name] : [],

@@ -10,7 +10,7 @@ import { annotationOf } from "../../core/model/object/live-object.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
 import type { Checkout } from "./checkout.ts";
 
-/** The `content` of a rollout's record. */
+/** A digest of the manifests, which a rollout's record stores as `content`. */
 export function digestContent(manifests: readonly Manifest[], digest: Digest): string {
   return digest(manifests.map((each) => each.digest ?? JSON.stringify(each.body)).join()).slice(
     -16,
@@ -18,8 +18,8 @@ export function digestContent(manifests: readonly Manifest[], digest: Digest): s
 }
 
 /**
- * The `declarations` digest of a rollout's record. It is not a keyed digest, so it leaves out the settings
- * of an object that has a secret.
+ * A digest of the declarations, which a rollout's record stores as `declarations`. It has no secret key, so
+ * it leaves out the body of a Flux or Argo CD object that may contain a secret.
  */
 export function digestDeclarations(
   { children, toolObjects = [] }: Declarations,
@@ -28,13 +28,13 @@ export function digestDeclarations(
   const texts = [
     ...children.flatMap(({ name, object, spec }) => (object ? [] : name + canonicalText(spec))),
     ...toolObjects.map(
-      (each) => objectKey(each.id) + (hasSecret(each) ? "" : canonicalText(each.body)),
+      (each) => objectKey(each.id) + (mayContainSecret(each) ? "" : canonicalText(each.body)),
     ),
   ];
   return texts.length === 0 ? undefined : digest(texts.toSorted().join()).slice(-16);
 }
 
-export function hasSecret({ secrets = [], problems = [] }: ToolObject): boolean {
+export function mayContainSecret({ secrets = [], problems = [] }: ToolObject): boolean {
   return secrets.length + problems.length > 0;
 }
 
@@ -45,12 +45,12 @@ export function haveSameContent(a: Checkout, b: Checkout): boolean {
     before.length === after.length &&
     before.every((each, index) => isSameManifest(each, after[index])) &&
     dequal(toolBodiesOf(a), toolBodiesOf(b)) &&
-    findRedeclared(a, b).length === 0
+    findChildrenWithChangedDeclaration(a, b).length === 0
   );
 }
 
 /** The children whose declaration differs, or is in only one of the checkouts. */
-export function findRedeclared(a: Checkout, b: Checkout): readonly string[] {
+export function findChildrenWithChangedDeclaration(a: Checkout, b: Checkout): readonly string[] {
   const [before, after] = [declarationsByName(a), declarationsByName(b)];
   return [...new Set([...before.keys(), ...after.keys()])].filter(
     (name) => !dequal(settingsOf(before.get(name)), settingsOf(after.get(name))),
@@ -61,8 +61,11 @@ export function declarationsByName({ declarations }: Checkout): ReadonlyMap<stri
   return new Map(declarations?.children.map((each) => [each.name, each]));
 }
 
-/** The paths that a declaration of any tool may read in its parent's repository. */
-export function pathsIn(declaration: Declaration | undefined): readonly string[] {
+/**
+ * The paths that a declaration may read in its parent's repository: the value of each `path` or `chart`
+ * key.
+ */
+export function pathsInDeclaration(declaration: Declaration | undefined): readonly string[] {
   const text = JSON.stringify(settingsOf(declaration) ?? {});
   return (text.match(/(?<="(?:path|chart)":")[^"]+/g) ?? []).map(normalizeFolder);
 }

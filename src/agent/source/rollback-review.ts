@@ -19,22 +19,24 @@ import type { RenderedInputs, StackInputs } from "./inputs.ts";
 
 /** What a parent's declarations were rendered from. */
 export interface Origin {
-  /** What changes only with a commit, a new chart or the agent's configuration. */
+  /** The commit, chart and configured settings. Unlike `inputs`, they do not depend on the cluster. */
   readonly declared: readonly unknown[];
   readonly inputs: string | undefined;
 }
 
 type Revision = RenderedInputs & { readonly commit: string };
-type Seen = NonNullable<StoredRollback["seen"]> & { readonly baseline: InputsBaseline };
+/** A tip and its inputs. The stored one (`seen`) is the tip from when the leader first saw the rollback. */
+type TipRecord = NonNullable<StoredRollback["seen"]> & { readonly baseline: InputsBaseline };
 
 /**
- * `held`: the tip ends the rollback once a window lets it begin. `open`: a comparison has no result yet.
+ * What happens to the rollback. `held`: the tip would end it, but waits for a window. `undecided`: a
+ * comparison has no result yet.
  */
-type Verdict = "over" | "held" | "stays" | "open";
+type Verdict = "ends" | "held" | "continues" | "undecided";
 
 interface Parts {
   readonly state: Pick<StateStore, "read">;
-  readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "keep">;
+  readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "storeUnapplied">;
   readonly comparer: Comparer;
   readonly ancestorPins: () => readonly { readonly origin?: Origin | undefined }[] | undefined;
 }
@@ -48,9 +50,9 @@ export function originOf({ commit, inputs, inputsId }: Revision, config: StackCo
 }
 
 /**
- * Decides when a rollback ends: once a commit, a declared input or a newer chart changes what the stack
- * renders, and no window holds that change. A change in the cluster never ends it, and neither does a failed
- * comparison. Async methods throw `ClusterError`.
+ * Decides when a rollback ends: once a commit, a declared input (one from Git or the configuration) or a
+ * newer chart changes what the stack renders, and no window holds that change. A change in the cluster
+ * never ends it, and neither does a failed comparison. Async methods throw `ClusterError`.
  */
 export class RollbackReview {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
@@ -91,17 +93,30 @@ export class RollbackReview {
     const { inputs } = this.#parts;
     if (rendered === undefined && rollback.seen !== undefined) return rollback;
     const current = rendered?.inputs ?? inputs.current;
-    const now = await this.#readBaseline(current);
-    if (now === undefined) return rollback;
-    const first = { commit: tip || rollback.from, inputs: now.inputs };
-    const seen: Seen = { ...first, baseline: now, ...rollback.seen };
+    const currentBaseline = await this.#readBaseline(current);
+    if (currentBaseline === undefined) return rollback;
+    const tipWithInputs = { commit: tip || rollback.from, inputs: currentBaseline.inputs };
+    const recordedTip: TipRecord = {
+      ...tipWithInputs,
+      baseline: currentBaseline,
+      ...rollback.seen,
+    };
     const verdict =
-      rendered && (await this.#decide(rollback, seen, { ...first, baseline: now }, isHeldByWindow));
-    if (verdict === "over") return undefined;
-    const next = nextSeen(seen, verdict, now);
-    this.#hasNewInputs = rendered?.inputsId !== undefined && now.inputs !== seen.inputs;
+      rendered &&
+      (await this.#decide(
+        rollback,
+        recordedTip,
+        { ...tipWithInputs, baseline: currentBaseline },
+        isHeldByWindow,
+      ));
+    if (verdict === "ends") return undefined;
+    const next = updateTipRecord(recordedTip, verdict, currentBaseline);
+    this.#hasNewInputs =
+      rendered?.inputsId !== undefined && currentBaseline.inputs !== recordedTip.inputs;
     if (dequal(rollback.seen, next)) return rollback;
-    if (rendered !== undefined && next.baseline.inputs === now.inputs) await inputs.keep(current);
+    if (rendered !== undefined && next.baseline.inputs === currentBaseline.inputs) {
+      await inputs.storeUnapplied(current);
+    }
     return { ...rollback, seen: next };
   }
 
@@ -118,61 +133,93 @@ export class RollbackReview {
     function digestOf(key: keyof Origin): string {
       return ports.digest(JSON.stringify(origins?.map((each) => each?.[key]))).slice(-20);
     }
-    const isKnown = origins?.every((each) => each !== undefined) === true;
+    const areOriginsKnown = origins?.every((each) => each !== undefined) === true;
     return {
       ...ids,
       ...(current.helm.chart && { chart: current.helm.chart.version }),
-      ...(isKnown && { above: { declared: digestOf("declared"), inputs: digestOf("inputs") } }),
+      ...(areOriginsKnown && {
+        above: { declared: digestOf("declared"), inputs: digestOf("inputs") },
+      }),
     };
   }
 
   /**
-   * A commit that is older than the rollback ends it only if a window held that commit. One that waited for
-   * anything else, such as a suspension, would end the rollback before it has begun.
+   * Decides whether the tip ends the rollback. A commit that was pushed before the rollback ends it only if
+   * a window held that commit. If it waited for anything else, such as a suspension, it would end the
+   * rollback before the rollback had begun.
    */
   async #decide(
     rollback: StoredRollback,
-    seen: Seen,
-    tip: Seen,
+    recordedTip: TipRecord,
+    tip: TipRecord,
     isHeldByWindow: () => Promise<boolean>,
   ): Promise<Verdict> {
-    const verdict = await this.#findLaterChange(rollback, seen, tip);
-    if (verdict === "over") return (await isHeldByWindow()) ? "held" : "over";
-    if (verdict === "open" || seen.isHeld === false) return verdict;
-    const sinceFrom = await this.#compare({ commit: rollback.from, inputs: tip.inputs }, tip);
-    if (!isChange(sinceFrom)) return isSame(sinceFrom) ? "stays" : "open";
+    const verdict = await this.#findLaterChange(rollback, recordedTip, tip);
+    if (verdict === "ends") return (await isHeldByWindow()) ? "held" : "ends";
+    if (verdict === "undecided" || recordedTip.isHeld === false) return verdict;
+    const changeSinceRolledBack = await this.#compare(
+      { commit: rollback.from, inputs: tip.inputs },
+      tip,
+    );
+    if (!isChange(changeSinceRolledBack)) {
+      return isSame(changeSinceRolledBack) ? "continues" : "undecided";
+    }
     if (await isHeldByWindow()) return "held";
-    return seen.isHeld === true ? "over" : "stays";
+    return recordedTip.isHeld === true ? "ends" : "continues";
   }
 
-  /** `over` if the stack's content has changed since the leader first saw the rollback. */
-  async #findLaterChange(rollback: StoredRollback, seen: Seen, tip: Seen): Promise<Verdict> {
+  /** `ends` if the stack's content has changed since the leader first saw the rollback. */
+  async #findLaterChange(
+    rollback: StoredRollback,
+    recordedTip: TipRecord,
+    tip: TipRecord,
+  ): Promise<Verdict> {
     // Unless the declared inputs changed, compare both commits with the same inputs, so that a change in
     // the cluster makes no difference.
-    const isDeclaredChange = hasDeclaredChange(seen.baseline, tip.baseline);
-    const isAsSeen = tip.inputs === seen.inputs;
+    const isDeclaredChange = hasDeclaredChange(recordedTip.baseline, tip.baseline);
+    const hasRecordedInputs = tip.inputs === recordedTip.inputs;
     const from = {
       commit: rollback.from,
-      inputs: isDeclaredChange || isAsSeen ? rollback.fromInputs : tip.inputs,
+      inputs: isDeclaredChange || hasRecordedInputs ? rollback.fromInputs : tip.inputs,
     };
-    const sinceFrom = await this.#compare(from, tip);
-    this.#hasComparisonFailed = sinceFrom === "unknown";
-    if (isSame(sinceFrom)) return "stays";
-    if (sinceFrom === "pending" || (await this.#mayLag(tip.commit, from.commit))) return "open";
+    const changeSinceRolledBack = await this.#compare(from, tip);
+    this.#hasComparisonFailed = changeSinceRolledBack === "unknown";
+    if (isSame(changeSinceRolledBack)) return "continues";
+    if (
+      changeSinceRolledBack === "pending" ||
+      (await this.#mayMirrorLag(tip.commit, from.commit))
+    ) {
+      return "undecided";
+    }
     const before = {
-      commit: seen.commit,
-      inputs: isDeclaredChange ? seen.baseline.inputs : tip.inputs,
+      commit: recordedTip.commit,
+      inputs: isDeclaredChange ? recordedTip.baseline.inputs : tip.inputs,
     };
-    const sinceSeen = isChange(sinceFrom) ? await this.#compare(before, tip) : "pending";
-    // A comparison is `unknown` if the earlier tip was invalid, because its inputs were not stored. A
-    // declared change then ends the rollback.
-    if (isChange(sinceSeen) || (sinceSeen === "unknown" && isDeclaredChange)) return "over";
-    if ((isDeclaredChange || isAsSeen) && (await this.#isRestored(rollback, tip))) return "over";
-    return isSame(sinceSeen) ? "stays" : "open";
+    const changeSinceRecordedTip = isChange(changeSinceRolledBack)
+      ? await this.#compare(before, tip)
+      : "pending";
+    // The comparison is `unknown` if the recorded tip was invalid, because its inputs were then not stored.
+    // In that case, a change of the declared inputs is enough to end the rollback.
+    if (
+      isChange(changeSinceRecordedTip) ||
+      (changeSinceRecordedTip === "unknown" && isDeclaredChange)
+    ) {
+      return "ends";
+    }
+    if (
+      (isDeclaredChange || hasRecordedInputs) &&
+      (await this.#tipMatchesRollbackTarget(rollback, tip))
+    ) {
+      return "ends";
+    }
+    return isSame(changeSinceRecordedTip) ? "continues" : "undecided";
   }
 
   /** Whether the tip has the content that the stack has returned to. */
-  async #isRestored({ to, toInputs }: StoredRollback, tip: CommitWithInputs): Promise<boolean> {
+  async #tipMatchesRollbackTarget(
+    { to, toInputs }: StoredRollback,
+    tip: CommitWithInputs,
+  ): Promise<boolean> {
     // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
     // rollout.
     const [newest] = parseRollouts((await this.#parts.state.read()).content.rollouts);
@@ -185,7 +232,7 @@ export class RollbackReview {
   }
 
   /** Whether a mirror may have yet to receive the commit that was rolled back. */
-  async #mayLag(tip: string, from: string): Promise<boolean> {
+  async #mayMirrorLag(tip: string, from: string): Promise<boolean> {
     const { config, ports } = this.#setup;
     if (config.source.mirror !== true || tip === from) return false;
     try {
@@ -198,29 +245,42 @@ export class RollbackReview {
 }
 
 /** Whether Git, the configuration or a newer chart has changed the inputs. */
-function hasDeclaredChange(before: InputsBaseline, now: InputsBaseline): boolean {
-  if (before.declared === now.declared) {
-    return before.chart !== now.chart && !isOlderChart(before, now);
+function hasDeclaredChange(before: InputsBaseline, currentBaseline: InputsBaseline): boolean {
+  if (before.declared === currentBaseline.declared) {
+    return before.chart !== currentBaseline.chart && !isOlderChart(before, currentBaseline);
   }
   // A changed declaration does not count if only an ancestor's inputs changed, because the ancestor may
   // have rendered a variable from the cluster into it.
-  const [a, b] = [before.above, now.above];
-  return a === undefined || a.declared !== b?.declared || a.inputs === b.inputs;
+  const [ancestorsBefore, ancestorsNow] = [before.above, currentBaseline.above];
+  return (
+    ancestorsBefore === undefined ||
+    ancestorsBefore.declared !== ancestorsNow?.declared ||
+    ancestorsBefore.inputs === ancestorsNow.inputs
+  );
 }
 
-function nextSeen(seen: Seen, verdict: Verdict | undefined, now: InputsBaseline): Seen {
-  if (verdict === "held") return { ...seen, isHeld: true };
-  if (verdict !== "stays") return seen;
-  return { ...seen, isHeld: false, baseline: nextBaseline(seen.baseline, now) };
+function updateTipRecord(
+  recordedTip: TipRecord,
+  verdict: Verdict | undefined,
+  currentBaseline: InputsBaseline,
+): TipRecord {
+  if (verdict === "held") return { ...recordedTip, isHeld: true };
+  if (verdict !== "continues") return recordedTip;
+  return {
+    ...recordedTip,
+    isHeld: false,
+    baseline: nextBaseline(recordedTip.baseline, currentBaseline),
+  };
 }
 
 /** The baseline for the next review, which must see only what changes from now on. */
-function nextBaseline(before: InputsBaseline, now: InputsBaseline): InputsBaseline {
-  const keepsChart = before.declared === now.declared && isOlderChart(before, now);
-  return { ...before, ...now, ...(keepsChart && { chart: before.chart }) };
+function nextBaseline(before: InputsBaseline, currentBaseline: InputsBaseline): InputsBaseline {
+  const keepsChart =
+    before.declared === currentBaseline.declared && isOlderChart(before, currentBaseline);
+  return { ...before, ...currentBaseline, ...(keepsChart && { chart: before.chart }) };
 }
 
 /** Whether the chart version went down, as when a repository withdraws the version that failed. */
-function isOlderChart(before: InputsBaseline, now: InputsBaseline): boolean {
-  return isLowerVersion(now.chart ?? "", before.chart ?? "");
+function isOlderChart(before: InputsBaseline, currentBaseline: InputsBaseline): boolean {
+  return isLowerVersion(currentBaseline.chart ?? "", before.chart ?? "");
 }

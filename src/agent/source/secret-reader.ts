@@ -38,8 +38,8 @@ export function openSecretReader(
 }
 
 /**
- * The reader for pull requests. It reads a Secret only for a URL that a running stack sends it to,
- * because the pull request's settings have not been reviewed.
+ * The reader for pull requests, whose settings have not been reviewed. It reads a Secret only if a running
+ * stack already sends that Secret to the same URL.
  */
 export function limitToMergedUses(
   read: SecretReader,

@@ -88,14 +88,14 @@ export class SourceTracker {
   readonly #renderer: ReleaseRenderer;
   readonly #historyCheck: HistoryCheck;
   /** The checkout that passes no longer wait for, because it is slow. */
-  #tipRender: TipRender | undefined;
+  #backgroundRender: TipRender | undefined;
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
   #areLookupsDue = false;
   #tip = "";
   #fetchedAtMs: number | undefined;
   #active: LoadedRevision | undefined;
   /** The last valid revision. It is the active one, unless another is pinned. */
-  #newest: LoadedRevision | undefined;
+  #newestValid: LoadedRevision | undefined;
   #rejectedTip: RejectedTip | undefined;
   /** The tip whose checkout caused the current source error, such as a registry outage. */
   #unreadableTip: string | undefined;
@@ -116,7 +116,7 @@ export class SourceTracker {
       inputs: this.inputs,
       readState: async () => (await parts.state.read()).content,
       // Ignore an invalid declaration here, so that the recorded revision is still enforced. `#loadNewest`
-      // rejects the tip for it.
+      // rejects the tip instead.
       checkOut: async (commit, inputs) =>
         parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
       readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
@@ -125,7 +125,7 @@ export class SourceTracker {
     this.pins = new Pins(setup, parts, {
       inputs: this.inputs,
       renderer: this.#renderer,
-      load: async (commit, inputs, rendered) => this.#load(commit, inputs, rendered),
+      load: async (commit, inputs, rendered) => this.#toLoadedRevision(commit, inputs, rendered),
     });
   }
 
@@ -135,7 +135,7 @@ export class SourceTracker {
   }
 
   /** The commit that the stack should be at: the pinned one, or else the tip. */
-  get target(): string {
+  get wantedCommit(): string {
     return this.pins.commit ?? this.#tip;
   }
 
@@ -144,8 +144,8 @@ export class SourceTracker {
   }
 
   /** The valid checkout of the tip with the current inputs, even while another revision is pinned. */
-  get atTip(): ActiveRevision | undefined {
-    return this.#isTipRendered() ? this.#newest?.revision : undefined;
+  get tipRevision(): ActiveRevision | undefined {
+    return this.#isTipRendered() ? this.#newestValid?.revision : undefined;
   }
 
   get desired(): DesiredState | undefined {
@@ -172,13 +172,13 @@ export class SourceTracker {
 
   /** Whether the tip is being rendered in the background. Meanwhile only drift is reverted. */
   get isRendering(): boolean {
-    return this.#tipRender !== undefined && !this.pins.isPinned;
+    return this.#backgroundRender !== undefined && !this.pins.isPinned;
   }
 
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
     if (this.desired?.revision !== revision || this.isRendering) return false;
-    if (this.pins.isOutdated) return false;
+    if (this.pins.hasRollbackChanged) return false;
     if (this.pins.isPinned) return true;
     return (
       ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
@@ -188,8 +188,8 @@ export class SourceTracker {
   }
 
   /**
-   * Forgets the tip and the active revision. A new leader's commit may be older than what its
-   * predecessor applied.
+   * Forgets the tip and the active revision. A replica that becomes the leader may have fetched an older
+   * commit than the previous leader applied.
    */
   reset(): void {
     this.#epoch += 1;
@@ -202,12 +202,13 @@ export class SourceTracker {
   }
 
   /**
-   * Validates the commits again if a change of the configured stacks calls for it. The names of a
-   * stack's state are reserved for as long as it is configured.
+   * Validates the commits again after the configured stacks have changed. Manifests must not use the names
+   * of any stack's state objects, so an added stack can make the active revision invalid, and a removed
+   * stack can make a rejected tip valid.
    */
-  recheckReservedNames(hasLostStack: boolean): void {
+  recheckReservedNames(wasStackRemoved: boolean): void {
     if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) this.reset();
-    else if (hasLostStack && this.#rejectedTip !== undefined) {
+    else if (wasStackRemoved && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
       this.#parts.queue.requestPass();
     }
@@ -229,13 +230,13 @@ export class SourceTracker {
     }
   }
 
-  get hasLookups(): boolean {
+  get looksUpForeignObjects(): boolean {
     return this.#renderer.readsForeignObjects;
   }
 
   /** Requests a render if the charts look up objects that others may have changed. */
   recheckLookups(): void {
-    if (!this.hasLookups) return;
+    if (!this.looksUpForeignObjects) return;
     this.#areLookupsDue = true;
     this.#parts.queue.requestPass();
   }
@@ -244,9 +245,10 @@ export class SourceTracker {
     return this.#fetchedAtMs;
   }
 
+  /** Records a fetched tip, and requests a pass if it has moved. @returns whether it has moved. */
   observeTip(commit: string): boolean {
     if (commit !== this.#unreadableTip) {
-      if (commit !== this.#historyCheck.failedCommit) this.#clearError();
+      if (commit !== this.#historyCheck.failedCommit) this.#clearSourceError();
       this.#fetchedAtMs = this.#setup.ports.clock.now();
     }
     if (commit === this.#tip) return false;
@@ -272,17 +274,18 @@ export class SourceTracker {
   }
 
   /**
-   * Ends a rollback if the tip has changed the stack since. Only the leader calls it.
-   *
-   * @returns whether `activate` must be called again, because the rollback has ended or waits for a window.
+   * Ends a rollback if the tip has changed the stack since the rollback began. Only the leader calls it.
+   * @returns whether `activate` must be called again, because the rollback has ended or its end waits for a
+   * window.
    * @throws {ClusterError}
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
     const { errors } = this.#parts;
     // Ignore the tip's checkout until the chart check succeeds: until then, a version range resolves to the
     // version that was rolled back to.
-    const isKnown = !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
-    const rendered = isKnown && this.#isTipRendered() ? this.#newest : undefined;
+    const isTipReliable =
+      !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
+    const rendered = isTipReliable && this.#isTipRendered() ? this.#newestValid : undefined;
     return this.pins.review(this.#tip, rendered, isLeader);
   }
 
@@ -297,26 +300,26 @@ export class SourceTracker {
     if (release === undefined || active === undefined) return true;
     if (snapshot.desired !== active.revision.desired) return false;
     const verdict = this.#renderer.review(release, storedRelease, snapshot);
-    if (verdict === "wrong") {
+    if (verdict === "wrong-revision") {
       this.#deactivate();
       return false;
     }
-    if (verdict === "missing" && this.#rejectedTip !== undefined) {
+    if (verdict === "release-missing" && this.#rejectedTip !== undefined) {
       this.#rejectedTip = undefined;
       return false;
     }
     const inputs = await this.inputs.readLastGood();
-    const edited = await this.#renderer
+    const renderWithEdits = await this.#renderer
       .renderLiveEdits(release, inputs, snapshot)
       .catch((error: unknown) => {
         if (!(error instanceof SourceError)) throw error;
         throw new ClusterError("unreachable", error.message);
       });
-    if (edited?.result.ok !== true) return true;
+    if (renderWithEdits?.result.ok !== true) return true;
     if (this.#active === active) {
-      const revision = { ...active.revision, ...edited.result.value };
-      const loaded = { ...active, revision, release: edited.release };
-      if (this.#newest === active) this.#newest = loaded;
+      const revision = { ...active.revision, ...renderWithEdits.result.value };
+      const loaded = { ...active, revision, release: renderWithEdits.release };
+      if (this.#newestValid === active) this.#newestValid = loaded;
       this.#setActive(loaded);
     }
     return false;
@@ -340,7 +343,7 @@ export class SourceTracker {
       return false;
     }
     const hasFailed = this.#historyCheck.failedCommit !== undefined;
-    if (hasFailed && this.#unreadableTip === undefined) this.#clearError();
+    if (hasFailed && this.#unreadableTip === undefined) this.#clearSourceError();
     return true;
   }
 
@@ -361,7 +364,7 @@ export class SourceTracker {
 
   async #activate(): Promise<void> {
     const { inputs } = this;
-    const helm = await this.chart.pin(async () => inputs.readAppliedChart());
+    const helm = await this.chart.chooseVersion(async () => inputs.readAppliedChart());
     const hasNewInputs = await inputs.refresh(this.#tip, helm);
     if (hasNewInputs && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
@@ -370,19 +373,22 @@ export class SourceTracker {
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
     if (declaresChildren(this.#setup.config)) await this.#parts.state.read();
-    const isStale = await this.#isUnknownKindServed();
-    if (isStale && !this.pins.isPinned) await this.#reload();
+    const hasOutdatedScopes = await this.#isUnknownKindServed();
+    if (hasOutdatedScopes && !this.pins.isPinned) await this.#reloadActive();
     await this.#loadNewest();
     const wasPinned = this.pins.isPinned;
-    const choice = await this.pins.choose(this.#newest, isStale ? undefined : this.#active);
+    const choice = await this.pins.choose(
+      this.#newestValid,
+      hasOutdatedScopes ? undefined : this.#active,
+    );
     if (wasPinned && choice.pin === undefined && epoch === this.#epoch) {
       // The pin has ended. Render the tip again, because its Helm revision must follow the pinned one, and
       // its lookups may be stale.
-      this.#newest = this.#active;
+      this.#newestValid = this.#active;
       await this.#loadNewest(true);
     }
     if (epoch !== this.#epoch) return;
-    this.#setActive(choice.pin === undefined ? this.#newest : choice.pin.loaded);
+    this.#setActive(choice.pin === undefined ? this.#newestValid : choice.pin.loaded);
     this.pins.applyChoice(
       choice,
       this.#active,
@@ -390,47 +396,52 @@ export class SourceTracker {
     );
   }
 
-  /** Renders the tip if it is due, or else the recorded revision if there is no other. */
+  /**
+   * Renders the tip if needed. If there is then no valid revision, falls back to the one that the cluster
+   * records.
+   */
   async #loadNewest(isForced = false): Promise<void> {
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && !isForced && this.#isTipRendered()) {
       // The branch may have been reset from a rejected commit.
       this.#rejectedTip = undefined;
-      this.#tipRender = undefined;
+      this.#backgroundRender = undefined;
       return;
     }
     if (this.#tip !== "" && !this.chart.isUnresolved && !isWaiting) {
       if (problems === undefined) await this.#tryLoadTip(this.#tip, this.inputs.current);
       else this.#rejectedTip = { commit: this.#tip, problems, retryAtMs: undefined };
     }
-    if (this.#newest === undefined && !this.pins.wantsRollback) await this.#loadFallback();
+    if (this.#newestValid === undefined && !this.pins.isRollbackRequested) {
+      await this.#loadFallback();
+    }
   }
 
   async #loadFallback(): Promise<void> {
     await this.#tryLoadRecorded();
-    if (this.#newest === undefined && this.#tipRender !== undefined) {
+    if (this.#newestValid === undefined && this.#backgroundRender !== undefined) {
       // Wait for the tip's render: without an active revision there is no drift to revert meanwhile.
-      await this.#finishTipRender(this.#tipRender);
+      await this.#finishTipRender(this.#backgroundRender);
     }
   }
 
-  async #reload(): Promise<void> {
+  async #reloadActive(): Promise<void> {
     if (this.#active) await this.#tryLoadApplied(this.#active.commit, this.#active.inputs);
   }
 
   /** Whether the newest valid revision is the tip with the current inputs, and need not be checked again. */
   #isTipRendered(): boolean {
-    const doubtfulCommits = [
+    const commitsToRecheck = [
       this.#rejectedTip?.commit,
       this.#unreadableTip,
-      this.#tipRender?.commit,
+      this.#backgroundRender?.commit,
     ];
     return (
-      this.#tip === this.#newest?.commit &&
-      this.#newest.inputs === this.inputs.current &&
+      this.#tip === this.#newestValid?.commit &&
+      this.#newestValid.inputs === this.inputs.current &&
       (this.pins.isPinned || this.inputs.isActive) &&
       !this.#areLookupsDue &&
-      !doubtfulCommits.includes(this.#tip)
+      !commitsToRecheck.includes(this.#tip)
     );
   }
 
@@ -446,12 +457,12 @@ export class SourceTracker {
   /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
   async #tryLoadTip(commit: string, inputs: InputOptions): Promise<void> {
     const { requests } = this.#parts;
-    const previous = this.#tipRender;
+    const previous = this.#backgroundRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
       if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);
       return;
     }
-    this.#tipRender = undefined;
+    this.#backgroundRender = undefined;
     const isRetryDue = this.#setup.ports.clock.now() >= (this.retryAtMs ?? Infinity);
     if (this.isTipRejected && !isRetryDue && !this.#areLookupsDue) return;
     this.#areLookupsDue = false;
@@ -459,14 +470,15 @@ export class SourceTracker {
     const render = { commit, inputs, rendered, epoch: this.#epoch, isSettled: false };
     await requests.run({
       keys: [],
-      waitMs: this.#active === undefined && !this.pins.wantsRollback ? FIRST_RENDER_MS : undefined,
+      waitMs:
+        this.#active === undefined && !this.pins.isRollbackRequested ? FIRST_RENDER_MS : undefined,
       async send() {
         await Promise.allSettled([rendered]);
         render.isSettled = true;
       },
     });
     if (render.isSettled) await this.#finishTipRender(render);
-    else if (render.epoch === this.#epoch) this.#tipRender = render;
+    else if (render.epoch === this.#epoch) this.#backgroundRender = render;
   }
 
   async #finishTipRender({ commit, inputs, rendered, epoch }: TipRender): Promise<void> {
@@ -477,7 +489,7 @@ export class SourceTracker {
       this.#areLookupsDue = true;
       throw error;
     } finally {
-      this.#tipRender = undefined;
+      this.#backgroundRender = undefined;
     }
   }
 
@@ -495,14 +507,14 @@ export class SourceTracker {
     const epoch = this.#epoch;
     try {
       const { result, release } = await rendered;
-      const loaded = await this.#load(commit, inputs, { result, release });
+      const loaded = await this.#toLoadedRevision(commit, inputs, { result, release });
       if (epoch !== this.#epoch) return;
-      this.#newest = loaded ?? this.#newest;
+      this.#newestValid = loaded ?? this.#newestValid;
       if (!isTip) return;
       this.#rejectedTip = result.ok
         ? undefined
         : { commit, problems: result.problems, retryAtMs: result.retryAtMs };
-      if (commit === this.#unreadableTip) this.#clearError();
+      if (commit === this.#unreadableTip) this.#clearSourceError();
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (isTip) this.#unreadableTip = commit;
@@ -511,7 +523,7 @@ export class SourceTracker {
   }
 
   /** `undefined` if the checkout is invalid. @throws {SourceError} */
-  async #load(
+  async #toLoadedRevision(
     commit: string,
     inputs: InputOptions,
     { result, release }: Rendered,
@@ -533,9 +545,9 @@ export class SourceTracker {
 
   #deactivate(): void {
     this.#active = undefined;
-    this.#newest = undefined;
+    this.#newestValid = undefined;
     this.#rejectedTip = undefined;
-    this.#tipRender = undefined;
+    this.#backgroundRender = undefined;
     this.inputs.deactivate();
   }
 
@@ -556,7 +568,7 @@ export class SourceTracker {
     return servedKinds.some((each) => each !== undefined);
   }
 
-  #clearError(): void {
+  #clearSourceError(): void {
     this.#historyCheck.clearFailure();
     this.#unreadableTip = undefined;
     if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();

@@ -27,8 +27,8 @@ interface Parts {
 /** The newest valid revision. */
 interface Candidate extends CommitWithInputs {
   readonly message: string;
-  readonly content: () => string;
-  /** Whether an ancestor passes it on after a trailer has overridden the windows. */
+  readonly contentDigest: () => string;
+  /** Whether the revision comes from an ancestor whose windows a commit trailer has overridden. */
   readonly isOverriddenByAncestor: boolean;
 }
 
@@ -36,8 +36,8 @@ export type WindowDecision =
   | { readonly kind: "open" | "overridden" | "unchanged" }
   | {
       readonly kind: "held";
-      /** Where the stack stays. `undefined` if it has applied nothing yet. */
-      readonly point: CommitWithInputs | undefined;
+      /** The commit and inputs at which the stack stays. `undefined` if it has applied nothing yet. */
+      readonly begunRollout: CommitWithInputs | undefined;
       readonly difference: Difference;
       readonly status: WindowHoldStatus;
     };
@@ -46,22 +46,23 @@ export type WindowDecision =
 export async function decideWindow(candidate: Candidate, parts: Parts): Promise<WindowDecision> {
   const { config, ports } = parts.setup;
   const nowMs = ports.clock.now();
-  const isWriting = !["observe", "off"].includes(config.mode);
-  if (!isWriting || parts.calendar.assess(config, nowMs, "").kind === "open") {
+  const modeAllowsWrites = !["observe", "off"].includes(config.mode);
+  if (!modeAllowsWrites || parts.calendar.assess(config, nowMs, "").kind === "open") {
     return { kind: "open" };
   }
   const records = parseRollouts((await parts.state.read()).content.rollouts);
   const [newest] = records;
-  // A trailer covers one rollout: not later changes of the inputs, nor a return after a rollback.
+  // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
+  // return to the commit after a rollback.
   const message = records.some(({ commit }) => commit === candidate.commit)
     ? ""
     : candidate.message;
   const isInAncestorRollout = parts.state.ancestorRollouts.some((each) =>
     isStillPendingFor(each, newest, config),
   );
-  const isLeftOut = await wasLeftOut(isInAncestorRollout, parts.state);
+  const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, parts.state);
   const hasBegunInAncestor =
-    candidate.isOverriddenByAncestor || (isInAncestorRollout && !isLeftOut);
+    candidate.isOverriddenByAncestor || (isInAncestorRollout && !wasSkipped);
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
@@ -69,37 +70,40 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   }
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
   // that commit.
-  if (!declaresChildren(config) && newest?.content === candidate.content()) {
+  if (!declaresChildren(config) && newest?.content === candidate.contentDigest()) {
     return { kind: "unchanged" };
   }
-  const point = await findBegunRollout(newest, parts);
-  const difference = point
-    ? await parts.comparer.compare(point, candidate)
+  const begunRollout = await findBegunRollout(newest, parts);
+  const difference = begunRollout
+    ? await parts.comparer.compare(begunRollout, candidate)
     : new Set([config.name]);
   if (isSame(difference)) return { kind: "unchanged" };
   const status = {
-    ...statusOf(verdict, isLeftOut),
+    ...statusOf(verdict, wasSkipped),
     ...findIgnoredOverride(message, difference, config),
   };
-  return { kind: "held", point, difference, status };
+  return { kind: "held", begunRollout, difference, status };
 }
 
-/** The stack that a trailer of a held commit names, if it is this stack, an ancestor or a changed descendant. */
+/**
+ * Finds an override trailer that had no effect, because the commit is held anyway. Only a trailer that
+ * names this stack, an ancestor or a changed descendant is reported.
+ */
 function findIgnoredOverride(
   message: string,
   difference: Difference,
   { name, parent }: Parts["setup"]["config"],
 ): Pick<WindowHoldStatus, "ignoredOverride"> {
-  const changed = typeof difference === "string" ? [] : difference;
-  const named = [name, ...(parent?.lineage ?? []), ...changed].find(
+  const changedStacks = typeof difference === "string" ? [] : difference;
+  const namedStack = [name, ...(parent?.lineage ?? []), ...changedStacks].find(
     (each) => message.includes(each) && hasTrailer(message, WINDOW_TRAILER, each),
   );
-  return named === undefined ? {} : { ignoredOverride: named };
+  return namedStack === undefined ? {} : { ignoredOverride: namedStack };
 }
 
 /**
  * The `closedWindow` field of a status, from the configuration alone.
- * @param message That of the commit in question, whose trailer may override the windows.
+ * @param message The commit message, whose trailer may override the windows.
  */
 export function findClosedWindow(
   { config, ports }: Parts["setup"],
@@ -108,13 +112,14 @@ export function findClosedWindow(
 ): Pick<StackStatus, "closedWindow"> {
   if (["observe", "off"].includes(config.mode)) return {};
   const { parent, windows = [] } = config;
-  // A parent holds its commit for all the children at that commit, even if the trailer names one of them.
-  const asParent = parent?.sharesCommit === true && {
+  // Check the inherited windows under the parent's name too. The parent's window holds a commit for all
+  // children that share it, even if the trailer names one of them.
+  const withParentWindows = parent?.sharesCommit === true && {
     ...config,
     name: parent.name,
     windows: windows.filter(({ inheritedFrom }) => inheritedFrom !== undefined),
   };
-  const closed = (asParent ? [config, asParent] : [config])
+  const closed = (withParentWindows ? [config, withParentWindows] : [config])
     .map((each) => calendar.assess(each, ports.clock.now(), message))
     .find((each) => each.kind === "closed");
   return closed === undefined ? {} : { closedWindow: { opensAt: statusOf(closed, false).opensAt } };
@@ -125,17 +130,20 @@ function statusOf(
     opensAtMs,
     mayOverride,
   }: { readonly opensAtMs: number | undefined; readonly mayOverride: boolean },
-  isLeftOut: boolean,
+  wasSkipped: boolean,
 ): WindowHoldStatus {
   const opensAt = opensAtMs === undefined ? "" : new Date(opensAtMs).toISOString();
-  return { opensAt, mayOverride, ...(isLeftOut && { wasSuspended: true }) };
+  return { opensAt, mayOverride, ...(wasSkipped && { wasSuspended: true }) };
 }
 
 /**
- * Whether an ancestor's rollout went on without this stack, because it has been suspended since its windows
- * closed.
+ * Whether an ancestor's rollout continued without this stack, because the stack was suspended while its
+ * windows were closed.
  */
-async function wasLeftOut(isInAncestorRollout: boolean, state: Parts["state"]): Promise<boolean> {
+async function wasSkippedByAncestorRollout(
+  isInAncestorRollout: boolean,
+  state: Parts["state"],
+): Promise<boolean> {
   if (!isInAncestorRollout) return false;
   const { suspended, window } = (await state.readStatus()) ?? {};
   const isSuspended = [state.suspension, suspended].some((each) => each && !("manual" in each));
@@ -145,18 +153,18 @@ async function wasLeftOut(isInAncestorRollout: boolean, state: Parts["state"]): 
 /** Whether an ancestor's unfinished rollout has not reached this stack yet. */
 function isStillPendingFor(
   { outcome, start, held = [] }: RolloutRecord,
-  own: RolloutRecord | undefined,
+  newestOwnRollout: RolloutRecord | undefined,
   { name, parent }: Parts["setup"]["config"],
 ): boolean {
   const names = [name, ...(parent?.lineage ?? [])];
   const isHeld =
     outcome === "failed" && names.some((each) => held.includes(HELD_STACK_PREFIX + each));
-  return (outcome === "in-progress" || isHeld) && start > (own?.start ?? "");
+  return (outcome === "in-progress" || isHeld) && start > (newestOwnRollout?.start ?? "");
 }
 
 /**
- * The commit and inputs of the newest rollout that has begun. If later commits did not change the stack,
- * the newest recorded one is used.
+ * The commit and inputs of the newest rollout that has begun. If the state records a later commit that did
+ * not change the stack, that commit is returned instead.
  */
 async function findBegunRollout(
   newest: RolloutRecord | undefined,
@@ -167,8 +175,9 @@ async function findBegunRollout(
     // A revision is recorded even while all its objects are held, for example by another stack. It has not
     // begun in that case.
     const { objects = [] } = (await state.readStatus()) ?? {};
-    const isNew = objects.length > 0 && objects.every((each) => each.appliedRevision === "");
-    if (revision === "" || isNew) return undefined;
+    const hasAppliedNothing =
+      objects.length > 0 && objects.every((each) => each.appliedRevision === "");
+    if (revision === "" || hasAppliedNothing) return undefined;
     const applied = await inputs.readNewest();
     return { commit: revision, inputs: applied && (await inputs.idOf(applied.options)) };
   }

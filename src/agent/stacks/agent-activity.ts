@@ -14,7 +14,10 @@ import type { ResourceWatch, Selection, WatchState } from "../../ports/cluster-p
 import type { StackPorts } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 
-/** How long a pass waits for the first lists. After that, the stack observes until they arrive. */
+/**
+ * How long a pass waits for the watches' first lists. After that, the stack is in observe mode until they
+ * arrive.
+ */
 const FIRST_LIST_WAIT_MS = 10_000;
 
 /** How often a kind that the cluster does not serve is looked up again, while its controller runs. */
@@ -27,29 +30,30 @@ const STOPPED: KindActivity = { state: "stopped" };
  * account. The tool's objects are watched only while their controller runs.
  */
 export class AgentActivity {
-  readonly #facts: (typeof AGENTS)[ToolName];
+  readonly #tool: (typeof AGENTS)[ToolName];
   readonly #ports: Pick<StackPorts, "agentCluster" | "clock">;
   readonly #listeners = new Set<() => void>();
-  readonly #waiters = new Set<() => void>();
+  readonly #loadWaiters = new Set<() => void>();
   readonly #timer: Timer;
-  /** The open watches, and those that the last update used. */
+  /** The open watches. */
   #watches = new Map<string, ResourceWatch>();
+  /** The watches that the current or last `#update` has used. It stops all others. */
   #usedWatches = new Map<string, ResourceWatch>();
   /** By `Kind.group`: the outcome of discovery. */
-  readonly #versions = new Map<string, Discovered>();
-  #kinds: ReadonlyMap<string, KindActivity> = new Map();
+  readonly #discoveryByKind = new Map<string, DiscoveryResult>();
+  #activityByKind: ReadonlyMap<string, KindActivity> = new Map();
   #isLoading = false;
   #updateAtMs = Infinity;
 
   constructor(tool: ToolName, ports: Pick<StackPorts, "agentCluster" | "clock">) {
-    this.#facts = AGENTS[tool];
+    this.#tool = AGENTS[tool];
     this.#ports = ports;
     this.#timer = new Timer(ports.clock);
   }
 
-  /** By `Kind.group`. It keeps its identity until something changes. */
+  /** By `Kind.group`: whether its controller runs. The same map is returned until something changes. */
   get kinds(): ReadonlyMap<string, KindActivity> {
-    return this.#kinds;
+    return this.#activityByKind;
   }
 
   get isUsed(): boolean {
@@ -66,21 +70,21 @@ export class AgentActivity {
       this.#timer.stop();
       for (const watch of this.#watches.values()) watch.stop();
       this.#watches.clear();
-      for (const finish of this.#waiters) finish();
+      for (const finish of this.#loadWaiters) finish();
     };
   }
 
   /** Waits for the lists that are under way. */
-  async loaded(): Promise<void> {
+  async waitUntilLoaded(): Promise<void> {
     if (!this.#isLoading) return;
     await new Promise<void>((resolve) => {
       const finish = (): void => {
         cancel();
-        this.#waiters.delete(finish);
+        this.#loadWaiters.delete(finish);
         resolve();
       };
       const cancel = this.#ports.clock.after(FIRST_LIST_WAIT_MS, finish);
-      this.#waiters.add(finish);
+      this.#loadWaiters.add(finish);
     });
   }
 
@@ -89,34 +93,36 @@ export class AgentActivity {
     this.#usedWatches = new Map();
     this.#isLoading = false;
     this.#updateAtMs = Infinity;
-    const kinds = new Map(this.#facts.controllers.flatMap((each) => this.#readKinds(each)));
+    const kinds = new Map(this.#tool.controllers.flatMap((each) => this.#readKinds(each)));
     for (const [key, watch] of this.#watches) if (!this.#usedWatches.has(key)) watch.stop();
     this.#watches = this.#usedWatches;
     if (this.#updateAtMs === Infinity) this.#timer.stop();
     else this.#timer.set(this.#updateAtMs - this.#ports.clock.now(), this.#update);
-    if (!dequal(kinds, this.#kinds)) {
-      this.#kinds = kinds;
+    if (!dequal(kinds, this.#activityByKind)) {
+      this.#activityByKind = kinds;
       for (const onChange of this.#listeners) onChange();
     }
-    if (!this.#isLoading) for (const finish of this.#waiters) finish();
+    if (!this.#isLoading) for (const finish of this.#loadWaiters) finish();
   };
 
   #readKinds(controller: Controller): readonly (readonly [string, KindActivity])[] {
-    const labelSelector = `app.kubernetes.io/part-of=${this.#facts.partOf}`;
-    const workloads = this.#facts.workloadKinds.map((kind) =>
-      this.#read({ apiVersion: "apps/v1", kind, labelSelector }),
+    const labelSelector = `app.kubernetes.io/part-of=${this.#tool.partOf}`;
+    const workloads = this.#tool.workloadKinds.map((kind) =>
+      this.#watch({ apiVersion: "apps/v1", kind, labelSelector }),
     );
     // Check the Lease too: it reveals a controller that lacks the usual labels, or is still shutting down.
     const { lease: name } = controller;
     const leases =
       name === undefined
         ? []
-        : [this.#read({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
-    const running = findWorkload(workloads, controller) ?? this.#findLeaseHolder(leases);
-    const unknown = this.#findUnknown([...workloads, ...leases]);
+        : [this.#watch({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
+    const runningController = findWorkload(workloads, controller) ?? this.#findLeaseHolder(leases);
+    const unknown = this.#unknownUnlessSynced([...workloads, ...leases]);
     return controller.kinds.map((kind) => [
       kind,
-      running === undefined ? (unknown ?? STOPPED) : this.#readObjects(kind, running),
+      runningController === undefined
+        ? (unknown ?? STOPPED)
+        : this.#readObjects(kind, runningController),
     ]);
   }
 
@@ -130,35 +136,45 @@ export class AgentActivity {
   }
 
   #readObjects(kind: string, controller: string): KindActivity {
-    const { title } = this.#facts;
+    const { title } = this.#tool;
     const { apiVersion, failure } = this.#discover(kind);
     if (failure !== undefined) return { state: "unknown", title, reason: failure };
     const state =
-      apiVersion === undefined ? undefined : this.#read({ apiVersion, kind: parseKind(kind).kind });
+      apiVersion === undefined
+        ? undefined
+        : this.#watch({ apiVersion, kind: parseKind(kind).kind });
     const objects = new Map(
       [...(state?.objects ?? [])].map(([key, live]) => [key, readToolObject(live)]),
     );
     return (
-      this.#findUnknown(state ? [state] : []) ?? { state: "running", title, controller, objects }
+      this.#unknownUnlessSynced(state ? [state] : []) ?? {
+        state: "running",
+        title,
+        controller,
+        objects,
+      }
     );
   }
 
-  #discover(kind: string): Discovered {
-    const known = this.#versions.get(kind);
-    if (known !== undefined && known.retryAtMs > this.#ports.clock.now()) {
-      this.#isLoading ||= known === LOOKING_UP;
-      this.#updateAtMs = Math.min(this.#updateAtMs, known.retryAtMs);
-      return known;
+  #discover(kind: string): DiscoveryResult {
+    const lastResult = this.#discoveryByKind.get(kind);
+    if (lastResult !== undefined && lastResult.retryAtMs > this.#ports.clock.now()) {
+      this.#isLoading ||= lastResult === LOOKING_UP;
+      this.#updateAtMs = Math.min(this.#updateAtMs, lastResult.retryAtMs);
+      return lastResult;
     }
-    this.#versions.set(kind, known === undefined ? LOOKING_UP : { ...known, retryAtMs: Infinity });
+    this.#discoveryByKind.set(
+      kind,
+      lastResult === undefined ? LOOKING_UP : { ...lastResult, retryAtMs: Infinity },
+    );
     void this.#lookUp(kind).then((found) => {
-      this.#versions.set(kind, found);
+      this.#discoveryByKind.set(kind, found);
       return this.#update();
     });
     return this.#discover(kind);
   }
 
-  async #lookUp(kind: string): Promise<Discovered> {
+  async #lookUp(kind: string): Promise<DiscoveryResult> {
     const retryAtMs = this.#ports.clock.now() + DISCOVERY_RETRY_MS;
     try {
       const served = await this.#ports.agentCluster.findKind({
@@ -172,14 +188,14 @@ export class AgentActivity {
     }
   }
 
-  #findUnknown(states: readonly WatchState[]): KindActivity | undefined {
+  #unknownUnlessSynced(states: readonly WatchState[]): KindActivity | undefined {
     const state = states.find(({ kind }) => kind === "syncing" || kind === "unreadable");
     if (state === undefined) return undefined;
     const advice = state.code === "forbidden" ? "; apply the output of lockstep install again" : "";
-    return { state: "unknown", title: this.#facts.title, reason: state.reason + advice };
+    return { state: "unknown", title: this.#tool.title, reason: state.reason + advice };
   }
 
-  #read(part: Pick<Selection, "apiVersion" | "kind"> & Partial<Selection>): WatchState {
+  #watch(part: Pick<Selection, "apiVersion" | "kind"> & Partial<Selection>): WatchState {
     const key = JSON.stringify(part);
     const selection = { namespace: "", name: "", labelSelector: "", ...part };
     const watch =
@@ -194,13 +210,13 @@ export class AgentActivity {
 }
 
 /** Without `apiVersion` and `failure`, the cluster does not serve the kind. */
-interface Discovered {
+interface DiscoveryResult {
   readonly apiVersion?: string;
   readonly failure?: string;
   readonly retryAtMs: number;
 }
 
-const LOOKING_UP: Discovered = { failure: "its API is being looked up", retryAtMs: Infinity };
+const LOOKING_UP: DiscoveryResult = { failure: "its API is being looked up", retryAtMs: Infinity };
 
 function findWorkload(states: readonly WatchState[], controller: Controller): string | undefined {
   const workload = states

@@ -20,9 +20,8 @@ import { RollbackOrder } from "./rollback-order.ts";
 const RESULT_TTL_MS = 2_000;
 
 /**
- * How long to wait for a missing kind after the dependencies have rolled out. API discovery, our
- * cache of it and watch retries all lag behind a new CRD, and some operators install their CRDs
- * after they start.
+ * How long to wait for a missing kind after the dependencies have rolled out. API discovery, the discovery
+ * cache and watch retries all lag behind a new CRD, and some operators install their CRDs after they start.
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
@@ -48,7 +47,7 @@ interface CheckResult {
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
   readonly #parts: Parts;
-  #stacks: readonly StackConfig[] = [];
+  #dependencies: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
   #isReading = false;
   /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
@@ -89,7 +88,10 @@ export class StackDependencies {
       : undefined;
   }
 
-  /** Starts a pass. Returns the last result if it is still valid, and otherwise `unread`. */
+  /**
+   * Starts a pass. Returns the waits if they are known without a request, and `unread` if `read` must be
+   * called.
+   */
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#parts.setup;
     // A rollback must not wait for a dependency that has failed, or that is rolled back too.
@@ -100,32 +102,32 @@ export class StackDependencies {
     }
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled
     // out at once.
-    this.#stacks = stacks.current.withDependencies([config]).slice(1);
+    this.#dependencies = stacks.current.withDependencies([config]).slice(1);
     const knownWaits = [
-      ...findInvalidWaits(config, this.#stacks, stacks.current),
+      ...findInvalidWaits(config, this.#dependencies, stacks.current),
       ...this.#findProjectWaits(),
     ];
-    if (this.#stacks.length === 0 || knownWaits.length > 0) {
+    if (this.#dependencies.length === 0 || knownWaits.length > 0) {
       this.#waits = knownWaits;
       return knownWaits;
     }
     this.#passAtMs = this.#parts.setup.ports.clock.now();
     const result = this.#result;
-    const isValid =
+    const isResultCurrent =
       result?.revision === revision &&
-      haveSameItems(result.stacks, this.#stacks) &&
+      haveSameItems(result.stacks, this.#dependencies) &&
       this.#passAtMs < result.untilMs &&
-      result.progressKey === this.#parts.otherStacks.progressKey(this.#stacks);
-    this.#waits = isValid ? result.waits : [];
-    return isValid ? result.waits : "unread";
+      result.progressKey === this.#parts.otherStacks.progressKey(this.#dependencies);
+    this.#waits = isResultCurrent ? result.waits : [];
+    return isResultCurrent ? result.waits : "unread";
   }
 
   #findProjectWaits(): readonly StackWait[] {
     const { registry, setup } = this.#parts;
     if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
     const name = registry.children.findParentThatMayDeclareDefaultProject(setup.config);
-    const have = "it is starting, and may declare the AppProject default";
-    return name === undefined ? [] : [waitForStack(name, "NotObserved", have)];
+    const detail = "it is starting, and may declare the AppProject default";
+    return name === undefined ? [] : [waitForStack(name, "NotObserved", detail)];
   }
 
   /**
@@ -143,13 +145,15 @@ export class StackDependencies {
         });
     this.#waits =
       waits ??
-      this.#stacks.map(({ name }) => waitForStack(name, "NotObserved", "its state is being read"));
+      this.#dependencies.map(({ name }) =>
+        waitForStack(name, "NotObserved", "its state is being read"),
+      );
     return this.#waits;
   }
 
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
-    const stacks = this.#stacks;
+    const stacks = this.#dependencies;
     const progressKey = this.#parts.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
@@ -199,23 +203,25 @@ export class StackDependencies {
   }
 
   /**
-   * Hides a dependency's later change that a window holds, if a rollout has already begun in this stack or
-   * an ancestor. That rollout must not wait for the window.
+   * Ignores a dependency's change that a window holds, if this stack or an ancestor is finishing a rollout
+   * that began before the window closed. That rollout must not wait for the next window.
    */
   #withoutLaterChange(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
-    const { window, ...begun } = status;
+    const { window, ...statusWithoutWindow } = status;
     if (window === undefined) return { status, tip };
     const { registry, setup } = this.#parts;
-    const isLater =
+    const isChangeAfterRollout =
       registry.get(setup.config.name)?.source.pins.areWindowsClosed === true ||
       descendsFrom(setup.config, window.inheritedFrom ?? status.name);
-    return isLater ? { status: begun, tip: status.revision } : { status, tip };
+    return isChangeAfterRollout
+      ? { status: statusWithoutWindow, tip: status.revision }
+      : { status, tip };
   }
 }
 
 /**
- * Whether a dependency comes from a sync wave. Between Argo CD Applications of one root, every dependency
- * does.
+ * Whether a dependency comes from a sync wave, as every dependency between Argo CD Applications of one
+ * family does.
  */
 function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
   return (

@@ -7,7 +7,9 @@ import type { SourceView, StackReader } from "./stack-reader.ts";
 
 export const UNKNOWN_CHILDREN = "whose children are not known yet";
 
-/** Why a stack may have manifests that are not known, and how to find out which. */
+/**
+ * Why some of a stack's manifests may be unknown, and where to search for the objects that they may define.
+ */
 export interface LoadFailure {
   /**
    * A clause that follows "stack db, " in a message. It quotes no file content, because other
@@ -22,18 +24,17 @@ export interface LoadFailure {
 }
 
 /**
- * `undefined` for a stack that is valid, or still loading. A broken child holds the prunes of
- * objects that may be moving to it. A broken parent or configured stack holds all prunes.
+ * `undefined` for a stack that is valid, or still loading. A broken child blocks the pruning of objects
+ * that may be moving to it. A broken parent or top-level stack blocks all pruning.
  */
 export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFailure | undefined {
-  const reading = reader.read(stack);
-  const reason =
-    stack.parent?.invalid === undefined ? reading.fault : "whose declaration is invalid";
+  const view = reader.read(stack);
+  const reason = stack.parent?.invalid === undefined ? view.fault : "whose declaration is invalid";
   if (reason === undefined) {
-    return reading.isAtTip ? findUnreadParts(stack, reading, reader) : undefined;
+    return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
-  // A broken Flux or Argo CD child does not hold all prunes, although it may declare children: each of them
-  // may, and one of many is often broken.
+  // Any Flux or Argo CD child may declare children, and among many of them one is often broken. Such a
+  // child therefore does not count as a parent, which would block all pruning.
   const isParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   return isParent ? { reason } : { reason, search: describeSearch(stack, reader) };
 }
@@ -43,21 +44,21 @@ function describeSearch(stack: StackConfig, reader: StackReader): LoadFailure["s
   const parent = reader.parentOf(stack);
   if (stack.parent === undefined || parent === undefined) return undefined;
   const { invalid, isChartOnly, sharesCommit } = stack.parent;
-  const [reading, parentReading] = [reader.read(stack), reader.read(parent)];
-  const declared = searchInputOf(
-    parentReading.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
+  const [view, parentView] = [reader.read(stack), reader.read(parent)];
+  const declarationInput = searchInputOf(
+    parentView.checkout?.declarations?.children.filter(({ name }) => name === stack.name) ?? [],
   );
   const hasPath = isChartOnly !== true && invalid?.hasLastGood !== false && !stack.applicationSet;
-  const isInParent = sharesCommit || invalid !== undefined;
-  const namespaces = reading.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
+  const isInParentRepository = sharesCommit || invalid !== undefined;
+  const namespaces = view.checkout?.desired.manifests.map(({ id }) => id.namespace) ?? [];
   const input = {
-    commit: (isInParent ? parentReading : reading).tip,
-    paths: [...declared.paths, ...(hasPath ? [stack.source.path] : [])],
-    declarations: declared.declarations,
+    commit: (isInParentRepository ? parentView : view).tip,
+    paths: [...declarationInput.paths, ...(hasPath ? [stack.source.path] : [])],
+    declarations: declarationInput.declarations,
     namespaces: [...new Set([stack.namespace, ...namespaces])],
-    isOtherRepository: !isInParent,
+    isOtherRepository: !isInParentRepository,
   };
-  return { input, origin: isInParent ? parent : stack };
+  return { input, origin: isInParentRepository ? parent : stack };
 }
 
 /** What a valid commit leaves out: rejected declarations, and files that do not parse. */
@@ -118,10 +119,11 @@ function searchInputOf(
 function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
   if (isJsonList(value)) return value.flatMap(findPathsAndNamespaces);
   if (!isJsonObject(value)) return [];
-  return Object.entries(value).flatMap(([key, member]) => {
+  return Object.entries(value).flatMap(([key, field]) => {
     if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
-    const isPlace = typeof member === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
+    const isPathOrNamespace =
+      typeof field === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
     // The fixed part of a generator's pattern is the folder to search.
-    return isPlace ? member.replace(/[^/]*[*{].*/s, "") : findPathsAndNamespaces(member);
+    return isPathOrNamespace ? field.replace(/[^/]*[*{].*/s, "") : findPathsAndNamespaces(field);
   });
 }

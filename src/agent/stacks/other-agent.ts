@@ -46,7 +46,7 @@ export class OtherAgent {
 
   /** Whether the other agent has started since the pass began, so that its plan must not be executed. */
   get hasStartedSincePlan(): boolean {
-    return this.#status === undefined && this.#find() !== undefined;
+    return this.#status === undefined && this.#computeStatus() !== undefined;
   }
 
   /** @returns the rules to plan with. */
@@ -54,12 +54,14 @@ export class OtherAgent {
     const { config, rules } = this.#setup;
     this.#listeners ??=
       config.mode === "off" ? [] : toolsOf(config).map(({ name }) => this.#listen(name));
-    for (const { activity } of this.#listeners) await activity.loaded();
-    const status = this.#find();
+    for (const { activity } of this.#listeners) await activity.waitUntilLoaded();
+    const status = this.#computeStatus();
     if (!dequal(status, this.#status)) {
       this.#status = status;
       this.#rules = status === undefined ? rules : observingRules(rules, status);
     }
+    // `leftOut` lists the Flux or Argo CD objects that did not become children. One may declare this stack
+    // itself.
     const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
     const { pruneBan, suspension } =
       leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};
@@ -76,12 +78,12 @@ export class OtherAgent {
       this.#shared.agentActivities.get(tool) ?? new AgentActivity(tool, this.#setup.ports);
     this.#shared.agentActivities.set(tool, activity);
     const stop = activity.listen(() => {
-      if (!dequal(this.#find(), this.#status)) this.#queue.requestPass();
+      if (!dequal(this.#computeStatus(), this.#status)) this.#queue.requestPass();
     });
     return { activity, stop };
   }
 
-  #find(): OtherAgentStatus | undefined {
+  #computeStatus(): OtherAgentStatus | undefined {
     const kinds = (this.#listeners ?? []).flatMap(({ activity }) => [...activity.kinds]);
     if (kinds.every(([, { state }]) => state === "stopped")) return undefined;
     const { config, stacks } = this.#setup;

@@ -49,7 +49,7 @@ export class OtherStacks {
   readonly #registry: StackRegistry;
   readonly #planReadOnly: PlanReadOnly;
   readonly #reader: StackReader;
-  /** The cached tips for `dependsOn`, which is checked every few seconds. */
+  /** The cached tips of the stacks in `dependsOn`, which are checked every few seconds. */
   readonly #tips = new WeakMap<StackConfig, CachedTip>();
   /** Whether the other stacks' secrets have been read since this stack's last commit. */
   #hasReadSecrets = false;
@@ -130,8 +130,8 @@ export class OtherStacks {
    * @throws {AgentError}
    */
   async readStatus(stack: StackConfig): Promise<Pick<Dependency, "status" | "hasAgent">> {
-    // Ignore the stored status of a stack in transition, because it was computed with the previous
-    // settings.
+    // Ignore the stored status of a stack that is starting, restarting or stopping, because it was computed
+    // with the previous settings.
     if (this.#registry.isInTransition(stack.name)) {
       return { status: emptyStatus(stack.name), hasAgent: true };
     }
@@ -197,10 +197,15 @@ export class OtherStacks {
     const loadProblem = this.#findOwnLoadProblem();
     if (loadProblem === undefined) return others;
     const { applySetId, earlierApplySetIds } = this.#setup.idsOf(config);
-    const children = { keys: undefined, manifests: NO_MANIFESTS, associations: [], loadProblem };
+    const unknownContent = {
+      keys: undefined,
+      manifests: NO_MANIFESTS,
+      associations: [],
+      loadProblem,
+    };
     return [
       ...others,
-      { name: config.name, applySetId, earlierApplySetIds, ...children, ...NOT_OBSERVED },
+      { name: config.name, applySetId, earlierApplySetIds, ...unknownContent, ...NOT_OBSERVED },
     ];
   }
 
@@ -225,6 +230,7 @@ export class OtherStacks {
     };
   }
 
+  /** Searches a broken stack's files for the namespaces and names of the objects that it may use. */
   async #readPossibleScope(stack: StackConfig): Promise<void> {
     const search = findLoadFailure(stack, this.#reader)?.search;
     if (search === undefined) return;
@@ -266,8 +272,8 @@ export class OtherStacks {
       // `undefined` makes the planner wait, so it is used only if this process leads the stack.
       rollouts: cache.rollouts ?? (elector.isLeader ? undefined : EMPTY_MAP),
       referring: cache.referringKeys,
-      // What blocks each of its orphans. A suspended stack prunes nothing. Otherwise the local plan
-      // matches its leader's, even if that is another process.
+      // A suspended stack prunes nothing, so it has no blockers. For any other stack, the plan in this
+      // process has the same blockers as its leader's, even if another replica leads it.
       pruneBlockersByOrphan: state.allowsWrites
         ? (this.#registry.waitsOf(name)?.orphans ?? EMPTY_MAP)
         : EMPTY_MAP,

@@ -25,8 +25,8 @@ export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"
   readonly source: Pick<
     SourceTracker,
     | "tip"
-    | "target"
-    | "atTip"
+    | "wantedCommit"
+    | "tipRevision"
     | "pins"
     | "active"
     | "isTipRejected"
@@ -98,7 +98,10 @@ export class StackRegistry {
   readonly #runningPlans = new Map<string, Promise<StackStatus>>();
   readonly #inTransition = new Set<string>();
 
-  /** `undefined` for a stack in transition, whose running instance may have outdated settings. */
+  /**
+   * `undefined` while the stack is starting, restarting or stopping, because its instance may have outdated
+   * settings.
+   */
   get(name: string): RegisteredStack | undefined {
     return this.#inTransition.has(name) ? undefined : this.#stacks.get(name);
   }
@@ -143,8 +146,9 @@ export class StackRegistry {
   }
 
   /**
-   * The callbacks of a stack's source. Every pass begins with an activation, which marks the stack as
-   * possibly changed, so idle stacks need not be scanned.
+   * The callbacks that connect a stack's source to its parent and children. Every pass begins by activating
+   * a revision. That marks the stack as possibly having new secrets and references, so that idle stacks
+   * need not be scanned for them.
    */
   linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["linkOf"]> {
     const link = this.children.linkOf(setup, stack);
@@ -236,7 +240,8 @@ export class StackRegistry {
 
   /**
    * Waits for a stack to finish starting or stopping.
-   * @returns false if `waiter` is being stopped itself, because the transition may be waiting for that.
+   * @returns false if `waiter` is in transition too. It must then stop waiting, because the other stack may
+   * be waiting for it to stop.
    */
   async waitForTransition(name: string, waiter: string, clock: ClockPort): Promise<boolean> {
     const deadlineMs = clock.now() + START_WAIT_MS;

@@ -10,8 +10,11 @@ import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
-/** How long a dependent may take to report on the rollback. One with its own source may never follow it. */
-const START_WAIT_MS = 15_000;
+/**
+ * How long a dependent may take to show the rollback in its status. One with its own source may never roll
+ * back.
+ */
+const REPORT_WAIT_MS = 15_000;
 
 /** Reverses `dependsOn` among the stacks that follow one ancestor's rollback. */
 export class RollbackOrder {
@@ -30,9 +33,9 @@ export class RollbackOrder {
 
   /**
    * Waits for a dependent that is still rolling back, for at most the progress deadline. A stalled stack
-   * does not wait, because its dependents may need it to become ready.
+   * does not wait, because its dependents may be unable to become ready until it has rolled back.
    */
-  check(rollback: RollbackStatus | undefined, own: StackStatus): readonly StackWait[] {
+  check(rollback: RollbackStatus | undefined, ownStatus: StackStatus): readonly StackWait[] {
     const { ports, rules } = this.#setup;
     if (rollback?.inheritedFrom === undefined) return [];
     const { inheritedFrom, since } = rollback;
@@ -42,30 +45,32 @@ export class RollbackOrder {
     const waitedMs = ports.clock.now() - this.#wait.startMs;
     this.#wait.isOver ||=
       waitedMs >= rules.progressDeadlineMs ||
-      withoutReady(own.objects).some(({ phase }) => phase === "Stalled");
+      withoutReady(ownStatus.objects).some(({ phase }) => phase === "Stalled");
     if (this.#wait.isOver) return [];
-    const returning = this.#listDependents(inheritedFrom).find(({ name }) => {
+    const unfinishedDependent = this.#listDependents(inheritedFrom).find(({ name }) => {
       const status = this.#statusOf(name);
       const hasReported = status?.rollback?.since === since && status.tip === status.revision;
-      if (!hasReported) return waitedMs < START_WAIT_MS;
+      if (!hasReported) return waitedMs < REPORT_WAIT_MS;
       return rolloutOf(status) === "incomplete" && !isAtRest(status) && !needsTargetChange(status);
     });
-    this.#wait.isOver = returning === undefined;
-    return returning ? [waitForStack(returning.name, "DependentFirst", "it is not back yet")] : [];
+    this.#wait.isOver = unfinishedDependent === undefined;
+    return unfinishedDependent
+      ? [waitForStack(unfinishedDependent.name, "DependentFirst", "it is not back yet")]
+      : [];
   }
 
-  /** The direct and indirect dependents below the ancestor. */
+  /** The stacks that depend on this one, directly or indirectly, and descend from `ancestor`. */
   #listDependents(ancestor: string): readonly StackConfig[] {
     const { config, stacks } = this.#setup;
     const pairs = stacks.current.all.flatMap((stack) =>
       (stack.dependsOn ?? []).map((target) => ({ stack, target })),
     );
     const byTarget = groupBy(pairs, ({ target }) => target);
-    const found = new Map([[config.name, config]]);
-    for (const name of found.keys()) {
-      for (const { stack } of byTarget.get(name) ?? []) found.set(stack.name, stack);
+    const reachedStacks = new Map([[config.name, config]]);
+    for (const name of reachedStacks.keys()) {
+      for (const { stack } of byTarget.get(name) ?? []) reachedStacks.set(stack.name, stack);
     }
-    return [...found.values()].filter(
+    return [...reachedStacks.values()].filter(
       (each) => each.name !== config.name && descendsFrom(each, ancestor),
     );
   }

@@ -25,7 +25,7 @@ import { readStateObject } from "../state/store.ts";
 import type { SecretCollector } from "./secrets.ts";
 
 /** Why a stack's tip has no checkout. Each text is a clause that follows "stack db, " in a message. */
-export const FAULTS = {
+export const NO_CHECKOUT_REASONS = {
   invalid: "whose newest commit is invalid",
   unreadable: "whose repository or chart cannot be read",
   pinned: "whose newest commit waits for a window, or for the end of a rollback",
@@ -74,10 +74,10 @@ export class StackCheckout {
   async refresh(openSource: () => SourcePort): Promise<void> {
     const previous = this.#checkout;
     this.invalidate();
-    const known = this.#setup.checkoutOf?.(this.#stack);
-    if (known !== undefined) {
-      this.#checkout = { warnings: [], skippedInputs: [], unknownKinds: [], ...known };
-      this.#tip = known.desired.revision;
+    const previewContent = this.#setup.checkoutOf?.(this.#stack);
+    if (previewContent !== undefined) {
+      this.#checkout = { warnings: [], skippedInputs: [], unknownKinds: [], ...previewContent };
+      this.#tip = previewContent.desired.revision;
       return;
     }
     try {
@@ -90,10 +90,10 @@ export class StackCheckout {
         clusterSourcesOf(this.#stack).length === 0 &&
         !hasVersionRange(this.#stack.helm.chart);
       this.#checkout = isReusable ? previous : await this.#read(source, tip);
-      this.#fault = this.#checkout === undefined ? FAULTS.invalid : undefined;
+      this.#fault = this.#checkout === undefined ? NO_CHECKOUT_REASONS.invalid : undefined;
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      this.#fault = FAULTS.unreadable;
+      this.#fault = NO_CHECKOUT_REASONS.unreadable;
       this.#warn(error.code, error.message);
     }
   }
@@ -102,11 +102,11 @@ export class StackCheckout {
     const { clock } = this.#setup.ports;
     const cluster = this.#setup.clusterFor(this.#stack);
     const inputs = await new InputSources(this.#stack, cluster).read();
-    const configured = buildCheckOutOptions(
+    const baseOptions = buildCheckOutOptions(
       { ...this.#setup.idsOf(this.#stack), config: this.#stack, renderers: this.#renderers },
       { source, cache: this.#cache, cluster, clock },
     );
-    const options = { ...configured, ...inputs };
+    const options = { ...baseOptions, ...inputs };
     let values: readonly string[] = [];
     const result = await this.#checkOut(tip, cluster, {
       ...(this.#setup.isUnmerged === true
@@ -127,26 +127,26 @@ export class StackCheckout {
   }
 
   /**
-   * Renders the charts at the revision that the stack's leader would choose. A version range is
-   * left to the leader too: its repository is asked only if no version is stored.
+   * Renders the charts at the Helm revision that the stack's leader would choose. A version range resolves
+   * to the version that the leader stored; the chart repository is asked only if there is none.
    */
   async #checkOut(
     tip: string,
     cluster: ScopedCluster,
-    configured: CheckOutOptions,
+    baseOptions: CheckOutOptions,
   ): Promise<CheckOutResult> {
     const ports = { ...this.#setup.ports, cluster };
     const setup = { ...this.#setup.idsOf(this.#stack), config: this.#stack, ports };
     this.#inputs ??= new StackInputs(setup);
-    const { chart } = configured.helm;
+    const { chart } = baseOptions.helm;
     const version =
       chart && hasVersionRange(chart)
         ? findVersionToKeep(chart, await this.#inputs.readAppliedChart())
         : undefined;
     const options =
       chart && version
-        ? { ...configured, helm: { ...configured.helm, chart: { ...chart, version } } }
-        : configured;
+        ? { ...baseOptions, helm: { ...baseOptions.helm, chart: { ...chart, version } } }
+        : baseOptions;
     if (this.#setup.isUnmerged === true) return checkOut(tip, options);
     const renderer = new ReleaseRenderer(setup, {
       inputs: this.#inputs,

@@ -10,7 +10,7 @@ import { discoverChildren } from "../children/discovery.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
 import type { RegisteredStack, StackRegistry } from "./registry.ts";
-import { FAULTS, StackCheckout } from "./stack-checkout.ts";
+import { NO_CHECKOUT_REASONS, StackCheckout } from "./stack-checkout.ts";
 
 /** What is known about a stack's source, without a request. */
 export interface SourceView {
@@ -31,12 +31,12 @@ export interface SourceView {
 
 const LOADING: SourceView = { tip: "", checkout: undefined, isAtTip: false, fault: undefined };
 
-/** The children of the parents that no manager in this process runs. */
+/** The children that were read from Git, because no `StackManager` in this process runs their parents. */
 interface Discovery {
-  /** The children that are missing from the set of stacks, or have other settings there. */
+  /** The children that are missing from `setup.stacks`, or have other settings there. */
   readonly stacks: ReadonlyMap<string, StackConfig>;
   readonly children: ReadonlyMap<string, Children>;
-  /** By parent: what it declared at the time. */
+  /** By parent: its declarations when the children were read. */
   readonly declarations: ReadonlyMap<string, Declarations | undefined>;
 }
 
@@ -84,11 +84,11 @@ export class StackReader {
     return this.#discovery?.stacks.get(parent.name) ?? stacks.current.get(parent.name);
   }
 
-  /** `undefined` unless `list` has the children of the parent's tip. */
+  /** The children that the parent's tip declares. `undefined` if `list` does not include them yet. */
   childrenOf(parent: StackConfig): Children | undefined {
     const { children } = this.#registry;
     const { name } = parent;
-    if (this.#isManaged(parent)) {
+    if (this.#areChildrenManaged(parent)) {
       return children.relayOf(name).isAtTip ? children.tree.children.get(name) : undefined;
     }
     const isCurrent = this.#discovery?.declarations.get(name) === this.#declarationsOf(parent);
@@ -98,9 +98,9 @@ export class StackReader {
   read(stack: StackConfig): SourceView {
     const localStack = this.localOf(stack);
     if (localStack === undefined) {
-      const remote = this.#checkouts.get(stack);
-      if (remote === undefined || this.#isInTransition(stack)) return LOADING;
-      const { tip, checkout, fault } = remote;
+      const stackCheckout = this.#checkouts.get(stack);
+      if (stackCheckout === undefined || this.#isInTransition(stack)) return LOADING;
+      const { tip, checkout, fault } = stackCheckout;
       return { tip, checkout, isAtTip: checkout !== undefined, fault };
     }
     const { tip, active: checkout } = localStack.source;
@@ -116,34 +116,41 @@ export class StackReader {
   #readPinned({ name }: StackConfig, localStack: RegisteredStack): SourceView {
     const { source, errors } = localStack;
     const { config } = this.#setup;
-    const { tip, target, active, atTip } = source;
-    const isFollowing = name === config.name || descendsFrom(config, name);
-    const isRollback = [source, this.#registry.get(config.name)?.source].every(
+    const { tip, wantedCommit, active, tipRevision } = source;
+    const isSelfOrAncestor = name === config.name || descendsFrom(config, name);
+    const areBothRolledBack = [source, this.#registry.get(config.name)?.source].every(
       (each) => each?.pins.isRollback,
     );
-    if (isFollowing || isRollback) {
-      return { tip: target, checkout: active, isAtTip: source.isCurrent(target), fault: undefined };
+    if (isSelfOrAncestor || areBothRolledBack) {
+      return {
+        tip: wantedCommit,
+        checkout: active,
+        isAtTip: source.isCurrent(wantedCommit),
+        fault: undefined,
+      };
     }
-    const checkout = active ?? atTip;
+    const checkout = active ?? tipRevision;
     // The children of a pinned parent have not rendered the tip, so their objects are unknown.
-    const isParent = [active, atTip].some((each) => (each?.declarations?.children.length ?? 0) > 0);
-    if (isParent) return { tip, checkout, isAtTip: false, fault: FAULTS.pinned };
-    const isKnown = atTip !== undefined && !errors.has("source");
+    const isParent = [active, tipRevision].some(
+      (each) => (each?.declarations?.children.length ?? 0) > 0,
+    );
+    if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned };
+    const isKnown = tipRevision !== undefined && !errors.has("source");
     const fault = isKnown ? undefined : faultOf(localStack, false);
-    return { tip, checkout, upcoming: atTip, isAtTip: isKnown, fault };
+    return { tip, checkout, upcoming: tipRevision, isAtTip: isKnown, fault };
   }
 
   /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
   async refresh(isWanted: (stack: StackConfig) => boolean = () => true): Promise<void> {
-    const started = new Map<StackConfig, Promise<void>>();
+    const refreshByStack = new Map<StackConfig, Promise<void>>();
     const refresh: Refresh = async (stack) => {
       // This stack needs no refresh: it forwards a commit to its children before planning.
       if (stack.name === this.#setup.config.name) return;
       const parent = this.parentOf(stack);
       const done =
-        started.get(stack) ??
+        refreshByStack.get(stack) ??
         Promise.resolve(parent && refresh(parent)).then(async () => this.#refresh(stack));
-      started.set(stack, done);
+      refreshByStack.set(stack, done);
       await done;
     };
     await this.#discover(refresh);
@@ -201,57 +208,62 @@ export class StackReader {
     return !this.#isDiscovered(stack) && this.#registry.isInTransition(stack.name);
   }
 
-  /** Whether a manager keeps the parent's children in the set of stacks. */
-  #isManaged(parent: StackConfig): boolean {
+  /** Whether a `StackManager` in this process keeps the parent's children in `setup.stacks`. */
+  #areChildrenManaged(parent: StackConfig): boolean {
     return (
-      this.#registry.children.onChange !== undefined &&
+      this.#registry.children.runsChildren &&
       (this.localOf(parent) !== undefined || this.#isInTransition(parent))
     );
   }
 
   #declarationsOf(parent: StackConfig): Declarations | undefined {
-    const reading = this.read(parent);
-    return reading.isAtTip ? reading.checkout?.declarations : undefined;
+    const view = this.read(parent);
+    return view.isAtTip ? view.checkout?.declarations : undefined;
   }
 
   async #discover(refresh: Refresh): Promise<void> {
     const { agentNamespace, config, stacks } = this.#setup;
     const parents = [config, ...this.#setup.otherStacks()].filter(declaresChildren);
-    if (parents.every((each) => this.#isManaged(each))) {
+    if (parents.every((each) => this.#areChildrenManaged(each))) {
       this.#discovery = undefined;
       return;
     }
     const declarations = new Map<string, Declarations | undefined>();
-    const found = new Map<string, StackConfig>();
-    const unmanaged = new Set<string>();
+    const discoveredStacks = new Map<string, StackConfig>();
+    const unmanagedParents = new Set<string>();
     /**
      * Returns the existing `StackConfig` with these settings, if there is one, so that caches keyed by it
      * stay valid.
      */
-    const intern = (stack: StackConfig): StackConfig => {
+    const reuseConfig = (stack: StackConfig): StackConfig => {
       const { name, parent } = stack;
       if (name === config.name) return config;
       const current = stacks.current.get(name);
-      const isDeclared = parent !== undefined && unmanaged.has(parent.name);
-      if (!isDeclared || isDeepStrictEqual(current, stack)) return current ?? stack;
-      const known = found.get(name) ?? this.#discovery?.stacks.get(name);
-      found.set(name, known !== undefined && isDeepStrictEqual(known, stack) ? known : stack);
-      return found.get(name) ?? stack;
+      const hasUnmanagedParent = parent !== undefined && unmanagedParents.has(parent.name);
+      if (!hasUnmanagedParent || isDeepStrictEqual(current, stack)) return current ?? stack;
+      const previous = discoveredStacks.get(name) ?? this.#discovery?.stacks.get(name);
+      discoveredStacks.set(
+        name,
+        previous !== undefined && isDeepStrictEqual(previous, stack) ? previous : stack,
+      );
+      return discoveredStacks.get(name) ?? stack;
     };
     const configured = stacks.current.all.filter(({ parent }) => parent === undefined);
     const tree = await discoverChildren(
       { agent: { namespace: agentNamespace }, stacks: configured },
       async (each) => {
-        const parent = intern(each);
+        const parent = reuseConfig(each);
         if (!mayOverlap(config, parent)) return undefined;
         await refresh(parent);
-        if (found.has(parent.name) || !this.#isManaged(parent)) unmanaged.add(parent.name);
+        if (discoveredStacks.has(parent.name) || !this.#areChildrenManaged(parent)) {
+          unmanagedParents.add(parent.name);
+        }
         declarations.set(parent.name, this.#declarationsOf(parent));
         return declarations.get(parent.name);
       },
     );
-    for (const each of tree.stacks) intern(each);
-    this.#discovery = { stacks: found, children: tree.children, declarations };
+    for (const each of tree.stacks) reuseConfig(each);
+    this.#discovery = { stacks: discoveredStacks, children: tree.children, declarations };
   }
 
   /** False for a child that has not yet received its commit from the parent's tip. */
@@ -312,7 +324,11 @@ function faultOf(stack: RegisteredStack, isCurrent = isAtTip(stack)): string | u
   const { source, errors } = stack;
   if (isCurrent) return undefined;
   const code = errors.get("source")?.code;
-  if (code !== undefined) return code === "held-by-parent" ? undefined : FAULTS.unreadable;
-  if (source.chart.isUnresolved && errors.has("chart")) return FAULTS.unreadable;
-  return source.isTipRejected && source.problems.length > 0 ? FAULTS.invalid : undefined;
+  if (code !== undefined) {
+    return code === "held-by-parent" ? undefined : NO_CHECKOUT_REASONS.unreadable;
+  }
+  if (source.chart.isUnresolved && errors.has("chart")) return NO_CHECKOUT_REASONS.unreadable;
+  return source.isTipRejected && source.problems.length > 0
+    ? NO_CHECKOUT_REASONS.invalid
+    : undefined;
 }

@@ -1,11 +1,11 @@
 import type { StackRegistry } from "./registry.ts";
 
-/** The stacks of this process, as a configured stack's publishers read them. */
+/** The part of the stack registry that previews and pull requests read. */
 export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "children">;
 
 /**
- * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. A `broken`
- * or pinned one may not, so nothing should wait for it.
+ * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. One that is
+ * `broken`, which includes a pinned one, may never catch up, so nothing should wait for it.
  */
 export function findTipState(
   name: string,

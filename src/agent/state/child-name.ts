@@ -20,7 +20,8 @@ interface NamedStack {
 
 /**
  * Keeps a child from using another stack's state, or an inputs Secret that another stack left behind. The
- * tree of stacks makes the same check from a watch, but a watch may lag, and one-off commands have none.
+ * same check is made from a watch when children are declared, but a watch may lag, and one-off commands
+ * have none.
  * @param state The state ConfigMap, freshly read.
  * @throws {ClusterError}
  */
@@ -44,10 +45,10 @@ export async function findNameConflict(
   const { config, findStack } = stack;
   const { name, parent: childInfo } = config;
   if (childInfo === undefined) return undefined;
-  const existing = state ?? (await readInputs(stack));
-  const holder = existing && labelOf(existing, CHILD_LABELS.parent);
-  if (existing === undefined || holder === childInfo.name) return undefined;
-  const owner = holder === undefined ? "foreign" : { parent: holder };
+  const existing = state ?? (await readInputsSecret(stack));
+  const recordedParent = existing && labelOf(existing, CHILD_LABELS.parent);
+  if (existing === undefined || recordedParent === childInfo.name) return undefined;
+  const owner = recordedParent === undefined ? "foreign" : { parent: recordedParent };
   // A child has its parent's `children.allow`, so its settings are used if the parent is not
   // loaded.
   const conflict = findStateConflict(name, owner, findStack(childInfo.name) ?? config, findStack);
@@ -55,7 +56,7 @@ export async function findNameConflict(
 }
 
 /** Reads the inputs Secret. A denied read is no conflict, because the stack cannot use that Secret either. */
-async function readInputs({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
+async function readInputsSecret({ cluster, stateId }: NamedStack): Promise<JsonObject | undefined> {
   const inputs = await cluster.read({ id: inputsSecretId(stateId), apiVersion: "v1" });
   if (inputs.kind !== "unreadable") return inputs.kind === "present" ? inputs.object : undefined;
   if (isDenial(inputs)) return undefined;

@@ -20,7 +20,7 @@ export async function readCoveredCommits(
   const parent = setup.stacks.current.get(stack.parent.name);
   if (parent === undefined) return [status.revision];
   const { status: parentStatus } = await readStoredStatus(setup, parent.name);
-  return confirmsChild(parentStatus, status)
+  return parentConfirmsChildStatus(parentStatus, status)
     ? [status.revision, ...(await readCoveredCommits(setup, parentStatus, parent))]
     : [status.revision];
 }
@@ -29,14 +29,19 @@ export async function readCoveredCommits(
  * Whether the parent's status shows that the child has stopped progressing, and agrees with the
  * child's stored status.
  */
-function confirmsChild({ children, rollout }: StackStatus, child: StackStatus): boolean {
+function parentConfirmsChildStatus(
+  { children, rollout }: StackStatus,
+  child: StackStatus,
+): boolean {
   if (children === undefined || rollout === undefined) return false;
   const { total, inSync, rolledOut, progressing, notInSync } = children;
-  const listed = notInSync.find(({ name }) => name === child.name);
-  if (listed === undefined && notInSync.length === total - inSync) return child.inSync;
-  // The list is truncated, or includes the child. An outdated "in sync" or "rolled out" must not
-  // count.
-  const isAtRest = listed === undefined ? progressing === 0 : !listed.isProgressing;
-  if (!isAtRest || child.inSync) return false;
+  const childEntry = notInSync.find(({ name }) => name === child.name);
+  if (childEntry === undefined && notInSync.length === total - inSync) return child.inSync;
+  // The child is in `notInSync`, or may have been cut from that truncated list. A stored status that says
+  // "in sync" is then outdated, and so is "rolled out" unless the parent counts a child that is rolled out
+  // but not in sync.
+  const hasStoppedProgressing =
+    childEntry === undefined ? progressing === 0 : !childEntry.isProgressing;
+  if (!hasStoppedProgressing || child.inSync) return false;
   return child.rollout === "incomplete" || rolledOut > inSync;
 }

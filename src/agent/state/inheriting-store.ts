@@ -37,18 +37,21 @@ interface RunningStack {
  */
 export class InheritingStateStore extends StateStore {
   readonly #setup: StackSetup;
-  readonly #running: RunningStacks;
+  readonly #runningStacks: RunningStacks;
   /**
    * The last known state. `invalidate` keeps it, so that children can always check for a
    * suspension.
    */
-  #lastSeen: StoredState | undefined;
-  readonly #ancestors = new Map<string, { readonly content: StoredState; readonly atMs: number }>();
+  #lastKnownState: StoredState | undefined;
+  readonly #fetchedAncestorStates = new Map<
+    string,
+    { readonly content: StoredState; readonly atMs: number }
+  >();
 
   constructor(setup: StackSetup, running: RunningStacks, onConfigMapMissing: () => void) {
     super(setup, onConfigMapMissing);
     this.#setup = setup;
-    this.#running = running;
+    this.#runningStacks = running;
   }
 
   override get suspension(): Suspension | undefined {
@@ -78,17 +81,22 @@ export class InheritingStateStore extends StateStore {
   get awaitsSync(): boolean {
     const { config, stacks } = this.#setup;
     if (config.apply.manual !== true) return false;
-    if (this.#running.get(config.name)?.source.pins.rollback !== undefined) return false;
+    if (this.#runningStacks.get(config.name)?.source.pins.rollback !== undefined) return false;
     // A sync request names a commit of the stack that stores it. Compare it with this stack's commit,
     // unless a stack in between follows another repository or ref.
-    let subject: StackConfig = config;
+    let stackToCompare: StackConfig = config;
     let sharesCommit = true;
     let stack: StackConfig | undefined = config;
     while (stack?.apply.manual === true) {
-      if (!sharesCommit) subject = stack;
-      const content = stack === config ? this.#lastSeen : this.#contentOf(stack.name);
+      if (!sharesCommit) stackToCompare = stack;
+      const content = stack === config ? this.#lastKnownState : this.#contentOf(stack.name);
       const commit = content?.requestedSync;
-      if (commit !== undefined && this.#running.children.hasRendered(subject, commit)) return false;
+      if (
+        commit !== undefined &&
+        this.#runningStacks.children.hasRendered(stackToCompare, commit)
+      ) {
+        return false;
+      }
       sharesCommit = stack.parent?.sharesCommit === true;
       stack = stack.parent && stacks.current.get(stack.parent.name);
     }
@@ -125,8 +133,8 @@ export class InheritingStateStore extends StateStore {
   /** Remembers the state. If its suspension or sync request has changed, requeues the stacks that inherit it. */
   #onStateSeen(content: StoredState): void {
     const { config, stacks } = this.#setup;
-    const previous = this.#lastSeen;
-    this.#lastSeen = content;
+    const previous = this.#lastKnownState;
+    this.#lastKnownState = content;
     if (previous === content) return;
     if (!declaresChildren(config) && config.parent?.isRemoved !== true) return;
     const [before, now] = [previous, content].map((each) =>
@@ -135,27 +143,30 @@ export class InheritingStateStore extends StateStore {
     if (previous !== undefined && before === now) return;
     for (const each of stacks.current.all) {
       if (!suspensionSourcesOf(each).includes(config.name)) continue;
-      this.#running.get(each.name)?.queue.requestPass();
+      this.#runningStacks.get(each.name)?.queue.requestPass();
     }
   }
 
   #contentOf(ancestor: string): StoredState | undefined {
-    return this.#watchedContentOf(ancestor) ?? this.#ancestors.get(ancestor)?.content;
+    return this.#watchedContentOf(ancestor) ?? this.#fetchedAncestorStates.get(ancestor)?.content;
   }
 
   #watchedContentOf(ancestor: string): StoredState | undefined {
-    const state = this.#running.get(ancestor)?.state;
-    return state instanceof InheritingStateStore ? state.#lastSeen : undefined;
+    const state = this.#runningStacks.get(ancestor)?.state;
+    return state instanceof InheritingStateStore ? state.#lastKnownState : undefined;
   }
 
   async #readAncestor(name: string): Promise<void> {
     const { agentNamespace, ports } = this.#setup;
-    // Drop the cached copy, or it would be used, although stale, while the ancestor restarts.
-    if (this.#watchedContentOf(name) !== undefined) return void this.#ancestors.delete(name);
+    // The ancestor runs in this process. Drop the fetched copy, or that stale copy would be used while the
+    // ancestor restarts.
+    if (this.#watchedContentOf(name) !== undefined) {
+      return void this.#fetchedAncestorStates.delete(name);
+    }
     const atMs = ports.clock.now();
-    if (atMs - (this.#ancestors.get(name)?.atMs ?? -Infinity) < REUSE_MS) return;
+    if (atMs - (this.#fetchedAncestorStates.get(name)?.atMs ?? -Infinity) < REUSE_MS) return;
     const live = await readStateObject(ports.agentCluster, stateConfigMapId(name, agentNamespace));
-    this.#ancestors.set(name, { content: readStoredState(live ?? {}), atMs });
+    this.#fetchedAncestorStates.set(name, { content: readStoredState(live ?? {}), atMs });
   }
 }
 

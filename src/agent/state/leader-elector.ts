@@ -15,8 +15,8 @@ import { pause } from "../runtime/timers.ts";
 const RENEW_MS = 4_000;
 
 /**
- * How often a standby polls while the leader's renewal is due. A standby measures the Lease's
- * expiry from when it sees a renewal.
+ * How often a standby polls while the leader's renewal is due. A standby counts the Lease's duration from
+ * the moment it sees a renewal, so seeing it late would delay a failover.
  */
 const POLL_MS = 1_000;
 /** The delay after a failed renewal, while the Lease is still valid. */
@@ -52,14 +52,14 @@ interface ElectorOptions {
  * leader.
  */
 export class LeaderElector {
-  /** `stack` is the configured stack that the Lease belongs to, which log lines name. */
+  /** `stack` is the name of the family's top-level stack, for log lines. */
   readonly #options: Omit<ElectorOptions, "stack"> & {
     readonly stack: string;
     readonly leaseName: string;
   };
   readonly #followers = new Set<LeaderElector>();
   /** The elector that this one follows. */
-  #group: LeaderElector | undefined;
+  #groupElector: LeaderElector | undefined;
   #leadsUntilMs: number | undefined = Number.POSITIVE_INFINITY;
   #otherHolder: string | undefined;
   #otherExpiresAtMs = Number.POSITIVE_INFINITY;
@@ -74,7 +74,7 @@ export class LeaderElector {
 
   get isLeader(): boolean {
     if (this.#isSuspended) return false;
-    return this.#group?.isLeader ?? this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
+    return this.#groupElector?.isLeader ?? this.#options.clock.now() < (this.#leadsUntilMs ?? 0);
   }
 
   /**
@@ -86,22 +86,23 @@ export class LeaderElector {
   }
 
   get otherHolder(): string | undefined {
-    return (this.#group ?? this).#otherHolder;
+    return (this.#groupElector ?? this).#otherHolder;
   }
 
   /**
-   * Makes this elector lead whenever `group` does, which holds one Lease for several stacks. If the group
-   * already leads, that counts as an acquisition, because another process may have written this stack
+   * Makes this elector lead whenever `group` does. `group` holds one Lease for several stacks. If it
+   * already leads, this elector reports `acquired`, because another process may have written this stack
    * before.
-   * @returns a function that stops following. The last renewal stays valid, as after a release.
+   * @returns a function that stops following. This elector then leads until the group's last renewal runs
+   * out.
    */
   follow(group: LeaderElector): () => void {
-    this.#group = group;
+    this.#groupElector = group;
     group.#followers.add(this);
     if (group.isLeader) this.#report("acquired");
     return () => {
       group.#followers.delete(this);
-      this.#group = undefined;
+      this.#groupElector = undefined;
       this.#leadsUntilMs = group.#leadsUntilMs;
       this.#otherHolder = group.#otherHolder;
     };
@@ -159,9 +160,9 @@ export class LeaderElector {
     // Another process holds the Lease.
     if (state.kind === "not-held") {
       const remainingMs = state.expiresAtMs - this.#options.clock.now();
-      const isRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
+      const hasHolderRenewed = remainingMs > 0 && state.expiresAtMs > this.#otherExpiresAtMs;
       this.#otherExpiresAtMs = state.expiresAtMs;
-      this.#nextAttemptDelayMs = isRenewed ? RENEW_MS - POLL_MS : POLL_MS;
+      this.#nextAttemptDelayMs = hasHolderRenewed ? RENEW_MS - POLL_MS : POLL_MS;
       if (remainingMs > 0) {
         this.#nextAttemptDelayMs = Math.min(remainingMs + 10, this.#nextAttemptDelayMs);
       }

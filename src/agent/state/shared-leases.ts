@@ -38,10 +38,10 @@ class SharedLease {
   readonly #lease: LeasePort;
   readonly #clock: ClockPort;
   readonly #queue = pLimit(1);
-  /** The stacks that hold the Lease, and the acquisition that each was told about. */
-  readonly #users = new Map<symbol, number>();
-  #acquisitions = 0;
-  #last: { readonly state: Promise<LeaseState>; readonly atMs: number } | undefined;
+  /** For each stack that holds the Lease: the value of `#acquisitionCount` at its last `hold`. */
+  readonly #acquisitionByUser = new Map<symbol, number>();
+  #acquisitionCount = 0;
+  #lastResponse: { readonly state: Promise<LeaseState>; readonly atMs: number } | undefined;
 
   constructor(name: string, lease: LeasePort, clock: ClockPort) {
     this.#name = name;
@@ -51,24 +51,24 @@ class SharedLease {
 
   async hold(user: symbol): Promise<LeaseState> {
     return this.#queue(async () => {
-      const last = this.#last;
+      const last = this.#lastResponse;
       const isRecent = last !== undefined && this.#clock.now() - last.atMs < REUSE_MS;
       const state = await (isRecent ? last.state : this.#renew());
       if (state.kind !== "held") {
-        this.#users.delete(user);
+        this.#acquisitionByUser.delete(user);
         return state;
       }
-      const isAcquired = this.#users.get(user) !== this.#acquisitions;
-      this.#users.set(user, this.#acquisitions);
+      const isAcquired = this.#acquisitionByUser.get(user) !== this.#acquisitionCount;
+      this.#acquisitionByUser.set(user, this.#acquisitionCount);
       return { ...state, isAcquired };
     });
   }
 
   async release(user: symbol): Promise<void> {
     await this.#queue(async () => {
-      this.#users.delete(user);
-      if (this.#users.size > 0) return;
-      this.#last = undefined;
+      this.#acquisitionByUser.delete(user);
+      if (this.#acquisitionByUser.size > 0) return;
+      this.#lastResponse = undefined;
       await this.#lease.release(this.#name);
     });
   }
@@ -77,11 +77,11 @@ class SharedLease {
     const request = this.#lease.hold(this.#name);
     try {
       const state = await request;
-      if (state.kind === "held" && state.isAcquired === true) this.#acquisitions += 1;
+      if (state.kind === "held" && state.isAcquired === true) this.#acquisitionCount += 1;
       return state;
     } finally {
       // A failure is shared too, so that the stacks do not wait for one time-out each.
-      this.#last = { state: request, atMs: this.#clock.now() };
+      this.#lastResponse = { state: request, atMs: this.#clock.now() };
     }
   }
 }

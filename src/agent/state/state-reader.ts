@@ -8,7 +8,7 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 /** The maximum number of concurrent requests. Further reads wait, and may then share a list. */
 const REQUESTS_MAX = 8;
 
-/** From this many waiting reads, one list of the agent's namespace answers them all. */
+/** Once this many reads are waiting, one list of the agent's namespace answers them all. */
 const LIST_THRESHOLD = 16;
 
 type Listing = Promise<ReadonlyMap<string, JsonObject> | undefined>;

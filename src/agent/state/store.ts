@@ -124,16 +124,16 @@ export class StateStore {
       if (current.live === undefined && this.#setup.config.parent?.isRemoved === true) return false;
       const changes = change(current.content);
       const child = chooseRecord(this.#setup.config, current.content.child);
-      const target =
+      const appliedSettings =
         changes.revision === undefined
           ? current.content.target
           : describeAppliedSettings(this.#setup.config) || undefined;
-      const content = { ...current.content, ...changes, child, target };
+      const content = { ...current.content, ...changes, child, target: appliedSettings };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
-      const live = await this.#apply({ live: current.live, content });
+      const live = await this.#tryApply({ live: current.live, content });
       if (live !== undefined) {
         this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
@@ -161,13 +161,13 @@ export class StateStore {
     mayWrite: () => boolean,
   ): Promise<boolean> {
     const { content } = await this.read();
-    const isCovered =
+    const areScopeAndRevisionStored =
       scope === undefined || (isWithinScope(scope, content.scope) && content.revision === revision);
-    const isStored =
+    const areOtherFieldsStored =
       (hooks ?? content.hooks) === content.hooks &&
       (release ?? content.release) === content.release &&
       (rollouts ?? content.rollouts) === content.rollouts;
-    if (isCovered && isStored) return true;
+    if (areScopeAndRevisionStored && areOtherFieldsStored) return true;
     let isAllowed = false;
     await this.write((newest) => {
       isAllowed = mayWrite();
@@ -232,7 +232,7 @@ export class StateStore {
   }
 
   /** Writes the ConfigMap. Returns `undefined` if the caller must read it again and retry. */
-  async #apply({ live, content }: StateConfigMap): Promise<JsonObject | undefined> {
+  async #tryApply({ live, content }: StateConfigMap): Promise<JsonObject | undefined> {
     const { config, stateId, ports, rules, version } = this.#setup;
     const body = renderStateConfigMap(content, {
       id: stateId,

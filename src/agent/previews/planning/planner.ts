@@ -76,7 +76,14 @@ type RenderResult = CheckOutResult & { readonly placeholders: readonly string[] 
 export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"> {
   readonly source: Pick<
     RegisteredStack["source"],
-    "tip" | "active" | "atTip" | "pins" | "desired" | "inputs" | "isTipRejected" | "fetchTrigger"
+    | "tip"
+    | "active"
+    | "tipRevision"
+    | "pins"
+    | "desired"
+    | "inputs"
+    | "isTipRejected"
+    | "fetchTrigger"
   >;
 }
 
@@ -516,6 +523,6 @@ function asValidationError(error: unknown, where: string): Problem {
  * The desired state that a pull request is compared with. A pinned stack uses its tip, so that the changes
  * held by the pin are not attributed to the pull request.
  */
-function baseStateOf({ atTip, desired }: PreviewedStack["source"]): DesiredState | undefined {
-  return atTip?.desired ?? desired;
+function baseStateOf({ tipRevision, desired }: PreviewedStack["source"]): DesiredState | undefined {
+  return tipRevision?.desired ?? desired;
 }

@@ -77,8 +77,8 @@ export function warnOfDroppedObjects(
   manifests: readonly Manifest[],
 ): readonly Warning[] {
   if (recordedIds.length === 0) return [];
-  const rendered = new Set(manifests.map(({ id }) => nameOf(id)));
-  const names = recordedIds.map(nameOf).filter((name) => !rendered.has(name));
+  const renderedNames = new Set(manifests.map(({ id }) => kindAndNameOf(id)));
+  const names = recordedIds.map(kindAndNameOf).filter((name) => !renderedNames.has(name));
   if (names.length === 0) return [];
   const list = names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? ", …" : "");
   const what = `Helm's last revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
@@ -86,6 +86,6 @@ export function warnOfDroppedObjects(
 }
 
 /** An object's kind and name. The namespace is left out, because Helm's manifests usually omit it. */
-function nameOf(id: ObjectId): string {
+function kindAndNameOf(id: ObjectId): string {
   return `${kindKey(id)}/${id.name}`;
 }

@@ -79,18 +79,25 @@ export class LookupReader {
   async #read(request: LookupRequest): Promise<readonly JsonObject[] | string> {
     const { apiVersion } = request;
     const { group, kind, name } = lookupId(request);
-    const served = await this.#cluster.findKind({ group, kind, version: versionOf(apiVersion) });
-    if (served === undefined) return [];
-    const id = { group, kind, name, namespace: served.isNamespaced ? request.namespace : "" };
-    if (served.isNamespaced && id.namespace === "" && name !== "") return [];
-    const denial = this.#cluster.policy.denyLookup(id, served.isNamespaced);
+    const servedKind = await this.#cluster.findKind({
+      group,
+      kind,
+      version: versionOf(apiVersion),
+    });
+    if (servedKind === undefined) return [];
+    const id = { group, kind, name, namespace: servedKind.isNamespaced ? request.namespace : "" };
+    if (servedKind.isNamespaced && id.namespace === "" && name !== "") return [];
+    const denial = this.#cluster.policy.denyLookup(id, servedKind.isNamespaced);
     if (denial !== undefined) return denial;
     if (name === "") {
       const objects = await this.#list(apiVersion, kind, id.namespace);
-      return objects?.filter((each) => this.#mayReturn(each)) ?? this.#describeRule(served, id);
+      return (
+        objects?.filter((each) => this.#mayReturn(each)) ??
+        this.#describeMissingRule(servedKind, id)
+      );
     }
     const observation = await this.#cluster.read({ id, apiVersion });
-    if (observation.kind === "unreadable") return this.#describeRule(served, id);
+    if (observation.kind === "unreadable") return this.#describeMissingRule(servedKind, id);
     if (observation.kind !== "present") return [];
     return this.#mayReturn(observation.object)
       ? [observation.object]
@@ -117,16 +124,16 @@ export class LookupReader {
   /** False for the Secrets and state of this agent, and for the stored inputs and keys of any agent. */
   #mayReturn(object: JsonObject): boolean {
     const id = idOf(object);
-    const isOfAnyAgent =
+    const isAgentSecret =
       isSecret(object) && (isInputsSecret(object) || id.name === "lockstep-digest-keys");
-    return !isOfAnyAgent && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
+    return !isAgentSecret && this.#cluster.policy.denyLookup(id, id.namespace !== "") === undefined;
   }
 
   /**
    * Tells the user how to allow a lookup. `lockstep install` grants nothing to a stack's own
    * `serviceAccount`.
    */
-  #describeRule(
+  #describeMissingRule(
     { group, plural }: ServedKind,
     { namespace, name }: Pick<LookupRequest, "namespace" | "name">,
   ): string {

@@ -37,7 +37,7 @@ export class Lookups implements LookupPort {
   readonly id: string;
   readonly #options: LookupOptions;
   readonly #responses: Map<string, Lookup>;
-  readonly #pending = new Map<string, Promise<Lookup>>();
+  readonly #runningReads = new Map<string, Promise<Lookup>>();
   /** Requests that name an object of the release itself. `refresh` need not repeat them. */
   readonly #ownRequests = new Set<string>();
 
@@ -63,16 +63,17 @@ export class Lookups implements LookupPort {
 
   async read(request: LookupRequest): Promise<readonly JsonObject[]> {
     const key = describeLookup(request);
-    const known = this.#responses.get(key);
-    if (known !== undefined) return known.objects;
+    const earlierResponse = this.#responses.get(key);
+    if (earlierResponse !== undefined) return earlierResponse.objects;
     if (this.#responses.size >= LOOKUPS_MAX) {
       const what = `the charts make more than ${LOOKUPS_MAX} different lookups`;
       throw new RenderError({ where: this.#options.where, what, expected: "fewer lookups" });
     }
-    const pending =
-      this.#pending.get(key) ?? this.#readLive(request).finally(() => this.#pending.delete(key));
-    this.#pending.set(key, pending);
-    const response = this.#withoutHidden(await pending);
+    const runningRead =
+      this.#runningReads.get(key) ??
+      this.#readLive(request).finally(() => this.#runningReads.delete(key));
+    this.#runningReads.set(key, runningRead);
+    const response = this.#hideOwnObjectsIfNeeded(await runningRead);
     this.#responses.set(key, response);
     return response.objects;
   }
@@ -86,7 +87,7 @@ export class Lookups implements LookupPort {
   async refresh(isApplied: boolean): Promise<Lookups> {
     const responses = await Promise.all(
       this.responses.map(async (before) => {
-        if (!isApplied) return this.#withoutHidden(await this.#readLive(before));
+        if (!isApplied) return this.#hideOwnObjectsIfNeeded(await this.#readLive(before));
         return this.#isOwnRequest(before)
           ? before
           : this.#merge(before, await this.#readLive(before));
@@ -95,7 +96,7 @@ export class Lookups implements LookupPort {
     return this.with(responses);
   }
 
-  /** These lookups with other responses. */
+  /** A copy with the given responses, or this object if they are unchanged. */
   with(responses: readonly Lookup[]): Lookups {
     if (isDeepStrictEqual(responses, this.responses)) return this;
     return new Lookups(this.#options, responses);
@@ -109,7 +110,7 @@ export class Lookups implements LookupPort {
     throw new RenderError(problem, { isTransient: true });
   }
 
-  #withoutHidden(response: Lookup): Lookup {
+  #hideOwnObjectsIfNeeded(response: Lookup): Lookup {
     if (this.#options.hidesOwnObjects !== true) return response;
     return { ...response, objects: response.objects.filter((each) => !this.isOwn(each)) };
   }

@@ -7,13 +7,15 @@ import { takeFitting } from "../../../core/model/base/encoding.ts";
 import type { Release } from "../../../ports/renderer.ts";
 import type { Lookups } from "./lookups.ts";
 
-/** The room for one revision's lookups in the stored inputs. Larger responses are read again. */
+/**
+ * The size limit for one revision's lookups in the inputs Secret. Responses that do not fit are read again.
+ */
 const STORED_LOOKUPS_BYTES_MAX = 400_000;
 
 /** What is needed to render one revision of a Helm release again. */
 export interface StoredRelease {
   readonly revision: number;
-  /** See `Release`. */
+  /** For `helm.versionCounter`: the number that ended the chart's version (`1.2.3+4`) at the take-over. */
   readonly counter?: number | undefined;
   /** See `releaseIdOf`. */
   readonly id?: string | undefined;

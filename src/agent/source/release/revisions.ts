@@ -30,8 +30,8 @@ export class Revisions {
   #createdCount = 0;
   /** Whether the last plan found the release missing, so that the next revision is an install. */
   #isMissing = false;
-  /** For an inherited release: whether the charts with this key render what is live. */
-  #comparison: { readonly key: string; readonly isLive: boolean } | undefined;
+  /** For an `inherited` baseline: whether the charts and values with the digest `key` render what is live. */
+  #liveComparison: { readonly key: string; readonly isLive: boolean } | undefined;
 
   constructor(stack: StackConfig, reader: LookupReader) {
     this.#stack = stack;
@@ -42,12 +42,15 @@ export class Revisions {
     return this.#isMissing;
   }
 
-  /** The revision for charts with this key, unless something that they read has changed. */
+  /**
+   * The revision number for charts and values with this digest, assuming that no `lookup` response has
+   * changed.
+   */
   current(baseline: Baseline, key: string): number {
     const isUnchanged =
       baseline.kind === "applied"
         ? baseline.key === key
-        : this.#comparison?.key !== key || this.#comparison.isLive;
+        : this.#liveComparison?.key !== key || this.#liveComparison.isLive;
     return isUnchanged && !this.#isMissing ? Math.max(baseline.revision, 1) : this.next(baseline);
   }
 
@@ -55,21 +58,21 @@ export class Revisions {
     return this.#isMissing ? 1 : Math.max(baseline.revision, 1) + 1;
   }
 
-  /** The revision with the lookups that it has made so far. */
+  /** Returns the cached revision with the lookups that it has made so far, or else restores or creates it. */
   open(baseline: Baseline, key: string, revision: number): ReleaseRevision {
     const cached = this.#cache.get(`${key} ${revision}`);
     if (cached !== undefined) return cached;
     if (baseline.kind === "applied" && isBaseline(baseline, { key, revision })) {
-      return this.keep(this.restore(baseline));
+      return this.remember(this.restore(baseline));
     }
     this.#createdCount += 1;
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
-      toleratesDenials: baseline.kind === "applied" && lacksRights(baseline),
+      toleratesDenials: baseline.kind === "applied" && neverHadLookupRights(baseline),
       hidesOwnObjects: baseline.kind === "inherited" && baseline.revision === 1 && revision === 1,
     };
-    return this.keep({
+    return this.remember({
       key,
       revision,
       counter: baseline.counter,
@@ -82,7 +85,7 @@ export class Revisions {
     const options = {
       reader: this.#reader,
       where: this.#stack.source.path,
-      toleratesDenials: lacksRights(stored),
+      toleratesDenials: neverHadLookupRights(stored),
     };
     return {
       revision,
@@ -93,7 +96,7 @@ export class Revisions {
     };
   }
 
-  keep(release: ReleaseRevision): ReleaseRevision {
+  remember(release: ReleaseRevision): ReleaseRevision {
     this.#cache.set(`${release.key} ${release.revision}`, release);
     return release;
   }
@@ -102,7 +105,7 @@ export class Revisions {
    * Uses the live objects to decide which revision number is due.
    * @returns whether `release` has that number.
    */
-  review(release: ReleaseRevision, baseline: Baseline, snapshot: Snapshot): boolean {
+  checkAgainstCluster(release: ReleaseRevision, baseline: Baseline, snapshot: Snapshot): boolean {
     const { key, revision } = release;
     if (baseline.kind === "applied") {
       const isInstall = baseline.revision === 1 || revision === 1;
@@ -112,10 +115,10 @@ export class Revisions {
         baseline.revision === 0 ? !isReleaseInstalled(snapshot) : isInstallPending(snapshot);
       if (
         !this.#isMissing &&
-        this.#comparison?.key !== key &&
+        this.#liveComparison?.key !== key &&
         revision === this.current(baseline, key)
       ) {
-        this.#comparison = { key, isLive: isReleaseLive(snapshot) };
+        this.#liveComparison = { key, isLive: isReleaseLive(snapshot) };
       }
     }
     return this.#isMissing ? revision === 1 : revision >= this.current(baseline, key);
@@ -124,7 +127,7 @@ export class Revisions {
   /** Forgets all revisions, except the one that has just been stored. */
   reset(stored?: ReleaseRevision): void {
     this.#cache.clear();
-    if (stored !== undefined) this.keep(stored);
+    if (stored !== undefined) this.remember(stored);
   }
 }
 
@@ -142,6 +145,6 @@ export function isUntracked(baseline: Baseline): boolean {
 }
 
 /** Whether the stack was installed before `lookup` worked, and has not had the rights for it since. */
-function lacksRights({ lookups }: StoredRelease): boolean {
+function neverHadLookupRights({ lookups }: StoredRelease): boolean {
   return lookups?.some(({ denial }) => denial !== undefined) ?? true;
 }

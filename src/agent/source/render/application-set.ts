@@ -20,19 +20,19 @@ import { parseRendered } from "./parsing.ts";
 /** After this time, no further file is read and no further run of Helm starts. */
 const TIMEOUT_MS = 120_000;
 
-/** A stack with `applicationSet`. */
-export type SetStack = StackConfig & {
+/** A stack that generates its children from an Argo CD ApplicationSet. */
+export type ApplicationSetStack = StackConfig & {
   readonly applicationSet: NonNullable<StackConfig["applicationSet"]>;
 };
 
-export function isSetStack(stack: StackConfig): stack is SetStack {
+export function isApplicationSetStack(stack: StackConfig): stack is ApplicationSetStack {
   return stack.applicationSet !== undefined;
 }
 
 interface RenderedSet {
   /** One for each Application. An unchanged one is the same object as for the previous commit. */
   readonly files: readonly ParsedFile[];
-  /** Errors of the set itself. Its children stay as they are, as for unreadable declarations. */
+  /** Errors in the ApplicationSet's generators or templates. Its existing children are left as they are. */
   readonly setProblems: readonly Problem[];
   /** Errors that may go away without a new commit. */
   readonly problems: readonly Problem[];
@@ -44,7 +44,7 @@ interface RenderedSet {
 /** Runs the generators of a stack's ApplicationSet at a commit. @throws {SourceError} */
 export async function renderApplicationSet(
   commit: string,
-  stack: SetStack,
+  stack: ApplicationSetStack,
   options: RenderOptions,
 ): Promise<RenderedSet> {
   const { source, cache, now } = options;
@@ -56,7 +56,7 @@ export async function renderApplicationSet(
     const what = `${subject} takes more than ${TIMEOUT_MS / 1000}s`;
     throw new RenderError({ where, what, expected: "several smaller sets" }, { isTransient: true });
   }
-  const batches = new Batches(async (requests) => {
+  const batcher = new TemplateBatcher(async (requests) => {
     checkDeadline();
     return runTemplates(requests, where, options);
   });
@@ -70,7 +70,7 @@ export async function renderApplicationSet(
       async () =>
         generateApplications(stack.applicationSet, {
           cluster: stack.clusterMetadata,
-          engine: async (request) => batches.add(request),
+          engine: async (request) => batcher.add(request),
           repository: {
             entries: await source.readRepositoryTree(commit),
             matchesSource: (url, revision) => readsSource(stack, url, revision),
@@ -92,7 +92,7 @@ export async function renderApplicationSet(
       retryAtMs: undefined,
     };
   } catch (error) {
-    const failed = {
+    const emptyResult = {
       files: [],
       setProblems: [],
       problems: [],
@@ -102,14 +102,18 @@ export async function renderApplicationSet(
     };
     if (error instanceof GeneratorError) {
       return {
-        ...failed,
+        ...emptyResult,
         setProblems: [{ where, what: `${subject}: ${error.message}`, expected: error.expected }],
       };
     }
     if (!(error instanceof RenderError)) throw error;
-    return { ...failed, problems: [error.problem], retryAtMs: cache.failures.retryAtMs([error]) };
+    return {
+      ...emptyResult,
+      problems: [error.problem],
+      retryAtMs: cache.failures.retryAtMs([error]),
+    };
   } finally {
-    await batches.close();
+    await batcher.close();
   }
 }
 
@@ -120,8 +124,8 @@ async function parseApplication(
 ): Promise<ParsedFile> {
   const text = JSON.stringify(application);
   const output = { path, text, isBuilt: true };
-  const slot = `${path}#${textAt(application, "metadata", "name")}`;
-  const [file = output] = await cache.renders.get(slot, text, async () => [output]);
+  const cachePath = `${path}#${textAt(application, "metadata", "name")}`;
+  const [file = output] = await cache.renders.get(cachePath, text, async () => [output]);
   return parseRendered(file, cache, undefined);
 }
 
@@ -151,13 +155,16 @@ async function runTemplates(
   return chart.readResults(output?.text ?? "");
 }
 
-/** Batches the pending templates, so that one run of Helm renders them all. */
-class Batches {
+/**
+ * Batches the pending Go templates, so that one run of Helm, which serves as the template engine, renders
+ * them all.
+ */
+class TemplateBatcher {
   readonly #run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>;
-  #open:
+  #openBatch:
     | { readonly requests: TemplateRequest[]; readonly results: Promise<readonly string[]> }
     | undefined;
-  #last: Promise<unknown> = Promise.resolve();
+  #lastRun: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
   constructor(run: (requests: readonly TemplateRequest[]) => Promise<readonly string[]>) {
@@ -165,12 +172,12 @@ class Batches {
   }
 
   async add(request: TemplateRequest): Promise<string> {
-    if (this.#open === undefined) {
+    if (this.#openBatch === undefined) {
       const requests: TemplateRequest[] = [];
-      this.#open = { requests, results: this.#runNext(requests) };
-      this.#last = Promise.allSettled([this.#open.results]);
+      this.#openBatch = { requests, results: this.#runNext(requests) };
+      this.#lastRun = Promise.allSettled([this.#openBatch.results]);
     }
-    const { requests, results } = this.#open;
+    const { requests, results } = this.#openBatch;
     const index = requests.push(request) - 1;
     return (await results)[index] ?? "";
   }
@@ -181,13 +188,13 @@ class Batches {
    */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#last;
+    await this.#lastRun;
   }
 
   async #runNext(requests: readonly TemplateRequest[]): Promise<readonly string[]> {
-    await this.#last;
+    await this.#lastRun;
     await setImmediate();
-    this.#open = undefined;
+    this.#openBatch = undefined;
     return this.#isClosed ? [] : this.#run(requests);
   }
 }

@@ -24,14 +24,14 @@ import type {
 import { OBJECTS_MAX } from "../../../core/manifests/parsing/assembly.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { renderApplicationSet, type SetStack } from "./application-set.ts";
+import { type ApplicationSetStack, renderApplicationSet } from "./application-set.ts";
 import {
   type ChildContent,
   type ChildOptions,
+  containsOnlyDeclarations,
   findChildFolders,
   findDeclaredPaths,
-  holdsOnlyDeclarations,
-  rejectUnexpected,
+  rejectUnexpectedDeclarations,
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
 import { withNamespace } from "./namespace.ts";
@@ -53,12 +53,15 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   readonly namespaceMetadata?: CommonMetadata | undefined;
   readonly isChartOnly?: boolean | undefined;
   /** Set unless the stack is a child. */
-  readonly configuredStack?: StackConfig | undefined;
+  readonly topLevelStack?: StackConfig | undefined;
   /** Set if the stack runs the generators of an ApplicationSet instead of selecting files. */
-  readonly setStack?: SetStack | undefined;
+  readonly applicationSetStack?: ApplicationSetStack | undefined;
 }
 
-/** A file of declarations that cannot be parsed. It holds only the children that it may declare. */
+/**
+ * A file of declarations that cannot be parsed. It blocks only the children that it may declare, not the
+ * commit.
+ */
 interface BrokenDeclarations {
   readonly path: string;
   readonly text: string;
@@ -95,10 +98,12 @@ export async function readContent(
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<Content> {
-  if (options.setStack !== undefined) return readSetContent(commit, options.setStack, options);
+  if (options.applicationSetStack !== undefined) {
+    return readApplicationSetContent(commit, options.applicationSetStack, options);
+  }
   const folders = await findChildFolders(commit, options);
   const sourceSelection = await selectOwnFiles(commit, folders, options, variables);
-  const { parsed, rendered, warnings, broken } = await parseSelection(
+  const { parsed, rendered, warnings, brokenDeclarations } = await parseSelection(
     commit,
     sourceSelection,
     options,
@@ -126,8 +131,8 @@ export async function readContent(
       folders,
       documents,
       toolDocuments,
-      unparsed: broken.map(({ path, text }) => scanUnreadDeclaration(path, text)),
-      problems: broken.flatMap(({ problems }) => problems),
+      unparsed: brokenDeclarations.map(({ path, text }) => scanUnreadDeclaration(path, text)),
+      problems: brokenDeclarations.flatMap(({ problems }) => problems),
     },
     footprint: footprintOf(options, rendered, sourceSelection),
     objects: options.createNamespace === true ? withNamespace(objects, options) : objects,
@@ -136,7 +141,7 @@ export async function readContent(
       ...rendered.problems,
       ...parsed.filter((each) => !each.ok).flatMap(({ problems }) => problems),
       ...findNamedFileProblems(options.path, skippedInputs),
-      ...rejectUnexpected(documents, options),
+      ...rejectUnexpectedDeclarations(documents, options),
     ],
     warnings: [
       ...sourceSelection.warnings,
@@ -146,16 +151,19 @@ export async function readContent(
     skippedInputs: [
       ...sourceSelection.unread,
       ...skippedInputs,
-      ...broken.map(({ path }) => ({ where: path, fault: "its declarations cannot be parsed" })),
+      ...brokenDeclarations.map(({ path }) => ({
+        where: path,
+        fault: "its declarations cannot be parsed",
+      })),
     ],
     decryptedValues: rendered.files.flatMap(({ secrets = [] }) => secrets),
     retryAtMs: rendered.retryAtMs,
   };
 }
 
-async function readSetContent(
+async function readApplicationSetContent(
   commit: string,
-  stack: SetStack,
+  stack: ApplicationSetStack,
   options: ContentOptions,
 ): Promise<Content> {
   const { files, setProblems, ...rendered } = await renderApplicationSet(commit, stack, options);
@@ -198,10 +206,15 @@ async function selectOwnFiles(
     const childPaths = new Set(paths.filter((each) => !isWithin(options.path, each)));
     return selectSource(commit, { ...options, directory, markers, childPaths });
   }
-  const all = await selectWithout(childFolders, options);
-  const isFlat = await hasFlatApplication(commit, all, options, variables);
-  const settings = isFlat ? { directory: { recurse: false } } : options;
-  const selection = isFlat ? await selectWithout(childFolders, settings) : all;
+  const fullSelection = await selectWithout(childFolders, options);
+  const isTopFolderOnly = await ownApplicationSkipsSubfolders(
+    commit,
+    fullSelection,
+    options,
+    variables,
+  );
+  const settings = isTopFolderOnly ? { directory: { recurse: false } } : options;
+  const selection = isTopFolderOnly ? await selectWithout(childFolders, settings) : fullSelection;
   const { from } = options.children ?? {};
   if (from?.includes("lockstep") !== true) return selection;
   // Parse only plain files to find declared paths. A chart or kustomization may belong to a child, and need
@@ -219,13 +232,13 @@ async function selectOwnFiles(
  * that Application reads no subfolders. The stack then skips them too, or it would apply files that Argo CD
  * never did.
  */
-async function hasFlatApplication(
+async function ownApplicationSkipsSubfolders(
   commit: string,
   selection: SourceSelection,
   options: ContentOptions,
   variables: Variables | undefined,
 ): Promise<boolean> {
-  const { configuredStack: stack, children, directory } = options;
+  const { topLevelStack: stack, children, directory } = options;
   if (stack === undefined || directory !== undefined) return false;
   if (children?.from.includes("argocd") !== true) return false;
   const plain = selection.plain.filter(({ path }) => folderOf(path) === selection.folder);
@@ -251,7 +264,7 @@ async function parseSelection(
   readonly parsed: readonly ParsedFile[];
   readonly rendered: Outputs;
   readonly warnings: readonly Warning[];
-  readonly broken: readonly BrokenDeclarations[];
+  readonly brokenDeclarations: readonly BrokenDeclarations[];
 }> {
   const { cache, conventions } = options;
   // One slot for each plain file, in order. `cached` is filled in once the file is parsed.
@@ -267,7 +280,7 @@ async function parseSelection(
   );
   const pendingSlots = new Map(uncachedSlots.map((slot) => [slot.file.path, slot]));
   const builtFiles: ParsedFile[] = [];
-  const broken: BrokenDeclarations[] = [];
+  const brokenDeclarations: BrokenDeclarations[] = [];
   let objectCount = 0;
   for (const output of rendered.files) {
     // Stop early: a revision with this many objects is rejected anyway.
@@ -278,8 +291,8 @@ async function parseSelection(
     const hasSkipMarker = !isBuilt && text.includes(SKIP_MARKER);
     if (hasSkipMarker && conventions === "argocd") continue;
     const parsed = await parseRendered(output, cache, variables);
-    if (!parsed.ok && slot !== undefined && !isBuilt && holdsOnlyDeclarations(text, options)) {
-      broken.push({ path, text, problems: parsed.problems });
+    if (!parsed.ok && slot !== undefined && !isBuilt && containsOnlyDeclarations(text, options)) {
+      brokenDeclarations.push({ path, text, problems: parsed.problems });
       continue;
     }
     const cached = { parsed, textLength: text.length, hasSkipMarker };
@@ -304,7 +317,7 @@ async function parseSelection(
     ...selection.builds.flatMap(({ path }) => warnIfExcluded(path, false, selection, conventions)),
   ];
   const parsed = includedSlots.flatMap(({ cached }) => cached?.parsed ?? []);
-  return { parsed: [...parsed, ...builtFiles], rendered, warnings, broken };
+  return { parsed: [...parsed, ...builtFiles], rendered, warnings, brokenDeclarations };
 }
 
 function objectsOf(parsed: ParsedFile): readonly ParsedManifest[] {

@@ -95,7 +95,7 @@ function possiblePathsOf(document: JsonObject): readonly string[] {
  * be applied without it. False if it may name a subfolder of the stack, because the stack would then apply
  * that child's files as its own.
  */
-export function holdsOnlyDeclarations(text: string, { children, path }: ChildOptions): boolean {
+export function containsOnlyDeclarations(text: string, { children, path }: ChildOptions): boolean {
   if (children?.from.includes("lockstep") !== true) return false;
   const stackPath = normalizeFolder(path);
   if (stackPath === "." ? text.includes("path") : text.includes(`${stackPath}/`)) return false;
@@ -113,7 +113,7 @@ export function holdsOnlyDeclarations(text: string, { children, path }: ChildOpt
  * The inputs in which a declaration may be hidden. While there is one, no child counts as removed.
  * @param unknownObjects An object of each kind that the cluster does not serve.
  */
-export function findUnreadable(
+export function findUnreadableInputs(
   skippedInputs: readonly SkippedInput[],
   unknownObjects: readonly ParsedManifest[],
 ): readonly Problem[] {
@@ -134,7 +134,7 @@ export function findUnreadable(
   ];
 }
 
-export function rejectUnexpected(
+export function rejectUnexpectedDeclarations(
   documents: readonly ParsedManifest[],
   { children }: ChildOptions,
 ): readonly Problem[] {
@@ -146,7 +146,7 @@ export function rejectUnexpected(
   }));
 }
 
-/** The declarations that the stack's projects do not permit. */
+/** Reports the declarations that the stack's Argo CD AppProjects do not permit. */
 export function checkDeclarations(
   { documents, toolDocuments }: ChildContent,
   { allow, children, defaultNamespace }: ChildOptions,
@@ -157,8 +157,8 @@ export function checkDeclarations(
   const toolObjects = toolDocuments.filter(({ id }) =>
     tools.some(({ tables }) => tables.has(kindKey(id))),
   );
-  return [...documents, ...toolObjects].flatMap(({ id: written, location }) => {
-    const id = { ...written, namespace: written.namespace || defaultNamespace };
+  return [...documents, ...toolObjects].flatMap(({ id: idInGit, location }) => {
+    const id = { ...idInGit, namespace: idInGit.namespace || defaultNamespace };
     return projects
       .flatMap((each) => findDeclarationDenial(each, id) ?? [])
       .map((reason) => ({
@@ -174,8 +174,8 @@ export function checkDeclarations(
  * commit.
  */
 export class DeclarationCache {
-  readonly #documents = new WeakMap<ParsedManifest, Declaration>();
-  #folders = new Map<string, Declaration>();
+  readonly #byDocument = new WeakMap<ParsedManifest, Declaration>();
+  #byFolder = new Map<string, Declaration>();
   readonly #withDefaults = memoize(withFolderDefaults);
 
   /** Separates a file's declarations from its objects. An unchanged file gives the same arrays. */
@@ -187,9 +187,9 @@ export class DeclarationCache {
         (each) => isDeclaration(each) || (isParent && isMisspelledDeclaration(each)),
       );
       const toolDocuments = manifests.filter((each) => belongsToTool(each, tools));
-      const separated = new Set([...documents, ...toolDocuments]);
+      const notApplied = new Set([...documents, ...toolDocuments]);
       const objects =
-        separated.size === 0 ? manifests : manifests.filter((each) => !separated.has(each));
+        notApplied.size === 0 ? manifests : manifests.filter((each) => !notApplied.has(each));
       return { documents, toolDocuments, objects };
     },
   );
@@ -245,44 +245,44 @@ export class DeclarationCache {
       )
       .map((each) => this.#locations.apply(each));
     const children = [
-      ...this.#readOwnFormats(content, options, secrets),
+      ...this.#readDocumentsAndFolders(content, options, secrets),
       ...toolObjects.flatMap((each) => this.#declareToolObject(each)),
     ];
     return { children, ...(toolObjects.length > 0 && { toolObjects }) };
   }
 
-  #readOwnFormats(
+  #readDocumentsAndFolders(
     { folders, documents, unparsed }: ChildContent,
     { allow }: ChildOptions,
     secrets: SecretValues,
   ): Declarations["children"] {
-    const declared = documents.map((document) => {
+    const documentDeclarations = documents.map((document) => {
       const declaration =
-        this.#documents.get(document) ??
+        this.#byDocument.get(document) ??
         readDeclaration(document, (value) => secrets.occursIn(value));
-      this.#documents.set(document, declaration);
+      this.#byDocument.set(document, declaration);
       return declaration;
     });
     const { kinds = [] } = allow ?? {};
     const mayCreateNamespace = kinds.length === 0 || kinds.includes("Namespace");
-    this.#folders = new Map(
+    this.#byFolder = new Map(
       folders.map((each) => [
         each,
-        this.#folders.get(each) ?? declareFolder(each, mayCreateNamespace),
+        this.#byFolder.get(each) ?? declareFolder(each, mayCreateNamespace),
       ]),
     );
     // A Stack document replaces the declaration of the child folder that it names.
-    const unnamed = new Map(this.#folders);
-    const merged = declared.map((each) => {
-      const folder = this.#folders.get(normalizeFolder(declaredPathOf(each) ?? "."));
+    const foldersWithoutDocument = new Map(this.#byFolder);
+    const merged = documentDeclarations.map((each) => {
+      const folder = this.#byFolder.get(normalizeFolder(declaredPathOf(each) ?? "."));
       if (folder === undefined) return each;
-      unnamed.delete(folder.file);
+      foldersWithoutDocument.delete(folder.file);
       return this.#withDefaults(each, folder);
     });
     // A document that cannot be parsed also replaces any folder that it mentions.
-    const plain = [...unnamed.values()].filter(
+    const folderDeclarations = [...foldersWithoutDocument.values()].filter(
       ({ file }) => !unparsed.some(({ paths }) => paths.has(file)),
     );
-    return [...merged, ...plain];
+    return [...merged, ...folderDeclarations];
   }
 }

@@ -17,6 +17,7 @@ import { isGraphReusable } from "../../../core/rollout/graph/reuse.ts";
 
 export interface BuildOptions extends Omit<GraphInput, "manifests" | "scopeOf" | "isPartial"> {
   readonly defaultNamespace: string;
+  /** Lockstep's own objects, such as the state ConfigMap, which Git must not define. */
   readonly ownObjects: ReadonlySet<ObjectKey>;
   /** Looks up whether the kinds of these objects are namespaced. */
   readonly findScopes: (
@@ -33,6 +34,7 @@ interface AssemblyResult {
   readonly files: ReadonlySet<FileObjects>;
   /** One object of each kind, sorted by kind. */
   readonly samples: readonly ParsedManifest[];
+  /** The kinds of the objects that the manifests depend on. */
   readonly targetKinds: readonly string[];
   readonly scopeOf: ScopeOf;
   /** Everything besides the files that the result depends on. */
@@ -55,6 +57,7 @@ export class DesiredStateBuilder {
     { readonly keyFingerprint: string; readonly manifest: Manifest }
   >();
 
+  /** The manifests that have `rendering` details, and so need a digest. */
   readonly findRendered = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(({ rendering }) => rendering !== undefined),
   );
@@ -71,7 +74,7 @@ export class DesiredStateBuilder {
     const byKind = new Map(parsedManifests.map((each) => [kindKey(each.id), each]));
     const samples = [...byKind.keys()].toSorted().flatMap((kind) => byKind.get(kind) ?? []);
     const targetKinds = findTargetKinds(parsedManifests, options.associations);
-    const context = await readContext({ samples, targetKinds }, options);
+    const context = await readScopesAndSettings({ samples, targetKinds }, options);
     const fullAssembly = assembleManifests(parsedManifests, {
       ...options,
       scopeOf: context.scopeOf,
@@ -87,8 +90,8 @@ export class DesiredStateBuilder {
    * Builds the dependency graph, or reuses the last one. A valid, complete revision becomes the
    * base for the next.
    */
-  buildGraph(assembled: AssemblyResult, options: BuildOptions, isPartial: boolean): Graph {
-    const { assembly, scopeOf, settings } = assembled;
+  buildGraph(assemblyResult: AssemblyResult, options: BuildOptions, isPartial: boolean): Graph {
+    const { assembly, scopeOf, settings } = assemblyResult;
     const manifests = assembly.ok ? assembly.value.manifests : assembly.readableManifests;
     const input = { ...options, manifests, scopeOf, isPartial };
     if (!assembly.ok || isPartial) return buildGraph(input);
@@ -99,7 +102,7 @@ export class DesiredStateBuilder {
       isGraphReusable(base.graph, base.assembledManifests.manifests, input)
         ? base.graph
         : buildGraph(input);
-    this.#base = { ...assembled, assembledManifests: assembly.value, graph };
+    this.#base = { ...assemblyResult, assembledManifests: assembly.value, graph };
     return graph;
   }
 
@@ -140,12 +143,12 @@ async function assembleIncrementally(
     { ...options, scopeOf: base.scopeOf },
   );
   if (value === undefined) return undefined;
-  const context = await readContext(base, options);
+  const context = await readScopesAndSettings(base, options);
   if (!isDeepStrictEqual(context.settings, base.settings)) return undefined;
   return { ...context, assembly: { ok: true, value }, files };
 }
 
-async function readContext(
+async function readScopesAndSettings(
   { samples, targetKinds }: Pick<AssemblyResult, "samples" | "targetKinds">,
   options: BuildOptions,
 ): Promise<Pick<AssemblyResult, "samples" | "scopeOf" | "targetKinds" | "settings">> {

@@ -27,22 +27,23 @@ interface Options {
 }
 
 /**
- * Selects files as `source.directory` says, after the Application's override files. Those are read
- * with each commit and not with the declaration, because they are in the stack's own repository.
+ * Selects files according to `source.directory`, after applying Argo CD's override files
+ * (`.argocd-source*.yaml`) to the settings. Those files are in the stack's own repository, so they are read
+ * with each commit rather than with the declaration.
  */
 export async function selectDirectory(
   select: (filter?: FolderFilter) => Selection,
   { source, defaultNamespace, directory, helm, kustomize }: Options,
 ): Promise<{ readonly selection: Selection; readonly kustomize: KustomizeSettings | undefined }> {
   if (directory === undefined) return { selection: select(), kustomize };
-  const found = select(filterDirectory(directory));
-  if (directory.application === undefined || found.overrides.length === 0) {
-    return { selection: found, kustomize };
+  const initialSelection = select(filterDirectory(directory));
+  if (directory.application === undefined || initialSelection.overrides.length === 0) {
+    return { selection: initialSelection, kustomize };
   }
   let settings: OverridableSettings = { directory, helm, kustomize };
   for (const name of [".argocd-source.yaml", `.argocd-source-${directory.application}.yaml`]) {
-    const path = normalizeFolder(`${found.folder}/${name}`);
-    const file = found.overrides.find((each) => each.path === path);
+    const path = normalizeFolder(`${initialSelection.folder}/${name}`);
+    const file = initialSelection.overrides.find((each) => each.path === path);
     if (file === undefined) continue;
     const { text } = decodeText(await source.readBytes(file.entry.oid));
     const result = applyOverrideFile(settings, { path, text }, defaultNamespace);

@@ -11,9 +11,12 @@ import type { SourcePort } from "../../../ports/source-port.ts";
  */
 const FILES_MAX = 2_000;
 
-/** Finds where a tool's objects, and the fields that Lockstep does not honour, are written in Git. */
+/**
+ * Finds the file and line of each Flux or Argo CD object, and of its `findings`: the fields that Lockstep
+ * does not honour.
+ */
 export class FieldLocations {
-  readonly #located = new WeakMap<ToolObject, ToolObject>();
+  readonly #objectsWithLocations = new WeakMap<ToolObject, ToolObject>();
 
   /**
    * Reads files only if an object is new, and has findings or comes from a build.
@@ -26,12 +29,14 @@ export class FieldLocations {
     commit: string,
     source: Pick<SourcePort, "findFile" | "readBytes">,
   ): Promise<void> {
-    const wanted = objects.filter(
-      (each) => (each.findings.length > 0 || each.isBuilt === true) && !this.#located.has(each),
+    const unlocatedObjects = objects.filter(
+      (each) =>
+        (each.findings.length > 0 || each.isBuilt === true) &&
+        !this.#objectsWithLocations.has(each),
     );
-    if (wanted.length === 0) return;
-    const kinds = [...new Set(wanted.map(({ id }) => id.kind))];
-    const paths = [...new Set([...wanted.map(({ file }) => file), ...buildPaths])]
+    if (unlocatedObjects.length === 0) return;
+    const kinds = [...new Set(unlocatedObjects.map(({ id }) => id.kind))];
+    const paths = [...new Set([...unlocatedObjects.map(({ file }) => file), ...buildPaths])]
       .filter((path) => isManifest({ path }))
       .slice(0, FILES_MAX);
     const byFile = [];
@@ -39,12 +44,14 @@ export class FieldLocations {
       byFile.push(findDefinitions({ path, text: await readFile(path, commit, source) }, kinds));
     }
     const definitions = byFile.flat();
-    for (const object of wanted) this.#located.set(object, locateFindings(object, definitions));
+    for (const object of unlocatedObjects) {
+      this.#objectsWithLocations.set(object, locateFindings(object, definitions));
+    }
   }
 
   /** The object with the locations that `search` has found. */
   apply(object: ToolObject): ToolObject {
-    return this.#located.get(object) ?? object;
+    return this.#objectsWithLocations.get(object) ?? object;
   }
 }
 

@@ -50,6 +50,7 @@ interface SourceOptions {
   readonly cache: SourceCache;
   readonly path: string;
   readonly reportsPath: string;
+  /** The file names that mark a folder as a build, such as `Chart.yaml`. */
   readonly markers: readonly string[];
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
@@ -86,25 +87,26 @@ export async function selectSource(
     ? allEntries.filter(({ path }) => !fluxRules.has(path) || isIgnoreFile(path))
     : allEntries;
   const texts = await readTexts(entries.filter(isTextNeeded), source);
-  const { selection: listed, kustomize } = await selectDirectory(
+  const { selection: directorySelection, kustomize } = await selectDirectory(
     (filter) =>
       options.isChartOnly === true
         ? EMPTY_SELECTION
         : selectFiles(entries, { ...options, filter, textOf: (path) => texts.get(path) }),
     options,
   );
-  const selection = await withPublishedChart(listed, options);
+  const selection = await withPublishedChart(directorySelection, options);
   const limit = pLimit(READS_MAX);
   const skippedInputs = await limit.map(selection.unrecognized, async (file) =>
     inspectUnrenderedFile(file, options),
   );
-  const overrides = await limit.map(isFlux ? [] : selection.overrides, async ({ path, entry }) =>
-    checkOverrideFile(path, await readText(entry, source)),
+  const overrideProblems = await limit.map(
+    isFlux ? [] : selection.overrides,
+    async ({ path, entry }) => checkOverrideFile(path, await readText(entry, source)),
   );
   const builds = await limit.map(selection.builds, async (file) =>
     (await isSkippedBuild(file, options)) ? [] : [file],
   );
-  const checked = {
+  const checkedSelection = {
     ...selection,
     builds: builds.flat(),
     unread: [...selection.unread, ...skippedInputs.flat()],
@@ -112,11 +114,11 @@ export async function selectSource(
       ...(isFlux
         ? explainExcludedPath(selection.problems, stackEntries, fluxRules, options)
         : selection.problems),
-      ...overrides.flat(),
+      ...overrideProblems.flat(),
     ],
   };
   return {
-    ...(await withOverlay(checked, { ...options, kustomize })),
+    ...(await withOverlay(checkedSelection, { ...options, kustomize })),
     fluxRules,
     hasLinks,
     warnings: isFlux ? await warnOfDefaultRules(stackEntries, fluxRules, options) : [],
@@ -191,8 +193,8 @@ async function readFluxRules(
 }
 
 /**
- * Warns about manifests that Flux's default rules exclude. Flux may have applied them: `flux build`
- * always uses the default rules, but source-controller drops them once a repository has its own.
+ * Warns about manifests that Flux's default ignore rules exclude. Flux may still have applied them: `flux
+ * build` always uses the default rules, but source-controller drops them once a repository has its own.
  */
 async function warnOfDefaultRules(
   stackEntries: readonly TreeEntry[],

@@ -24,7 +24,8 @@ export function withNamespace(objects: Objects, options: Options): Objects {
   // The API server sets this label anyway. Without a field to own, the apply would leave
   // `managedFields` empty, and a later manifest would find fields of an unknown manager.
   const labels = { ...namespaceMetadata?.labels, "kubernetes.io/metadata.name": name };
-  // To keep its metadata in sync, the stack owns the Namespace, but still never deletes it.
+  // With `namespaceMetadata`, the stack owns the Namespace to keep that metadata in sync, but never deletes
+  // it.
   const annotations = { ...namespaceMetadata?.annotations, "lockstep.dev/prune": "disabled" };
   const metadata = { name, labels, ...(namespaceMetadata && { annotations }) };
   const key = JSON.stringify(metadata);

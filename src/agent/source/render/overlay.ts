@@ -25,12 +25,12 @@ interface Options {
 }
 
 /**
- * Makes the stack one kustomize build, if it has `kustomize` settings. They go into the folder's
- * kustomization, or into one that lists the folder's manifests and kustomizations.
+ * Makes the stack one kustomize build, if it has `kustomize` settings. The settings are added to the
+ * folder's kustomization, or to a generated one that lists the folder's manifests and kustomizations.
  */
 export async function withOverlay(selection: Selection, options: Options): Promise<Selection> {
   const { kustomize: settings, conventions } = options;
-  if (settings === undefined || isBlank(settings)) return selection;
+  if (settings === undefined || changesNothing(settings)) return selection;
   const { plain, builds } = selection;
   const chart = builds.find(({ path }) => !KUSTOMIZATION_FILE.test(path));
   if (chart !== undefined) {
@@ -43,18 +43,22 @@ export async function withOverlay(selection: Selection, options: Options): Promi
   }
   const stackPath = normalizeFolder(options.path);
   const folder = selection.folder ?? folderOf(stackPath);
-  // The selection reports a component as unused if only the settings refer to it.
+  // `selection.unread` lists a component that only the settings refer to, although the build will read it.
   const components = settings.components.map((each) => normalizeFolder(posix.join(folder, each)));
   const unread = selection.unread.filter(
     ({ where }) => !components.some((each) => isWithin(where, each)),
   );
-  const own = builds.find(({ path }) => folderOf(path) === folder);
-  if (own !== undefined && builds.length + plain.length === 1) {
-    return { ...selection, unread, builds: [{ ...own, overlay: { settings, conventions } }] };
+  const folderKustomization = builds.find(({ path }) => folderOf(path) === folder);
+  if (folderKustomization !== undefined && builds.length + plain.length === 1) {
+    return {
+      ...selection,
+      unread,
+      builds: [{ ...folderKustomization, overlay: { settings, conventions } }],
+    };
   }
   const resources = builds.map(({ path }) => folderOf(path));
   for (const file of plain) {
-    const skippedInputs = file.path === stackPath ? [] : await inspect(file, options);
+    const skippedInputs = file.path === stackPath ? [] : await findSkippedInputs(file, options);
     if (skippedInputs.length === 0) resources.push(file.path);
     unread.push(...skippedInputs);
   }
@@ -67,7 +71,7 @@ export async function withOverlay(selection: Selection, options: Options): Promi
 }
 
 /** Settings that change nothing must not turn plain files into a build, or reject a chart. */
-function isBlank(settings: KustomizeSettings): boolean {
+function changesNothing(settings: KustomizeSettings): boolean {
   const { ignoreMissingComponents: _, ...changes } = settings;
   return Object.values<object | string | undefined>(changes).every(
     (each) => Object.keys(each ?? {}).length === 0,
@@ -75,7 +79,7 @@ function isBlank(settings: KustomizeSettings): boolean {
 }
 
 /** Why a file is skipped, by the same rules as without kustomize. Empty if it may hold objects. */
-async function inspect(
+async function findSkippedInputs(
   { path, entry }: SelectedFile,
   { source, cache, conventions }: Options,
 ): Promise<readonly SkippedInput[]> {
@@ -85,7 +89,7 @@ async function inspect(
   let skippedInputs: readonly SkippedInput[] = [];
   try {
     const decoded = decodeManifest(path, await source.readBytes(entry.oid));
-    if (decoded.ok) skippedInputs = await inspectText(path, decoded.value, conventions);
+    if (decoded.ok) skippedInputs = await findSkippedInputsInText(path, decoded.value, conventions);
   } catch (error) {
     // The kustomize build reports a file that is too large.
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
@@ -94,7 +98,7 @@ async function inspect(
   return skippedInputs;
 }
 
-async function inspectText(
+async function findSkippedInputsInText(
   path: string,
   text: string,
   conventions: Conventions | undefined,

@@ -19,6 +19,8 @@ export async function parseRendered(
   const variables = mayUseVariables(file.text) ? stackVariables : undefined;
   const cached = cache.parsed.get(file);
   if (cached !== undefined && cached.variables === variables) return cached.result;
+  // `secondText` is the output of a second render. Its differences reveal generated values, such as
+  // passwords.
   const { secondText } = file;
   const firstParse = await parseOutput(file, cache, variables);
   const secondParse =
@@ -26,8 +28,8 @@ export async function parseRendered(
       ? firstParse
       : await parseFileAsync({ ...file, text: secondText }, variables);
   const parsed = withRenderingInfo(file, firstParse, secondParse);
-  const wanted = file.skipsOtherKinds === true ? withOnlyCrds(parsed) : parsed;
-  const result = file.isBuilt === true ? withoutEmptyOutput(wanted) : wanted;
+  const filtered = file.skipsOtherKinds === true ? withOnlyCrds(parsed) : parsed;
+  const result = file.isBuilt === true ? withoutEmptyOutput(filtered) : filtered;
   cache.parsed.set(file, { variables, result });
   return result;
 }
@@ -76,8 +78,8 @@ function withOnlyCrds(parsed: ParsedFile): ParsedFile {
 }
 
 /**
- * Drops empty documents (`fault: null`) from the skipped inputs (`skippedInputs`), because a disabled
- * template renders to nothing.
+ * Removes empty documents (`fault: null`) from `skippedInputs`, because a disabled template renders to
+ * nothing.
  */
 function withoutEmptyOutput(parsed: ParsedFile): ParsedFile {
   if (!parsed.ok) return parsed;

@@ -28,9 +28,10 @@ export function valuesPath(folder: string, reference: string): string {
 }
 
 /**
- * Adds the stack's published chart (`helm.chart`) to its builds, and removes values files from its
- * manifests. That includes the values of other environments, which would otherwise be rejected for a `kind`
- * key, or hold pruning because they are encrypted or list extra objects.
+ * Adds the stack's chart from a Helm or OCI repository (`helm.chart`) to its builds, and removes values
+ * files from its manifests. That includes the values files of other environments. Read as manifests, they
+ * could be rejected for having a `kind` key, or block pruning because they are encrypted or list extra
+ * objects.
  */
 export async function withPublishedChart(
   selection: Selection,

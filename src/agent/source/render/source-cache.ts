@@ -9,7 +9,7 @@ import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { DeclarationCache } from "./declarations.ts";
 import { DesiredStateBuilder } from "./desired-state.ts";
 
-const FILES_MAX = 60_000;
+const CACHED_FILES_MAX = 60_000;
 
 interface ParsedOutput {
   readonly text: string;
@@ -38,9 +38,9 @@ export interface SourceCache {
   readonly failures: FailureCache;
   /** The results of inspecting files that no renderer reads, by path and blob id. */
   readonly inspectedFiles: LRUCache<string, readonly SkippedInput[]>;
-  /** Whether a file beside a published chart holds values, by blob id. */
+  /** For a stack with `helm.chart`: whether a file contains Helm values, by blob id. */
   readonly valuesFiles: LRUCache<string, boolean>;
-  /** The manifest of `createNamespace`, by its metadata, so that it keeps its identity. */
+  /** The manifest for `createNamespace`, keyed by its metadata, so that each commit gets the same object. */
   readonly namespaces: Map<string, readonly ParsedManifest[]>;
 }
 
@@ -60,8 +60,8 @@ export function openSourceCache(): SourceCache {
     declarations: new DeclarationCache(),
     // Count with `maxSize`, because `max` would allocate room for all entries in advance, for every
     // stack.
-    inspectedFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
-    valuesFiles: new LRUCache({ maxSize: FILES_MAX, sizeCalculation: () => 1 }),
+    inspectedFiles: new LRUCache({ maxSize: CACHED_FILES_MAX, sizeCalculation: () => 1 }),
+    valuesFiles: new LRUCache({ maxSize: CACHED_FILES_MAX, sizeCalculation: () => 1 }),
   };
 }
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import {
-  isSetStack,
+  isApplicationSetStack,
   renderApplicationSet,
 } from "../../../../src/agent/source/render/application-set.ts";
 import { openSourceCache } from "../../../../src/agent/source/render/source-cache.ts";
@@ -51,7 +51,7 @@ async function render(
   ];
   const cluster = { name: "test", connect: "kubeconfig", labels: { env: "prod" } };
   const parsed = parseConfig(JSON.stringify({ cluster, stacks }), "test.yaml");
-  const stack = parsed.ok ? parsed.value.config.stacks.find(isSetStack) : undefined;
+  const stack = parsed.ok ? parsed.value.config.stacks.find(isApplicationSetStack) : undefined;
   if (stack === undefined) throw new Error(JSON.stringify(parsed));
   const { renderers } = await openRenderStack({ variables: { PATH: pathWith(helm) } });
   const source = new FakeSource();
