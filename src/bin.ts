@@ -16,14 +16,14 @@ async function start(): Promise<number> {
   }
   // As PID 1 in a container, the process ignores SIGTERM unless it has a listener. This one covers
   // the time until `main` adds its own.
-  if (command.name === "run") process.on("SIGTERM", exit);
+  if (command.name === "run") process.on("SIGTERM", exitOnSigterm);
   const exitCode = (await import("./main.ts")).main(command, version);
   // `main` has added its listener by now. Removing ours any earlier would drop a signal that is
   // still queued.
-  process.off("SIGTERM", exit);
+  process.off("SIGTERM", exitOnSigterm);
   return exitCode;
 }
 
-function exit(): void {
+function exitOnSigterm(): void {
   process.exit(0);
 }

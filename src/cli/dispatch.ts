@@ -12,13 +12,17 @@ import { showPlan } from "./commands/plan.ts";
 import { releaseObjects } from "./commands/release/command.ts";
 import { runUntilStopped } from "./commands/run.ts";
 import { showStatus } from "./commands/status.ts";
-import { suspendStacks } from "./commands/suspend.ts";
-import { suspendAll } from "./commands/suspend-all.ts";
+import { suspendOrResumeStack } from "./commands/suspend.ts";
+import { suspendOrResumeAll } from "./commands/suspend-all.ts";
 import { syncStacks } from "./commands/sync/command.ts";
 import { validateManifests } from "./commands/validate/command.ts";
 import { waitForStacks } from "./commands/wait.ts";
 import { loadAdHocConfig, printAdHocCluster } from "./context/ad-hoc-stack.ts";
-import { type ChildSearch, withChildrenOf, withSelection } from "./context/children/selection.ts";
+import {
+  type ChildSearch,
+  withChildrenOf,
+  withSelectedStacks,
+} from "./context/children/selection.ts";
 import { loadToolRepository } from "./context/children/survey.ts";
 import type { CommandContext } from "./context/command-context.ts";
 import { type LoadedConfig, loadConfig } from "./context/config.ts";
@@ -33,8 +37,8 @@ type RunnableCommand = Exclude<Command, { readonly text: string }>;
 type ConfigCommand = CommandOf<"run" | "cluster" | "check" | "install">;
 
 /**
- * Where each command that renders manifests looks for child stacks. Commands that are not listed,
- * except `plan`, find children only from their state ConfigMaps.
+ * Where each command that renders manifests looks for child stacks: in Git (`git`), in the state
+ * ConfigMaps (`readsState`), or both. Commands that are not listed, except `plan`, use only the latter.
  */
 const CHILD_SEARCHES: Partial<Record<RunnableCommand["name"], ChildSearch>> = {
   sync: { git: {}, isOnlyForSelection: true },
@@ -86,18 +90,20 @@ async function runOnSource(
   }
   const configFileResult =
     mayBeStack === true ? await context.readConfig(command.config) : undefined;
-  // An argument that looks like a stack name is one if the configuration file exists.
-  const isStack =
+  // A plain name is a stack if the configuration file exists, and otherwise a folder.
+  const usesConfigFile =
     source === undefined ||
     (configFileResult !== undefined &&
       (!configFileResult.ok || configFileResult.value !== undefined));
-  const options = isStack ? { ...command, stack: source?.location ?? command.stack } : command;
+  const options = usesConfigFile
+    ? { ...command, stack: source?.location ?? command.stack }
+    : command;
   async function run(loaded: LoadedConfig): Promise<number> {
     return options.name === "plan"
       ? showPlan(options, loaded, context)
       : syncStacks(options, loaded, context);
   }
-  if (isStack) return withSelection(options, searchOf(options), context, run);
+  if (usesConfigFile) return withSelectedStacks(options, childSearchOf(options), context, run);
   const loaded = await loadAdHocConfig({ ...command, source }, context);
   return loaded.ok ? run(loaded.value) : showValidationErrors(command, loaded.problems, context);
 }
@@ -118,30 +124,30 @@ async function planToolRepository(
   );
 }
 
-function searchOf(command: RunnableCommand): ChildSearch {
+function childSearchOf(command: RunnableCommand): ChildSearch {
   if (command.name !== "plan") return CHILD_SEARCHES[command.name] ?? { readsState: true };
   const { ref, folder } = command;
   const preview = { ...(ref !== undefined && { ref }), ...(folder !== undefined && { folder }) };
   return { git: {}, readsState: true, preview };
 }
 
-async function runOnObjects(unresolved: ObjectCommand, context: CommandContext): Promise<number> {
+async function runOnObjects(typedCommand: ObjectCommand, context: CommandContext): Promise<number> {
   // With an id, --namespace is the object's namespace and does not filter the stacks.
   const namespace =
-    "ids" in unresolved && unresolved.ids.length === 0 ? unresolved.namespace : undefined;
-  return withSelection(
-    { ...unresolved, namespace },
-    searchOf(unresolved),
+    "ids" in typedCommand && typedCommand.ids.length === 0 ? typedCommand.namespace : undefined;
+  return withSelectedStacks(
+    { ...typedCommand, namespace },
+    childSearchOf(typedCommand),
     context,
     async (loaded) => {
-      const resolved = await withFullIds(unresolved, loaded.config, context);
-      if (!resolved.ok) return showValidationErrors(unresolved, resolved.problems, context);
-      return runOnResolved(resolved.value, loaded, context);
+      const resolved = await withFullIds(typedCommand, loaded.config, context);
+      if (!resolved.ok) return showValidationErrors(typedCommand, resolved.problems, context);
+      return runWithFullIds(resolved.value, loaded, context);
     },
   );
 }
 
-async function runOnResolved(
+async function runWithFullIds(
   command: ObjectCommand,
   loaded: LoadedConfig,
   context: CommandContext,
@@ -168,7 +174,7 @@ async function runOnStacks(
   >,
   context: CommandContext,
 ): Promise<number> {
-  return withSelection(command, searchOf(command), context, async (loaded) => {
+  return withSelectedStacks(command, childSearchOf(command), context, async (loaded) => {
     switch (command.name) {
       case "status":
         return showStatus(command, loaded, context);
@@ -188,7 +194,11 @@ async function runOnStacks(
         );
       case "suspend":
       case "resume":
-        return (command.stack === undefined ? suspendAll : suspendStacks)(command, loaded, context);
+        return (command.stack === undefined ? suspendOrResumeAll : suspendOrResumeStack)(
+          command,
+          loaded,
+          context,
+        );
     }
   });
 }

@@ -17,8 +17,9 @@ import type { StackSetup } from "../runtime/setup.ts";
 import { readStateObject } from "./store.ts";
 
 /**
- * Reads a stack's stored status and its Lease, bypassing the cache. `isInherited` means that a
- * new leader may not have checked the status yet. @throws {ClusterError}
+ * Reads a stack's stored status and its Lease, bypassing the cache. `isInherited` means that an
+ * earlier leader wrote the status, and the current one may not have checked it yet.
+ * @throws {ClusterError}
  */
 export async function readStoredStatus(
   { agentNamespace, config, ports, rules, stacks }: StackSetup,
@@ -30,25 +31,25 @@ export async function readStoredStatus(
     readStateObject(ports.agentCluster, id),
     ports.agentCluster.read(leaseRef({ ...id, name: leaseNameOf(stack) })),
   ]);
-  const content = stateConfigMap && readStoredState(stateConfigMap);
-  const liveness = {
+  const storedState = stateConfigMap && readStoredState(stateConfigMap);
+  const livenessInputs = {
     lease,
     stateConfigMap,
     manager: rules.manager,
     nowMs: ports.clock.now(),
   };
   const status = withSuspension(
-    readStatus(content?.status ?? "") ?? emptyStatus(name),
-    activeSuspension(content, liveness.nowMs),
+    readStatus(storedState?.status ?? "") ?? emptyStatus(name),
+    activeSuspension(storedState, livenessInputs.nowMs),
   );
   // A leader records a revision before it applies it, and the status afterwards. If the two differ,
   // the status is outdated.
   const { rollout: _, ...withoutRollout } = status;
   const checkedStatus =
-    content?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
+    storedState?.revision === status.revision ? status : { ...withoutRollout, inSync: false };
   return {
     // `watch` is whether a running agent holds the stack's Lease.
-    status: { ...checkedStatus, watch: assessAgentLiveness(liveness) },
-    isInherited: isStatusInherited(liveness),
+    status: { ...checkedStatus, watch: assessAgentLiveness(livenessInputs) },
+    isInherited: isStatusInherited(livenessInputs),
   };
 }

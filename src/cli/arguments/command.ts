@@ -127,8 +127,8 @@ type SpecificOptions =
   | (SourceOptions & {
       readonly name: "init";
       /**
-       * `--from`: Flux or Argo CD, whose objects (such as Kustomizations) `source` contains. Without
-       * `source`, those objects are imported from the cluster or from `filename`.
+       * `--from`: the tool, Flux or Argo CD, that `source` was written for. Without `source`, the tool's
+       * objects (such as Kustomizations) are imported from the cluster or from `filename`.
        */
       readonly from: Conventions | undefined;
       readonly filename: string | undefined;
@@ -162,10 +162,7 @@ type SpecificOptions =
       readonly isOnePass: boolean;
       /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
       readonly confirmedPrune: string | undefined;
-      /**
-       * The tip to apply even if it is older than the recorded revision, as a SHA or a prefix of
-       * it.
-       */
+      /** The tip to apply even if the cluster records a newer commit. It may be abbreviated. */
       readonly confirmedReset: string | undefined;
       readonly timeoutMs: number;
     })
@@ -201,9 +198,9 @@ type SpecificOptions =
         readonly name: "plan";
         readonly isMarkdown?: true;
         readonly showsContent?: true;
-        /** `--from`: Flux or Argo CD, whose objects (such as Kustomizations) `source` contains. */
+        /** `--from`: the tool, Flux or Argo CD, that `source` was written for. */
         readonly from?: Conventions;
-        /** `--allow-host`: the hosts to which those objects' `secretRef` credentials may be sent. */
+        /** `--allow-host`: the hosts that may be sent the `secretRef` credentials of the tool's objects. */
         readonly allowedHosts?: readonly string[];
       })
   | { readonly name: "graph"; readonly format: Output | "mermaid" }

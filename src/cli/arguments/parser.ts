@@ -40,7 +40,7 @@ export function parseArguments(argv: readonly string[], version: string): Parsed
     return handleCommanderExit(error, { captured, program, argv });
   }
   const { command } = captured;
-  if (command === undefined) return noCommand(program, argv);
+  if (command === undefined) return noCommandError(program, argv);
   if (command.name() === "completion") return completionOf(command.args[0] ?? "", program);
   if (command.name() !== "version") return readCommand(command);
   const text = program.opts()["output"] === "json" ? JSON.stringify({ version }) : version;
@@ -74,17 +74,17 @@ function handleCommanderExit(error: CommanderError, state: ParseState): Parsed<C
     case "commander.help":
       return error.exitCode === 0
         ? { ok: true, value: { name: "help", text } }
-        : noCommand(state.program, state.argv);
+        : noCommandError(state.program, state.argv);
     case "commander.unknownCommand":
-      return unknownCommand(quotedArgument(error), state.program);
+      return unknownCommandError(quotedArgument(error), state.program);
     case "commander.unknownOption":
-      return unknownOption(quotedArgument(error), state);
+      return unknownOptionError(quotedArgument(error), state);
     case "commander.optionMissingArgument":
       return argumentError(`${quotedArgument(error)} has no value`, "a value after it");
     case "commander.missingArgument":
-      return missingArgument(quotedArgument(error), state);
+      return missingArgumentError(quotedArgument(error), state);
     case "commander.excessArguments":
-      return excessArguments(state);
+      return excessArgumentsError(state);
     default:
       throw error;
   }
@@ -96,35 +96,35 @@ function quotedArgument({ message }: CommanderError): string {
 }
 
 /** The error for a missing command, or for `help` with an unknown one. */
-function noCommand(program: Program, argv: readonly string[]): Parsed<Command> {
+function noCommandError(program: Program, argv: readonly string[]): Parsed<Command> {
   const [first, second] = argv;
   return first === "help" && second !== undefined
-    ? unknownCommand(second, program)
+    ? unknownCommandError(second, program)
     : argumentError("no command given", commandList(program));
 }
 
-function missingArgument(name: string, state: ParseState): Parsed<never> {
+function missingArgumentError(name: string, state: ParseState): Parsed<never> {
   const command = state.captured.command?.name() ?? state.program.name();
   return argumentError(`${command} is missing the argument <${name}>`, `${command} <${name}>`);
 }
 
-function excessArguments(state: ParseState): Parsed<never> {
+function excessArgumentsError(state: ParseState): Parsed<never> {
   const selectedCommand = state.captured.command ?? state.program;
   const count = selectedCommand.registeredArguments.length === 0 ? "no arguments" : "one argument";
   const what = `${selectedCommand.name()} takes ${count}`;
   return argumentError(what, `the arguments listed by "${helpCommand(state)}"`);
 }
 
-function unknownCommand(name: string, program: Program): Parsed<never> {
+function unknownCommandError(name: string, program: Program): Parsed<never> {
   const names = program.commands.map((command) => command.name());
-  return unknownArgument(
+  return unknownArgumentError(
     `unknown command "${name}"`,
     suggestKey(name, names),
     commandList(program),
   );
 }
 
-function unknownOption(argument: string, state: ParseState): Parsed<never> {
+function unknownOptionError(argument: string, state: ParseState): Parsed<never> {
   const [flag = ""] = argument.split("=");
   const commands = [state.program, state.captured.command].filter((each) => each !== undefined);
   const validNames = commands
@@ -132,10 +132,10 @@ function unknownOption(argument: string, state: ParseState): Parsed<never> {
     .flatMap(({ long }) => long ?? [])
     .concat("--help");
   const expected = `an option listed by "${helpCommand(state)}"`;
-  return unknownArgument(`unknown option "${flag}"`, suggestKey(flag, validNames), expected);
+  return unknownArgumentError(`unknown option "${flag}"`, suggestKey(flag, validNames), expected);
 }
 
-function unknownArgument(
+function unknownArgumentError(
   what: string,
   suggestion: string | undefined,
   expected: string,
@@ -204,14 +204,14 @@ function validateRbac(values: OptionValues): readonly Problem[] {
   return [{ where: "--rbac", what, expected: "derived or cluster" }];
 }
 
-const FORMATS: ReadonlyMap<string, readonly string[]> = new Map([
+const OUTPUT_FORMATS_BY_COMMAND: ReadonlyMap<string, readonly string[]> = new Map([
   ["plan", ["text", "json", "markdown"]],
   ["graph", ["text", "mermaid", "json"]],
   ["install", ["text", "yaml", "json", "helm-values"]],
 ]);
 
 function validateOutput(name: string, values: OptionValues): readonly Problem[] {
-  const validNames = FORMATS.get(name) ?? ["text", "json"];
+  const validNames = OUTPUT_FORMATS_BY_COMMAND.get(name) ?? ["text", "json"];
   const output = stringOption(values, "output") ?? "";
   if (validNames.includes(output)) return [];
   const what = `invalid output format ${JSON.stringify(output)} for ${name}`;
@@ -263,9 +263,9 @@ function validateCommit(values: OptionValues): readonly Problem[] {
 
 function validateUntil(values: OptionValues): readonly Problem[] {
   const argument = stringOption(values, "until");
-  const isTime =
+  const isValid =
     argument === undefined || (parseDuration(argument) ?? 0) > 0 || isTimestamp(argument);
-  if (isTime) return [];
+  if (isValid) return [];
   const expected =
     "a positive duration such as 2h or 7d (days), or a time such as 2030-01-31T12:00:00Z";
   return [
@@ -290,7 +290,7 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
   switch (command.name()) {
     case "plan":
       return [
-        ...findToolConflicts(command, values, ["allowHost"]),
+        ...findFromOptionProblems(command, values, ["allowHost"]),
         ...findSourceConflicts(command, values),
       ];
     case "sync":
@@ -299,7 +299,7 @@ function findConflicts(command: Program, values: OptionValues): readonly Problem
     case "resume":
       return findStackOrAllConflicts(command, values);
     case "validate":
-      return findToolConflicts(command, values, ["path", "ref", "tokenEnv"]);
+      return findFromOptionProblems(command, values, ["path", "ref", "tokenEnv"]);
     case "init":
       return findInitConflicts(command, values);
     case "install":
@@ -356,17 +356,17 @@ function findSourceConflicts(command: Program, values: OptionValues): readonly P
 
 /**
  * Validates `--from`, which names Flux or Argo CD as the tool that a repository was written for.
- * @param toolKeys The options that have no meaning without `--from`.
+ * @param optionsNeedingFrom The options that have no meaning without `--from`.
  */
-function findToolConflicts(
+function findFromOptionProblems(
   command: Program,
   values: OptionValues,
-  toolKeys: readonly string[],
+  optionsNeedingFrom: readonly string[],
 ): readonly Problem[] {
   if (values["from"] === undefined) {
-    return toolKeys
+    return optionsNeedingFrom
       .filter((key) => values[key] !== undefined)
-      .map((key) => ({ where: flagOf(key), what: "needs --from", expected: TOOL_NAMES }));
+      .map((key) => ({ where: flagOf(key), what: "needs --from", expected: EXPECTED_FROM_OPTION }));
   }
   const expected = `${command.name()} <url or folder> --path <folder> --from <tool>`;
   return [
@@ -378,12 +378,18 @@ function findToolConflicts(
   ];
 }
 
-const TOOL_NAMES = "--from flux or --from argocd";
+const EXPECTED_FROM_OPTION = "--from flux or --from argocd";
 
 function findUnknownTool(values: OptionValues): readonly Problem[] {
   const from = stringOption(values, "from");
   if (from === undefined || toolOf(values) !== undefined) return [];
-  return [{ where: "--from", what: `unknown tool ${JSON.stringify(from)}`, expected: TOOL_NAMES }];
+  return [
+    {
+      where: "--from",
+      what: `unknown tool ${JSON.stringify(from)}`,
+      expected: EXPECTED_FROM_OPTION,
+    },
+  ];
 }
 
 function findInitConflicts(command: Program, values: OptionValues): readonly Problem[] {

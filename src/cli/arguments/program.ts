@@ -44,10 +44,10 @@ const FROM = ["--from <tool>", "read the URL or folder as a repository of flux o
 const EXTRA_REFS = [
   "--ref <ref>",
   "also cover this branch, tag or commit, such as a pull request's; may be repeated",
-  collect,
+  collectRepeated,
 ] as const;
 
-function collect(value: string, earlier: readonly string[] | undefined): readonly string[] {
+function collectRepeated(value: string, earlier: readonly string[] | undefined): readonly string[] {
   return [...(earlier ?? []), value];
 }
 
@@ -115,7 +115,7 @@ function addSetupCommands(program: Program): void {
     .option(
       "--children <pattern>",
       'a child stack for each matching folder, such as "/apps/*"; may be repeated',
-      collect,
+      collectRepeated,
     )
     .option(
       "--from <tool>",
@@ -208,7 +208,7 @@ function addCommands(program: Program): void {
     .option(
       "--allow-host <host>",
       "with --from, a host that a secretRef may be sent to; may be repeated",
-      collect,
+      collectRepeated,
     )
     .option("--show-content", "also print the fields of new objects");
   program

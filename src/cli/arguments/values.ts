@@ -27,7 +27,7 @@ export function commandOf(command: Program, values: OptionValues): Command {
         ids: command.args,
         folder: stringOption(values, "folder"),
         isDryRun,
-        // "Rights" are changes to RBAC and admission webhooks.
+        // Whether to also adopt changes to RBAC and admission webhooks.
         includesRights: values["includeRights"] === true,
       };
     case "blame":
@@ -137,7 +137,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
       return {
         ...options,
         name,
-        ...pathOf(command, options),
+        ...pathArgumentOf(command, options),
         ...validateCommandOptionsOf(command, values),
       };
     case "wait":
@@ -159,7 +159,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...sourceOf(command, values),
         ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
         ...(values["showContent"] === true ? { showsContent: true } : {}),
-        ...toolOptionsOf(values),
+        ...fromOptionsOf(values),
       };
     case "check":
       return {
@@ -209,7 +209,7 @@ function incidentOrRunCommandOf(command: Program, values: OptionValues): Command
  * The path argument of `validate`. With a path, the configuration file is optional unless the user
  * names it or one of its stacks.
  */
-function pathOf(
+function pathArgumentOf(
   command: Program,
   { stack }: CommandOptions,
 ): Pick<CommandOf<"validate">, "path" | "isConfigOptional"> {
@@ -223,7 +223,7 @@ export function toolOf(values: OptionValues): Conventions | undefined {
   return CONVENTIONS.find((each) => each === values["from"]);
 }
 
-function toolOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "allowedHosts"> {
+function fromOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "allowedHosts"> {
   const from = toolOf(values);
   return from === undefined ? {} : { from, allowedHosts: repeatedOption(values, "allowHost") };
 }

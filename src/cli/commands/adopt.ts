@@ -18,7 +18,7 @@ import { describeAdoption } from "../../core/report/entries/adoption.ts";
 import { explainFailedRequests } from "../../core/report/messages/errors.ts";
 import type { WorkTreePort } from "../../ports/work-tree-port.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks, withoutQuietChildren } from "../context/children/selection.ts";
+import { topmostStacks, withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withAllStacks } from "../context/stacks.ts";
@@ -43,26 +43,28 @@ export async function adoptDrift(
   context: CommandContext,
 ): Promise<number> {
   // The working tree does not have the files of a child from another repository or ref.
-  const topLevelStacks = topStacks(selection.stacks);
+  const topmost = topmostStacks(selection.stacks);
   const stacksInWorkTree = selection.stacks.filter((each) =>
-    topLevelStacks.some((top) => haveSameCommits(top, each)),
+    topmost.some((top) => haveSameCommits(top, each)),
   );
   const loaded = { ...selection, stacks: stacksInWorkTree };
   const problems = findIdProblems(command.ids);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
-  const tree = await context.openWorkTree(loaded.stacks, command.folder);
-  if (!tree.ok) return showValidationErrors(command, tree.problems, context);
+  const workTree = await context.openWorkTree(loaded.stacks, command.folder);
+  if (!workTree.ok) return showValidationErrors(command, workTree.problems, context);
   const stacks = await withAllStacks(loaded, context, async (opened) => {
     const driftsByStack = await Promise.all(
       opened.map(async ({ stack }) => ({ stack, ...(await findAdoptableDrifts(stack)) })),
     );
     const adoptions: StackAdoption[] = [];
-    for (const each of driftsByStack) adoptions.push(await adopt(each, command, tree.value));
+    for (const each of driftsByStack) {
+      adoptions.push(await adoptInStack(each, command, workTree.value));
+    }
     return adoptions;
   });
   const document: AdoptionDocument = {
     dryRun: command.isDryRun,
-    folder: tree.value.folder,
+    folder: workTree.value.folder,
     stacks,
   };
   const shown = withoutQuietChildren(
@@ -83,32 +85,36 @@ function findIdProblems(ids: readonly string[]): readonly Problem[] {
     .map((id) => ({ where: `adopt ${id}`, what: "invalid object ID", expected }));
 }
 
-async function adopt(
+async function adoptInStack(
   { stack, status, manifests, drifts }: AdoptableDrifts & { readonly stack: Reconciler },
   { ids, isDryRun, includesRights }: AdoptCommand,
-  tree: WorkTreePort,
+  workTree: WorkTreePort,
 ): Promise<StackAdoption> {
   const selectedDrifts = drifts.filter(({ id }) => matchesIds(id, ids));
   const privateValues = stack.source.privateValues;
   // Drift in plain YAML files, drift in Helm or kustomize output, and drift that is not adoptable.
-  const { plain, built, unadopted } = classifyDrifts(selectedDrifts, manifests, {
+  const {
+    plain: plainDrifts,
+    built: renderedDrifts,
+    unadopted,
+  } = classifyDrifts(selectedDrifts, manifests, {
     includesRights,
     findPrivateReason: (drift) => privateValues.find(drift),
   });
-  const renderedAdoption = await adoptInRenderedObjects(stack, built, tree);
+  const renderedAdoption = await adoptInRenderedObjects(stack, renderedDrifts, workTree);
   const files = await readFiles(
-    new Set([...plain.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
-    tree,
+    new Set([...plainDrifts.map(({ file }) => file), ...(renderedAdoption.files?.keys() ?? [])]),
+    workTree,
   );
   const plainAdoption = planAdoption({
     manifests,
     files,
-    drifts: plain.map(({ drift }) => drift),
+    drifts: plainDrifts.map(({ drift }) => drift),
     includesRights,
   });
   const adoption = joinAdoptions([plainAdoption, renderedAdoption, { unadopted }], selectedDrifts);
   for (const [path, text] of isDryRun ? [] : adoption.files) {
-    await tree.write(path, text);
+    await workTree.write(path, text);
   }
   return describeAdoption(adoption, { status, files });
 }
@@ -120,9 +126,9 @@ async function adopt(
 async function adoptInRenderedObjects(
   { setup, source: { inputs } }: Reconciler,
   drifts: readonly LocatedDrift<Drift>[],
-  tree: WorkTreePort,
+  workTree: WorkTreePort,
 ): Promise<Partial<Adoption<Drift>>> {
-  const source = tree.openSource(setup.config.source.path);
+  const source = workTree.openSource(setup.config.source.path);
   try {
     return await adoptRenderedDrift({
       setup,
@@ -153,10 +159,10 @@ function matchesIds(id: Drift["id"], ids: readonly string[]): boolean {
 
 async function readFiles(
   paths: ReadonlySet<string>,
-  tree: WorkTreePort,
+  workTree: WorkTreePort,
 ): Promise<ReadonlyMap<string, string>> {
   const texts = await Promise.all(
-    [...paths].map(async (path) => [path, await tree.read(path)] as const),
+    [...paths].map(async (path) => [path, await workTree.read(path)] as const),
   );
   return new Map(
     texts.flatMap(([path, text]) => (text === undefined ? [] : [[path, text] as const])),
@@ -167,10 +173,10 @@ function exitCodeOf({ stacks }: AdoptionDocument): number {
   if (stacks.some(hasStackError)) return EXIT_CODES.requestFailed;
   if (stacks.some(({ revision }) => revision === "")) return EXIT_CODES.invalidInput;
   // `refused` lists drift that was not adopted; `refusals` lists API and Git errors.
-  const hasUnadopted = stacks.some(
+  const isIncomplete = stacks.some(
     ({ refused, refusals }) => refused.length > 0 || refusals.length > 0,
   );
-  return hasUnadopted ? EXIT_CODES.notInSync : EXIT_CODES.success;
+  return isIncomplete ? EXIT_CODES.notInSync : EXIT_CODES.success;
 }
 
 /**
@@ -204,6 +210,7 @@ function listAdoption(stack: StackAdoption, document: AdoptionDocument): readonl
   ];
 }
 
+/** `refused` lists drift that was not adopted; `refusals` lists API and Git errors. */
 function headlineOf(
   { edited, refused, files, refusals, revision }: StackAdoption,
   { dryRun, folder }: AdoptionDocument,

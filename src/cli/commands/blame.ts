@@ -11,7 +11,7 @@ import type {
 import { isSetByAgent } from "../../core/report/documents/drift-entries.ts";
 import { valueText } from "../../core/report/messages/drift.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -34,14 +34,14 @@ export async function showBlame(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  function reject(what: string, expected: string): number {
+  function showIdError(what: string, expected: string): number {
     return showValidationErrors(command, [{ where: command.id, what, expected }], context);
   }
   const id = parseObjectId(command.id);
-  if (id === undefined) return reject("invalid object ID", ID_FORMAT);
+  if (id === undefined) return showIdError("invalid object ID", ID_FORMAT);
   const results = await withStacks(loaded, context, async ({ stack }) => blameObject(stack, id));
   const [result] = results.toSorted((a, b) => rankOf(a) - rankOf(b));
-  const expectedObject = `an object managed by ${topStacks(loaded.stacks)
+  const expectedObject = `an object managed by ${topmostStacks(loaded.stacks)
     .map(({ name }) => name)
     .join(", ")}`;
   switch (result?.kind) {
@@ -49,13 +49,13 @@ export async function showBlame(
       showDocument(command, result.blame, context, renderBlame);
       return EXIT_CODES.success;
     case "missing":
-      reject(
+      showIdError(
         `is in Git (stack ${result.stack}) but not in the cluster`,
         "a live object; run lockstep sync to create it",
       );
       return EXIT_CODES.notInSync;
     case "unmanaged":
-      return reject(
+      return showIdError(
         "exists in the cluster but is not managed by any stack, so changes to it are not reverted",
         expectedObject,
       );
@@ -69,7 +69,7 @@ export async function showBlame(
       if (result.problems.length > 0) {
         return showValidationErrors(command, result.problems, context);
       }
-      return reject(
+      return showIdError(
         "not found in the cluster or in Git",
         `${expectedObject}, as shown by lockstep graph`,
       );
@@ -78,7 +78,7 @@ export async function showBlame(
   }
 }
 
-/** The results of the stacks, from the most to the least informative. */
+/** The kinds of result that a stack can give, from the most to the least informative. */
 const RESULT_ORDER: readonly BlameResult["kind"][] = [
   "found",
   "missing",
@@ -159,7 +159,7 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
   const value = field.value === null ? "" : ` = ${valueText(field.value)}`;
   const { desired } = field;
   return field.owners.map((owner, index) => ({
-    manager: nameOf(owner),
+    manager: managerLabelOf(owner),
     age: ageText(owner.at, nowMs),
     field: index === 0 ? `${field.where}${value}` : `${field.where} (shared)`,
     remark: remarkOf(
@@ -172,9 +172,11 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
 }
 
 /**
- * The colour for each `standing`, an owner's role in the JSON output. `own` is Lockstep. `left`
- * owns a field that is ignored unless Git sets it, and `released` one that Lockstep no longer
- * manages. `legacy` predates Lockstep.
+ * The colour for each `standing`, an owner's role in the JSON output.
+ * - `own`: Lockstep itself.
+ * - `left`: the owner of a field that is ignored unless Git sets it.
+ * - `released`: the owner of a field that Lockstep no longer manages.
+ * - `legacy`: a manager that predates Lockstep.
  */
 const TONES: Readonly<Record<OwnerBlame["standing"], Tone>> = {
   own: "good",
@@ -186,15 +188,15 @@ const TONES: Readonly<Record<OwnerBlame["standing"], Tone>> = {
 };
 
 function remarkOf(
-  { why, named, standing }: OwnerBlame,
+  { why, named: isSingleManager, standing }: OwnerBlame,
   field: FieldBlame,
-  desired: string,
+  gitValueNote: string,
 ): string {
   const isFromGit = standing === "own" && field.setByGit && !isSetByAgent(field.path);
   const parts = [
     ...(isFromGit ? [] : [why]),
-    ...(named ? [] : ["the server merged several managers into this entry"]),
-    ...(desired === "" ? [] : [desired]),
+    ...(isSingleManager ? [] : ["the server merged several managers into this entry"]),
+    ...(gitValueNote === "" ? [] : [gitValueNote]),
   ];
   return parts.join("; ");
 }
@@ -211,7 +213,7 @@ function rowOfUnowned({ where, value, desired, why }: UnownedBlame): Row {
 
 function rowOfSubresource(each: SubresourceBlame, nowMs: number): Row {
   return {
-    manager: nameOf(each),
+    manager: managerLabelOf(each),
     age: ageText(each.at, nowMs),
     field: countText(each.fields, "field"),
     remark: `set through the ${each.subresource} subresource, which is not managed from Git`,
@@ -219,7 +221,7 @@ function rowOfSubresource(each: SubresourceBlame, nowMs: number): Row {
   };
 }
 
-function nameOf({
+function managerLabelOf({
   manager,
   operation,
   subresource,

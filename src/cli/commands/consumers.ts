@@ -6,7 +6,11 @@ import type {
   StackConsumers,
 } from "../../core/report/documents/consumers.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { findRejected, topStacks, withoutQuietChildren } from "../context/children/selection.ts";
+import {
+  findRejectedDeclarations,
+  topmostStacks,
+  withoutQuietChildren,
+} from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
@@ -34,16 +38,16 @@ export async function showConsumers(
   const results = await withStacks(loaded, context, async ({ stack }) => findConsumers(stack, id));
   // Only a failure of a top-level stack stops the command. For a failed child, the consumers in the
   // other stacks are still printed.
-  const topLevelStacks = new Set(topStacks(loaded.stacks));
-  const [unknownResult] = loaded.stacks.flatMap((stack, index) => {
+  const topmost = new Set(topmostStacks(loaded.stacks));
+  const [topmostFailure] = loaded.stacks.flatMap((stack, index) => {
     const result = results[index];
-    return result?.kind === "unknown" && topLevelStacks.has(stack) ? [result] : [];
+    return result?.kind === "unknown" && topmost.has(stack) ? [result] : [];
   });
-  if (unknownResult?.error !== undefined) {
-    return showApiError(command, unknownResult.error, context);
+  if (topmostFailure?.error !== undefined) {
+    return showApiError(command, topmostFailure.error, context);
   }
-  if (unknownResult !== undefined) {
-    return showValidationErrors(command, unknownResult.problems, context);
+  if (topmostFailure !== undefined) {
+    return showValidationErrors(command, topmostFailure.problems, context);
   }
   const stacks = results.flatMap((each) => (each.kind === "known" ? [each.consumers] : []));
   const hasConsumers = !stacks.every(isUnused);
@@ -56,7 +60,10 @@ export async function showConsumers(
   showDocument(command, { stacks }, context, (_, view) => renderConsumers({ stacks: shown }, view));
   const failures = results.filter((each) => each.kind === "unknown");
   const errors = failures.flatMap(({ error }) => error ?? []);
-  const problems = [...findRejected(loaded), ...failures.flatMap((each) => each.problems)];
+  const problems = [
+    ...findRejectedDeclarations(loaded),
+    ...failures.flatMap((each) => each.problems),
+  ];
   const { stderr } = context;
   for (const error of errors) stderr.write(renderApiError(error, stderr.palette));
   if (problems.length > 0) stderr.write(renderValidationErrors(problems, stderr.palette));

@@ -6,7 +6,7 @@ import type { CommandOf } from "../arguments/command.ts";
 import { withoutQuietChildren } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { printContext } from "../context/kube-context.ts";
+import { printKubeContext } from "../context/kube-context.ts";
 import { parseSecretOrConfigMapId } from "../context/object-ids.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { showDocument } from "../output/document.ts";
@@ -31,7 +31,7 @@ export async function runDisown(
   if (!parsed.ok) return showValidationErrors(command, parsed.problems, context);
   const id = parsed.value;
   const { isDryRun } = command;
-  await printContext(loaded.config, context);
+  await printKubeContext(loaded.config, context);
   const stacks = await withAllStacks(loaded, context, async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.all(opened.map(async ({ stack }) => removeWaveOwners(stack, id, { isDryRun })));
@@ -55,13 +55,15 @@ function linesOf(stack: StackDisown): readonly Line[] {
   const { disowned, finalizers, id, kept, name } = stack;
   return [
     [`${name}: `, { text: id, tone: "strong" }, summaryOf(stack)],
-    ...disowned.map((each) => item(each, "good")),
-    ...finalizers.map((each) => item(`${each} ${FINALIZER_NOTE}`, "wait")),
-    ...kept.map((each) => item(`${each} still owns it: not a workload of this stack`, "faint")),
+    ...disowned.map((each) => indentedLine(each, "good")),
+    ...finalizers.map((each) => indentedLine(`${each} ${FINALIZER_NOTE}`, "wait")),
+    ...kept.map((each) =>
+      indentedLine(`${each} still owns it: not a workload of this stack`, "faint"),
+    ),
   ];
 }
 
-function item(text: string, tone: Tone): Line {
+function indentedLine(text: string, tone: Tone): Line {
   return [{ text: `  ${text}`, tone }];
 }
 

@@ -43,7 +43,8 @@ export async function showDrift(
     (each) => each.differences.length + (each.unapplied ?? 0) === 0 && exitCodeOf([each]) === 0,
   );
   const hiddenCount = stacks.length - shown.length;
-  const note = hiddenCount === 0 ? "" : `no drift in ${countText(hiddenCount, "child stack")}\n`;
+  const hiddenChildrenNote =
+    hiddenCount === 0 ? "" : `no drift in ${countText(hiddenCount, "child stack")}\n`;
   const storedResultNote =
     installed === undefined
       ? ""
@@ -52,7 +53,7 @@ export async function showDrift(
     command,
     { stacks },
     context,
-    (_, view) => renderDifferences({ stacks: shown }, view) + note + storedResultNote,
+    (_, view) => renderDifferences({ stacks: shown }, view) + hiddenChildrenNote + storedResultNote,
   );
   return exitCodeOf(stacks);
 }
@@ -71,6 +72,7 @@ function exitCodeOf(stacks: readonly StackDifferences[]): number {
 /** Whether a stored result may be outdated, because no agent is known to keep it current. */
 function isStale({ stored }: StackDifferences): boolean {
   if (stored === undefined) return false;
+  // The state `watched` means that a running agent holds the stack's Lease.
   return stored.watch?.state !== "watched" || stored.notEnforcing !== undefined;
 }
 
@@ -111,8 +113,8 @@ function staleSuffix(stack: StackDifferences, nowMs: number): string {
   return `${statusAgeText(stored, nowMs)}; no agent is known to keep this current`;
 }
 
-function headlineOf(stack: StackDifferences, count: number): string {
-  const { revision, open, suspended, unapplied } = stack;
+function headlineOf(stack: StackDifferences, currentCount: number): string {
+  const { revision, open: unresolvedCount, suspended, unapplied: unappliedCount } = stack;
   // An agent that cannot reach Git still compares the cluster with its active revision.
   if (hasStackError(stack) && (stack.stored === undefined || isStale(stack))) {
     return `drift is unknown because ${explainFailedRequests(stack.refusals)}`;
@@ -121,11 +123,13 @@ function headlineOf(stack: StackDifferences, count: number): string {
   const commit = shortCommit(revision);
   const rejectedSuffix = isTipRejected(stack) ? "; the latest commit is not applied" : "";
   const suspendedSuffix = suspended === undefined ? "" : "; suspended, nothing is written";
-  if (count === 0 && unapplied !== undefined) {
-    return `no drift, but ${commit} is not applied to ${countText(unapplied, "object")} (see lockstep plan)${rejectedSuffix}${suspendedSuffix}`;
+  if (currentCount === 0 && unappliedCount !== undefined) {
+    return `no drift, but ${commit} is not applied to ${countText(unappliedCount, "object")} (see lockstep plan)${rejectedSuffix}${suspendedSuffix}`;
   }
-  if (count === 0) return `the cluster matches Git at ${commit}${rejectedSuffix}${suspendedSuffix}`;
-  return `${countText(count, "difference")} from ${commit}, ${open} unresolved${rejectedSuffix}${suspendedSuffix}`;
+  if (currentCount === 0) {
+    return `the cluster matches Git at ${commit}${rejectedSuffix}${suspendedSuffix}`;
+  }
+  return `${countText(currentCount, "difference")} from ${commit}, ${unresolvedCount} unresolved${rejectedSuffix}${suspendedSuffix}`;
 }
 
 function listDifference(each: Difference, nowMs: number): readonly Line[] {

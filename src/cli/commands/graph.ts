@@ -5,8 +5,8 @@ import { type ObjectKey, objectKey } from "../../core/model/object/object-id.ts"
 import { renderGraph } from "../../core/rollout/graph/diagram.ts";
 import { describeGraph } from "../../core/rollout/graph/document.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { checkOutAll, modeInStack } from "../context/checkouts.ts";
-import { findRejected, topStacks } from "../context/children/selection.ts";
+import { checkOutAllOffline, modeInStack } from "../context/checkouts.ts";
+import { findRejectedDeclarations, topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { renderJson } from "../output/document.ts";
@@ -14,7 +14,7 @@ import { renderValidationErrors, showValidationErrors } from "../output/errors.t
 import { EXIT_CODES } from "../output/exit-code.ts";
 
 /** The mode (such as `observe`) of each object whose mode is not `enforce`. */
-function graphModes(
+function findNonEnforceModes(
   manifests: readonly Manifest[],
   stack: StackConfig,
 ): ReadonlyMap<ObjectKey, Mode> {
@@ -32,22 +32,22 @@ export async function showGraph(
   context: CommandContext,
 ): Promise<number> {
   const { config, stacks, preview } = loaded;
-  const checkouts = await checkOutAll(stacks, config, context, { preview });
+  const checkouts = await checkOutAllOffline(stacks, config, context, { preview });
   const problems = [
-    ...findRejected(loaded),
+    ...findRejectedDeclarations(loaded),
     ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
   ];
   // Only a top-level stack that fails to render stops the command. For a failed child, the other graphs
   // are still printed.
-  const hasFailedTopLevelStack = topStacks(stacks).some(
+  const hasFailedTopmostStack = topmostStacks(stacks).some(
     (each) => !checkouts[stacks.indexOf(each)]?.ok,
   );
-  if (hasFailedTopLevelStack) return showValidationErrors(command, problems, context);
+  if (hasFailedTopmostStack) return showValidationErrors(command, problems, context);
   const graphs = checkouts.flatMap((each, index) => {
     const stack = stacks[index];
     if (!each.ok || stack === undefined) return [];
     const { desired } = each.value;
-    return [{ name: stack.name, desired, modes: graphModes(desired.manifests, stack) }];
+    return [{ name: stack.name, desired, modes: findNonEnforceModes(desired.manifests, stack) }];
   });
   const { format } = command;
   if (format === "json") {

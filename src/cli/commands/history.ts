@@ -1,6 +1,6 @@
 import { readHistory } from "../../agent/operations/history.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -18,8 +18,8 @@ export async function showHistory(
   context: CommandContext,
 ): Promise<number> {
   const request = { limit: command.limit, mayReadGit: loaded.config.installed === undefined };
-  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const stacks = await withStacks(topLevelSelection, context, async ({ stack }) =>
+  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
+  const stacks = await withStacks(topmostSelection, context, async ({ stack }) =>
     readHistory(stack, request),
   );
   showDocument(command, { stacks }, context, renderHistory);

@@ -11,7 +11,7 @@ import type { CommandOf } from "../arguments/command.ts";
 import { invalid } from "../arguments/problems.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { printContext } from "../context/kube-context.ts";
+import { printKubeContext } from "../context/kube-context.ts";
 import { withStacks } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { showApiError, showValidationErrors } from "../output/errors.ts";
@@ -31,8 +31,8 @@ export async function runHotfix(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  await printContext(loaded.config, context);
-  const found = await findOwner(command.id, loaded, context);
+  await printKubeContext(loaded.config, context);
+  const found = await findOwningStack(command.id, loaded, context);
   if (!found.ok) return showValidationErrors(command, found.problems, context);
   const { id, stack: owner } = found.value;
   if (!owner.allowSkip && command.durationMs !== undefined) {
@@ -59,30 +59,34 @@ async function changeHotfix(
     return EXIT_CODES.success;
   }
   const end = durationMs === undefined ? undefined : { afterMs: durationMs };
-  const changed = await requestHotfix(stack, { id, end, reason });
-  if (changed.kind === "refused") {
+  const change = await requestHotfix(stack, { id, end, reason });
+  if (change.kind === "refused") {
     const expected = "a shorter --for, or a commit with the fix";
-    return showValidationErrors(command, [{ where: id, what: changed.refusal, expected }], context);
+    return showValidationErrors(command, [{ where: id, what: change.refusal, expected }], context);
   }
-  if (changed.kind === "none") return show("none", null, [`${name}: ${id} has no hot-fix`]);
-  if (changed.kind === "ended") {
+  if (change.kind === "none") return show("none", null, [`${name}: ${id} has no hot-fix`]);
+  if (change.kind === "ended") {
     return show("ended", null, [
       `${name}: ended the hot-fix of ${id}; the agent reverts its edits`,
     ]);
   }
-  const { record } = changed;
-  const entry = await waitForHotfix(stack, record, { signal: context.signal, timeoutMs });
-  if (entry === undefined) {
+  const { record } = change;
+  const confirmation = await waitForHotfix(stack, record, { signal: context.signal, timeoutMs });
+  if (confirmation === undefined) {
     const message = `the hot-fix is stored, but the agent has not confirmed it and may still revert an edit; check lockstep status ${name} and the agent's version, then run this again`;
     return showApiError(command, { id, code: "timeout", message }, context);
   }
   const [since, until] = [record.sinceMs, record.untilMs].map(formatTime);
   const hotfix =
-    entry === "no-agent" ? { id, reason: record.reason, since, until, state: "active" } : entry;
+    confirmation === "no-agent"
+      ? { id, reason: record.reason, since, until, state: "active" }
+      : confirmation;
   const note =
-    entry === "no-agent" ? "no agent is running; it applies once one starts" : entry.note;
-  return show(changed.kind, hotfix, [
-    `${name}: ${changed.kind} a hot-fix; edits of ${id} stay live until ${hotfix.until}`,
+    confirmation === "no-agent"
+      ? "no agent is running; it applies once one starts"
+      : confirmation.note;
+  return show(change.kind, hotfix, [
+    `${name}: ${change.kind} a hot-fix; edits of ${id} stay live until ${hotfix.until}`,
     ...(note === undefined ? [] : [`  ${note}`]),
   ]);
 }
@@ -92,7 +96,7 @@ async function changeHotfix(
  * searches the kubeconfig's namespace and the stacks' default namespaces.
  * @throws {ClusterError}
  */
-async function findOwner(
+async function findOwningStack(
   text: string,
   { config, stacks }: LoadedConfig,
   context: CommandContext,
@@ -131,20 +135,20 @@ async function findOwner(
     const stack = live && stacks.find(({ name }) => name === labelOf(live, CONTROL_KEYS.stack));
     return live === undefined ? [] : [{ id, stack }];
   });
-  return chooseMatch(objectKey(parsedId), matches);
+  return requireOneManagedMatch(objectKey(parsedId), matches);
 }
 
-function chooseMatch(
+function requireOneManagedMatch(
   where: string,
   matches: readonly { readonly id: string; readonly stack: StackConfig | undefined }[],
 ): Parsed<{ readonly id: string; readonly stack: StackConfig }> {
   const owned = matches.flatMap(({ id, stack }) => (stack === undefined ? [] : [{ id, stack }]));
-  const [only, other] = owned;
-  if (other !== undefined) {
+  const [first, second] = owned;
+  if (second !== undefined) {
     const ids = owned.map(({ id }) => id).join(", ");
     return invalid(where, "exists in several namespaces", `--namespace, or one of ${ids}`);
   }
-  if (only !== undefined) return { ok: true, value: only };
+  if (first !== undefined) return { ok: true, value: first };
   const [unowned] = matches;
   return unowned === undefined
     ? invalid(where, "not found in the cluster", "a live object, and --namespace if it needs one")

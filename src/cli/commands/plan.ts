@@ -32,19 +32,19 @@ export async function showPlan(
   context: CommandContext,
 ): Promise<number> {
   const preview = loaded.preview ?? {};
-  const problems = await findPlanProblems(preview, loaded, context);
+  const problems = await findPathProblems(preview, loaded, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   const calendar = new WindowCalendar();
   const plans = await withStacks(loaded, context, async ({ stack }) => ({
     ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),
     ...findClosedWindow(stack.setup, calendar, stack.source.active?.message),
   }));
-  const stacks = withSummaries(plans, loaded);
+  const stacks = withChildSummaries(plans, loaded);
   const ref = command.ref && shellQuote(command.ref);
   showDocument(command, { stacks }, context, (document, view) => {
-    const hasTool = command.from !== undefined;
+    const hasFromOption = command.from !== undefined;
     const shown = {
-      stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasTool)),
+      stacks: document.stacks.map((each) => rewordAdHocPlan(each, preview, hasFromOption)),
     };
     return command.isMarkdown === true
       ? renderMarkdown(shown, ref)
@@ -57,13 +57,13 @@ export async function showPlan(
  * Rewords a plan for a user who has no configuration file. Errors suggest flags instead of
  * configuration keys. A folder's revision is shown as "working-tree", because its digest would be
  * mistaken for a commit.
- * @param hasTool Whether `--from` was given. A host is then denied only if it would be sent a Secret,
- * so the error suggests `--allow-host`.
+ * @param hasFromOption With `--from`, a host is denied only if it would be sent a Secret, so the error
+ * suggests `--allow-host`.
  */
 export function rewordAdHocPlan(
   plan: StackStatus,
   preview: PreviewSource,
-  hasTool: boolean,
+  hasFromOption: boolean,
 ): StackStatus {
   const { adHoc } = preview.byStack?.get(plan.name) ?? preview;
   const problems = plan.problems.map((each) => ({
@@ -80,8 +80,11 @@ export function rewordAdHocPlan(
   }));
   return {
     ...plan,
-    ...(hasTool && { problems }),
-    ...(adHoc === "working-tree" && { revision: plan.revision && adHoc, tip: plan.tip && adHoc }),
+    ...(hasFromOption && { problems }),
+    ...(adHoc === "working-tree" && {
+      revision: plan.revision && "working-tree",
+      tip: plan.tip && "working-tree",
+    }),
   };
 }
 
@@ -89,19 +92,23 @@ export function rewordAdHocPlan(
  * Adds to each parent's plan a summary of its children's plans. `plans` lists parents before their
  * children, so it is walked backwards.
  */
-function withSummaries(
+function withChildSummaries(
   plans: readonly StackStatus[],
   { stacks, children }: LoadedConfig,
 ): readonly StackStatus[] {
   const byName = new Map(plans.map((each) => [each.name, each]));
-  const childrenOf = groupBy(stacks, ({ parent }) => parent?.name);
+  const childrenByParent = groupBy(stacks, ({ parent }) => parent?.name);
   for (const plan of plans.toReversed()) {
-    const declared = children?.get(plan.name);
-    if (declared === undefined) continue;
-    const states = (childrenOf.get(plan.name) ?? []).map(({ name }) =>
+    const declaredChildren = children?.get(plan.name);
+    if (declaredChildren === undefined) continue;
+    const states = (childrenByParent.get(plan.name) ?? []).map(({ name }) =>
       childStateOf(name, byName.get(name)),
     );
-    const summary = summarizeChildren(states, declared.rejected, listConversionWarnings(declared));
+    const summary = summarizeChildren(
+      states,
+      declaredChildren.rejected,
+      listConversionWarnings(declaredChildren),
+    );
     byName.set(plan.name, withChildren(plan, summary));
   }
   return [...byName.values()];
@@ -121,7 +128,7 @@ function renderMarkdown(document: StatusDocument, ref: string | undefined): stri
 }
 
 /** Validates `--path`. It must name a folder, and can replace the source of only one stack. */
-async function findPlanProblems(
+async function findPathProblems(
   { folder }: PreviewSource,
   { stacks }: LoadedConfig,
   { openFolder }: CommandContext,

@@ -32,8 +32,10 @@ export async function runUntilStopped(
   try {
     while (!context.signal.aborted) {
       const progress = startProgress(context);
-      const mayExit = watcher.current === initialConfig;
-      await runAgent(watcher, context, { progress, mayExit }).finally(() => progress.end());
+      const exitsIfNoStackStarts = watcher.current === initialConfig;
+      await runAgent(watcher, context, { progress, exitsIfNoStackStarts }).finally(() =>
+        progress.end(),
+      );
       if (!context.signal.aborted) await context.disconnect();
     }
   } finally {
@@ -49,7 +51,7 @@ interface AgentOptions {
    * Whether to exit with an error if no stack can start. False once the configuration file has been
    * edited: the agent then keeps running until another edit fixes it.
    */
-  readonly mayExit: boolean;
+  readonly exitsIfNoStackStarts: boolean;
 }
 
 /** Runs the servers and the stacks until the agent is stopped, or its own settings change. */
@@ -89,7 +91,7 @@ async function runAgent(
 async function openManager(
   watcher: ConfigWatcher,
   context: CommandContext,
-  { progress, mayExit }: AgentOptions,
+  { progress, exitsIfNoStackStarts }: AgentOptions,
 ): Promise<StackManager> {
   const initial = watcher.current;
   const { config } = initial;
@@ -100,7 +102,7 @@ async function openManager(
    * The commands to suggest once the example repository is in sync. `undefined` until a stack uses the
    * example, and empty once they have been printed.
    */
-  let hint: string | undefined;
+  let exampleHint: string | undefined;
 
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
     const { otherHolder } = stack.elector;
@@ -113,9 +115,9 @@ async function openManager(
     lastStatuses.set(stack, next);
     // The hint's commands would have no effect on a standby, or on a stack that is off.
     if (!next.inSync || otherHolder !== undefined || isStackOff(next)) return;
-    if (hint === undefined || hint === "") return;
-    progress.print(hint);
-    hint = "";
+    if (exampleHint === undefined || exampleHint === "") return;
+    progress.print(exampleHint);
+    exampleHint = "";
   }
 
   return new StackManager({
@@ -134,7 +136,12 @@ async function openManager(
       // agent would see a rewritten history.
       const repository = await context.seedExample(config, stack);
       if (embedded !== undefined && repository !== undefined) {
-        hint ??= hintOf(config, stack, { kubeconfig: embedded.kubeconfig, repository }, context);
+        exampleHint ??= renderExampleHint(
+          config,
+          stack,
+          { kubeconfig: embedded.kubeconfig, repository },
+          context,
+        );
       }
       return context.openStack(config, stack, {}, stacks);
     },
@@ -142,7 +149,7 @@ async function openManager(
     onStatus,
     onStartError({ name }, error) {
       const haveAllStacksFailed = failedStacks.add(name).size === initial.stacks.length;
-      if (haveAllStacksFailed && mayExit && watcher.current === initial) throw error;
+      if (haveAllStacksFailed && exitsIfNoStackStarts && watcher.current === initial) throw error;
       const { code, message } = error;
       context.log.error(`the stack cannot start: ${message}`, { stack: name, code });
     },
@@ -183,7 +190,7 @@ function urlOf({ host, port }: ListenAddress): string {
 }
 
 /** The commands to try once the example is in sync. */
-function hintOf(
+function renderExampleHint(
   config: AgentConfig,
   stack: StackConfig,
   { kubeconfig, repository }: Pick<ExamplePaths, "kubeconfig" | "repository">,

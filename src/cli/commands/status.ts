@@ -7,7 +7,7 @@ import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withLaggingChildren } from "../../core/report/status/children.ts";
 import type { CommandOptions } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -43,16 +43,16 @@ export async function readStatuses(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
-  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
   const calendar = new WindowCalendar();
-  const families = await withStacks(topLevelSelection, context, async ({ stack }) => {
+  const families = await withStacks(topmostSelection, context, async ({ stack }) => {
     const status = (await readStatusWithLiveness(stack)) ?? (await statusBeforeFirstSync(stack));
     const children = loaded.stacks.flatMap((config) => {
       const live = loaded.childStates?.get(config.name)?.live;
       return live !== undefined && descendsFrom(config, status.name) ? [{ config, live }] : [];
     });
-    const closed = findClosedWindow(stack.setup, calendar);
-    return [{ ...status, ...closed }, ...(await readChildStatuses(stack, children))];
+    const windowFields = findClosedWindow(stack.setup, calendar);
+    return [{ ...status, ...windowFields }, ...(await readChildStatuses(stack, children))];
   });
   return withLaggingChildren(families.flat());
 }

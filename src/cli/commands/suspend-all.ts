@@ -10,10 +10,10 @@ import {
 } from "../../core/plan/inventory/state-config-map.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { printContext } from "../context/kube-context.ts";
+import { printKubeContext } from "../context/kube-context.ts";
 import { withAllStacks } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -33,11 +33,12 @@ interface Result {
 
 /**
  * `suspend --all` and `resume --all`: suspends or resumes every top-level stack. Children inherit that.
- * Decisions about single stacks are kept and listed: `suspend --all` does not shorten a longer
- * suspension, and `resume --all` ends neither a child's own suspension nor a rollback.
+ * What was set for an individual stack is kept and listed:
+ * `suspend --all` does not shorten a longer suspension, and `resume --all` ends neither a child's own
+ * suspension nor a rollback.
  * @throws {ClusterError} after the text output has listed the stacks that were changed.
  */
-export async function suspendAll(
+export async function suspendOrResumeAll(
   command: CommandOf<"suspend" | "resume">,
   loaded: LoadedConfig,
   context: CommandContext,
@@ -47,9 +48,9 @@ export async function suspendAll(
     command.name === "resume"
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, nowMs) };
-  await printContext(loaded.config, context);
-  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const outcomes = await withAllStacks(topLevelSelection, context, async (opened) => {
+  await printKubeContext(loaded.config, context);
+  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
+  const outcomes = await withAllStacks(topmostSelection, context, async (opened) => {
     await requireStackInCluster(opened.map(({ stack }) => identityOfStack(stack.setup)));
     return Promise.allSettled(opened.map(async ({ stack }) => suspendOrResume(stack, request)));
   });
@@ -60,7 +61,7 @@ export async function suspendAll(
     throw failure.reason;
   }
   if (request === undefined) {
-    results.push(...findSuspendedOrRolledBackChildren(loaded, topLevelSelection, nowMs));
+    results.push(...findSuspendedOrRolledBackChildren(loaded, topmostSelection, nowMs));
   }
   const stacks = results.map(({ name, suspended, rolledBackTo }) => ({
     name,
@@ -82,39 +83,47 @@ async function suspendOrResume(
   if (
     request !== undefined &&
     previousSuspension !== undefined &&
-    endOf(previousSuspension) >= endOf(request)
+    endTimeMsOf(previousSuspension) >= endTimeMsOf(request)
   ) {
-    return resultOf(name, previousSuspension, state, `already ${describe(previousSuspension)}`);
+    return resultOf(
+      name,
+      previousSuspension,
+      state,
+      `already ${describeSuspension(previousSuspension)}`,
+    );
   }
   if (request !== undefined || previousSuspension !== undefined) await suspendStack(stack, request);
   if (request !== undefined) {
-    return resultOf(name, request, state, describe({ ...request, reason: "" }));
+    return resultOf(name, request, state, describeSuspension({ ...request, reason: "" }));
   }
-  const remaining = stack.state.suspension;
-  if (remaining) return resultOf(name, remaining, state, `still ${describe(remaining)}`);
+  const inheritedSuspension = stack.state.suspension;
+  if (inheritedSuspension) {
+    const stillText = `still ${describeSuspension(inheritedSuspension)}`;
+    return resultOf(name, inheritedSuspension, state, stillText);
+  }
   const text =
     previousSuspension === undefined
       ? "not suspended"
-      : `resumed; it was ${describe(previousSuspension)}`;
+      : `resumed; it was ${describeSuspension(previousSuspension)}`;
   return resultOf(name, undefined, state, text);
 }
 
 function findSuspendedOrRolledBackChildren(
   { stacks, childStates }: LoadedConfig,
-  topLevelSelection: LoadedConfig,
+  topmostSelection: LoadedConfig,
   nowMs: number,
 ): readonly Result[] {
   return stacks.flatMap((stack) => {
-    const live = topLevelSelection.stacks.includes(stack)
+    const stateConfigMap = topmostSelection.stacks.includes(stack)
       ? undefined
       : childStates?.get(stack.name)?.live;
-    const state = live && readStoredState(live);
+    const state = stateConfigMap && readStoredState(stateConfigMap);
     const ownSuspension = activeSuspension(state, nowMs);
     const result = resultOf(
       stack.name,
       ownSuspension,
       state,
-      ownSuspension ? `still ${describe(ownSuspension)}` : "",
+      ownSuspension ? `still ${describeSuspension(ownSuspension)}` : "",
     );
     return result.text === "" ? [] : [result];
   });
@@ -127,17 +136,17 @@ function resultOf(
   text: string,
 ): Result {
   const suspended = suspension ? { reason: suspension.reason, until: suspension.until } : null;
-  const to = parseRollback(state?.rollback)?.to;
-  if (to === undefined) return { name, suspended, text };
-  const note = `stays rolled back to ${shortCommit(to)} (to end that: lockstep resume ${name})`;
-  return { name, suspended, rolledBackTo: to, text: text === "" ? note : `${text}; ${note}` };
+  const rolledBackTo = parseRollback(state?.rollback)?.to;
+  if (rolledBackTo === undefined) return { name, suspended, text };
+  const note = `stays rolled back to ${shortCommit(rolledBackTo)} (to end that: lockstep resume ${name})`;
+  return { name, suspended, rolledBackTo, text: text === "" ? note : `${text}; ${note}` };
 }
 
-function endOf({ until }: SuspensionRequest): number {
+function endTimeMsOf({ until }: SuspensionRequest): number {
   return Date.parse(until) || Number.POSITIVE_INFINITY;
 }
 
-function describe({ reason, until }: SuspensionRequest): string {
+function describeSuspension({ reason, until }: SuspensionRequest): string {
   return `suspended${until === "" ? "" : ` until ${until}`}${reason === "" ? "" : `: ${reason}`}`;
 }
 

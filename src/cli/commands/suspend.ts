@@ -13,10 +13,10 @@ import type { RollbackStatus } from "../../core/report/documents/incident-status
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
-import { printContext } from "../context/kube-context.ts";
+import { printKubeContext } from "../context/kube-context.ts";
 import { withStacks } from "../context/stacks.ts";
 import { renderJson } from "../output/document.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
@@ -26,7 +26,7 @@ import { printable } from "../terminal/line.ts";
  * Suspends or resumes the named stack. The change takes effect on its leader immediately.
  * @throws {ClusterError}
  */
-export async function suspendStacks(
+export async function suspendOrResumeStack(
   command: CommandOf<"suspend" | "resume">,
   loaded: LoadedConfig,
   context: CommandContext,
@@ -35,11 +35,11 @@ export async function suspendStacks(
     command.name === "resume"
       ? undefined
       : { reason: command.reason, until: resolveEndTime(command.until, context.now()) };
-  await printContext(loaded.config, context);
+  await printKubeContext(loaded.config, context);
   // Only the named stack is changed. Its children inherit its suspension, and a child's own suspension
   // remains when the parent is resumed.
-  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
-  const [outcome] = await withStacks(topLevelSelection, context, async ({ stack }) => {
+  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
+  const [outcome] = await withStacks(topmostSelection, context, async ({ stack }) => {
     await requireStackInCluster([identityOfStack(stack.setup)]);
     if (suspension === undefined) return resume(stack);
     await suspendStack(stack, suspension);
@@ -120,22 +120,22 @@ export function renderSuspension(
   { stack, suspension, inherited, rollback }: SuspensionResult,
   output: "text" | "json",
 ): string {
-  const active = suspension ?? inherited;
+  const suspensionInEffect = suspension ?? inherited;
   if (output === "json") {
     const field = rollback?.isEnded === true ? "endedRollbackTo" : "rolledBackTo";
     const rollbackFields = rollback && { [field]: rollback.to, failure: rollback.failure };
-    return renderJson({ name: stack, suspended: active ?? null, ...rollbackFields });
+    return renderJson({ name: stack, suspended: suspensionInEffect ?? null, ...rollbackFields });
   }
-  const note =
+  const rollbackNote =
     rollback === undefined
       ? ""
       : `; ${explainRollback(rollback, stack)
           .map((line) => printable(line))
           .join("\n  ")}`;
-  if (active === undefined) return `${stack}: resumed${note}\n`;
-  const until = active.until === "" ? "" : ` until ${active.until}`;
+  if (suspensionInEffect === undefined) return `${stack}: resumed${rollbackNote}\n`;
+  const until = suspensionInEffect.until === "" ? "" : ` until ${suspensionInEffect.until}`;
   return suspension === undefined
-    ? `${stack}: still suspended${until}: ${printable(active.reason)}${note}\n`
+    ? `${stack}: still suspended${until}: ${printable(suspensionInEffect.reason)}${rollbackNote}\n`
     : `${stack}: suspended${until}\n`;
 }
 
@@ -153,12 +153,12 @@ function explainRollback(
   const [target, origin] = [shortCommit(to), shortCommit(from)];
   if (isEnded) {
     const warning = `warning: that deploys the change of ${origin} again, which failed: ${failure}`;
-    const next =
+    const consequence =
       closedWindow === undefined
         ? "so the newest commit will be applied again"
         : `but the stack stays at ${target}: ${explainClosedWindow(closedWindow)}`;
     return [
-      `the rollback from ${origin} to ${target} has ended, ${next}`,
+      `the rollback from ${origin} to ${target} has ended, ${consequence}`,
       ...(failure === undefined ? [] : [warning]),
     ];
   }

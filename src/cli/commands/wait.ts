@@ -14,7 +14,7 @@ import {
 import { describeState, explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../arguments/command.ts";
-import { topStacks } from "../context/children/selection.ts";
+import { topmostStacks } from "../context/children/selection.ts";
 import type { CommandContext } from "../context/command-context.ts";
 import type { LoadedConfig } from "../context/config.ts";
 import { withStacks } from "../context/stacks.ts";
@@ -35,7 +35,7 @@ export async function waitForStacks(
 ): Promise<number> {
   // Waiting for the top-level stacks is enough, because a parent is rolled out only when its children
   // are.
-  const loaded = { ...selection, stacks: topStacks(selection.stacks) };
+  const loaded = { ...selection, stacks: topmostStacks(selection.stacks) };
   const [first] = loaded.stacks;
   const mismatchedStack = first && loaded.stacks.find((each) => !haveSameCommits(first, each));
   if (first !== undefined && mismatchedStack !== undefined) {
@@ -75,6 +75,7 @@ export async function waitForStacks(
   const children = hasTimedOut
     ? await readUnfinishedChildren(unfinishedStacks, loaded, context)
     : [];
+  // `isHeld`: the wait ended early, because a rollback or a window keeps the commit from rolling out.
   const stacks = [
     ...results.map(({ status, isRolledOut, isHeld }) =>
       hasTimedOut && !isRolledOut && !isHeld ? { ...status, timedOut: true } : status,
@@ -106,9 +107,11 @@ async function readUnfinishedChildren(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
-  const names = parents.flatMap(({ name, children }) => (children?.notInSync.length ? [name] : []));
+  const parentsWithUnfinishedChildren = parents.flatMap(({ name, children }) =>
+    children?.notInSync.length ? [name] : [],
+  );
   const reads = loaded.stacks
-    .filter(({ name }) => names.includes(name))
+    .filter(({ name }) => parentsWithUnfinishedChildren.includes(name))
     .map(async (stack) => readDescendantStatuses(stack, loaded, context));
   const timeout = once(AbortSignal.timeout(CHILDREN_READ_MS), "abort").then(() => []);
   const statuses = await Promise.race([Promise.all(reads), timeout]).catch((error: unknown) => {
@@ -129,6 +132,7 @@ function describeSuccess(status: StackStatus, nowMs: number): string {
   return `is rolled out (active revision ${revision})${skippedSuffix}${statusAgeText(status, nowMs)}`;
 }
 
+/** @param hasCommit Whether the active revision includes the commit. `undefined` if Git did not respond. */
 function describeFailure(status: StackStatus, hasCommit: boolean | undefined): string {
   const unknownPrefix = "is not known to be rolled out";
   if (status.watch === undefined) return `${unknownPrefix}: the cluster did not respond`;

@@ -42,6 +42,7 @@ export async function buildAdHocConfig(
 
 /** The stack for a source that was named on the command line. */
 export interface AdHocStack {
+  /** The URL, path and ref that the argument resolved to. */
   readonly located: LocatedSource;
   /** The stack's entry for a configuration file. */
   readonly settings: JsonObject;
@@ -118,14 +119,18 @@ async function readAdHocStack(
     sshKeyFile: sshKeyFile && resolve(sshKeyFile),
     knownHostsFile: knownHostsFile && resolve(knownHostsFile),
   };
-  const adHocStack = {
+  const initialSettings = {
     name: options.stack ?? "stack",
     namespace: options.namespace,
     source: withoutUnset({ url: location, ...credentials, branch: options.source.ref }),
   };
-  const initialConfig = await buildAdHocConfig(withoutUnset(adHocStack), options, commandContext);
+  const initialConfig = await buildAdHocConfig(
+    withoutUnset(initialSettings),
+    options,
+    commandContext,
+  );
   if (!initialConfig.ok) return initialConfig;
-  const target = options.hasNoCluster
+  const kubeContext = options.hasNoCluster
     ? undefined
     : await (await commandContext.inspect(initialConfig.value)).findServerAndContext();
   const located = await commandContext.locateSource(options.source, folderMode);
@@ -133,7 +138,7 @@ async function readAdHocStack(
   const settings = {
     name: options.stack ?? stackNameOf(url, path),
     source: withoutUnset({ url, ...ref, path, ...credentials }),
-    namespace: options.namespace ?? (target?.namespace || "default"),
+    namespace: options.namespace ?? (kubeContext?.namespace || "default"),
   };
   // Pruning is off, because two sources can get the same stack name and must not delete each
   // other's objects.
@@ -145,6 +150,7 @@ async function readAdHocStack(
   if (!config.ok) return config;
   const preview = { adHoc: ref === undefined ? "working-tree" : "committed" } as const;
   const loaded = { config: config.value, stacks: config.value.stacks, preview };
+  // Read the source once, so that a wrong URL, ref or path fails now.
   for (const stack of loaded.stacks) {
     const source = commandContext.openSource(config.value, stack, preview);
     try {
@@ -153,5 +159,5 @@ async function readAdHocStack(
       await source.close();
     }
   }
-  return { ok: true, value: { located, settings, context: target?.context, loaded } };
+  return { ok: true, value: { located, settings, context: kubeContext?.context, loaded } };
 }

@@ -30,7 +30,7 @@ interface OfflineOptions {
 }
 
 /** Checks out each stack's tip without a cluster. */
-export async function checkOutAll(
+export async function checkOutAllOffline(
   stacks: readonly StackConfig[],
   config: AgentConfig,
   context: CommandContext,
@@ -38,8 +38,8 @@ export async function checkOutAll(
 ): Promise<readonly CheckOutResult[]> {
   return Promise.all(
     stacks.map(async (stack) => {
-      // Skip children declared by Flux or Argo CD objects. Nearly all of them may use variables, so
-      // `validate` merges their warnings into one.
+      // Do not warn for children declared by Flux or Argo CD objects. Nearly all of them may use
+      // variables, so `validate` merges their warnings into one.
       const warnings = stack.parent?.tool === undefined ? describeUnreadSources(stack) : [];
       for (const warning of warnings) context.log.warn(warning, { stack: stack.name });
       return checkOutOffline(stack, config, context, options);
@@ -49,12 +49,14 @@ export async function checkOutAll(
 
 /** Warnings for the sources of variables and values that are not in Git. */
 export function describeUnreadSources(stack: StackConfig): readonly string[] {
-  const variables = clusterSourcesOf({ ...stack, helm: { ...stack.helm, valuesFrom: [] } });
-  const values = clusterSourcesOf({ ...stack, substitute: undefined });
+  const variableSources = clusterSourcesOf({ ...stack, helm: { ...stack.helm, valuesFrom: [] } });
+  const valueSources = clusterSourcesOf({ ...stack, substitute: undefined });
   const notRead = "is not read without a cluster; run lockstep plan";
   return [
-    ...(variables.length > 0 ? [`substitute.from ${notRead} to check for unset variables`] : []),
-    ...(values.length > 0 ? [`helm.valuesFrom ${notRead} to render with its values`] : []),
+    ...(variableSources.length > 0
+      ? [`substitute.from ${notRead} to check for unset variables`]
+      : []),
+    ...(valueSources.length > 0 ? [`helm.valuesFrom ${notRead} to render with its values`] : []),
   ];
 }
 
@@ -68,7 +70,7 @@ export async function checkOutOffline(
   const problems = stack.parent?.invalid?.problems;
   if (problems !== undefined) return { ok: false, problems, skippedInputs: [] };
   const source = context.openSource(config, stack, preview);
-  const options = optionsOf(stack, config, context, {
+  const options = checkOutOptionsOf(stack, config, context, {
     source,
     ...resolveOffline(stack),
     capabilities: async () => undefined,
@@ -116,7 +118,7 @@ export async function checkOutForCluster(
   const scopes = new Map(
     resources.map((each) => [kindKey(each), each.isNamespaced ? "namespaced" : "cluster"] as const),
   );
-  const options = optionsOf(stack, config, context, {
+  const options = checkOutOptionsOf(stack, config, context, {
     ...(await new InputSources(stack, inspector.clusterAs(stack.serviceAccount)).read()),
     source: context.openSource(config, stack, preview),
     capabilities: async () => inspector.cluster.readCapabilities(false),
@@ -142,7 +144,7 @@ async function withTip<Result>(
   }
 }
 
-function optionsOf(
+function checkOutOptionsOf(
   stack: StackConfig,
   config: AgentConfig,
   context: CommandContext,

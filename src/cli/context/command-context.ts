@@ -69,7 +69,7 @@ export interface CommandContext {
    */
   readonly openManagerPorts: (config: AgentConfig) => Promise<ManagerPorts>;
   /**
-   * Connects to the cluster and the repository. `stacks` replaces those of `config`.
+   * Connects to the cluster and the repository. If given, `stacks` is used instead of `config.stacks`.
    * @throws {ClusterError} @throws {SourceError}
    */
   readonly openStack: (

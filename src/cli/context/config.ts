@@ -59,10 +59,11 @@ async function loadInstalled(
   options: CommandOptions,
   context: Pick<CommandContext, "inspect" | "disconnect">,
 ): Promise<Parsed<LoadedConfig>> {
-  const local = parseConfig(DEFAULT_CONFIG_TEXT.replace("embedded", "kubeconfig"), "");
-  if (!local.ok) return local;
-  const connected = withConnection(local.value.config, options);
-  const config = await loadInstalledConfig(options, connected, context);
+  // A placeholder configuration, used to connect to the cluster and look for the agent.
+  const defaultConfig = parseConfig(DEFAULT_CONFIG_TEXT.replace("embedded", "kubeconfig"), "");
+  if (!defaultConfig.ok) return defaultConfig;
+  const localConfig = withConnection(defaultConfig.value.config, options);
+  const config = await loadInstalledConfig(options, localConfig, context);
   if (!config.ok) return config;
   const stacks = selectConfigured(config.value.stacks, options);
   return stacks.ok ? { ok: true, value: { config: config.value, stacks: stacks.value } } : stacks;
@@ -136,16 +137,20 @@ export function selectStacks(
   all: readonly StackConfig[],
   { stack, namespace }: Pick<CommandOptions, "stack" | "namespace">,
 ): Parsed<readonly StackConfig[]> {
-  const named = stack === undefined ? all : withDescendants(all, ({ name }) => name === stack);
-  if (named.length === 0) {
+  const namedStacks =
+    stack === undefined ? all : withDescendants(all, ({ name }) => name === stack);
+  if (namedStacks.length === 0) {
     const names = all.map(({ name }) => name);
     const hasChildren = all.some(declaresChildren);
     const suggestion = hasChildren ? suggestionText(suggestKey(stack ?? "", names)) : "";
     return invalid("--stack", `unknown stack ${stack ?? ""}${suggestion}`, oneOf(names));
   }
-  const stacks = withDescendants(named, (each) => each.namespace === (namespace ?? each.namespace));
+  const stacks = withDescendants(
+    namedStacks,
+    (each) => each.namespace === (namespace ?? each.namespace),
+  );
   if (stacks.length > 0) return { ok: true, value: stacks };
-  const expected = oneOf([...new Set(named.map((each) => each.namespace))]);
+  const expected = oneOf([...new Set(namedStacks.map((each) => each.namespace))]);
   return invalid("--namespace", `no stack has the namespace ${namespace ?? ""}`, expected);
 }
 

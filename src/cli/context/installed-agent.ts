@@ -20,7 +20,7 @@ const LABEL_SELECTOR = "app.kubernetes.io/name,app.kubernetes.io/instance,!helm.
 /** The most agents that an error lists. */
 const CHOICES_MAX = 20;
 
-const USE_A_FILE = "a configuration file; set its path with --config";
+const EXPECTED_CONFIG_FILE = "a configuration file; set its path with --config";
 
 /** An installed agent, with the `text` of the configuration file in its ConfigMap. */
 interface Installation {
@@ -52,23 +52,27 @@ export async function loadInstalledConfig(
   context: Pick<CommandContext, "inspect" | "disconnect">,
 ): Promise<Parsed<AgentConfig>> {
   const where = options.agent === undefined ? options.config : "--agent";
-  const noFile = options.agent === undefined ? `${explainMissing("file")}, and ` : "";
+  const noFilePrefix = options.agent === undefined ? `${explainMissing("file")}, and ` : "";
   let search: Search;
   try {
     search = await findInstallations(await context.inspect(local), options.agent, local);
   } catch (error) {
     if (!(error instanceof ClusterError)) throw error;
-    const what = `${noFile}no installed agent can be looked up: ${error.message}`;
+    const what = `${noFilePrefix}no installed agent can be looked up: ${error.message}`;
     if (error.code !== "no-cluster") throw new ClusterError(error.code, `${where}: ${what}`);
-    return invalid(where, what, `--kubeconfig or --context, or ${USE_A_FILE}`);
+    return invalid(where, what, `--kubeconfig or --context, or ${EXPECTED_CONFIG_FILE}`);
   }
   const [installation, ...others] = search.found;
   if (installation === undefined) {
-    const what = `${noFile}no installed agent was found ${search.scope}`;
-    return invalid(where, what, `--agent <namespace>, another --context, or ${USE_A_FILE}`);
+    const what = `${noFilePrefix}no installed agent was found ${search.scope}`;
+    return invalid(
+      where,
+      what,
+      `--agent <namespace>, another --context, or ${EXPECTED_CONFIG_FILE}`,
+    );
   }
   if (others.length > 0) {
-    const what = `${noFile}${search.found.length} agents are installed`;
+    const what = `${noFilePrefix}${search.found.length} agents are installed`;
     return invalid(where, what, listChoices(search.found));
   }
   const parsed = parseInstallation(installation, local);
@@ -79,22 +83,22 @@ export async function loadInstalledConfig(
   return parsed;
 }
 
-/** @param choice `<namespace>` or `<namespace>/<name>`. */
+/** @param agentOption `<namespace>` or `<namespace>/<name>`. */
 async function findInstallations(
   inspector: ClusterInspector,
-  choice: string | undefined,
+  agentOption: string | undefined,
   local: AgentConfig,
 ): Promise<Search> {
-  const [chosenNamespace, chosenName] = choice?.split("/") ?? [];
-  const target = await inspector.findServerAndContext();
-  const context = `in the context ${target.context ?? ""}`;
+  const [chosenNamespace, chosenName] = agentOption?.split("/") ?? [];
+  const kubeContext = await inspector.findServerAndContext();
+  const contextText = `in the context ${kubeContext.context ?? ""}`;
   if (chosenNamespace === undefined) {
     const found = await listInstallations(inspector, "");
-    if (found !== undefined) return { found, scope: context };
+    if (found !== undefined) return { found, scope: contextText };
   }
   // A user with rights in one namespace cannot list the whole cluster.
   const likelyNamespaces = new Set([
-    target.namespace || local.agent.namespace,
+    kubeContext.namespace || local.agent.namespace,
     local.agent.namespace,
   ]);
   const found: Installation[] = [];
@@ -106,8 +110,11 @@ async function findInstallations(
       `${namespace}${listed === undefined ? " (you may not list its ConfigMaps)" : ""}`,
     );
   }
-  const named = chosenName === undefined ? "" : `with the name ${chosenName} `;
-  return { found, scope: `${named}${context}, namespace ${searchedNamespaces.join(" or ")}` };
+  const nameText = chosenName === undefined ? "" : `with the name ${chosenName} `;
+  return {
+    found,
+    scope: `${nameText}${contextText}, namespace ${searchedNamespaces.join(" or ")}`,
+  };
 }
 
 /** @returns `undefined` if the list is forbidden. */
@@ -151,7 +158,7 @@ function parseInstallation(
   // Otherwise a ConfigMap in one namespace could direct the user's writes to another.
   if (config.agent.namespace !== namespace) {
     const what = `has agent.namespace ${config.agent.namespace}, but is in ${namespace}`;
-    return invalid(where, what, `the agent's own configuration, or ${USE_A_FILE}`);
+    return invalid(where, what, `the agent's own configuration, or ${EXPECTED_CONFIG_FILE}`);
   }
   const cluster = { ...local.cluster, name: config.cluster.name };
   return { ok: true, value: { ...config, cluster, installed: `${namespace}/${name}` } };

@@ -3,7 +3,7 @@ import { paintLines } from "../terminal/line.ts";
 import type { CommandContext } from "./command-context.ts";
 
 /** Prints on stderr which kubeconfig context a command is about to write to. @throws {ClusterError} */
-export async function printContext(
+export async function printKubeContext(
   config: AgentConfig,
   { inspect, stderr }: Pick<CommandContext, "inspect" | "stderr">,
 ): Promise<void> {

@@ -19,9 +19,9 @@ export async function withFullIds(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<ObjectCommand>> {
-  const idInput = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
+  const typedIds = "ids" in command ? command.ids : ["id" in command ? command.id : command.target];
   const resolved = await Promise.all(
-    idInput.map(async (text) => resolveId(text, command.namespace, config, context)),
+    typedIds.map(async (text) => resolveId(text, command.namespace, config, context)),
   );
   const problems = resolved.flatMap((each) => (each.ok ? [] : each.problems));
   if (problems.length > 0) return { ok: false, problems };
@@ -43,32 +43,37 @@ async function resolveId(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
 ): Promise<Parsed<string>> {
-  const idInput = parseResourceArgument(text);
-  if (idInput === undefined) return { ok: true, value: text };
-  if (namespace !== undefined && ![namespace, ""].includes(idInput.namespace)) {
+  const parsedId = parseResourceArgument(text);
+  if (parsedId === undefined) return { ok: true, value: text };
+  if (namespace !== undefined && ![namespace, ""].includes(parsedId.namespace)) {
     const what = `is not in the namespace ${namespace}`;
     return invalid(text, what, "the namespace in the ID or in --namespace, not both");
   }
-  const found = findResource(idInput, await (await context.inspect(config)).listResources());
-  if (!found.ok) return found;
-  if (found.value === undefined && parseObjectId(text) === undefined) {
+  const resource = findResource(parsedId, await (await context.inspect(config)).listResources());
+  if (!resource.ok) return resource;
+  if (resource.value === undefined && parseObjectId(text) === undefined) {
     const what = "the cluster has no such resource type";
     return invalid(text, what, "a name listed by kubectl api-resources");
   }
-  const { group, kind } = found.value ?? idInput;
-  const defaultNamespace = found.value?.isNamespaced === false ? "" : (namespace ?? "");
+  const { group, kind } = resource.value ?? parsedId;
+  const defaultNamespace = resource.value?.isNamespaced === false ? "" : (namespace ?? "");
   return {
     ok: true,
-    value: objectKey({ ...idInput, group, kind, namespace: idInput.namespace || defaultNamespace }),
+    value: objectKey({
+      ...parsedId,
+      group,
+      kind,
+      namespace: parsedId.namespace || defaultNamespace,
+    }),
   };
 }
 
 /** Parses the id of a Secret or ConfigMap. */
-export function parseSecretOrConfigMapId(idInput: string): Parsed<ObjectId> {
-  const id = parseObjectId(idInput);
+export function parseSecretOrConfigMapId(text: string): Parsed<ObjectId> {
+  const id = parseObjectId(text);
   if (id !== undefined && isSecretOrConfigMap(id)) return { ok: true, value: id };
   const expected = "Secret/[namespace/]name or ConfigMap/[namespace/]name";
-  return invalid(idInput, "is not a Secret or ConfigMap ID", expected);
+  return invalid(text, "is not a Secret or ConfigMap ID", expected);
 }
 
 function isSecretOrConfigMap({ group, kind }: ObjectId): boolean {

@@ -42,8 +42,10 @@ export function showApiError(
 ): number {
   // `refusals` is the JSON field for API, Git and forge errors.
   if (output === "json") context.stdout(renderJson({ stacks: [], refusals: [error] }));
-  const denial = ON_CALL_COMMANDS.includes(name) ? describeOnCallDenial(error.message) : undefined;
-  context.stderr.write(renderApiError(error, context.stderr.palette, denial));
+  const permissionAdvice = ON_CALL_COMMANDS.includes(name)
+    ? describeOnCallDenial(error.message)
+    : undefined;
+  context.stderr.write(renderApiError(error, context.stderr.palette, permissionAdvice));
   return EXIT_CODES.requestFailed;
 }
 

@@ -9,7 +9,7 @@ export function warningLine(text: string): Line {
 }
 
 /**
- * The context for a command that checks input. With text output, the command's own warnings are
+ * The context for `plan`, `sync` and `validate`. With text output, the command's own warnings are
  * printed as text, even in a pipe. The agent's log keeps its format.
  */
 export function withTextWarnings(

@@ -18,10 +18,10 @@ import { logPass } from "./log-entries.ts";
 export interface Progress {
   /**
    * Displays a stack's new status.
-   * @param holder The other agent that holds the stack's Lease, if any. Its writes are not shown as
+   * @param otherLeader The other agent that holds the stack's Lease, if any. Its writes are not shown as
    * ours.
    */
-  show(status: StackStatus, holder?: string, steps?: readonly PassStep[]): void;
+  show(status: StackStatus, otherLeader?: string, steps?: readonly PassStep[]): void;
   /** Stops showing a stack. Its next status counts as its first. */
   remove(stack: string): void;
   /** Prints a log line above the frame. */
@@ -43,15 +43,15 @@ export function startProgress(context: CommandContext): Progress {
 }
 
 export function openProgress(screen: Screen, now: () => number): Progress {
-  if (screen.log !== undefined) return logProgress(screen.log, now);
-  return screen.isTerminal ? terminalProgress(screen, now) : lineProgress(screen, now);
+  if (screen.log !== undefined) return openLogProgress(screen.log, now);
+  return screen.isTerminal ? openTerminalProgress(screen, now) : openLineProgress(screen, now);
 }
 
-function logProgress(log: LogPort, now: () => number): Progress {
+function openLogProgress(log: LogPort, now: () => number): Progress {
   const history = openStatusHistory(now);
   return {
-    show(next, holder, steps = []) {
-      if (holder === undefined) logPass(log, { ...history.record(next), next, steps });
+    show(next, otherLeader, steps = []) {
+      if (otherLeader === undefined) logPass(log, { ...history.record(next), next, steps });
       else history.reset(next.name);
     },
     remove: (stack) => history.reset(stack),
@@ -60,36 +60,36 @@ function logProgress(log: LogPort, now: () => number): Progress {
   };
 }
 
-function lineProgress(screen: Screen, now: () => number): Progress {
-  const printedHolders = new Map<string, string>();
+function openLineProgress(screen: Screen, now: () => number): Progress {
+  const printedLeaderByStack = new Map<string, string>();
   const history = openStatusHistory(now);
 
-  function showStandby({ name }: StackStatus, holder: string): void {
-    const line = paintLine([`${name}: ${explainStandby(holder)}`], PLAIN);
-    if (printedHolders.get(name) !== holder) screen.write(`${line}\n`);
-    printedHolders.set(name, holder);
+  function showStandby({ name }: StackStatus, otherLeader: string): void {
+    const line = paintLine([`${name}: ${explainStandby(otherLeader)}`], PLAIN);
+    if (printedLeaderByStack.get(name) !== otherLeader) screen.write(`${line}\n`);
+    printedLeaderByStack.set(name, otherLeader);
     history.reset(name);
   }
 
   return {
-    show(status, holder, steps) {
-      if (holder !== undefined) {
-        showStandby(status, holder);
+    show(status, otherLeader, steps) {
+      if (otherLeader !== undefined) {
+        showStandby(status, otherLeader);
         return;
       }
-      printedHolders.delete(status.name);
+      printedLeaderByStack.delete(status.name);
       const { previous, times } = history.record(status);
       for (const line of progressLines(previous, status, times, steps)) screen.write(`${line}\n`);
     },
     remove(stack) {
-      printedHolders.delete(stack);
+      printedLeaderByStack.delete(stack);
       history.reset(stack);
     },
     print(text) {
       screen.write(text);
     },
     end() {
-      printedHolders.clear();
+      printedLeaderByStack.clear();
     },
   };
 }
@@ -113,7 +113,7 @@ interface StatusHistory {
 
 function openStatusHistory(now: () => number): StatusHistory {
   const openedAtMs = now();
-  const startedAtMs = new Map<string, number>();
+  const resetAtMsByStack = new Map<string, number>();
   const lastPrinted = new Map<string, StackStatus>();
   return {
     record(status) {
@@ -122,17 +122,17 @@ function openStatusHistory(now: () => number): StatusHistory {
       lastPrinted.set(name, status);
       return {
         previous,
-        times: { nowMs: now(), startedAtMs: startedAtMs.get(name) ?? openedAtMs },
+        times: { nowMs: now(), startedAtMs: resetAtMsByStack.get(name) ?? openedAtMs },
       };
     },
     reset(stack) {
       lastPrinted.delete(stack);
-      startedAtMs.set(stack, now());
+      resetAtMsByStack.set(stack, now());
     },
   };
 }
 
-function terminalProgress(screen: Screen, now: () => number): Progress {
+function openTerminalProgress(screen: Screen, now: () => number): Progress {
   const statuses = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
   const history = openStatusHistory(now);
@@ -156,12 +156,12 @@ function terminalProgress(screen: Screen, now: () => number): Progress {
   }
 
   return {
-    show(status, holder) {
-      if (holder === undefined) {
+    show(status, otherLeader) {
+      if (otherLeader === undefined) {
         holders.delete(status.name);
         printNewDrift(status);
       } else {
-        holders.set(status.name, holder);
+        holders.set(status.name, otherLeader);
         history.reset(status.name);
       }
       statuses.set(status.name, status);

@@ -41,10 +41,11 @@ export function progressFrame(stacks: readonly StackStatus[], view: FrameView): 
       : stacks;
   return truncateRows(
     ordered.flatMap((stack, index) =>
+      // A stack that cannot fit gets a placeholder line, which counts in "more lines".
       index >= rowsMax
         ? [[]]
         : truncateRows(
-            frameOf(withoutRepeatedErrors(stack), { ...view, rows: rowsPerStack }),
+            stackLinesOf(withoutRepeatedErrors(stack), { ...view, rows: rowsPerStack }),
             rowsPerStack,
           ),
     ),
@@ -68,7 +69,7 @@ interface TierRows {
  * The frame's lines for one stack. If they do not fit, settled tiers (all objects ready, done or
  * skipped) are dropped first.
  */
-function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
+function stackLinesOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const name = nameObjects(stack);
   const holder = view.holders?.get(stack.name);
   const standbyLines =
@@ -76,10 +77,10 @@ function frameOf(stack: StackStatus, view: FrameView): readonly Line[] {
   const head = [summarizeStack(stack), ...standbyLines, ...listErrorsAndCycles(stack)];
   if (isStackOff(stack) || stack.notEnforcing !== undefined) return head;
   const deniedIds = findDeniedObjects(stack);
-  const tiers = groupByTier(stack.objects).map(([tier, members]) => ({
-    row: tierRow(tier, members),
-    isSettled: members.every(isSettled),
-    details: members
+  const tiers = groupByTier(stack.objects).map(([tier, objects]) => ({
+    row: tierRow(tier, objects),
+    isSettled: objects.every(isSettled),
+    details: objects
       .filter(({ id }) => !deniedIds.has(id))
       .flatMap((object) => detailsOf(object, name, view.nowMs)),
   }));
@@ -93,22 +94,22 @@ function linesOf(tiers: readonly TierRows[]): readonly Line[] {
   return tiers.flatMap(({ row, details }) => [row, ...details]);
 }
 
-function tierRow(tier: number, members: readonly ObjectStatus[]): Line {
-  const readyCount = members.filter(isSettled).length;
-  const filled = Math.floor((readyCount / members.length) * BAR_COLUMNS);
+function tierRow(tier: number, objects: readonly ObjectStatus[]): Line {
+  const readyCount = objects.filter(isSettled).length;
+  const filledColumns = Math.floor((readyCount / objects.length) * BAR_COLUMNS);
   const counts = [
-    [members.filter(({ phase }) => phase === "ApplyingChanges").length, "rolling out"],
-    [members.filter(({ blockers }) => blockers.length > 0).length, "held"],
-    [members.filter(({ phase }) => phase === "Stalled").length, "stalled"],
+    [objects.filter(({ phase }) => phase === "ApplyingChanges").length, "rolling out"],
+    [objects.filter(({ blockers }) => blockers.length > 0).length, "held"],
+    [objects.filter(({ phase }) => phase === "Stalled").length, "stalled"],
   ] as const;
   const countSuffixes = counts.flatMap(([count, word]) =>
     count === 0 ? [] : [`, ${count} ${word}`],
   );
   return [
     `  tier ${tier} `,
-    { text: "█".repeat(filled), tone: "good" },
-    { text: "░".repeat(BAR_COLUMNS - filled), tone: "faint" },
-    ` ${readyCount} of ${members.length} ready${countSuffixes.join("")}`,
+    { text: "█".repeat(filledColumns), tone: "good" },
+    { text: "░".repeat(BAR_COLUMNS - filledColumns), tone: "faint" },
+    ` ${readyCount} of ${objects.length} ready${countSuffixes.join("")}`,
   ];
 }
 

@@ -110,12 +110,15 @@ export function findNewDrift(
   { startedAtMs }: ProgressTimes,
 ): readonly DriftStatus[] {
   return findNew(next.drift, previous?.drift, driftKey).filter(
-    (each) => previous !== undefined || !isFromEarlierRun(each, startedAtMs),
+    (each) => previous !== undefined || !wasResolvedBeforeStart(each, startedAtMs),
   );
 }
 
 /** Whether the drift was reverted or ignored before this display started. */
-function isFromEarlierRun({ action, seenAt = "" }: DriftStatus, startedAtMs: number): boolean {
+function wasResolvedBeforeStart(
+  { action, seenAt = "" }: DriftStatus,
+  startedAtMs: number,
+): boolean {
   const isResolved = action === "reverted" || action === "ignored";
   return isResolved && !(Date.parse(seenAt) >= startedAtMs);
 }
@@ -146,10 +149,11 @@ function outageLines(transition: StatusTransition): readonly string[] {
 }
 
 function commitLines({ previous, next }: StatusTransition): readonly string[] {
-  const before = previous?.revision ?? "";
-  if (next.revision === "" || next.revision === before || isStackOff(next)) return [];
+  const previousRevision = previous?.revision ?? "";
+  if (next.revision === "" || next.revision === previousRevision || isStackOff(next)) return [];
   if (next.rollback !== undefined) return [explainRollback(next.rollback, false)];
-  const previousSuffix = before === "" ? "" : ` (previously ${shortCommit(before)})`;
+  const previousSuffix =
+    previousRevision === "" ? "" : ` (previously ${shortCommit(previousRevision)})`;
   return [`syncing commit ${shortCommit(next.revision)}${previousSuffix}`];
 }
 
@@ -191,27 +195,27 @@ function tierLines(
   const { previous, next } = transition;
   // The new statuses (`changed`) and the old ones (`replaced`) of the objects that changed.
   const { changed, replaced } = findChangedObjects(previous, next);
-  const before = new Map(replaced.map((each) => [each.id, each] as const));
-  return groupByTier(changed).flatMap(([tier, members]) => {
-    const previousMembers = members.flatMap(({ id }) => before.get(id) ?? []);
+  const previousById = new Map(replaced.map((each) => [each.id, each] as const));
+  return groupByTier(changed).flatMap(([tier, tierObjects]) => {
+    const previousTierObjects = tierObjects.flatMap(({ id }) => previousById.get(id) ?? []);
     const wasSettled =
-      previousMembers.length === members.length && previousMembers.every(isSettled);
+      previousTierObjects.length === tierObjects.length && previousTierObjects.every(isSettled);
     const isNoLongerHeld =
-      previousMembers.some(isHeld) &&
+      previousTierObjects.some(isHeld) &&
       !withoutReady(next.objects).some((each) => each.tier === tier && isHeld(each));
-    const isReady =
+    const hasBecomeReady =
       previous !== undefined &&
       !wasSettled &&
       withoutReady(next.objects).every((each) => each.tier !== tier || isSettled(each));
     return [
       ...(isNoLongerHeld ? [`tier ${tier} is no longer held`] : []),
       ...mergeSimilar(
-        members
+        tierObjects
           .filter(({ id }) => !deniedIds.has(id))
-          .flatMap((object) => objectChanges(object, before.get(object.id), transition)),
+          .flatMap((object) => objectChanges(object, previousById.get(object.id), transition)),
         next,
       ),
-      ...(isReady ? [`tier ${tier} is ready`] : []),
+      ...(hasBecomeReady ? [`tier ${tier} is ready`] : []),
     ];
   });
 }
@@ -261,9 +265,9 @@ function objectChanges(
   const blockers = findNew(object.blockers, before?.blockers, blockerKey);
   const isApplied = transition.appliedIds.has(object.id) || wasApplied(object, before, transition);
   const hasPhaseChanged = object.phase !== before?.phase && !isPhaseHidden(object, transition);
-  const applied = `applied${takeOverText(object)}`;
+  const appliedText = `applied${takeOverText(object)}`;
   return [
-    ...(isApplied ? [{ name, text: `is ${applied}`, plural: `are ${applied}` }] : []),
+    ...(isApplied ? [{ name, text: `is ${appliedText}`, plural: `are ${appliedText}` }] : []),
     ...blockers.map((each) => ({
       name,
       text: describeBlocker(each, transition),
@@ -297,7 +301,7 @@ function wasApplied(
 
 /**
  * Whether to omit a phase change. At the start, ready objects are omitted. A planned step that did
- * not run, for example because of a newer commit, is printed once it does.
+ * not run, for example because of a newer commit, is printed when it runs.
  */
 function isPhaseHidden(object: ObjectStatus, { previous, next }: StatusTransition): boolean {
   if (previous === undefined && isSettled(object)) return true;
@@ -370,12 +374,14 @@ function orphanKey({ id, action }: OrphanStatus): string {
 }
 
 /**
- * Prints the stack's summary when it starts to wait for a manual sync or a different health check, or
- * goes on hold.
+ * Prints the stack's summary when it goes on hold, or starts to wait for `lockstep sync` or for another of
+ * its `healthChecks`.
  */
 function waitLines({ previous, next }: StatusTransition): readonly string[] {
-  const [before, now] = [previous, next].map((each) => each && waitKey(each));
-  return now === undefined || now === before ? [] : [paintLine(summarizeStack(next), PLAIN)];
+  const [previousKey, nextKey] = [previous, next].map((each) => each && waitKey(each));
+  return nextKey === undefined || nextKey === previousKey
+    ? []
+    : [paintLine(summarizeStack(next), PLAIN)];
 }
 
 /**

@@ -47,7 +47,8 @@ export function logPass(
     });
   }
   const deniedIds = findDeniedObjects(next);
-  // `why` is the action, such as `prune`. `answer` removes the annotation that requested a revert.
+  // `why` is the action, such as `prune`. The action `answer` removes the annotation that requested a
+  // revert.
   for (const { id, why, kind } of steps) {
     if (kind === "refused" && deniedIds.has(id)) continue;
     log[kind === "refused" ? "warn" : "info"](`${why} ${OUTCOMES[kind]}`, {
@@ -93,8 +94,12 @@ function logFindings(log: LogPort, { previous, next }: StatusChange): void {
   const [errors = [], loggedErrors = []] = [next, previous].map((status) =>
     status?.refusals.filter(({ id }) => id !== ""),
   );
-  const denials = describeMissingPermissions(errors);
-  for (const text of findNew(denials, describeMissingPermissions(loggedErrors), String)) {
+  const missingPermissionTexts = describeMissingPermissions(errors);
+  for (const text of findNew(
+    missingPermissionTexts,
+    describeMissingPermissions(loggedErrors),
+    String,
+  )) {
     log.error(text, { stack, code: "forbidden" });
   }
   for (const error of findNew(errors, loggedErrors, describeApiError)) {
@@ -137,9 +142,9 @@ function logObjects(
       phase,
     });
   }
-  const before = new Map(replaced.map((each) => [each.id, each]));
+  const previousById = new Map(replaced.map((each) => [each.id, each]));
   for (const object of changed) {
-    for (const { type, message } of findNewActions(object, before.get(object.id))) {
+    for (const { type, message } of findNewActions(object, previousById.get(object.id))) {
       log.warn(message, { stack: next.name, object: object.id, condition: type });
     }
   }

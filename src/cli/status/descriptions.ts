@@ -17,9 +17,10 @@ import { explainOrphan } from "../../core/report/messages/outcomes.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
 
-/** How objects are named, and the time that ages are relative to. */
 export interface TextOptions {
+  /** Turns an object id into the shorter name that is printed. */
   readonly name: ObjectNamer;
+  /** The time that ages are relative to. */
   readonly nowMs: number;
 }
 
@@ -40,7 +41,7 @@ const PLANNED_ACTIONS: ReadonlyMap<string, string> = new Map([
   ["contested", "would be reverted after a backoff; the field is contested"],
 ]);
 
-interface ChangeView extends TextOptions {
+interface DriftTextOptions extends TextOptions {
   readonly tense: "done" | "planned";
 }
 
@@ -49,12 +50,18 @@ interface ChangeView extends TextOptions {
  * reverted`. If the cluster recorded no time, it gives the time when the agent saw the drift: `seen
  * 2m ago`.
  */
-export function describeDrift(drift: DriftStatus, { name, nowMs, tense }: ChangeView): string {
+export function describeDrift(
+  drift: DriftStatus,
+  { name, nowMs, tense }: DriftTextOptions,
+): string {
   const planned = tense === "planned" ? PLANNED_ACTIONS.get(drift.action) : undefined;
   return `${name(drift.id)}: ${explainChange(drift)}${driftAgeSuffix(drift, nowMs)}: ${planned ?? explainAction(drift)}`;
 }
 
-/** The age of a drift. "Seen 0s ago" adds nothing, and is omitted. */
+/**
+ * The age of a drift. "Seen 0s ago" adds nothing, and is omitted.
+ * @param qualifier Text to put before an age that the cluster recorded, such as "at least ".
+ */
 export function driftAgeSuffix(
   drift: Parameters<typeof findDriftTime>[0],
   nowMs: number,

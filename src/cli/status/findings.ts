@@ -25,7 +25,7 @@ import { findingLine } from "./summary.ts";
 /** The most drifts in the text output. Current ones come first, then the latest reverted ones. */
 const DRIFTS_MAX = 10;
 
-/** The most fights in the text output. Contested ones come first, then the latest past ones. */
+/** The most fights in the text output. Contested ones (over their revert budget) come first, then the latest past ones. */
 const FIGHTS_MAX = 10;
 
 /** The most changes in the text output that users declined in a pull request. */
@@ -58,16 +58,16 @@ export function listFindings(
     ...overflowNotice(stack.drift.length - DRIFTS_MAX).map((text) =>
       findingLine("drift", text, "wait"),
     ),
-    ...stack.fights
-      .slice(0, FIGHTS_MAX)
-      .flatMap((each) => [
-        findingLine(
-          each.state === "in-budget" ? "drift" : "fight",
-          describeFight(each, { ...view, name }),
-          fightTone(each),
-        ),
-        ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
-      ]),
+    ...stack.fights.slice(0, FIGHTS_MAX).flatMap((each) => [
+      // While every change is still reverted at once (`in-budget`), it is labelled as plain drift.
+      findingLine(
+        each.state === "in-budget" ? "drift" : "fight",
+        describeFight(each, { ...view, name }),
+        fightTone(each),
+      ),
+      // The `ownership.allow` entries that would end the fight.
+      ...(each.allow ?? []).map((entry) => [`    ${ALLOW_HINT}${entry}`]),
+    ]),
     ...(stack.restarts ?? [])
       .slice(0, RESTARTS_MAX)
       .map((each) => findingLine("restart", describeRestart(each, { ...view, name }), "faint")),

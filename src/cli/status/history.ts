@@ -14,7 +14,7 @@ import { warningLine } from "../output/warnings.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 
-/** The most versions and held objects for each rollout. The JSON output has all. */
+/** The most version changes and held objects that are listed for a rollout. The JSON output has all. */
 const LISTED_MAX = 5;
 
 const AUTHOR_LENGTH_MAX = 20;
@@ -63,8 +63,8 @@ function listSummary({ lastGood, name, rollouts }: StackHistory, nowMs: number):
   if (lastGood === undefined) {
     return [[title], ...describe("newest:", newest), ["  last good: none is recorded"]];
   }
-  const newer = isSameRollout(lastGood, newest) ? [] : describe("newest:", newest);
-  return [[title], ...newer, ...describe("last good:", lastGood)];
+  const newestLines = isSameRollout(lastGood, newest) ? [] : describe("newest:", newest);
+  return [[title], ...newestLines, ...describe("last good:", lastGood)];
 }
 
 function isSameRollout(a: ListedRollout | undefined, b: ListedRollout): boolean {
@@ -77,8 +77,8 @@ function listTable({ lastGood, rollouts }: StackHistory): readonly Line[] {
     rows.reduce((width, row) => Math.max(width, row[column]?.length ?? 0), heading.length),
   );
   function pad(cells: readonly string[]): readonly string[] {
-    return cells.map((cell, at) =>
-      at === cells.length - 1 ? cell : cell.padEnd((widths[at] ?? 0) + 2),
+    return cells.map((cell, column) =>
+      column === cells.length - 1 ? cell : cell.padEnd((widths[column] ?? 0) + 2),
     );
   }
   const indent = " ".repeat((widths[0] ?? 0) + 4);
@@ -119,17 +119,17 @@ function cellsOf(rollout: ListedRollout): readonly string[] {
 
 function listDetails(rollout: ListedRollout): readonly Line[] {
   const { cause, compareUrl, held = [], outcome, versions } = rollout;
-  const changes = abridge(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
+  const changes = truncateList(versions.map((each) => `${each.id} ${describeVersionChange(each)}`));
   const lines: readonly (Line | false)[] = [
     ...changes.map((text): Line => [{ text, tone: "faint" }]),
     cause !== undefined && [{ text: "cause", tone: "bad" }, `: ${cause}`],
-    held.length > 0 && [{ text: "held", tone: "wait" }, `: ${abridge(held).join(", ")}`],
+    held.length > 0 && [{ text: "held", tone: "wait" }, `: ${truncateList(held).join(", ")}`],
     outcome === "failed" && compareUrl !== undefined && [`changes: ${compareUrl}`],
   ];
   return lines.filter((line) => line !== false);
 }
 
-function abridge(items: readonly string[]): readonly string[] {
+function truncateList(items: readonly string[]): readonly string[] {
   const more = items.length - LISTED_MAX;
   return more <= 0 ? items : [...items.slice(0, LISTED_MAX), `and ${more} more`];
 }

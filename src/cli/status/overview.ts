@@ -37,8 +37,8 @@ const GROUPS: Readonly<Record<StackGroup, { readonly tone: Tone; readonly rowsMa
 const NAMES_MAX = 5;
 
 /**
- * Renders a few stacks in full. Of many, it gives the totals and one line for each stack that is
- * not in sync.
+ * Renders up to `DETAILED_STACKS_MAX` stacks in full. For more, it gives the totals and one line for each
+ * stack that is not in sync.
  *
  * @param selected The stack that the user named. It is always rendered in full.
  */
@@ -65,11 +65,11 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
   const sections: readonly (readonly Line[])[] = [
     [
       [{ text: describeSize(stacks), tone: "strong" }, ...totals],
-      ...listStale(stacks, "unwatched"),
-      ...listStale(stacks, "unknown"),
-      ...listOtherAgent(stacks),
+      ...warnOfStaleStatuses(stacks, "unwatched"),
+      ...warnOfStaleStatuses(stacks, "unknown"),
+      ...warnOfOtherAgents(stacks),
       ...listClosedWindows(stacks, view.nowMs),
-      ...listRejectedConfig(stacks),
+      ...warnOfRejectedConfig(stacks),
     ],
     ...groups
       .filter((group) => GROUPS[group].rowsMax > 0)
@@ -86,7 +86,7 @@ function renderOverview(stacks: readonly StackStatus[], view: View): string {
 }
 
 /** Warns about the stacks whose status no agent keeps current, because the totals include them. */
-function listStale(
+function warnOfStaleStatuses(
   stacks: readonly StackStatus[],
   state: Exclude<WatchStatus["state"], "watched">,
 ): readonly Line[] {
@@ -105,7 +105,7 @@ function listStale(
  * Warns that Flux or Argo CD still manages some stacks. Lockstep only observes those, and the totals
  * may count them as in sync.
  */
-function listOtherAgent(stacks: readonly StackStatus[]): readonly Line[] {
+function warnOfOtherAgents(stacks: readonly StackStatus[]): readonly Line[] {
   const messages = stacks.flatMap(({ otherAgent }) => otherAgent?.message ?? []);
   if (messages.length === 0) return [];
   const text = `${countText(messages.length, "stack")}; for example, ${messages[0]}`;
@@ -121,7 +121,7 @@ function listClosedWindows(stacks: readonly StackStatus[], nowMs: number): reado
   );
 }
 
-function listRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
+function warnOfRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
   const { where, what } = CONFIG_REJECTED;
   const isRejected = stacks.some(({ lints }) => lints.some((each) => each.what === what));
   return isRejected ? [findingLine("warning", `${where}: ${what}`, "wait")] : [];

@@ -47,14 +47,14 @@ export async function findDescendantStacks(
   if (!isParent) return [];
   const states = [...(await listChildStates(config, context)).values()];
   const names = new Set([stack.name, ...stack.earlierNames]);
-  const found: Pick<StackToRelease, "name" | "parent">[] = [];
+  const descendants: Pick<StackToRelease, "name" | "parent">[] = [];
   for (const parentName of names) {
     for (const { name, root } of states.filter(({ parent }) => parent === parentName)) {
-      // `lineage` needs only the root stack, whose name determines the name of the child's Lease.
+      // `lineage` normally lists all ancestors. The root is enough here, to name the child's Lease.
       const parent = { name: parentName, lineage: [root], file: "", sharesCommit: true };
-      if (!names.has(name)) found.push({ name, parent });
+      if (!names.has(name)) descendants.push({ name, parent });
       names.add(name);
     }
   }
-  return found.toReversed();
+  return descendants.toReversed();
 }

@@ -16,7 +16,7 @@ import type { StackStatus } from "../../../core/report/documents/status-document
 import type { CommandOf } from "../../arguments/command.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import { printContext } from "../../context/kube-context.ts";
+import { printKubeContext } from "../../context/kube-context.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
@@ -37,11 +37,12 @@ export async function releaseObjects(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const [first] = loaded.stacks;
-  if (first === undefined) return EXIT_CODES.invalidInput;
-  const opened = await context.openStack(loaded.config, first, {});
+  // Any stack will do: it is opened only for its cluster connection and settings.
+  const [anyStack] = loaded.stacks;
+  if (anyStack === undefined) return EXIT_CODES.invalidInput;
+  const opened = await context.openStack(loaded.config, anyStack, {});
   try {
-    await printContext(loaded.config, context);
+    await printKubeContext(loaded.config, context);
     const targetResult = await findReleaseTarget(command.target, { loaded, opened, context });
     if (!targetResult.ok) return showValidationErrors(command, targetResult.problems, context);
     const { objects, mayHaveMoreMembers } = await releaseWithChildren(
@@ -81,8 +82,8 @@ async function releaseWithChildren(
     if (hasFailed) return { ...result, objects };
   }
   const { name, ports } = target.stack;
-  for (const each of command.isDryRun ? [] : groupLeaseNamesOf(name)) {
-    await ports.lease.remove(each);
+  for (const leaseName of command.isDryRun ? [] : groupLeaseNamesOf(name)) {
+    await ports.lease.remove(leaseName);
   }
   return { objects, mayHaveMoreMembers: false };
 }
@@ -121,8 +122,8 @@ async function release(
 }
 
 /**
- * Whether the agent ignores the object, or the whole stack if there is no key. If
- * `requiredRevision` is set, the agent must be at that revision.
+ * Whether the agent has mode `off` for the object `key`, or for all objects if there is no key.
+ * If `requiredRevision` is set, the agent must be at that revision.
  */
 function isIgnoredByAgent(
   { objects, revision }: StackStatus,
@@ -137,7 +138,7 @@ function isIgnoredByAgent(
 /** Prints one line for each object, and then the count. */
 export function renderRelease(document: ReleaseDocument, palette: Palette): string {
   const { dryRun, objects, stack } = document;
-  const released = objects.filter(({ outcome }) => outcome === "released").length;
+  const releasedCount = objects.filter(({ outcome }) => outcome === "released").length;
   if (objects.length === 0) {
     return paintLines([[`${stack}: no managed objects in the cluster`]], palette);
   }
@@ -145,7 +146,9 @@ export function renderRelease(document: ReleaseDocument, palette: Palette): stri
   const effectNote = dryRun ? "nothing was written" : "field values are unchanged";
   const stackPrefix = stack === "" ? "" : `${stack}: `;
   const summary =
-    released === 0 ? `nothing ${verb}` : `${countText(released, "object")} ${verb}; ${effectNote}`;
+    releasedCount === 0
+      ? `nothing ${verb}`
+      : `${countText(releasedCount, "object")} ${verb}; ${effectNote}`;
   const lines: readonly Line[] = [
     ...objects.map((each) => objectLine(each, verb)),
     [`${stackPrefix}${summary}`],

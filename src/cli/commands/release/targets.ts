@@ -31,7 +31,7 @@ import { stateConfigMapId } from "../../../core/plan/inventory/state-config-map.
 import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { ReleasedObject } from "../../../core/report/documents/release-document.ts";
 import { invalid } from "../../arguments/problems.ts";
-import { checkOutAll, modeInStack } from "../../context/checkouts.ts";
+import { checkOutAllOffline, modeInStack } from "../../context/checkouts.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
 import { findDescendantStacks, findStillManagedError } from "./children.ts";
@@ -127,7 +127,7 @@ async function findStack(name: string, lookup: LookupContext): Promise<Parsed<Re
  * A cluster client that acts as the stack's service account, or as the agent for a stack that is
  * not configured. The stack's `allow` limits are not applied, since its objects may predate them.
  */
-function clusterOf(
+function clusterClientOf(
   name: string | undefined,
   { loaded, opened }: LookupContext,
 ): StackToRelease["ports"]["cluster"] {
@@ -144,11 +144,13 @@ function clusterOf(
  * yet, and only that stack may have access.
  */
 async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Observation> {
-  const agentObservation = await clusterOf(undefined, lookup).read(ref);
+  const agentObservation = await clusterClientOf(undefined, lookup).read(ref);
   if (agentObservation.kind !== "unreadable") return agentObservation;
   for (const { name, serviceAccount } of lookup.loaded.config.stacks) {
     const observed =
-      serviceAccount === undefined ? agentObservation : await clusterOf(name, lookup).read(ref);
+      serviceAccount === undefined
+        ? agentObservation
+        : await clusterClientOf(name, lookup).read(ref);
     if (observed.kind !== "unreadable") return observed;
   }
   return agentObservation;
@@ -170,7 +172,7 @@ function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
     manager: agent.name,
     renamedFrom: agent.renamedFrom,
     ports: {
-      cluster: clusterOf(name, lookup),
+      cluster: clusterClientOf(name, lookup),
       agentCluster: ports.agentCluster,
       lease: opened.lease,
       clock: ports.clock,
@@ -180,18 +182,18 @@ function stackToRelease(name: string, lookup: LookupContext): StackToRelease {
 
 async function findObject(id: ObjectId, lookup: LookupContext): Promise<Parsed<ReleaseTarget>> {
   const { cluster } = lookup.opened.stack.setup.ports;
-  const served = await cluster.findKind(id);
-  if (served === undefined) {
+  const servedKind = await cluster.findKind(id);
+  if (servedKind === undefined) {
     const what = `the cluster does not serve the kind ${kindKey(id)}`;
     return invalid("arguments", what, "a kind with its API group, such as Deployment.apps");
   }
-  if (served.isNamespaced !== (id.namespace !== "")) {
-    const expected = served.isNamespaced
+  if (servedKind.isNamespaced !== (id.namespace !== "")) {
+    const expected = servedKind.isNamespaced
       ? `${kindKey(id)}/<namespace>/${id.name}`
       : `${kindKey(id)}/${id.name}`;
     return invalid("arguments", `${objectKey(id)} does not match the scope of its kind`, expected);
   }
-  const ref = { id, apiVersion: apiVersionOf(served) };
+  const ref = { id, apiVersion: apiVersionOf(servedKind) };
   const observed = await readAsAnyStack(ref, lookup);
   const nothingToRelease = { kind: "nothing", id: objectKey(id) } as const;
   switch (observed.kind) {
@@ -218,18 +220,18 @@ async function resolveAbsentObject(
 ): Promise<Parsed<ReleaseTarget>> {
   const { config } = lookup.loaded;
   const absentOutcome = { outcome: "gone", message: "not found in the cluster" } as const;
-  const value = { kind: "nothing", id: objectKey(id), ...absentOutcome } as const;
-  const checkoutResult = await checkOutAll(config.stacks, config, lookup.context, lookup.loaded);
+  const nothingToRelease = { kind: "nothing", id: objectKey(id), ...absentOutcome } as const;
+  const checkouts = await checkOutAllOffline(config.stacks, config, lookup.context, lookup.loaded);
   const knownIds: ObjectId[] = [];
-  for (const [index, each] of checkoutResult.entries()) {
+  for (const [index, each] of checkouts.entries()) {
     const stack = config.stacks[index];
     // Accept the id if Git cannot be read, because the object may be there.
-    if (stack === undefined || !each.ok) return { ok: true, value };
+    if (stack === undefined || !each.ok) return { ok: true, value: nothingToRelease };
     const { manifests } = each.value.desired;
     const manifest = manifests.find((candidate) => isSameObject(candidate.id, id));
     if (manifest !== undefined) {
       return modeInStack(manifest, stack) === "off"
-        ? { ok: true, value }
+        ? { ok: true, value: nothingToRelease }
         : stillInGitError(manifest, id);
     }
     knownIds.push(...manifests.map((candidate) => candidate.id));
@@ -237,7 +239,7 @@ async function resolveAbsentObject(
   const storedKeys = await Promise.all(
     config.stacks.map(async ({ name }) => listStoredIds(stackToRelease(name, lookup))),
   );
-  if (storedKeys.flat().includes(objectKey(id))) return { ok: true, value };
+  if (storedKeys.flat().includes(objectKey(id))) return { ok: true, value: nothingToRelease };
   const storedIds = storedKeys.flat().flatMap((text) => parseObjectId(text) ?? []);
   return unknownObjectError(id, [...knownIds, ...storedIds]);
 }
@@ -253,7 +255,7 @@ async function resolveLiveObject(
     const message = "not managed by Lockstep";
     return { ok: true, value: { kind: "nothing", id, outcome: "not-ours", message } };
   }
-  if (owner.kind === "other") {
+  if (owner.kind === "other-agent") {
     const what = `it belongs to ${owner.name}, which another agent syncs`;
     return invalid(id, what, "the configuration of that agent (--config)");
   }
@@ -265,14 +267,14 @@ async function resolveLiveObject(
   return checkAgainstGit({ kind: "object", stack, ref, revision: undefined }, config, lookup);
 }
 
-/** Who manages a live object: no agent, a `stack` of this agent, or an `other` agent's stack. */
+/** Who manages a live object: no agent, a stack of this agent, or a stack of another agent. */
 type LiveOwner =
   | { readonly kind: "none" }
-  | { readonly kind: "stack" | "other"; readonly name: string };
+  | { readonly kind: "stack" | "other-agent"; readonly name: string };
 
 /**
- * Finds the owner from the object's labels. Without them, it uses Lockstep's managedFields entry
- * and the selected stack.
+ * Finds the owner from the object's labels. An object without them is assigned to the first selected
+ * stack if it has Lockstep's managedFields entry.
  */
 function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): LiveOwner {
   const { stacks } = loaded.config;
@@ -287,7 +289,7 @@ function findLiveOwner(live: JsonObject, { loaded, opened }: LookupContext): Liv
   const hasMatchingLabels = stackLabel !== undefined && applySetIdOf(stackLabel) === applySetId;
   return hasMatchingLabels
     ? { kind: "stack", name: stackLabel }
-    : { kind: "other", name: stackLabel ?? applySetId };
+    : { kind: "other-agent", name: stackLabel ?? applySetId };
 }
 
 function findUnlabelledOwner(
@@ -309,9 +311,9 @@ async function checkAgainstGit(
   config: StackConfig,
   { loaded, context }: LookupContext,
 ): Promise<Parsed<ReleaseTarget>> {
-  const [checkoutResult] = await checkOutAll([config], loaded.config, context, loaded);
-  if (checkoutResult?.ok !== true) return { ok: false, problems: checkoutResult?.problems ?? [] };
-  const { manifests, revision } = checkoutResult.value.desired;
+  const [checkout] = await checkOutAllOffline([config], loaded.config, context, loaded);
+  if (checkout?.ok !== true) return { ok: false, problems: checkout?.problems ?? [] };
+  const { manifests, revision } = checkout.value.desired;
   const { id } = target.ref;
   const manifest = manifests.find((each) => isSameObject(each.id, id));
   if (manifest === undefined || modeInStack(manifest, config) === "off") {
@@ -338,20 +340,20 @@ function isSameObject(inGit: ObjectId, live: ObjectId): boolean {
 
 /**
  * Returns an error if a stack that is not configured has neither state nor members in the cluster.
- * Returns `undefined` if it has, or if the search is incomplete.
+ * Returns `undefined` if it has either, or if the search is incomplete.
  *
  * @throws {ClusterError} if its state ConfigMap cannot be read, or belongs to another tool.
  */
 async function findUnknownStackError(
   stack: StackToRelease,
-  configured: readonly string[],
+  configuredNames: readonly string[],
 ): Promise<Parsed<never> | undefined> {
   if ((await readCurrentState(stack)) !== undefined) return undefined;
   const { kinds, unavailableKinds } = await stack.ports.cluster.findKindsOf(
     `${CONTROL_KEYS.partOf}=${stack.applySetId}`,
   );
   if (kinds.length > 0 || unavailableKinds.length > 0) return undefined;
-  const what = `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configured))}`;
+  const what = `unknown stack ${stack.name}${suggestionText(suggestKey(stack.name, configuredNames))}`;
   const expected =
     "a configured stack, or one that still has objects in the cluster (a released stack has none)";
   return invalid("arguments", what, expected);

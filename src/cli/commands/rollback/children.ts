@@ -26,21 +26,23 @@ export async function readChildrenToRollBack(
     return undefined;
   });
   if (states === undefined || target === undefined) return { children: [] };
-  const commits = new Set(undone.map(({ commit }) => commit));
+  const undoneCommits = new Set(undone.map(({ commit }) => commit));
   const children = findChildrenFromState([parent], states, config.agent.namespace).flatMap(
     ({ name }) => {
-      const { live = {} } = states.get(name) ?? {};
-      const { rollouts, status } = readStoredState(live);
-      const records = parseRollouts(rollouts).filter(
-        ({ commit, start }) => commits.has(commit) && start > (target.end ?? target.start),
+      const { live: stateConfigMap = {} } = states.get(name) ?? {};
+      const { rollouts, status } = readStoredState(stateConfigMap);
+      const undoneRollouts = parseRollouts(rollouts).filter(
+        ({ commit, start }) => undoneCommits.has(commit) && start > (target.end ?? target.start),
       );
-      if (records.length === 0) return [];
+      if (undoneRollouts.length === 0) return [];
       // The child was created by an undone rollout. The trigger `found` marks a stack that already
       // existed when its history began.
-      const isNew = records.some(({ number, trigger }) => number === 1 && trigger !== "found");
+      const isNew = undoneRollouts.some(
+        ({ number, trigger }) => number === 1 && trigger !== "found",
+      );
       return {
         name,
-        versions: reverseVersions(records),
+        versions: reverseVersions(undoneRollouts),
         ...(isNew && { isNew }),
         ...describeActiveHooks(readStatus(status)),
       };

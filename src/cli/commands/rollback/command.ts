@@ -22,10 +22,10 @@ import type { RollbackDocument } from "../../../core/report/documents/rollback-d
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import { emptyStatus } from "../../../core/report/status/empty-status.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { topStacks } from "../../context/children/selection.ts";
+import { topmostStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import { printContext } from "../../context/kube-context.ts";
+import { printKubeContext } from "../../context/kube-context.ts";
 import { withStacks } from "../../context/stacks.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -46,10 +46,10 @@ export async function rollBackStack(
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  await printContext(loaded.config, context);
-  const topLevelSelection = { ...loaded, stacks: topStacks(loaded.stacks) };
+  await printKubeContext(loaded.config, context);
+  const topmostSelection = { ...loaded, stacks: topmostStacks(loaded.stacks) };
   const [exitCode = EXIT_CODES.success] = await withStacks(
-    topLevelSelection,
+    topmostSelection,
     context,
     async ({ stack }) => rollBack(stack, command, loaded, context),
   );
@@ -85,17 +85,21 @@ async function rollBack(
     return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
   }
   const { rollback } = choice;
+  // A configuration that came from the installed agent is not used to read Git, so there is no plan.
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
-  const described = describeChoice(name, choice);
+  const baseDocument = describeChoice(name, choice);
   async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
-    return readChildrenToRollBack(stack.setup.config, described, config, context);
+    return readChildrenToRollBack(stack.setup.config, baseDocument, config, context);
   }
-  const planned: RollbackDocument = {
-    ...described,
+  const plannedDocument: RollbackDocument = {
+    ...baseDocument,
     ...(await readChildren()),
     ...(needsPlan && (await planRollback(stack, rollback, context))),
   };
-  const preview = { ...planned, ...describeActiveHooks(planned.plan ?? storedStatus) };
+  const preview = {
+    ...plannedDocument,
+    ...describeActiveHooks(plannedDocument.plan ?? storedStatus),
+  };
   if (command.isDryRun || command.output === "text") {
     showDocument(command, preview, context, renderPreview);
   }
@@ -108,7 +112,7 @@ async function rollBack(
     command,
     context,
   );
-  const result = { ...planned, outcome, stacks: [status, ...descendantStatuses] };
+  const result = { ...plannedDocument, outcome, stacks: [status, ...descendantStatuses] };
   const activeHooks = await rereadActiveHooks(result, readChildren);
   showDocument(command, { ...result, ...activeHooks }, context, renderOutcome);
   return chooseExitCode(outcome, status, rollback);
@@ -127,10 +131,11 @@ async function rereadActiveHooks(
 function chooseExitCode(
   outcome: RollbackProgress["outcome"],
   status: StackStatus,
-  { to }: StoredRollback,
+  { to: targetCommit }: StoredRollback,
 ): number {
   if (outcome === "rolled-back") return EXIT_CODES.success;
-  const hasError = outcome === "failed" && status.revision !== to && hasStackError(status);
+  const hasError =
+    outcome === "failed" && status.revision !== targetCommit && hasStackError(status);
   return hasError ? EXIT_CODES.requestFailed : EXIT_CODES.notInSync;
 }
 
@@ -148,8 +153,8 @@ function findRollbackProblem(
     const what = `stack ${name} follows the rollback of stack ${ancestor}; run "lockstep rollback ${ancestor} --to <commit>" or "lockstep resume ${ancestor}"`;
     return { where: "", what, expected: "" };
   }
-  const isEnforced = modes.some((each) => each.mode === "enforce") && mode !== "off";
-  if (mode === "enforce" || isEnforced) return undefined;
+  const hasEnforcedKind = modes.some((each) => each.mode === "enforce") && mode !== "off";
+  if (mode === "enforce" || hasEnforcedKind) return undefined;
   const what = `stack ${name} has mode ${mode}, so Lockstep would change none of its objects`;
   return { where: "", what, expected: "a stack in mode enforce" };
 }

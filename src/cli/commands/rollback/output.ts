@@ -44,8 +44,12 @@ export function describeChoice(
 export function reverseVersions(undone: readonly RolloutRecord[]): RolloutRecord["versions"] {
   const byId = new Map<string, RolloutRecord["versions"][number]>();
   for (const { id, before, after } of undone.flatMap(({ versions }) => versions)) {
-    const newer = byId.get(id);
-    byId.set(id, { id, before: newer === undefined ? after : newer.before, after: before });
+    const changeSoFar = byId.get(id);
+    byId.set(id, {
+      id,
+      before: changeSoFar === undefined ? after : changeSoFar.before,
+      after: before,
+    });
   }
   return [...byId.values()].filter(({ before, after }) => before !== after);
 }
@@ -76,13 +80,15 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     const text = `a rollback to ${shortCommit(rollback.to)} was already requested at ${rollback.since}; to go further back, use --to`;
     return paintLines([[...head, text], ...warnOfActiveHooks(document)], view.palette);
   }
-  const withHooks = undone.filter(({ startedHooks }) => startedHooks === true);
-  const commits = [...new Set(withHooks.map(({ commit }) => shortCommit(commit)))].join(", ");
-  const warning = `hooks started for ${commits}, and a rollback does not undo their work, such as a migration`;
+  const rolloutsWithHooks = undone.filter(({ startedHooks }) => startedHooks === true);
+  const commitsWithHooks = [
+    ...new Set(rolloutsWithHooks.map(({ commit }) => shortCommit(commit))),
+  ].join(", ");
+  const warning = `hooks started for ${commitsWithHooks}, and a rollback does not undo their work, such as a migration`;
   const lines: readonly Line[] = [
     [...head, `roll back to ${describeRollout(target)}`],
     ...undone.map((each): Line => [`  undoes ${describeRollout(each)}`]),
-    ...(commits === "" ? [] : [findingLine("warning", warning, "wait")]),
+    ...(commitsWithHooks === "" ? [] : [findingLine("warning", warning, "wait")]),
     ...warnOfActiveHooks(document),
     ...warnOfSecrets(rollback).map((text) => findingLine("warning", text, "wait")),
     // The plan of a parent does not cover its children.
@@ -104,7 +110,7 @@ function listVersions({
   planError,
   versions,
 }: RollbackDocument): readonly Line[] {
-  const cause = planError ?? "that needs the configuration file and Git";
+  const whyNoPlan = planError ?? "that needs the configuration file and Git";
   // A parent's rollout records also include some of its children's versions. List those only under the
   // child.
   const childObjectIds = new Set(children.flatMap((child) => child.versions.map(({ id }) => id)));
@@ -115,7 +121,7 @@ function listVersions({
       ? "no version changes"
       : "these versions change:";
   return [
-    ...(plan === undefined ? [`  no full plan: ${cause}`] : []),
+    ...(plan === undefined ? [`  no full plan: ${whyNoPlan}`] : []),
     `  according to the history, ${summary}`,
     ...parentVersions.map((each) => `    ${each.id}  ${describeVersionChange(each)}`),
     ...children.slice(0, CHILDREN_SHOWN_MAX).flatMap(describeChild),
@@ -138,8 +144,8 @@ function describeChild(
 
 export function renderOutcome(document: RollbackDocument, view: View): string {
   const { name, outcome, stacks } = document;
-  const hasStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
-  const shown = hasStatus ? stacks.filter(({ revision }) => revision !== "") : [];
+  const showsStatus = ["rolled-back", "failed", "in-progress"].includes(outcome);
+  const shown = showsStatus ? stacks.filter(({ revision }) => revision !== "") : [];
   const lines = [...warnOfActiveHooks(document, shown), [`${name}: ${explainOutcome(document)}`]];
   return `\n${renderStatus({ stacks: shown }, view)}${paintLines(lines, view.palette)}`;
 }

@@ -56,8 +56,8 @@ interface Finding {
   }[];
 }
 
-type Subject = Pick<Finding, "check" | "stack">;
-type CheckResult = Omit<Finding, keyof Subject>;
+type CheckSubject = Pick<Finding, "check" | "stack">;
+type CheckResult = Omit<Finding, keyof CheckSubject>;
 
 /** Tests what the agent depends on, and writes nothing. A failure skips the checks that build on it. @returns the exit code. */
 export async function checkSetup(
@@ -90,22 +90,22 @@ async function checkAll(
   const { config } = stacksByRef;
   const inspector = await commandContext.inspect(config);
   let allStacks = config.stacks;
-  const cluster = await runCheck({ check: "cluster" }, async () => {
+  const clusterFinding = await runCheck({ check: "cluster" }, async () => {
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findServerAndContext();
-    // Parents are rendered with the cluster's variables and APIs.
+    // Listing the children renders their parents, which needs the cluster's variables and APIs.
     allStacks = await stacksByRef.list(command.refs);
     return ok(
       `Kubernetes ${kubeVersion} at ${server}${context === undefined ? "" : ` (context ${context})`}`,
     );
   });
-  const isClusterReachable = cluster.result === "ok";
+  const isClusterReachable = clusterFinding.result === "ok";
   const selected = selectAmong(
     allStacks,
     command,
     isClusterReachable ? (await stacksByRef.at(undefined)).failures : undefined,
   );
-  if (!selected.ok) return isClusterReachable ? selected : { ok: true, value: [cluster] };
+  if (!selected.ok) return isClusterReachable ? selected : { ok: true, value: [clusterFinding] };
   const { checks, contents } = await checkStacks(
     selected.value,
     { command, isClusterReachable },
@@ -114,19 +114,19 @@ async function checkAll(
   );
   // The embedded cluster has no RBAC, so there are no permissions to check.
   if (contents.length === 0 || config.cluster.connect === "embedded") {
-    return { ok: true, value: [cluster, ...checks] };
+    return { ok: true, value: [clusterFinding, ...checks] };
   }
   const names = new Set(selected.value.map(({ name }) => name));
-  const removed = (await readRemovedChildren(allStacks, config, commandContext)).filter(
+  const removedChildren = (await readRemovedChildren(allStacks, config, commandContext)).filter(
     ({ stack }) => names.has(rootNameOf(stack)),
   );
-  const permissions = await checkPermissions(
+  const permissionFindings = await checkPermissions(
     command,
-    [...contents, ...removed],
+    [...contents, ...removedChildren],
     config,
     commandContext,
   );
-  return { ok: true, value: [cluster, ...checks, ...permissions] };
+  return { ok: true, value: [clusterFinding, ...checks, ...permissionFindings] };
 }
 
 /** @param isClusterReachable If false, only the repositories are checked. */
@@ -145,7 +145,7 @@ async function checkStacks(
     const repositoryFindings = await checkRepository(stack, stacksByRef.config, commandContext);
     checks.push(...repositoryFindings);
     if (!isClusterReachable || repositoryFindings[0]?.result === "failed") continue;
-    const manifests = await runCheck({ check: "manifests", stack: stack.name }, async () => {
+    const manifestFinding = await runCheck({ check: "manifests", stack: stack.name }, async () => {
       const result = await readStackContents(stack, refs, stacksByRef, commandContext);
       if (!result.ok) return failedManifests(result.problems);
       contents.push(...result.value);
@@ -153,14 +153,14 @@ async function checkStacks(
       const problems = newest ? await findNameProblems(newest, stacksByRef, commandContext) : [];
       return problems.length > 0 ? failedManifests(problems) : reviewManifests(result.value);
     });
-    checks.push(manifests);
+    checks.push(manifestFinding);
   }
   if (refs.length > 0 && isClusterReachable && checks.every(({ result }) => result !== "failed")) {
-    const found = await runCheck({ check: "git" }, async () => {
+    const refsFinding = await runCheck({ check: "git" }, async () => {
       requireRefs(refs, contents);
       return ok(`found ${refs.join(", ")}`);
     });
-    checks.push(found);
+    checks.push(refsFinding);
   }
   return { checks, contents };
 }
@@ -168,13 +168,13 @@ async function checkStacks(
 /** Reports on the manifests at each `--ref` that the stack's repository has, or else at its branch tip. */
 function reviewManifests(contents: readonly CommitContent[]): CheckResult {
   const contentsAtRefs = contents.filter(({ ref }) => ref !== undefined);
-  const checkedContents = contentsAtRefs.length > 0 ? contentsAtRefs : contents.slice(0, 1);
+  const contentsToCheck = contentsAtRefs.length > 0 ? contentsAtRefs : contents.slice(0, 1);
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
-  const problems = checkedContents.flatMap(({ desired }) =>
+  const problems = contentsToCheck.flatMap(({ desired }) =>
     [...desired.graph.refused.values()].flat(),
   );
   if (problems.length > 0) return failedManifests(problems);
-  const counts = checkedContents.map(
+  const counts = contentsToCheck.map(
     ({ desired, ref }) =>
       `${countText(desired.manifests.length, "object")}${ref === undefined ? "" : ` at ${ref}`}`,
   );
@@ -211,16 +211,16 @@ async function checkRepository(
     const message = `drift reports cannot be pushed: ${push.message}`;
     findings.push(push.result === "ok" ? push : { ...push, result: "warning", message });
   }
-  const pullRequest = forgeOf(stack);
-  if (pullRequest === undefined) return findings;
+  const forgeConfig = forgeOf(stack);
+  if (forgeConfig === undefined) return findings;
   const forge = await runCheck({ check: "forge", stack: name }, async () => {
-    const api = commandContext.openForge(pullRequest);
+    const api = commandContext.openForge(forgeConfig);
     try {
-      await api.findPullRequest({ head: pullRequest.branch, base: source.branch });
+      await api.findPullRequest({ head: forgeConfig.branch, base: source.branch });
     } finally {
       await api.close();
     }
-    return ok(`the token can read the pull requests of ${pullRequest.repository}`);
+    return ok(`the token can read the pull requests of ${forgeConfig.repository}`);
   });
   return [...findings, forge];
 }
@@ -255,13 +255,14 @@ async function checkPermissions(
   ];
   // Group by stack and service account, because a child's declaration may name a different account at
   // each commit.
-  const byAccount = groupBy(requiredPermissions, ({ stack }) =>
+  const requirementsByAccount = groupBy(requiredPermissions, ({ stack }) =>
     JSON.stringify([stack.name, stack.serviceAccount]),
   );
-  for (const commits of byAccount.values()) {
-    const { name, serviceAccount } = commits[0]?.stack ?? {};
+  for (const requirements of requirementsByAccount.values()) {
+    const { name, serviceAccount } = requirements[0]?.stack ?? {};
     if (name === undefined || serviceAccount === undefined) continue;
-    const permissions = commits.flatMap(({ tenant }) => tenant);
+    // `tenant` is what the stack's own service account needs.
+    const permissions = requirements.flatMap(({ tenant }) => tenant);
     findings.push(
       await runCheck({ check: "permissions", stack: name }, async () =>
         reviewPermissions(permissions, userOf(serviceAccount), contents, inspector),
@@ -324,7 +325,7 @@ function ok(message: string): CheckResult {
   return { result: "ok", message };
 }
 
-async function runCheck(subject: Subject, test: () => Promise<CheckResult>): Promise<Finding> {
+async function runCheck(subject: CheckSubject, test: () => Promise<CheckResult>): Promise<Finding> {
   try {
     return { ...subject, ...(await test()) };
   } catch (error) {

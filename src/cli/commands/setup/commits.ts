@@ -52,12 +52,15 @@ export class StacksByRef {
    * @throws {SourceError} `not-found` for a child that the ref does not declare.
    */
   async find(
-    wanted: StackConfig,
+    requestedStack: StackConfig,
     ref: string | undefined,
   ): Promise<Parsed<{ readonly stack: StackConfig; readonly preview: PreviewSource }>> {
-    const { name, parent } = wanted;
-    if (parent === undefined && !declaresChildren(wanted)) {
-      return { ok: true, value: { stack: wanted, preview: ref === undefined ? {} : { ref } } };
+    const { name, parent } = requestedStack;
+    if (parent === undefined && !declaresChildren(requestedStack)) {
+      return {
+        ok: true,
+        value: { stack: requestedStack, preview: ref === undefined ? {} : { ref } },
+      };
     }
     const { tree, failures, previews } = await this.at(ref);
     const stack = tree.byName.get(name);
@@ -70,8 +73,8 @@ export class StacksByRef {
   }
 
   /**
-   * The stacks at the branch tip, plus any children that are declared only at `refs`. @throws
-   * {ClusterError}
+   * The stacks at the branch tip, plus any children that are declared only at `refs`.
+   * @throws {ClusterError}
    */
   async list(refs: readonly string[]): Promise<readonly StackConfig[]> {
     if (!this.config.stacks.some(declaresChildren)) return this.config.stacks;

@@ -34,8 +34,8 @@ export async function initConfig(
 ): Promise<number> {
   const { source, config: file, isDryRun } = command;
   const draft = await (source === undefined
-    ? draftImport(command, commandContext)
-    : draftSource({ ...command, source }, commandContext));
+    ? draftFromToolObjects(command, commandContext)
+    : draftFromSource({ ...command, source }, commandContext));
   if (!draft.ok) return showValidationErrors(command, draft.problems, commandContext);
   const { context, stacks, unmapped } = draft.value;
   const text = renderDraft(
@@ -48,26 +48,31 @@ export async function initConfig(
     commandContext.stdout(renderJson({ file, dryRun: isDryRun, config: text, unmapped }));
     return EXIT_CODES.success;
   }
+  // `unmapped` lists the Flux or Argo CD objects and settings that could not be converted.
   const notes = unmapped.map(({ object, stack, what }) => [
     `${stack === undefined ? "skipped" : "not mapped:"} ${object}: ${what}`,
   ]);
   commandContext.stderr.write(paintLines(notes, commandContext.stderr.palette));
-  const flag = file === DEFAULT_CONFIG ? "" : ` --config ${shellQuote(file)}`;
+  const configFlag = file === DEFAULT_CONFIG ? "" : ` --config ${shellQuote(file)}`;
   const summary = [
     [
       `wrote ${file} with ${countText(stacks.length, "stack")}${command.from === undefined ? "" : " in observe mode"}`,
     ],
-    [`next: lockstep check${flag}, then lockstep plan${flag}`],
+    [`next: lockstep check${configFlag}, then lockstep plan${configFlag}`],
     ...(command.childFolders.length === 0 && (source === undefined || command.from === undefined)
       ? []
-      : [[`then: lockstep install${flag} --rbac cluster, so that a new child needs no new roles`]]),
+      : [
+          [
+            `then: lockstep install${configFlag} --rbac cluster, so that a new child needs no new roles`,
+          ],
+        ]),
   ];
   commandContext.stdout(isDryRun ? text : paintLines(summary, commandContext.palette));
   return EXIT_CODES.success;
 }
 
 /** Drafts one stack for a URL or local repository. */
-async function draftSource(
+async function draftFromSource(
   command: InitCommand & { readonly source: SourceArgument },
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
@@ -110,7 +115,7 @@ function findPatternProblems(pattern: string): readonly Problem[] {
 }
 
 /** Drafts stacks from the Flux or Argo CD objects in the cluster, or in `--filename`. */
-async function draftImport(
+async function draftFromToolObjects(
   command: InitCommand,
   commandContext: CommandContext,
 ): Promise<Parsed<Draft>> {
@@ -148,6 +153,7 @@ async function listObjects(
   if (!config.ok) return config;
   const inspector = await commandContext.inspect(config.value);
   const { cluster } = inspector;
+  // `tables` has an entry for each of the tool's kinds that Lockstep reads.
   const lists = [...tables.keys()].map(async (kind) => {
     const served = await cluster.findKind(parseKind(kind));
     if (served === undefined) return [];

@@ -45,30 +45,30 @@ export async function printInstall(
       ? ({ ok: true, value: clusterWideRoles(config) } as const)
       : await deriveRoles(command.refs, config, commandContext);
   if (!roles.ok) return showValidationErrors(command, roles.problems, commandContext);
-  const install: Installation = {
+  const installation: Installation = {
     ...podConfigOf(configFileResult.value ?? "", config),
     name: installName(config),
     namespace: config.agent.namespace,
     image: command.image ?? `lockstep:${commandContext.version}`,
     rules: roles.value.rules,
   };
-  const namespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
-  commandContext.stdout(render(command, install, namespaces));
+  const missingNamespaces = await findMissingNamespaces(roles.value.namespaces, inspector.cluster);
+  commandContext.stdout(render(command, installation, missingNamespaces));
   const { context } = await inspector.findServerAndContext();
   const notes = [
     ...(context === undefined
       ? []
       : [`Generated for the context ${context}; apply it to that one.`]),
     ...(command.image === undefined
-      ? [`The image ${install.image} is not published: build it, and name it with --image.`]
+      ? [`The image ${installation.image} is not published: build it, and name it with --image.`]
       : []),
     ...roles.value.notes,
     ...(command.format === "helm-values"
-      ? namespaces.map(
+      ? missingNamespaces.map(
           (name) => `Before installing, run: kubectl create namespace ${shellQuote(name)}`,
         )
       : []),
-    ...(await describeCredentials(install, command, inspector.cluster)),
+    ...(await describeCredentials(installation, command, inspector.cluster)),
   ];
   commandContext.stderr.write(
     paintLines(
@@ -80,8 +80,8 @@ export async function printInstall(
 }
 
 /**
- * The namespaces that the cluster lacks. Applying a bare Namespace over an existing one could remove
- * its labels.
+ * The namespaces that the cluster lacks. Only those are printed, because applying a bare Namespace over
+ * an existing one could remove its labels.
  */
 async function findMissingNamespaces(
   names: readonly string[],
@@ -100,13 +100,17 @@ async function findMissingNamespaces(
 
 function render(
   { format }: InstallCommand,
-  install: Installation,
-  namespaces: readonly string[],
+  installation: Installation,
+  missingNamespaces: readonly string[],
 ): string {
-  if (format === "helm-values") return stringify(helmValuesOf(install), YAML_OPTIONS);
+  if (format === "helm-values") return stringify(helmValuesOf(installation), YAML_OPTIONS);
   const items: readonly JsonObject[] = [
-    ...namespaces.map((name) => ({ apiVersion: "v1", kind: "Namespace", metadata: { name } })),
-    ...installManifests(install),
+    ...missingNamespaces.map((name) => ({
+      apiVersion: "v1",
+      kind: "Namespace",
+      metadata: { name },
+    })),
+    ...installManifests(installation),
   ];
   if (format === "json") return renderJson({ apiVersion: "v1", kind: "List", items });
   return items.map((each) => stringify(each, YAML_OPTIONS)).join("---\n");
@@ -117,13 +121,13 @@ function render(
  * hold a credential.
  */
 async function describeCredentials(
-  install: Installation,
+  installation: Installation,
   command: InstallCommand,
   cluster: ClusterPort,
 ): Promise<readonly string[]> {
-  const { credentials, namespace } = install;
+  const { credentials, namespace } = installation;
   if (credentials.length === 0) return [];
-  const name = credentialsName(install);
+  const name = credentialsName(installation);
   const observed = await cluster.read({
     apiVersion: "v1",
     id: { group: "", kind: "Secret", namespace, name },

@@ -95,7 +95,7 @@ export async function deriveRoles(
   context: CommandContext,
 ): Promise<Parsed<Roles>> {
   const inspector = await context.inspect(config);
-  const { stacks, results, rollbacks } = await withStacksByRef(
+  const { stacks, results, rollbackContents } = await withStacksByRef(
     config,
     context,
     async (stacksByRef) => {
@@ -104,7 +104,7 @@ export async function deriveRoles(
       return {
         stacks: all,
         results: await Promise.all(reads),
-        rollbacks: await readRollbackContents(all, stacksByRef, context),
+        rollbackContents: await readRollbackContents(all, stacksByRef, context),
       };
     },
   );
@@ -118,7 +118,7 @@ export async function deriveRoles(
   requireRefs(refs, rendered);
   const contents = [
     ...rendered,
-    ...rollbacks,
+    ...rollbackContents,
     ...(await readWithoutManifests(
       unrendered.map(({ stack }) => stack),
       config,
@@ -142,7 +142,7 @@ export async function deriveRoles(
     return { ok: true, value: { rules, namespaces, notes } };
   }
   notes.push("This revokes the agent's cluster-wide rights. To keep them, add --rbac cluster.");
-  // `kubectl apply` deletes nothing, so the ClusterRole is printed even if it has no rules.
+  // `kubectl apply` deletes nothing, so the ClusterRole (the key "") is printed even if it has no rules.
   return { ok: true, value: { rules: new Map([["", []], ...rules]), namespaces, notes } };
 }
 

@@ -68,21 +68,21 @@ export async function readStackContents(
 ): Promise<Parsed<readonly CommitContent[]>> {
   const contentsAtRefs: CommitContent[] = [];
   for (const ref of refs) {
-    const content = await readIfPresent(stack, stacksByRef, context, ref);
+    const content = await readContentIfPresent(stack, stacksByRef, context, ref);
     if (content?.ok === false) return content;
     if (content !== undefined) contentsAtRefs.push({ ...content.value, ref });
   }
   if (refs.length > 0) {
     const runningCommit = await readRunningCommit(rootNameOf(stack), stacksByRef.config, context);
-    const current = [
-      await readIfPresent(stack, stacksByRef, context),
+    const currentContents = [
+      await readContentIfPresent(stack, stacksByRef, context),
       runningCommit === ""
         ? undefined
-        : await readIfPresent(stack, stacksByRef, context, runningCommit),
+        : await readContentIfPresent(stack, stacksByRef, context, runningCommit),
     ].flatMap((each) => (each?.ok === true ? [each.value] : []));
-    const isNew = runningCommit === "" || stack.parent !== undefined;
-    if (current.length > 0 || (isNew && contentsAtRefs.length > 0)) {
-      return { ok: true, value: [...current, ...contentsAtRefs] };
+    const isNewOrChild = runningCommit === "" || stack.parent !== undefined;
+    if (currentContents.length > 0 || (isNewOrChild && contentsAtRefs.length > 0)) {
+      return { ok: true, value: [...currentContents, ...contentsAtRefs] };
     }
   }
   const tip = await readStackContent(stack, stacksByRef, context);
@@ -104,16 +104,16 @@ export async function readRollbackContents(
   const states = await Promise.all(
     stacks.map(async ({ name }) => readState(name, config, context)),
   );
-  const wanted: { readonly stack: StackConfig; readonly commit: string }[] = [];
+  const stacksToRender: { readonly stack: StackConfig; readonly commit: string }[] = [];
   for (const [index, stack] of stacks.entries()) {
     const commit = findRollbackCommit(states[index]);
     if (commit === undefined) continue;
     const declared = declaresChildren(stack) ? (await stacksByRef.at(commit)).tree.stacks : [];
     const descendants = declared.filter(({ parent }) => parent?.lineage.includes(stack.name));
-    wanted.push(...[stack, ...descendants].map((each) => ({ stack: each, commit })));
+    stacksToRender.push(...[stack, ...descendants].map((each) => ({ stack: each, commit })));
   }
-  const reads = uniqueBy(wanted, ({ stack, commit }) => `${stack.name} ${commit}`).map(
-    async ({ stack, commit }) => readIfPresent(stack, stacksByRef, context, commit),
+  const reads = uniqueBy(stacksToRender, ({ stack, commit }) => `${stack.name} ${commit}`).map(
+    async ({ stack, commit }) => readContentIfPresent(stack, stacksByRef, context, commit),
   );
   return (await Promise.all(reads)).flatMap((each) => (each?.ok === true ? each.value : []));
 }
@@ -124,18 +124,18 @@ function findRollbackCommit(state: StoredState | undefined): string | undefined 
   return parseRollback(state?.rollback)?.to ?? lastGood?.commit;
 }
 
-async function readIfPresent(
-  ...read: Parameters<typeof readStackContent>
+async function readContentIfPresent(
+  ...args: Parameters<typeof readStackContent>
 ): Promise<Parsed<CommitContent> | undefined> {
-  return readStackContent(...read).catch((error: unknown) => {
+  return readStackContent(...args).catch((error: unknown) => {
     if (error instanceof SourceError && ABSENT_CODES.has(error.code)) return undefined;
     throw error;
   });
 }
 
 /**
- * Reports a child stack whose name is already taken by another stack's state ConfigMap. @throws
- * {ClusterError}
+ * Reports a child stack whose name is already taken by another stack's state ConfigMap.
+ * @throws {ClusterError}
  */
 export async function findNameProblems(
   { stack, ref }: CommitContent,
@@ -158,11 +158,11 @@ export async function findNameProblems(
 
 /** Rejects a ref that no stack has, which is probably misspelled. @throws {SourceError} */
 export function requireRefs(refs: readonly string[], contents: readonly CommitContent[]): void {
-  const unknown = refs.find((ref) => !contents.some((each) => each.ref === ref));
-  if (unknown === undefined) return;
+  const unknownRef = refs.find((ref) => !contents.some((each) => each.ref === ref));
+  if (unknownRef === undefined) return;
   throw new SourceError(
     "no-such-branch",
-    `no stack has manifests at the branch, tag or full commit SHA "${unknown}"`,
+    `no stack has manifests at the branch, tag or full commit SHA "${unknownRef}"`,
   );
 }
 
@@ -188,22 +188,22 @@ async function readState(
 
 /** Renders a stack as the agent would, and finds its orphans. @throws {AgentError} */
 async function readStackContent(
-  wanted: StackConfig,
+  requestedStack: StackConfig,
   stacksByRef: StacksByRef,
   context: CommandContext,
   ref?: string,
 ): Promise<Parsed<CommitContent>> {
   const { config } = stacksByRef;
   const { cluster } = await context.inspect(config);
-  const declared = await stacksByRef.find(wanted, ref);
+  const declared = await stacksByRef.find(requestedStack, ref);
   if (!declared.ok) return declared;
   const { stack, preview } = declared.value;
   const checkout = await checkOutForCluster(stack, config, context, preview);
   if (!checkout.ok) return checkout;
   const { desired, declarations: _, ...chartReads } = checkout.value;
   const options = { agent: config.agent, cluster, sha256: context.sha256 };
-  const found = await findOrphans(stack, desired, options);
-  return { ok: true, value: { stack, desired, ...chartReads, ...found } };
+  const orphanSearch = await findOrphans(stack, desired, options);
+  return { ok: true, value: { stack, desired, ...chartReads, ...orphanSearch } };
 }
 
 /**
@@ -252,8 +252,8 @@ export async function readWithoutManifests(
 }
 
 /**
- * The API resources that the cluster serves, and those that the stacks define or use. @throws
- * {ClusterError}
+ * The API resources that the cluster serves, and those that the stacks define or use.
+ * @throws {ClusterError}
  */
 export async function findResources(
   contents: readonly StackContent[],

@@ -9,37 +9,37 @@ import { readStatus } from "../../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
 import type { CommandOf } from "../../arguments/command.ts";
 import { findChildrenFromState, listChildStates } from "../../context/children/recorded.ts";
-import { topStacks } from "../../context/children/selection.ts";
+import { topmostStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig } from "../../context/config.ts";
 import type { Progress } from "../../progress/display.ts";
 
 /**
- * Removes the child stacks that `sync` does not start itself: a running parent starts its own children,
- * and follows its branch. If the user selected a child, the other stacks of its family stay in the
- * configuration, except its descendants, and stay pinned to the commits that were already read.
+ * Removes the child stacks that `sync` does not start itself, because their running parent starts them
+ * from the newest commit of its branch. If the user selected a child, the rest of its family (except its
+ * descendants) stays in the configuration, and keeps the commits that were already read.
  */
-export function withoutRunningChildren(loaded: LoadedConfig): LoadedConfig {
-  const topLevelStacks = topStacks(loaded.stacks);
-  const selectedDescendants = new Set(
-    loaded.stacks.filter((each) => !topLevelStacks.includes(each)),
-  );
-  const pinnedRoots = new Set(
-    topLevelStacks.filter(({ parent }) => parent !== undefined).map(rootNameOf),
+export function withoutChildrenStartedByParents(loaded: LoadedConfig): LoadedConfig {
+  const topmost = topmostStacks(loaded.stacks);
+  const selectedDescendants = new Set(loaded.stacks.filter((each) => !topmost.includes(each)));
+  const rootsOfSelectedChildren = new Set(
+    topmost.filter(({ parent }) => parent !== undefined).map(rootNameOf),
   );
   const stacks = loaded.config.stacks.filter(
     (each) =>
       each.parent === undefined ||
-      (pinnedRoots.has(rootNameOf(each)) && !selectedDescendants.has(each)),
+      (rootsOfSelectedChildren.has(rootNameOf(each)) && !selectedDescendants.has(each)),
   );
   const byStack = new Map(
     stacks.flatMap((each) => {
       const preview = loaded.preview?.byStack?.get(each.name);
-      return preview && pinnedRoots.has(rootNameOf(each)) ? [[each.name, preview] as const] : [];
+      return preview && rootsOfSelectedChildren.has(rootNameOf(each))
+        ? [[each.name, preview] as const]
+        : [];
     }),
   );
   const preview = { ...loaded.preview, byStack };
-  return { ...loaded, config: { ...loaded.config, stacks }, stacks: topLevelStacks, preview };
+  return { ...loaded, config: { ...loaded.config, stacks }, stacks: topmost, preview };
 }
 
 export async function openManagedSync(
@@ -75,12 +75,12 @@ export async function requireNoNewerRevision(
   if (setup.config.parent === undefined) return;
   state.invalidate();
   const { revision } = (await state.read()).content;
-  const commit = await setup.ports.source.findTip();
-  if (revision === "" || revision === commit) return;
+  const declaringCommit = await setup.ports.source.findTip();
+  if (revision === "" || revision === declaringCommit) return;
   const source = context.openSource(config, setup.config);
   try {
-    if ((await source.findTip()) === commit) return;
-    if ((await source.relate(revision, commit)) === "ancestor") return;
+    if ((await source.findTip()) === declaringCommit) return;
+    if ((await source.relate(revision, declaringCommit)) === "ancestor") return;
   } finally {
     await source.close();
   }
@@ -113,14 +113,14 @@ const STATUS_POLL_MS = 250;
  */
 export async function readFinalDescendantStatuses(
   { setup: { config, ports } }: Reconciler,
-  { inSync }: StackStatus,
+  { inSync: isParentInSync }: StackStatus,
   loaded: LoadedConfig,
   context: CommandContext,
 ): Promise<readonly StackStatus[]> {
   const deadlineMs = ports.clock.now() + STATUS_LAG_MS;
   for (;;) {
     const statuses = await readDescendantStatuses(config, loaded, context);
-    const isLagging = inSync && statuses.some((each) => !each.inSync);
+    const isLagging = isParentInSync && statuses.some((each) => !each.inSync);
     if (!isLagging || ports.clock.now() >= deadlineMs || context.signal.aborted) return statuses;
     await pause(ports.clock, STATUS_POLL_MS, context.signal);
   }

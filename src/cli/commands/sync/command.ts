@@ -18,7 +18,7 @@ import type { CommandOf } from "../../arguments/command.ts";
 import { needsOneStack } from "../../arguments/problems.ts";
 import type { CommandContext, OpenedStack } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
-import { printContext } from "../../context/kube-context.ts";
+import { printKubeContext } from "../../context/kube-context.ts";
 import { withAllStacks } from "../../context/stacks.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
@@ -30,7 +30,7 @@ import {
   openManagedSync,
   readFinalDescendantStatuses,
   requireNoNewerRevision,
-  withoutRunningChildren,
+  withoutChildrenStartedByParents,
 } from "./children.ts";
 
 export async function syncStacks(
@@ -38,7 +38,7 @@ export async function syncStacks(
   selection: LoadedConfig,
   context: CommandContext,
 ): Promise<number> {
-  const loaded = withoutRunningChildren(selection);
+  const loaded = withoutChildrenStartedByParents(selection);
   const problems = findConfirmProblems(command, loaded);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
   const progress = startProgress(context);
@@ -46,7 +46,7 @@ export async function syncStacks(
     const setups = opened.map(({ stack }) => stack.setup);
     // `loadAdHocConfig` has already printed the context for a source on the command line.
     if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
-      await withTimeout(printContext(loaded.config, context), command.timeoutMs, setups[0]);
+      await withTimeout(printKubeContext(loaded.config, context), command.timeoutMs, setups[0]);
     }
     const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
     if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
@@ -55,7 +55,8 @@ export async function syncStacks(
     return Promise.all(
       opened.map(
         async (each) =>
-          (await prepare(each.stack, command)) ?? syncStack(each.stack, optionsOf(each, run)),
+          (await recordRequests(each.stack, command)) ??
+          syncStack(each.stack, syncOptionsOf(each, run)),
       ),
     );
   }).finally(() => progress.end());
@@ -71,7 +72,7 @@ export async function syncStacks(
   return chooseExitCode({ stacks });
 }
 
-interface Run {
+interface SyncRun {
   readonly command: CommandOf<"sync">;
   readonly context: CommandContext;
   readonly progress: Progress;
@@ -81,15 +82,16 @@ interface Run {
 async function syncWithChildren(
   opened: readonly OpenedStack[],
   loaded: LoadedConfig,
-  run: Run,
+  run: SyncRun,
 ): Promise<readonly StackStatus[]> {
   const { command, context, progress } = run;
   const sync = await openManagedSync(command, loaded, context, progress);
+  /** @returns the final statuses if the stack cannot be synced or an agent synced it; otherwise none. */
   async function start(each: OpenedStack): Promise<readonly StackStatus[]> {
     const { stack, lease } = each;
-    const failure = await prepare(stack, command);
+    const failure = await recordRequests(stack, command);
     if (failure !== undefined) return [failure];
-    const status = await waitForAgent(stack, optionsOf(each, run));
+    const status = await waitForAgent(stack, syncOptionsOf(each, run));
     if (status !== undefined) {
       return [status, ...(await readFinalDescendantStatuses(stack, status, loaded, context))];
     }
@@ -109,25 +111,28 @@ async function syncWithChildren(
 }
 
 /** Records the user's confirmations and requests. @returns a status if the stack must not be synced. */
-async function prepare(
+async function recordRequests(
   stack: Reconciler,
-  { confirmedPrune, confirmedReset, timeoutMs, stack: selected }: CommandOf<"sync">,
+  { confirmedPrune, confirmedReset, timeoutMs, stack: selectedStack }: CommandOf<"sync">,
 ): Promise<StackStatus | undefined> {
   if (confirmedPrune !== undefined && !(await confirmPrune(stack, confirmedPrune))) {
-    return withWrongCommit(stack, confirmedPrune, "--confirm-prune");
+    return statusForWrongCommit(stack, confirmedPrune, "--confirm-prune");
   }
   if (confirmedReset !== undefined && !(await confirmReset(stack, confirmedReset))) {
-    return withWrongCommit(stack, confirmedReset, "--confirm-reset");
+    return statusForWrongCommit(stack, confirmedReset, "--confirm-reset");
   }
   if (await isNewAndUnreachable(stack, timeoutMs)) {
     // `refusals` is the status field for API and Git errors.
     return { ...stack.status, inSync: false, refusals: stack.errors.list() };
   }
-  if (selected === stack.setup.config.name) await requestSync(stack);
+  if (selectedStack === stack.setup.config.name) await requestSync(stack);
   return undefined;
 }
 
-function optionsOf({ lease }: OpenedStack, { command, context, progress }: Run): SyncOptions {
+function syncOptionsOf(
+  { lease }: OpenedStack,
+  { command, context, progress }: SyncRun,
+): SyncOptions {
   return {
     signal: context.signal,
     schedule: context.schedule,
@@ -173,7 +178,7 @@ function findConfirmProblems(
  * The stack's status, with an error that the confirmed commit is not the tip. The branch may have
  * moved since the user reviewed it.
  */
-function withWrongCommit(
+function statusForWrongCommit(
   { status, source: { tip }, setup }: Reconciler,
   commit: string,
   where: string,

@@ -44,7 +44,7 @@ export function countApplications(
   { stacks, children }: LoadedConfig,
 ): Applications | undefined {
   if (stacks.every((each) => toolsIn(each.children?.from).length === 0)) return undefined;
-  const parents = stacks.flatMap(({ name }) => children?.get(name) ?? []);
+  const childrenOfEachParent = stacks.flatMap(({ name }) => children?.get(name) ?? []);
   const acceptedApplications = results.flatMap(({ stack, problems, needsDownload }) => {
     const id = stack.parent?.tool?.id;
     const isValid = problems.length === 0;
@@ -52,26 +52,30 @@ export function countApplications(
     if (id === undefined || (id.kind === "ApplicationSet" && isValid && !needsDownload)) return [];
     return { name: describeToolObject(id), isValid, needsDownload };
   });
-  const rejectedApplications = parents.flatMap(({ declarations, stacks: accepted }) =>
+  const rejectedApplications = childrenOfEachParent.flatMap(({ declarations, stacks: accepted }) =>
     declarations.flatMap(({ name, tool }) =>
       tool === undefined || accepted.some((each) => each.name === name)
         ? []
         : { name: describeToolObject(tool.id), isValid: false, needsDownload: false },
     ),
   );
-  const all = [...groupBy([...acceptedApplications, ...rejectedApplications], ({ name }) => name)];
-  const cannotRun = all.filter(([, parts]) => parts.some(({ isValid }) => !isValid));
-  const notRendered = all.filter(
-    ([, parts]) =>
-      parts.every(({ isValid }) => isValid) && parts.some((each) => each.needsDownload),
+  const entriesByApplication = [
+    ...groupBy([...acceptedApplications, ...rejectedApplications], ({ name }) => name),
+  ];
+  const cannotRun = entriesByApplication.filter(([, entries]) =>
+    entries.some(({ isValid }) => !isValid),
+  );
+  const notRendered = entriesByApplication.filter(
+    ([, entries]) =>
+      entries.every(({ isValid }) => isValid) && entries.some((each) => each.needsDownload),
   );
   return {
-    total: all.length,
-    canRun: all.length - cannotRun.length,
+    total: entriesByApplication.length,
+    canRun: entriesByApplication.length - cannotRun.length,
     cannotRun: cannotRun.map(([name]) => name),
     notRendered: notRendered.map(([name]) => name),
     unread: results.filter(mayHideApplications).map(({ stack }) => stack.name),
-    leftOut: parents
+    leftOut: childrenOfEachParent
       .flatMap(({ leftOut = [] }) => leftOut)
       .map(({ id, reason }) => ({ object: describeToolObject(id), reason })),
   };

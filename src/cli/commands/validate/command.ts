@@ -18,8 +18,12 @@ import {
 } from "../../../core/report/messages/errors.ts";
 import type { LocalPath } from "../../../ports/source-port.ts";
 import type { CommandOf } from "../../arguments/command.ts";
-import { checkOutAll, describeUnreadSources } from "../../context/checkouts.ts";
-import { findRejected, withChildrenOf, withSelection } from "../../context/children/selection.ts";
+import { checkOutAllOffline, describeUnreadSources } from "../../context/checkouts.ts";
+import {
+  findRejectedDeclarations,
+  withChildrenOf,
+  withSelectedStacks,
+} from "../../context/children/selection.ts";
 import { loadToolRepository } from "../../context/children/survey.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import type { LoadedConfig } from "../../context/config.ts";
@@ -43,10 +47,10 @@ export async function validateManifests(
 ): Promise<number> {
   const { path, apiVersions, repository } = command;
   const stacksNeedingDownload = new Set<string>();
-  function restrict(context: CommandContext): CommandContext {
+  function withOfflineLimits(context: CommandContext): CommandContext {
     return command.isOffline === true ? withoutDownloads(context, stacksNeedingDownload) : context;
   }
-  const context = restrict(commandContext);
+  const context = withOfflineLimits(commandContext);
   if (repository !== undefined) {
     const loaded = await loadToolRepository(
       { ...command, ...repository, hasNoCluster: true },
@@ -56,7 +60,7 @@ export async function validateManifests(
     const search = { git: { isOffline: true, apiVersions }, preview: loaded.value.preview ?? {} };
     const options = { ...command, namespace: undefined };
     // `loadToolRepository` also recorded stacks whose URL turned out to be this same repository. They
-    // need no download, so start again.
+    // need no download, so clear the set. The stacks that do need one are added again below.
     stacksNeedingDownload.clear();
     const contextWithoutKeys = withoutDecryptionKeys(context);
     return withChildrenOf(
@@ -69,13 +73,13 @@ export async function validateManifests(
   const folder = path === undefined ? undefined : await context.openFolder(path);
   if (folder?.ok === false) return showValidationErrors(command, folder.problems, context);
   const localContext =
-    folder === undefined ? context : restrict(withFolder(folder.value, commandContext));
+    folder === undefined ? context : withOfflineLimits(withFolder(folder.value, commandContext));
   const search = {
     // Look for child stacks only in a folder. A single file is too little to render a parent from.
     ...(folder?.value.isFile !== true && { git: { isOffline: true, apiVersions } }),
     preview: path === undefined ? {} : { folder: path },
   };
-  return withSelection(command, search, localContext, async (loaded) => {
+  return withSelectedStacks(command, search, localContext, async (loaded) => {
     const stacks = loaded.stacks.map((stack) => {
       if (folder === undefined || stack.parent !== undefined) return stack;
       const opened = folder.value.open(loaded.isDefault === true ? undefined : stack.source.path);
@@ -102,8 +106,8 @@ function withFolder(folder: LocalPath, context: CommandContext): CommandContext 
   return {
     ...context,
     openSource(config, stack, preview = {}) {
-      const own = preview.byStack?.get(stack.name) ?? preview;
-      if (own.folder === undefined) return context.openSource(config, stack, own);
+      const stackPreview = preview.byStack?.get(stack.name) ?? preview;
+      if (stackPreview.folder === undefined) return context.openSource(config, stack, stackPreview);
       if (stack.parent === undefined) return folder.open(stack.source.path).source;
       const root = config.stacks.find(({ name }) => name === rootNameOf(stack));
       return folder.open(root?.source.path).openChild(stack.source.path);
@@ -120,11 +124,12 @@ async function validateStacks(
 ): Promise<number> {
   const { config, stacks, preview } = loaded;
   const { apiVersions } = command;
-  const checkouts = await checkOutAll(stacks, config, context, { preview, apiVersions });
+  const checkouts = await checkOutAllOffline(stacks, config, context, { preview, apiVersions });
   const checkDependencies = buildDependsOnCheck(config.stacks, loaded.children);
   const results = stacks.flatMap((stack, index): StackResult | [] => {
     const checkout = checkouts[index];
     if (checkout === undefined) return [];
+    // `retryAtMs` is set for a failure that may be temporary, such as a failed download.
     const needsDownload =
       !checkout.ok &&
       stack.parent !== undefined &&
@@ -132,24 +137,24 @@ async function validateStacks(
         (hasChartSecret(stack) && checkout.retryAtMs !== undefined));
     const ownProblems = [
       ...checkDependencies(stack),
-      ...(needsDownload ? [] : problemsOf(checkout)),
+      ...(needsDownload ? [] : checkoutProblemsOf(checkout)),
     ].map((problem) => locateInDeclaration(problem, stack, loaded));
     return { stack, checkout, needsDownload, problems: ownProblems };
   });
   const warnings = listWarnings(results, loaded);
   const problems = uniqueBy(
-    [...findRejected(loaded), ...results.flatMap((each) => each.problems)],
+    [...findRejectedDeclarations(loaded), ...results.flatMap((each) => each.problems)],
     describeValidationError,
   );
   const applications = countApplications(results, loaded);
-  const leftOut = checkouts.flatMap((each) =>
+  const skippedInputs = checkouts.flatMap((each) =>
     each.ok ? each.value.skippedInputs : each.skippedInputs,
   );
   const manifests = checkouts.flatMap((each) => (each.ok ? each.value.desired.manifests : []));
   const result = {
     problems,
     objects: manifests.length,
-    ...describeSkippedFiles(leftOut),
+    ...describeSkippedFiles(skippedInputs),
     ...(applications && { applications }),
   };
   if (command.output === "json") {
@@ -190,7 +195,7 @@ function locateInDeclaration<Message extends Warning>(
   return hasNoFile ? { ...message, where, what: `${message.where}: ${message.what}` } : message;
 }
 
-function problemsOf(checkout: CheckOutResult): readonly Problem[] {
+function checkoutProblemsOf(checkout: CheckOutResult): readonly Problem[] {
   // `refused` holds the errors of objects with an invalid reference or annotation, or in a cycle.
   return checkout.ok
     ? [...checkout.value.desired.graph.refused.values()].flat()
@@ -233,7 +238,7 @@ interface ValidationResult {
 
 function showValidationResult(
   result: ValidationResult,
-  stacks: number,
+  stackCount: number,
   context: CommandContext,
 ): void {
   const { problems, objects, leftOut } = result;
@@ -248,6 +253,6 @@ function showValidationResult(
     );
     return;
   }
-  const counts = `${countText(objects, "object")} in ${countText(stacks, "stack")}, no errors`;
+  const counts = `${countText(objects, "object")} in ${countText(stackCount, "stack")}, no errors`;
   context.stdout(paintLines([...warnings, [counts], ...skippedFileLines], context.palette));
 }

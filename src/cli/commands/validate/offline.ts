@@ -24,10 +24,12 @@ export function withoutDownloads(
     openSource(config, stack, preview) {
       const { name, parent, source } = stack;
       const isRemoteSource = isRemoteUrl(source.url) || source.artifact !== undefined;
-      if (parent?.sharesCommit !== false || !isRemoteSource) {
+      const isChildWithOwnSource = parent?.sharesCommit === false;
+      if (!isChildWithOwnSource || !isRemoteSource) {
         return context.openSource(config, stack, preview);
       }
       stacksNeedingDownload.add(name);
+      // With an error as its `tip`, the source throws that error instead of fetching.
       const tip = new SourceError("forbidden", "--offline does not fetch other repositories");
       return context.openSource(config, stack, { tip });
     },

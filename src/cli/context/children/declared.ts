@@ -35,8 +35,8 @@ export interface GitSearch {
 const CONCURRENT_PARENTS_MAX = 8;
 
 /**
- * Finds the child stacks that Git declares, by rendering every parent from the top down. @throws
- * {ClusterError}
+ * Finds the child stacks that Git declares, by rendering every parent from the top down.
+ * @throws {ClusterError}
  */
 export async function findDeclaredStacks(
   config: AgentConfig,
@@ -49,17 +49,17 @@ export async function findDeclaredStacks(
   async function close(): Promise<void> {
     await Promise.all(sources.map(async (each) => each.close()));
   }
-  function inheritedBy(stack: StackConfig): PreviewSource {
+  function previewInheritedBy(stack: StackConfig): PreviewSource {
     if (stack.parent === undefined) return previewOf?.(stack) ?? {};
     return (stack.parent.sharesCommit ? previews.get(stack.parent.name) : undefined) ?? {};
   }
   async function render(
     parent: StackConfig,
   ): Promise<Parsed<{ readonly declarations?: Declarations | undefined }>> {
-    const inherited = inheritedBy(parent);
-    const source = context.openSource(config, parent, inherited);
+    const inheritedPreview = previewInheritedBy(parent);
+    const source = context.openSource(config, parent, inheritedPreview);
     sources.push(source);
-    const preview = { ...inherited, tip: await source.findTip() };
+    const preview = { ...inheritedPreview, tip: await source.findTip() };
     previews.set(parent.name, preview);
     return isOffline === true
       ? checkOutOffline(parent, config, context, { preview, apiVersions })
@@ -74,9 +74,9 @@ export async function findDeclaredStacks(
         failures.set(parent.name, result.problems);
       } catch (error) {
         if (!(error instanceof SourceError)) throw error;
-        // Pin the error, so that later reads fail too. If one succeeded, the parent would be shown as
-        // if it had no children.
-        previews.set(parent.name, { ...inheritedBy(parent), tip: error });
+        // Store the error as the tip, so that later reads fail too. If one succeeded, the parent would
+        // be shown as if it had no children.
+        previews.set(parent.name, { ...previewInheritedBy(parent), tip: error });
         failures.set(parent.name, error);
       }
       return undefined;
@@ -88,7 +88,7 @@ export async function findDeclaredStacks(
   });
   for (const stack of tree.stacks) {
     if (stack.parent !== undefined && !previews.has(stack.name)) {
-      previews.set(stack.name, inheritedBy(stack));
+      previews.set(stack.name, previewInheritedBy(stack));
     }
   }
   return { tree, previews, failures, close };
@@ -96,31 +96,34 @@ export async function findDeclaredStacks(
 
 /**
  * Adds the children that have a state ConfigMap but no declaration in Git, and marks them as removed.
- * If a declaration that could not be read may be theirs, they are marked as invalid instead: their
- * state ConfigMap lacks the settings needed to render them.
+ * A child that an unreadable file may still declare is marked as invalid instead, because its state
+ * ConfigMap lacks the settings needed to render it.
  * @param recorded The children that are known only from their state, each listed after its parent.
  */
-export function withUndeclared(
+export function withUndeclaredChildren(
   declared: DeclaredStacks,
   recorded: readonly ChildConfig[],
 ): Pick<DeclaredStacks, "previews"> & { readonly stacks: readonly StackConfig[] } {
   const { tree } = declared;
   const previews = new Map(declared.previews);
-  const removed = new Map<string, ChildConfig>();
+  const removedChildren = new Map<string, ChildConfig>();
   const undeclared = recorded.map((stack): StackConfig => {
     const { name, parent } = stack;
     const declaredParent = tree.byName.get(parent.name);
     const isRemoved =
       declaredParent === undefined
-        ? removed.has(parent.name)
+        ? removedChildren.has(parent.name)
         : (tree.children.get(parent.name)?.isUndeclared({ name, file: parent.file }) ??
-          hasNoChildren(declaredParent));
+          isValidChildWithoutChildren(declaredParent));
     if (isRemoved || parent.sharesCommit) previews.set(name, previews.get(parent.name) ?? {});
     if (isRemoved) {
-      const isEnabled =
-        stack.prune.isEnabled && removed.get(parent.name)?.prune.isEnabled !== false;
-      const child = asRemoved({ ...stack, prune: { ...stack.prune, isEnabled } }, tree.children);
-      removed.set(name, child);
+      const isPruneEnabled =
+        stack.prune.isEnabled && removedChildren.get(parent.name)?.prune.isEnabled !== false;
+      const child = asRemoved(
+        { ...stack, prune: { ...stack.prune, isEnabled: isPruneEnabled } },
+        tree.children,
+      );
+      removedChildren.set(name, child);
       return child;
     }
     const problem = {
@@ -136,8 +139,7 @@ export function withUndeclared(
   return { stacks: [...tree.stacks, ...undeclared], previews };
 }
 
-/** Whether a child is validly declared without children. */
-function hasNoChildren(stack: StackConfig): boolean {
+function isValidChildWithoutChildren(stack: StackConfig): boolean {
   return (
     stack.parent !== undefined && stack.parent.invalid === undefined && !declaresChildren(stack)
   );

@@ -12,6 +12,7 @@ import type { CommandContext } from "../command-context.ts";
 
 /** A child's state ConfigMap, and what it records. */
 export interface ChildState extends RecordedChild {
+  /** The ConfigMap as it is in the cluster. */
   readonly live: JsonObject;
 }
 
@@ -48,7 +49,7 @@ export function findChildrenFromState(
   const unknownStates = [...states.values()].filter(({ name }) => !names.has(name));
   const byParent = groupBy(unknownStates, ({ parent }) => parent);
   const stacks = [...knownStacks];
-  const found: ChildConfig[] = [];
+  const children: ChildConfig[] = [];
   for (const parent of stacks) {
     for (const state of byParent.get(parent.name) ?? []) {
       const configured = configureRecorded(state, parent, agentNamespace);
@@ -57,8 +58,8 @@ export function findChildrenFromState(
       const record = { parent: state.parent, root: state.root, settings: state.settings };
       const child = { ...configured, parent: { ...configured.parent, record } };
       stacks.push(child);
-      found.push(child);
+      children.push(child);
     }
   }
-  return found;
+  return children;
 }

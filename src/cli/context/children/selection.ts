@@ -11,7 +11,7 @@ import {
   type DeclaredStacks,
   findDeclaredStacks,
   type GitSearch,
-  withUndeclared,
+  withUndeclaredChildren,
 } from "./declared.ts";
 import { findChildrenFromState, listChildStates } from "./recorded.ts";
 
@@ -35,7 +35,7 @@ export interface ChildSearch {
  * @returns the exit code.
  * @throws {AgentError}
  */
-export async function withSelection(
+export async function withSelectedStacks(
   options: CommandOptions & { readonly isConfigOptional?: boolean },
   search: ChildSearch,
   context: CommandContext,
@@ -46,7 +46,7 @@ export async function withSelection(
   return withChildrenOf(parsed.value, { options, search, context }, use);
 }
 
-/** Like `withSelection`, for a configuration that is loaded already. */
+/** Like `withSelectedStacks`, for a configuration that is loaded already. */
 export async function withChildrenOf(
   loaded: LoadedConfig,
   {
@@ -61,22 +61,28 @@ export async function withChildrenOf(
   use: (loaded: LoadedConfig) => Promise<number>,
 ): Promise<number> {
   const { config } = loaded;
-  const { git, readsState, isOnlyForSelection, preview = {} } = searchFor(config, search);
+  const {
+    git,
+    readsState,
+    isOnlyForSelection,
+    preview = {},
+  } = withoutGitIfInstalled(config, search);
   const namedStacks = config.stacks.filter(({ name }) => name === options.stack);
-  const mayNameChild =
+  const maySelectChild =
     options.namespace !== undefined || (options.stack !== undefined && namedStacks.length === 0);
-  // With a cluster, a plan depends on the children of the other stacks too.
+  // A command that renders against the cluster also needs the children of the stacks that are not
+  // selected, because a plan depends on the other stacks.
   const needsOtherStacks = git !== undefined && git.isOffline !== true;
   const parents = (
     namedStacks.length === 0 || needsOtherStacks ? config.stacks : namedStacks
   ).filter(declaresChildren);
-  const hasParents = parents.length > 0 && (isOnlyForSelection !== true || mayNameChild);
+  const looksForChildren = parents.length > 0 && (isOnlyForSelection !== true || maySelectChild);
   const childStates =
-    hasParents && readsState === true ? await listChildStates(config, context) : undefined;
+    looksForChildren && readsState === true ? await listChildStates(config, context) : undefined;
 
-  async function run(previewedStacks: readonly StackConfig[]): Promise<number> {
+  async function selectAndUse(previewedStacks: readonly StackConfig[]): Promise<number> {
     const declared =
-      hasParents && git !== undefined
+      looksForChildren && git !== undefined
         ? await findDeclaredStacks(
             config,
             { ...git, previewOf: previewFor(previewedStacks, preview) },
@@ -90,25 +96,25 @@ export async function withChildrenOf(
         childStates ?? new Map(),
         config.agent.namespace,
       );
-      const { stacks: all, previews } =
+      const { stacks: allStacks, previews } =
         declared === undefined
           ? { stacks: [...knownStacks, ...recorded], previews: undefined }
-          : withUndeclared(declared, recorded);
-      const selected = selectAmong(all, options, declared?.failures);
+          : withUndeclaredChildren(declared, recorded);
+      const selected = selectAmong(allStacks, options, declared?.failures);
       if (!selected.ok) return showValidationErrors(options, selected.problems, context);
-      const roots = new Set(selected.value.map(rootNameOf));
-      const isPreviewed = (preview.ref ?? preview.folder) !== undefined;
+      const selectedRootNames = new Set(selected.value.map(rootNameOf));
+      const hasRefOrFolder = (preview.ref ?? preview.folder) !== undefined;
       // The preview was also applied to a parent that turns out to have no selected stack. Search again
       // with the preview limited to the selected stacks' roots.
       if (
-        isPreviewed &&
-        previewedStacks.some((each) => declaresChildren(each) && !roots.has(each.name))
+        hasRefOrFolder &&
+        previewedStacks.some((each) => declaresChildren(each) && !selectedRootNames.has(each.name))
       ) {
-        return await run(config.stacks.filter(({ name }) => roots.has(name)));
+        return await selectAndUse(config.stacks.filter(({ name }) => selectedRootNames.has(name)));
       }
       return await use({
         ...loaded,
-        config: { ...config, stacks: all },
+        config: { ...config, stacks: allStacks },
         stacks: selected.value,
         children: declared?.tree.children,
         childStates,
@@ -118,17 +124,18 @@ export async function withChildrenOf(
       await declared?.close();
     }
   }
-  return run(namedStacks.length > 0 ? namedStacks : config.stacks);
+  return selectAndUse(namedStacks.length > 0 ? namedStacks : config.stacks);
 }
 
 /**
  * If the configuration came from the installed agent, Git is not read, so children are found only from
  * their state ConfigMaps.
  */
-function searchFor({ installed }: AgentConfig, search: ChildSearch): ChildSearch {
+function withoutGitIfInstalled({ installed }: AgentConfig, search: ChildSearch): ChildSearch {
   return installed === undefined ? search : { readsState: true };
 }
 
+/** Returns a function that gives what each configured stack reads while `previewedStacks` read `preview`. */
 function previewFor(
   previewedStacks: readonly StackConfig[],
   preview: PreviewSource,
@@ -160,13 +167,13 @@ export function selectAmong(
   return { ok: false, problems: [...problems, ...selected.problems] };
 }
 
-/** The declarations of the selected parents that were rejected, and so produce no stack. */
-export function findRejected({ stacks, children }: LoadedConfig): readonly Problem[] {
+/** The errors of the child declarations in the selected stacks that were rejected, and so produce no stack. */
+export function findRejectedDeclarations({ stacks, children }: LoadedConfig): readonly Problem[] {
   return stacks.flatMap(({ name }) => children?.get(name)?.rejected ?? []);
 }
 
-/** The top-level stacks of a selection: those whose parent, if they have one, is not in `stacks`. */
-export function topStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
+/** The stacks that have no parent, or whose parent is not in `stacks`. */
+export function topmostStacks(stacks: readonly StackConfig[]): readonly StackConfig[] {
   const names = new Set(stacks.map(({ name }) => name));
   return stacks.filter(({ parent }) => parent === undefined || !names.has(parent.name));
 }
@@ -179,6 +186,6 @@ export function withoutQuietChildren<Result extends { readonly name: string }>(
   { stacks }: LoadedConfig,
   isQuiet: (result: Result) => boolean,
 ): readonly Result[] {
-  const topLevelNames = new Set(topStacks(stacks).map(({ name }) => name));
-  return results.filter((each) => topLevelNames.has(each.name) || !isQuiet(each));
+  const topmostNames = new Set(topmostStacks(stacks).map(({ name }) => name));
+  return results.filter((each) => topmostNames.has(each.name) || !isQuiet(each));
 }

@@ -14,8 +14,8 @@ import type { LoadedConfig } from "../config.ts";
 import { findDeclaredStacks } from "./declared.ts";
 
 /**
- * The most times that the repository is rendered. Each round allows what the previous one was denied,
- * and so gets one step further: a repository, then its charts, then their downloads.
+ * The most times that the repository is rendered. Each round allows the hosts and repositories that the
+ * previous one was denied, and so gets one step further: a repository, its charts, their downloads.
  */
 const ROUNDS_MAX = 12;
 
@@ -38,7 +38,7 @@ export interface Survey {
  */
 export async function surveyRepository(
   {
-    settings: initial,
+    settings: initialSettings,
     loaded: {
       preview = {},
       config: { agent },
@@ -61,8 +61,8 @@ export async function surveyRepository(
         onMissingKey: (path) => undecryptedFileByStack.set(stack.name, path),
       }),
   };
-  const base = { ...initial, children: { from: [options.tool] } };
-  let settings: JsonObject = base;
+  const baseSettings = { ...initialSettings, children: { from: [options.tool] } };
+  let settings: JsonObject = baseSettings;
   for (let round = 1; ; round += 1) {
     const config = await buildAdHocConfig(settings, options, context, agent.workDir);
     if (!config.ok) return config;
@@ -73,21 +73,21 @@ export async function surveyRepository(
     // These stacks were rendered with placeholders for encrypted values. Drop the cached results, so
     // that no later render uses the placeholders as real values.
     for (const name of undecryptedFileByStack.keys()) context.renders?.delete(name);
-    const found = await findOwnUrls(tree, config.value, preview, context);
-    const isNewAlias = found.some((url) => !aliases.has(url));
-    for (const url of found) aliases.add(url);
+    const ownUrls = await findOwnUrls(tree, config.value, preview, context);
+    const hasNewAlias = ownUrls.some((url) => !aliases.has(url));
+    for (const url of ownUrls) aliases.add(url);
     // A new alias changes which repositories the objects need, so ignore this round's tree and render
     // again.
-    const needs = findNeeds(isNewAlias ? undefined : tree, [...deniedHosts], options.secretHosts);
-    const next = withNeeds(base, { ...needs, aliases: [...aliases] });
-    if (isJsonEqual(next, settings) || round === ROUNDS_MAX) {
+    const needs = findNeeds(hasNewAlias ? undefined : tree, [...deniedHosts], options.secretHosts);
+    const nextSettings = withNeeds(baseSettings, { ...needs, aliases: [...aliases] });
+    if (isJsonEqual(nextSettings, settings) || round === ROUNDS_MAX) {
       for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
       if (undecryptedFileByStack.size > 0) {
         context.log.warn(describeMissingKeys([...undecryptedFileByStack.values()]));
       }
       return { ok: true, value: { settings, config: config.value } };
     }
-    settings = next;
+    settings = nextSettings;
   }
 }
 
