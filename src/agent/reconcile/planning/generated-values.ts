@@ -12,14 +12,14 @@ import {
 } from "../../../core/manifests/inputs/generated/generated-fields.ts";
 import type { WriterOf } from "../../../core/manifests/inputs/kept/copies.ts";
 import {
-  findFixedTexts,
-  type RenderedObject,
-} from "../../../core/manifests/inputs/kept/generated-text.ts";
-import {
   type KeptObject,
   keepValues,
   toGenerated,
 } from "../../../core/manifests/inputs/kept/kept-values.ts";
+import {
+  findFixedTexts,
+  type RenderedObject,
+} from "../../../core/manifests/inputs/kept/rendered-strings.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import type { Cryptography } from "../../../core/model/base/cryptography.ts";
 import { memoizeScan, once } from "../../../core/model/base/memoize.ts";

@@ -5,7 +5,7 @@ import {
   type FixedTextsOf,
   type GeneratedText,
   type HoldReason,
-} from "./generated-text.ts";
+} from "./rendered-strings.ts";
 
 interface Context {
   readonly cryptography: Cryptography;

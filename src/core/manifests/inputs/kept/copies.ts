@@ -3,8 +3,8 @@ import { base64Of } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { findLiveValues, generatedValues } from "../generated/generated-text.ts";
 import { isDerived } from "./embedded.ts";
-import type { GeneratedText, ObjectText } from "./generated-text.ts";
 import { pairItems } from "./lists.ts";
+import type { GeneratedText, ObjectText } from "./rendered-strings.ts";
 
 /** A generated value of the render, and the value that is applied in its place. */
 export interface KeptValue {

@@ -10,7 +10,7 @@ import {
   type GeneratedText,
   type HoldReason,
   type RenderedObject,
-} from "./generated-text.ts";
+} from "./rendered-strings.ts";
 
 interface Context {
   readonly cryptography: Cryptography;

@@ -17,15 +17,15 @@ import {
 import { keepCertificates } from "./certificates.ts";
 import { followEdits, listValues, shareValues, type WriterOf } from "./copies.ts";
 import { isDerived } from "./embedded.ts";
+import { keepHashes } from "./hashes.ts";
+import { keepListItems } from "./lists.ts";
 import {
   decodeField,
   type FixedTextsOf,
   type GeneratedText,
   type HoldReason,
   type RenderedObject,
-} from "./generated-text.ts";
-import { keepHashes } from "./hashes.ts";
-import { keepListItems } from "./lists.ts";
+} from "./rendered-strings.ts";
 
 interface Context {
   readonly cryptography: Cryptography;

@@ -5,7 +5,7 @@ import {
   type FixedTextsOf,
   type GeneratedText,
   type ObjectText,
-} from "./generated-text.ts";
+} from "./rendered-strings.ts";
 
 /** Matches a name or a generated item in a list. The `=` padding of base64 counts as a separator. */
 const WORD = /[\w+/.@-]{2,}|\w/g;
