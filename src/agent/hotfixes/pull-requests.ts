@@ -139,9 +139,9 @@ export class HotfixPullRequests {
     const pin = source.pins.status;
     // A child's tip is the commit that its parent is pinned to, so with an inherited pin the base
     // counts as behind the branch even if it is that tip.
-    const isBehind =
+    const isBehindTip =
       base !== source.tip || (pin.rollback ?? pin.window)?.inheritedFrom !== undefined;
-    const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehind });
+    const texts = renderHotfixPullRequest({ ...names, hotfix, adoption, pin, isBehindTip });
     return { base, files: adoption.files, ...texts };
   }
 

@@ -14,7 +14,7 @@ import {
   type FoundDrift,
   isAllowedOwner,
   isExemptPath,
-  ownersOf,
+  otherOwnersOf,
 } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
 import {
@@ -34,7 +34,7 @@ import { type FieldPath, formatPath, type PathElement } from "./ownership/fields
 import { matchesPattern } from "./ownership/fields/pattern.ts";
 import { resolvePath, setsPath, valueIn } from "./ownership/fields/resolution.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
-import { type Move, rebasePaths } from "./ownership/transfer.ts";
+import { filterPathsValidAtVersion, type Move } from "./ownership/transfer.ts";
 
 /**
  * Finds fields that only foreign managers own and that Git does not set. Each addition is reported
@@ -194,7 +194,7 @@ function describeAddition(
     .map(({ entry, paths }) => ({ entry, paths: subsetAt(paths, path) }))
     .filter((part) => !isEmptySet(part.paths));
   const owners = parts.map((part) => part.entry);
-  const contributors = ownersOf(analysis, path).filter((entry) => !owners.includes(entry));
+  const contributors = otherOwnersOf(analysis, path).filter((entry) => !owners.includes(entry));
   const isGitKnown = analysis.git !== undefined;
   const moves = isGitKnown
     ? parts.flatMap((part) => movablePart(analysis, part, formatPath(path)))
@@ -208,7 +208,7 @@ function describeAddition(
       live: valueIn(analysis.input.live, path),
       ...attributeValue(owners, contributors),
     },
-    location: path,
+    parsedPath: path,
     concerns: "value",
     isRevertible: moves.length > 0,
     moves,
@@ -243,7 +243,7 @@ function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonl
   if (entry.manager === "ancient-changes" && !isListedInRevert) return [];
   const apiVersion =
     analysis.ownEntry?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;
-  const paths = rebasePaths(entry, part.paths, { apiVersion, byVersion });
+  const paths = filterPathsValidAtVersion(entry, part.paths, { apiVersion, byVersion });
   return isEmptySet(paths) ? [] : [{ entry, paths }];
 }
 
@@ -316,9 +316,9 @@ function isFullyAdded(value: Json, node: FieldNode): boolean {
  * only if the last-applied annotation has them. For kubectl and Helm, labels and annotations count
  * too, because those have no defaults.
  */
-export function isCertainlyAdded({ drift, location }: FoundDrift, live: JsonObject): boolean {
+export function isCertainlyAdded({ drift, parsedPath }: FoundDrift, live: JsonObject): boolean {
   const lastApplied = readLastApplied(live);
-  if (lastApplied !== undefined && setsPath(lastApplied, location)) return true;
+  if (lastApplied !== undefined && setsPath(lastApplied, parsedPath)) return true;
   if (drift.attribution === "unknown" || isCrdDefault(drift, live)) return false;
   const isMetadata = drift.path.startsWith("/metadata/");
   return isMetadata || !["kubectl-client-side-apply", "helm"].includes(drift.manager);

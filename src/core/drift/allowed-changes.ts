@@ -80,12 +80,14 @@ export function findEarlierForeignWriters(
   return editsOfValue.flatMap(({ writer, members }) => {
     const entry = { ...writer, raw: {}, apiVersion: "", subresource: "", fields: EMPTY_SET };
     const writtenPrefixes = members.map((each) => `${formatPath(each)}/`);
-    const isForeign = added.some(
+    const hasDisallowedAddition = added.some(
       (each) =>
         writtenPrefixes.some((member) => member.startsWith(`${formatPath(each.path)}/`)) &&
         findMismatchAllowance(entry, each, context) === undefined,
     );
-    return isForeign && findChangeAllowance(entry, change, context) === undefined ? [entry] : [];
+    return hasDisallowedAddition && findChangeAllowance(entry, change, context) === undefined
+      ? [entry]
+      : [];
   });
 }
 
@@ -111,11 +113,11 @@ function findMismatchAllowance(
   if (isSetByGit) {
     return isReserialized(entry, mismatch, object) ? SERIALIZATION_ALLOWANCE : undefined;
   }
-  // An added item changes a list that Git sets, so it is not allowed.
+  // An added list item changes a list that Git sets, so only a rule can allow it.
   if (path.at(-1)?.kind !== "field") return undefined;
   const why = inferAllowance(entry, path, context);
   if (why === undefined) return undefined;
-  return isZero(live) ? SERIALIZATION_ALLOWANCE : { why, by: "controller" };
+  return isGoZeroValue(live) ? SERIALIZATION_ALLOWANCE : { why, by: "controller" };
 }
 
 /**
@@ -124,10 +126,10 @@ function findMismatchAllowance(
  */
 function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: ManagedObject): boolean {
   if (mismatch.live !== undefined) return isCanonicalForm(mismatch);
-  return isZero(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
+  return isGoZeroValue(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
 }
 
-function isZero(value: Json): boolean {
+function isGoZeroValue(value: Json): boolean {
   return value === 0 || value === false || isEmpty(value);
 }
 

@@ -23,11 +23,12 @@ export interface DriftInput {
   readonly desired: JsonObject | "unknown";
   /**
    * The desired object of the active revision, used only if the last applied one is unknown. A
-   * field that it omits was probably omitted before too. If both are unknown, nothing is classed as
+   * field that it omits was probably missing from the last applied one too. If both are unknown, nothing is classed as
    * an addition.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
+  /** Adjusts the built-in list of paths that are never reverted if Git does not set them. */
   readonly neverTouched: NeverTouchedOptions;
   /** Unmanaged paths, which are neither reported as drift nor transferred. */
   readonly unmanaged: readonly UnmanagedPath[];
@@ -55,7 +56,7 @@ export interface DriftInput {
 export interface FoundDrift {
   readonly drift: Drift;
   /** `drift.path` in parsed form. It is empty for ownership drift. */
-  readonly location: FieldPath;
+  readonly parsedPath: FieldPath;
   /**
    * What differs:
    *
@@ -75,7 +76,7 @@ export interface FoundDrift {
    * enough, or no revert is possible.
    */
   readonly moves: readonly Move[];
-  /** Unowned paths for `planTransfer` to claim after Lockstep's entry was lost. */
+  /** Unowned paths that `planTransfer` adds to Lockstep's `managedFields` entry, after that was lost. */
   readonly claims: FieldSet;
 }
 
@@ -85,7 +86,7 @@ export interface DriftAnalysis {
   readonly entries: readonly ManagerEntry[];
   /** The paths that any manager owns. */
   readonly allOwnedPaths: FieldSet;
-  /** Lockstep's Apply entry, if the object has one. */
+  /** Lockstep's Apply entry in `managedFields`, if the object has one. */
   readonly ownEntry: ManagerEntry | undefined;
   /** The last applied desired object, or the pending one if that is unknown. */
   readonly git: JsonObject | undefined;
@@ -118,7 +119,7 @@ export function isUnmanaged(analysis: DriftAnalysis, path: string): boolean {
  * The entries of other managers that own the path, including `legacy` ones: client-side applies and
  * earlier names of Lockstep.
  */
-export function ownersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
+export function otherOwnersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return analysis.entries.filter((entry) => {
     const role = managerRoleOf(entry, analysis.input.rules);
     return (

@@ -74,7 +74,7 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
 export type TransferredAddition = Attribution & Pick<Drift, "path">;
 
 /** The most transferred additions that are kept for one object. */
-const TRANSFERRED_MAX = 100;
+const TRANSFERRED_ADDITIONS_MAX = 100;
 
 /** The attributions to keep when a revert transferred ownership but did not apply. */
 export function recordTransferredAdditions(
@@ -82,7 +82,7 @@ export function recordTransferredAdditions(
 ): readonly TransferredAddition[] {
   return drifts
     .filter((drift) => drift.class === "added" && drift.manager !== "")
-    .slice(0, TRANSFERRED_MAX)
+    .slice(0, TRANSFERRED_ADDITIONS_MAX)
     .map(({ path, manager, operation, at, attribution, sharedWith }) => ({
       path,
       manager,

@@ -10,7 +10,7 @@ import {
   findChangeAllowance,
   findEarlierForeignWriters,
 } from "./allowed-changes.ts";
-import { type DriftAnalysis, type FoundDrift, isUnmanaged, ownersOf } from "./analysis.ts";
+import { type DriftAnalysis, type FoundDrift, isUnmanaged, otherOwnersOf } from "./analysis.ts";
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
 import type { Mismatch } from "./ownership/fields/atomic-values.ts";
@@ -31,10 +31,10 @@ export interface ChangedValues {
   readonly allowed: readonly AllowedChange[];
 }
 
-/** A value that differs from Git because a rule allows its manager to change it. */
+/** A value that differs from Git, and that its manager is allowed to change. */
 export interface AllowedChange {
   readonly drift: Drift;
-  readonly location: FieldPath;
+  readonly parsedPath: FieldPath;
   readonly by: Allowance["by"];
 }
 
@@ -48,29 +48,30 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
   const rawChanges = changesByOwnership(analysis, shape);
   const changes = changesByDryRun(analysis, shape) ?? rawChanges;
   return {
-    drifts: managedChanges(analysis, changes)
+    drifts: filterManaged(analysis, changes)
       .filter((change) => !isOnlyNormalized(analysis, change))
       .filter((change) => findAllowance(analysis, change) === undefined)
       .map((change) => ({
         drift: describeChange(analysis, change),
-        location: change.path,
+        parsedPath: change.path,
         concerns: "value",
         isRevertible: true,
         moves: [],
         claims: EMPTY_SET,
       })),
-    allowed: managedChanges(analysis, rawChanges).flatMap((change) => {
+    allowed: filterManaged(analysis, rawChanges).flatMap((change) => {
       const allowance = findAllowance(analysis, change);
       if (allowance === undefined) return [];
       const drift = { ...describeChange(analysis, change), rule: allowance.why };
-      return [{ drift, location: change.path, by: allowance.by }];
+      return [{ drift, parsedPath: change.path, by: allowance.by }];
     }),
   };
 }
 
 /**
  * Whether, before Lockstep's first apply, a value differs from Git only by what the server does to
- * it: defaults inside an atomic value, or `1000m` stored as `1`. A dry-run create then has it too.
+ * it: defaults inside an atomic value, or `1000m` stored as `1`. In that case, a dry-run create
+ * returns the live value.
  */
 function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Change): boolean {
   const { dryRunCreated, dryRunApplied } = input;
@@ -78,14 +79,14 @@ function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Ch
   return dryRunCreated !== undefined && isJsonEqual(valueIn(dryRunCreated, path), live);
 }
 
-function managedChanges(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {
+function filterManaged(analysis: DriftAnalysis, changes: readonly Change[]): readonly Change[] {
   return changes.filter(({ path }) => !isUnmanaged(analysis, formatPath(path)));
 }
 
 function changesByOwnership(analysis: DriftAnalysis, shape: MergeShape): readonly Change[] {
   const { desired } = analysis.input;
   return desired === "unknown"
-    ? changesWithoutBaseline(analysis)
+    ? changesWithoutLastApplied(analysis)
     : findOverwrittenValues(analysis, { desired, shape });
 }
 
@@ -103,7 +104,7 @@ function changesByDryRun(
   const { dryRunApplied, desired } = analysis.input;
   if (desired === "unknown" || dryRunApplied === undefined) return undefined;
   return diffJson(comparedPart(analysis.input.live), comparedPart(dryRunApplied), shape)
-    .filter((difference) => isRelevantReorder(difference, { desired, shape }))
+    .filter((difference) => isRelevantDifference(difference, { desired, shape }))
     .map((difference) => asChange(difference, desired));
 }
 
@@ -128,13 +129,16 @@ function comparedPart(body: JsonObject): JsonObject {
     : { ...otherFields, metadata: Object.fromEntries(comparedMetadata) };
 }
 
-interface Baseline {
+interface DesiredWithShape {
   readonly desired: JsonObject;
   readonly shape: MergeShape;
 }
 
-/** False for a reordering that keeps the relative order of the items that Git sets. */
-function isRelevantReorder(difference: Difference, { desired, shape }: Baseline): boolean {
+/** Every difference counts, except a reordering that keeps the relative order of the items that Git sets. */
+function isRelevantDifference(
+  difference: Difference,
+  { desired, shape }: DesiredWithShape,
+): boolean {
   if (difference.kind !== "order") return true;
   const listShape = shapeBelow(shape, difference.path);
   const inGit = orderOf(valueIn(desired, difference.path), listShape);
@@ -171,14 +175,14 @@ function classOf(live: Json | undefined, applied: Json | undefined): Change["cla
  */
 function findOverwrittenValues(
   analysis: DriftAnalysis,
-  { desired, shape }: Baseline,
+  { desired, shape }: DesiredWithShape,
 ): readonly Change[] {
   return diffJson(comparedPart(analysis.input.live), desired, shape)
     .filter(({ kind, after }) => kind === "value" && after !== undefined)
     .filter(({ path, before, after }) =>
       before === undefined
         ? wasRemovedByClient(analysis, path) && !isEmptyValue(after)
-        : isOwnedByOthers(analysis, path),
+        : isOwnedOnlyByOthers(analysis, path),
     )
     .map((difference) => asChange(difference, desired));
 }
@@ -191,7 +195,7 @@ function wasRemovedByClient(analysis: DriftAnalysis, path: FieldPath): boolean {
   return analysis.ownEntry !== undefined && !isOwnedByLockstep(analysis, path);
 }
 
-function isOwnedByOthers(analysis: DriftAnalysis, path: FieldPath): boolean {
+function isOwnedOnlyByOthers(analysis: DriftAnalysis, path: FieldPath): boolean {
   return possibleWritersOf(analysis, path).length > 0;
 }
 
@@ -205,13 +209,13 @@ export function isEmptyValue(value: Json | undefined): boolean {
  * Finds changes when the last applied object is unknown: the paths that the pending desired object sets
  * and that only other managers own.
  */
-function changesWithoutBaseline(analysis: DriftAnalysis): readonly Change[] {
+function changesWithoutLastApplied(analysis: DriftAnalysis): readonly Change[] {
   const { git } = analysis;
   if (git === undefined) return [];
   const paths = new Map(
     analysis.entries
       .flatMap((entry) => leavesOf(entry.fields))
-      .filter((path) => setsPath(git, path) && isOwnedByOthers(analysis, path))
+      .filter((path) => setsPath(git, path) && isOwnedOnlyByOthers(analysis, path))
       .map((path) => [formatPath(path), path]),
   );
   return [...paths.values()].flatMap((path): readonly Change[] => {
@@ -227,8 +231,8 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
   const allowances = writersOf(analysis, change).map((entry) =>
     findChangeAllowance(entry, change, context),
   );
-  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest instead
-  // of a controller.
+  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest, so it is
+  // not allowed as a controller's addition.
   if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller")) {
     return undefined;
   }
@@ -247,11 +251,13 @@ function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEnt
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
   // An explicit rule allows the whole value, so earlier writers count only if the allowance was
   // inferred.
-  const isInferred = owners.every((entry) => {
+  const isAllowanceInferred = owners.every((entry) => {
     const by = findChangeAllowance(entry, change, context)?.by;
     return by === "controller" || by === "serialization";
   });
-  const earlierWriters = isInferred ? findEarlierForeignWriters(change, atomicEdits, context) : [];
+  const earlierWriters = isAllowanceInferred
+    ? findEarlierForeignWriters(change, atomicEdits, context)
+    : [];
   return earlierWriters.length > 0 ? earlierWriters : owners;
 }
 
@@ -271,7 +277,7 @@ function describeChange(analysis: DriftAnalysis, change: Change): Drift {
  * then an admission webhook changed it.
  */
 function possibleWritersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
-  return isOwnedByLockstep(analysis, path) ? [] : ownersOf(analysis, path);
+  return isOwnedByLockstep(analysis, path) ? [] : otherOwnersOf(analysis, path);
 }
 
 function isOwnedByLockstep(analysis: DriftAnalysis, path: FieldPath): boolean {

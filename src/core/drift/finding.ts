@@ -29,23 +29,23 @@ export interface DriftFinding {
  */
 export function findDrift(input: DriftInput): DriftFinding {
   const analysis = startAnalysis(input);
-  const added = [...findAdditions(analysis), ...findUnownedAdditions(analysis)];
-  const changed = findChangedValues(analysis);
-  const changesOutsideAdditions = changed.drifts.filter(
-    ({ drift }) => !added.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
+  const additions = [...findAdditions(analysis), ...findUnownedAdditions(analysis)];
+  const changedValues = findChangedValues(analysis);
+  const changesOutsideAdditions = changedValues.drifts.filter(
+    ({ drift }) => !additions.some((addition) => isAtOrBelow(addition.drift.path, drift.path)),
   );
   const ownershipDrift = findOwnershipDrift(analysis);
-  const mayBeDefaults =
-    added.length > 0 ||
-    (analysis.ownEntry === undefined && changed.drifts.length > 0) ||
+  const mayIncludeServerDefaults =
+    additions.length > 0 ||
+    (analysis.ownEntry === undefined && changedValues.drifts.length > 0) ||
     (isOwnEntryLost(analysis) && analysis.entries.length > 0);
   return {
-    found: [...added, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
+    found: [...additions, ...changesOutsideAdditions, ...ownershipDrift].toSorted((a, b) =>
       compareDrifts(a.drift, b.drift, input.live),
     ),
-    allowed: changed.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
+    allowed: changedValues.allowed.toSorted((a, b) => compareDrifts(a.drift, b.drift, input.live)),
     ignored: findIgnoredDrift(analysis).toSorted((a, b) => compareDrifts(a, b, input.live)),
     needsDryRunCreate:
-      input.dryRunCreated === undefined && input.desired !== "unknown" && mayBeDefaults,
+      input.dryRunCreated === undefined && input.desired !== "unknown" && mayIncludeServerDefaults,
   };
 }

@@ -1,5 +1,5 @@
 import type { Json } from "../model/object/json.ts";
-import { type DriftAnalysis, ownersOf } from "./analysis.ts";
+import { type DriftAnalysis, otherOwnersOf } from "./analysis.ts";
 import { attributeValue } from "./attribution.ts";
 import { isEmptyValue } from "./changes.ts";
 import type { Drift } from "./drift.ts";
@@ -32,12 +32,13 @@ function findIgnoredChanges(analysis: DriftAnalysis): readonly Drift[] {
   const { fullDesired, live, unmanaged } = analysis.input;
   if (fullDesired === undefined) return [];
   const shape = shapeOf(analysis.entries.map((entry) => entry.fields));
-  const { unmanagedValues: ignoredValues } = replaceUnmanaged(fullDesired, {
+  // Only the list of values is needed here, not the body without them.
+  const { unmanagedValues } = replaceUnmanaged(fullDesired, {
     unmanaged,
     shape,
     choose: () => undefined,
   });
-  return ignoredValues
+  return unmanagedValues
     .filter(({ unmanagedPath }) => unmanagedPath.by === "ignore")
     .flatMap(({ path, value, unmanagedPath: { controllerOrRule: rule } }): readonly Drift[] => {
       const resolved = resolvePath(live, path);
@@ -84,7 +85,7 @@ function describeDifferences(
  */
 function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
   const { fullDesired = {}, live, unmanaged: unmanagedPaths } = analysis.input;
-  const ignoredValues = new Map(
+  const additionsByPointer = new Map(
     analysis.entries
       .filter((entry) => ["other", "legacy"].includes(managerRoleOf(entry, analysis.input.rules)))
       .flatMap((entry) => leavesOf(entry.fields))
@@ -97,7 +98,7 @@ function findIgnoredAdditions(analysis: DriftAnalysis): readonly Drift[] {
           : [];
       }),
   );
-  return [...ignoredValues.values()].flatMap(({ path, rule }): readonly Drift[] => {
+  return [...additionsByPointer.values()].flatMap(({ path, rule }): readonly Drift[] => {
     const resolved = resolvePath(live, path);
     if (resolved.kind === "missing") return [];
     const difference = { class: "added", desired: undefined, live: resolved.value } as const;
@@ -114,6 +115,6 @@ function describeIgnored(
     id: analysis.input.id,
     path: formatPath(path),
     ...difference,
-    ...attributeValue(ownersOf(analysis, path)),
+    ...attributeValue(otherOwnersOf(analysis, path)),
   };
 }

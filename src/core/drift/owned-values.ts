@@ -16,7 +16,8 @@ import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
  * For a map or list with owned children only its existence counts, so additions by other managers have
  * no effect. The order of list items counts.
  *
- * @returns A JSON list with one `[path, ...state]` row for each member of the set.
+ * @returns A JSON list with one row for each owned path: `[path, "value", value]`, `[path, "present"]`
+ * or `[path]`.
  */
 export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): string {
   const rows: string[] = [];
@@ -25,7 +26,7 @@ export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): 
     for (const node of nodesInLiveOrder(value, set)) {
       const path = prefix + formatPath([node.element]);
       const childValue = value === undefined ? undefined : valueIn(value, [node.element]);
-      if (node.isMember) rows.push(`[${JSON.stringify(path)}${stateOf(childValue, node)}]`);
+      if (node.isMember) rows.push(`[${JSON.stringify(path)}${formatRowSuffix(childValue, node)}]`);
       if (!isLeaf(node)) addRows(childValue, node.children, path);
     }
   }
@@ -37,7 +38,7 @@ export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): 
  * What follows a path in its row: a leaf's value, "present" for a map or list, or nothing if the path
  * is missing.
  */
-function stateOf(childValue: Json | undefined, node: FieldNode): string {
+function formatRowSuffix(childValue: Json | undefined, node: FieldNode): string {
   if (childValue === undefined) return "";
   return isLeaf(node) ? `,"value",${canonicalText(childValue)}` : `,"present"`;
 }

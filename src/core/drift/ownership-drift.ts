@@ -75,7 +75,7 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
     .filter(({ path }) => !sets.some((set) => ownsPath(set, path, analysis.allOwnedPaths)))
     .filter(({ path }) => !isExemptPath(analysis, formatPath(path)))
     .map(({ path, before }) => ({
-      ...makeOwnershipDrift(analysis, {
+      ...makeFoundDrift(analysis, {
         class: "added",
         path: formatPath(path),
         value: before,
@@ -100,7 +100,7 @@ function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
   const owners = analysis.entries.filter(isReleaseMarker);
   const details = { class: "legacy", path: "", value: undefined, owners } as const;
   const moves = owners.map((entry) => ({ entry, paths: entry.fields }));
-  return { ...makeOwnershipDrift(analysis, details), concerns: "lost", moves };
+  return { ...makeFoundDrift(analysis, details), concerns: "lost", moves };
 }
 
 function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
@@ -141,25 +141,25 @@ function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet 
 /** Reports all paths that an entry shares with Lockstep as one drift, at their common prefix. */
 function describeSharedPaths(
   analysis: DriftAnalysis,
-  sharedPaths: {
+  details: {
     readonly class: DriftClass;
     readonly entry: ManagerEntry;
     readonly paths: FieldSet;
   },
 ): readonly FoundDrift[] {
-  if (isEmptySet(sharedPaths.paths)) return [];
-  const paths = pathsOf(sharedPaths.paths);
+  if (isEmptySet(details.paths)) return [];
+  const paths = pathsOf(details.paths);
   const path = commonPrefix(paths);
   const value = paths.length === 1 ? valueIn(analysis.input.live, path) : undefined;
   return [
     {
-      ...makeOwnershipDrift(analysis, {
-        class: sharedPaths.class,
+      ...makeFoundDrift(analysis, {
+        class: details.class,
         path: formatPath(path),
         value,
-        owners: [sharedPaths.entry],
+        owners: [details.entry],
       }),
-      moves: [{ entry: sharedPaths.entry, paths: sharedPaths.paths }],
+      moves: [{ entry: details.entry, paths: details.paths }],
     },
   ];
 }
@@ -173,7 +173,7 @@ function commonPrefix(paths: readonly FieldPath[]): FieldPath {
   return length < 0 ? first : first.slice(0, length);
 }
 
-function makeOwnershipDrift(
+function makeFoundDrift(
   analysis: DriftAnalysis,
   details: {
     readonly class: DriftClass;
@@ -191,7 +191,7 @@ function makeOwnershipDrift(
       live: details.value,
       ...attributeToOwners(details.owners),
     },
-    location: [],
+    parsedPath: [],
     concerns: "ownership",
     isRevertible: true,
     moves: [],
@@ -209,7 +209,7 @@ export function describeRetainedPaths(
   retained: readonly Move[],
 ): readonly Drift[] {
   return retained.flatMap(({ entry, paths }) =>
-    topPaths(paths).map((path) => ({
+    outermostPaths(paths).map((path) => ({
       id,
       class: "coowned",
       path: formatPath(path),
@@ -221,7 +221,7 @@ export function describeRetainedPaths(
 }
 
 /** The paths of a set that have no ancestor in it, such as a list item without its fields. */
-function topPaths(set: FieldSet): readonly FieldPath[] {
+function outermostPaths(set: FieldSet): readonly FieldPath[] {
   return pathsOf(set).filter(
     (path) => !path.slice(1).some((_, index) => hasPath(set, path.slice(0, index + 1))),
   );

@@ -65,20 +65,23 @@ export function recordEdits(
 ): readonly WatchedEdit[] {
   const [comparedBefore, comparedAfter] = [comparedPart(before), comparedPart(after)];
   if (isJsonEqual(comparedBefore, comparedAfter)) return earlierEdits;
-  const [ownersBefore, ownersAfter] = [readManagerEntries(before), readManagerEntries(after)];
+  const [managedFieldsBefore, managedFieldsAfter] = [
+    readManagerEntries(before),
+    readManagerEntries(after),
+  ];
   const shape = shapeOf(
-    [...ownersBefore.entries, ...ownersAfter.entries].map(({ fields }) => fields),
+    [...managedFieldsBefore.entries, ...managedFieldsAfter.entries].map(({ fields }) => fields),
   );
-  const changes = diffJson(comparedBefore, comparedAfter, shape);
-  const differences = changes.map((each) => ({
+  const differences = diffJson(comparedBefore, comparedAfter, shape);
+  const differencesWithPointers = differences.map((each) => ({
     ...each,
     path: formatPath(each.path),
   }));
   const unaffectedEdits = earlierEdits
     .filter(isValueEdit)
-    .filter(({ path }) => !differences.some((each) => isRelated(path, each.path)));
-  const writer = findWriter(ownersBefore.entries, ownersAfter.entries);
-  const newEdits = differences
+    .filter(({ path }) => !differencesWithPointers.some((each) => pathsOverlap(path, each.path)));
+  const writer = findWriter(managedFieldsBefore.entries, managedFieldsAfter.entries);
+  const newEdits = differencesWithPointers
     .filter(({ after: value }) => value === undefined || isForeignApply(writer))
     .filter(({ kind, ...values }) => kind === "value" && isSmall(values.after ?? values.before))
     .map((each) => ({
@@ -87,15 +90,15 @@ export function recordEdits(
       after: each.after,
       writer: writerOf(writer),
     }));
-  const entries = ownersAfter.entries.filter(
+  const entriesOfOthers = managedFieldsAfter.entries.filter(
     (each) => each.operation === "Update" || isForeignApply(each),
   );
   const atomicEdits = isBuiltInKind(after)
     ? []
     : recordAtomicEdits(earlierEdits.filter(isAtomicEdit), {
-        differences: changes,
+        differences,
         after,
-        entries,
+        entries: entriesOfOthers,
       });
   return [...[...unaffectedEdits, ...newEdits].slice(-EDITS_MAX), ...atomicEdits];
 }
@@ -143,13 +146,13 @@ function findWriter(
 ): ManagerEntry | undefined {
   const earlierEntries = new Map(before.map((entry) => [entryIdentity(entry), entry]));
   const [writer, ...others] = after.filter((entry) =>
-    hasGained(earlierEntries.get(entryIdentity(entry)), entry),
+    hasNewTimeOrFields(earlierEntries.get(entryIdentity(entry)), entry),
   );
   const isCertain = writer !== undefined && others.length === 0 && isAttributable(writer);
   return isCertain && writer.subresource === "" ? writer : undefined;
 }
 
-function hasGained(before: ManagerEntry | undefined, after: ManagerEntry): boolean {
+function hasNewTimeOrFields(before: ManagerEntry | undefined, after: ManagerEntry): boolean {
   if (before === undefined || before.time !== after.time) return true;
   return !isEmptySet(differenceSets(after.fields, before.fields));
 }
@@ -163,12 +166,12 @@ function comparedPart(object: JsonObject): JsonObject {
 }
 
 /** Whether two paths are equal, or one contains the other. */
-function isRelated(a: string, b: string): boolean {
+function pathsOverlap(a: string, b: string): boolean {
   return isAtOrBelow(a, b) || isAtOrBelow(b, a);
 }
 
 /**
- * Attributes a drift that `managedFields` cannot, if the watch saw the write that caused it.
+ * Names the writer of a drift for which `managedFields` shows none, if the watch saw the write.
  * Lockstep's own applies are never blamed.
  *
  * For a removal, that write must have removed the whole desired value. For a value that only Apply
@@ -188,28 +191,26 @@ export function attributeFromWatch(
 
 function isUnattributed({ class: kind, manager, operation, attribution }: Drift): boolean {
   if (kind === "removed") return manager === "";
-  const isValue = kind === "changed" || kind === "added";
-  return isValue && attribution === "unknown" && operation === "Apply";
+  const hasLiveValue = kind === "changed" || kind === "added";
+  return hasLiveValue && attribution === "unknown" && operation === "Apply";
 }
 
 function isCausedBy(drift: Drift, { before = null, after }: ValueEdit): boolean {
-  if (drift.class === "removed") return after === undefined && isContainedIn(drift.desired, before);
+  if (drift.class === "removed") return after === undefined && isSubsetOf(drift.desired, before);
   return after !== undefined && isJsonEqual(drift.live, after);
 }
 
 /** Whether `actual` has every desired value. It may also have defaults that the server added. */
-function isContainedIn(desired: Json | undefined, actual: Json): boolean {
+function isSubsetOf(desired: Json | undefined, actual: Json): boolean {
   if (isJsonObject(desired)) {
     return Object.keys(desired).every((key) => {
       const actualValue = valueAt(actual, key);
-      return actualValue !== undefined && isContainedIn(valueAt(desired, key), actualValue);
+      return actualValue !== undefined && isSubsetOf(valueAt(desired, key), actualValue);
     });
   }
   if (isJsonList(desired)) {
     const hasSameLength = isJsonList(actual) && actual.length === desired.length;
-    return (
-      hasSameLength && desired.every((item, index) => isContainedIn(item, actual[index] ?? null))
-    );
+    return hasSameLength && desired.every((item, index) => isSubsetOf(item, actual[index] ?? null));
   }
   return isJsonEqual(desired, actual);
 }

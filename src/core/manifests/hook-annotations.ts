@@ -15,6 +15,7 @@ export interface Hook {
    * ServiceAccount.
    */
   readonly isTask: boolean;
+  /** The outcomes after which the hook's delete policy removes the object. */
   readonly deleteWhen: { readonly complete: boolean; readonly failed: boolean };
   /** The object's key in Git, if Lockstep gave the hook another name. */
   readonly keyInGit?: ObjectKey;
@@ -48,17 +49,17 @@ const NON_SYNC_EVENT =
 export function readHooks(body: JsonObject): readonly Hook[] {
   const events = hookEventsOf(body);
   if (events.length === 0) return [];
-  const policies = [ARGO_HOOK, HELM_HOOK]
+  const deletePolicies = [ARGO_HOOK, HELM_HOOK]
     .flatMap((key) => annotationListOf(body, `${key}-delete-policy`))
     .map((word) => word.replaceAll("-", ""));
   const common = {
-    tool: hookKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
+    tool: hookAnnotationKeyOf(body) === ARGO_HOOK ? "argo" : "helm",
     weight:
       integerAnnotationOf(body, SYNC_WAVE) ?? integerAnnotationOf(body, `${HELM_HOOK}-weight`) ?? 0,
     isTask: TASK_KINDS.has(kindKey(idOf(body))),
     deleteWhen: {
-      complete: policies.includes("hooksucceeded"),
-      failed: policies.includes("hookfailed"),
+      complete: deletePolicies.includes("hooksucceeded"),
+      failed: deletePolicies.includes("hookfailed"),
     },
   } as const;
   return PHASES.flatMap((entry) => {
@@ -89,7 +90,7 @@ export function explainExcludedHook(body: JsonObject): string | undefined {
 }
 
 export function describeExclusion(body: JsonObject): string {
-  const key = hookKeyOf(body);
+  const key = hookAnnotationKeyOf(body);
   const name = textAt(body, "metadata", "name") ?? textAt(body, "metadata", "generateName");
   const { kind } = idOf(body);
   // Charts often give test Pods random names, which would change the stored status on every render.
@@ -103,10 +104,12 @@ export function describeExclusion(body: JsonObject): string {
  * ordinary object.
  */
 export function hookEventsOf(body: JsonObject): readonly string[] {
-  return annotationListOf(body, hookKeyOf(body)).filter((event) => event !== "crd-install");
+  return annotationListOf(body, hookAnnotationKeyOf(body)).filter(
+    (event) => event !== "crd-install",
+  );
 }
 
-function hookKeyOf(body: JsonObject): string {
+function hookAnnotationKeyOf(body: JsonObject): string {
   return (annotationOf(body, ARGO_HOOK) ?? "") === "" ? HELM_HOOK : ARGO_HOOK;
 }
 

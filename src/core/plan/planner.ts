@@ -1,4 +1,4 @@
-import { warnOfUnlistedAutoscalers } from "../drift/unmanaged/warnings.ts";
+import { warnOfAutoscalerListErrors } from "../drift/unmanaged/warnings.ts";
 import type { Warning } from "../manifests/manifest.ts";
 import { type ObjectKey, objectKey } from "../model/object/object-id.ts";
 import {
@@ -137,7 +137,7 @@ function orphanWithDeadlock(plan: OrphanPlan, deadlocks: Deadlocks): OrphanPlan 
 
 function findWarnings(context: PlanContext, snapshot: Snapshot): readonly Warning[] {
   return [
-    ...warnOfUnlistedAutoscalers(snapshot.autoscalers.listFailed),
+    ...warnOfAutoscalerListErrors(snapshot.autoscalers.listFailed),
     ...warnOfUnwatchedSources(snapshot.sources),
     ...snapshot.memos.call(firstWarnings, context.select(selectManifestWarnings)),
     ...findUnmatchedRules(context),

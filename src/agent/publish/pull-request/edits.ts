@@ -10,7 +10,10 @@ import {
   type ProposedDrift,
   type StoredProposals,
 } from "../../../core/drift/proposals/proposal.ts";
-import { type NewestAdoption, planNewest } from "../../../core/drift/proposals/pull-request.ts";
+import {
+  type NewestAdoption,
+  planNewestAdoption,
+} from "../../../core/drift/proposals/pull-request.ts";
 import {
   findProposalBudget,
   type ProposalBudget,
@@ -218,7 +221,7 @@ async function planFiles(
     const text = await readFile(file);
     const files = new Map(text === undefined ? [] : [[file, text]]);
     budget.remaining -= text?.length ?? 0;
-    const part = planNewest(
+    const part = planNewestAdoption(
       {
         manifests: manifestsByFile.get(file) ?? [],
         files,

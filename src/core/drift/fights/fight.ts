@@ -22,7 +22,7 @@ export interface ForeignChange {
   readonly path: string;
   /** The managers that made the change, if known. */
   readonly managers: readonly string[];
-  /** Reverts of this path may slow down but never stop. See `isNeverStopped`. */
+  /** The path affects security (see `security-fields.ts`), so its reverts may slow down but never stop. */
   readonly isNeverStopped: boolean;
 }
 
@@ -32,6 +32,7 @@ export interface Fight {
   readonly managers: readonly string[];
   /** The number of reverts. */
   readonly count: number;
+  /** The time of the first revert. */
   readonly firstMs: number;
   /** The time of the last revert. */
   readonly lastMs: number;
@@ -67,8 +68,8 @@ export const NO_FIGHTS: ObjectFights = { whole: undefined, paths: new Map() };
 const OBJECT_BUDGET_FACTOR = 4;
 
 /**
- * The rules for a whole object. They slow reverts down but never stop them, because that would also
- * stop reverts of uncontested paths.
+ * The rules for the budget of a whole object. They slow reverts down but never stop them, because a
+ * stop would also affect the object's uncontested paths.
  */
 export function objectRules(rules: FightRules): FightRules {
   return { ...rules, budget: rules.budget * OBJECT_BUDGET_FACTOR, onBudget: "slow" };
@@ -145,16 +146,20 @@ export function chooseRevertTime(
   const objectDueMs = dueTimeOf(fights.whole, { ...context, rules: objectRules(context.rules) });
   const contested = new Set<string>();
   const stopped = new Set<string>();
-  const times: number[] = [];
+  const dueTimesMs: number[] = [];
   for (const { path, isNeverStopped } of foreignChanges) {
     const pathDueMs = dueTimeOf(fights.paths.get(fightKeyOf(path)), context);
     if (pathDueMs !== undefined || objectDueMs !== undefined) contested.add(path);
     const isStopped =
       pathDueMs !== undefined && context.rules.onBudget === "stop" && !isNeverStopped;
     if (isStopped) stopped.add(path);
-    else times.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
+    else dueTimesMs.push(Math.max(pathDueMs ?? context.nowMs, objectDueMs ?? context.nowMs));
   }
-  return { contested, stopped, atMs: times.length === 0 ? undefined : Math.min(...times) };
+  return {
+    contested,
+    stopped,
+    atMs: dueTimesMs.length === 0 ? undefined : Math.min(...dueTimesMs),
+  };
 }
 
 /** When a contested path is due for a revert. Returns `undefined` if it is not contested. */

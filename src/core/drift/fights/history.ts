@@ -65,14 +65,14 @@ function observeFight(
   if (managers === undefined) return fight.isDrifted ? { ...fight, isDrifted: false } : fight;
   return {
     ...fight,
-    ...(isQuiet(fight, context) ? FULL_BUDGET : {}),
-    managers: joinManagers(fight.managers, managers),
+    ...(isQuiet(fight, context) ? UNSPENT_BUDGET : {}),
+    managers: addManagers(fight.managers, managers),
     isDrifted: true,
     lastActivityMs: context.nowMs,
   };
 }
 
-const FULL_BUDGET = { recentMs: [], delayedCount: undefined } as const;
+const UNSPENT_BUDGET = { recentMs: [], delayedCount: undefined } as const;
 
 /** Records a write that reverted these changes. */
 export function recordReverts(
@@ -90,10 +90,10 @@ export function recordReverts(
     paths.set(key, after);
   }
   const managers = foreignChanges.flatMap((each) => each.managers);
-  const previous =
+  const previousObjectFight =
     fights.whole !== undefined && isWorthKeeping(fights.whole, context) ? fights.whole : undefined;
   const whole = countRevert(
-    previous,
+    previousObjectFight,
     { managers, isNeverStopped: true },
     { ...context, rules: objectRules(context.rules) },
   );
@@ -101,8 +101,8 @@ export function recordReverts(
 }
 
 /**
- * Whether to keep a path's history. A single revert followed by a window without changes is
- * dropped.
+ * Whether to keep a path's history. It is dropped if the path was reverted only once, and has then
+ * stayed unchanged for a whole window.
  */
 function isWorthKeeping(fight: Fight, context: FightContext): boolean {
   return fight.count > 1 || !isQuiet(fight, context);
@@ -117,7 +117,7 @@ function countRevert(
   const budgetState = spendBudget(before, context);
   return {
     ...budgetState,
-    managers: joinManagers(before?.managers ?? [], change.managers),
+    managers: addManagers(before?.managers ?? [], change.managers),
     count: (before?.count ?? 0) + 1,
     firstMs: before?.firstMs ?? nowMs,
     lastMs: nowMs,
@@ -152,7 +152,7 @@ function spendBudget(
  * Adds new managers, up to the limit. The first one is always kept, so that a fight is always
  * reported under the same name.
  */
-function joinManagers(
+function addManagers(
   previous: readonly string[],
   observedManagers: readonly string[],
 ): readonly string[] {

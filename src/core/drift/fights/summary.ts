@@ -70,13 +70,13 @@ export function listFights(
   );
   if (whole?.hasExhaustedBudget === true) {
     const row = toListedFight({ path: "", fight: whole, objectNextRevertMs }, objectOptions);
-    rows.set("", isAllStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);
+    rows.set("", areAllRevertsStopped(paths, options) ? { ...row, nextRevertMs: undefined } : row);
   }
   return [...rows.values()];
 }
 
 /** Whether reverts have stopped for every path that currently differs from Git. */
-function isAllStopped(paths: ObjectFights["paths"], options: SummaryOptions): boolean {
+function areAllRevertsStopped(paths: ObjectFights["paths"], options: SummaryOptions): boolean {
   const driftedFights = [...paths.values()].filter((fight) => fight.isDrifted);
   return (
     driftedFights.length > 0 &&

@@ -31,7 +31,7 @@ export interface CoOwners {
   /** The paths of allowed managers. They remain, and are reported. */
   readonly retainedPaths: readonly Move[];
   /**
-   * Lockstep's maps and lists (not pod containers) that hold fields of an allowed manager. They must be
+   * Lockstep's maps and lists that hold fields of an allowed manager. They must be
    * removed from Lockstep's `managedFields` entry before the apply. Otherwise, for a kind without a
    * schema, the server would delete them with all their contents.
    */
@@ -68,11 +68,11 @@ export function findCoOwners(input: Removal): CoOwners {
   const coOwners = input.entries
     .filter((entry) => managerRoleOf(entry, rules) !== "own")
     .map((entry) => ({ entry, ...splitAffectedPaths(entry, allowedPaths, input) }));
-  const keptByAny = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
+  const keptByAnyManager = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
   const moves = coOwners.map(({ entry, movedPaths }) => ({ entry, paths: movedPaths }));
   const retainedPaths = coOwners.map(({ entry, keptPaths }) => ({
     entry,
-    paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAny }, path)),
+    paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAnyManager }, path)),
   }));
   const collectionsToStopOwning = filterSet(removed, (path) =>
     holdsAllowedFields(allowedPaths, path),
@@ -93,7 +93,7 @@ function splitAffectedPaths(
   const { removed, emptiedCollections } = input;
   const affectedPaths = filterSet(
     entry.fields,
-    (path) => isWithin(removed, path) || hasPath(emptiedCollections, path),
+    (path) => hasPathOrAncestor(removed, path) || hasPath(emptiedCollections, path),
   );
   const movedPaths = filterSet(
     affectedPaths,
@@ -103,7 +103,7 @@ function splitAffectedPaths(
         !mayKeepPath(entry, path, input)),
   );
   const keptPaths = filterSet(differenceSets(affectedPaths, movedPaths), (path) =>
-    isWithin(removed, path),
+    hasPathOrAncestor(removed, path),
   );
   return { movedPaths, keptPaths };
 }
@@ -150,20 +150,21 @@ function ownsOnlyEmptiedCollection(
   return node !== undefined && isLeaf(node) && hasPath(emptiedCollections, path);
 }
 
-/** Whether the set has the path or one of its ancestors. */
-function isWithin(set: FieldSet, path: FieldPath): boolean {
+function hasPathOrAncestor(set: FieldSet, path: FieldPath): boolean {
   return path.some((_, index) => hasPath(set, path.slice(0, index + 1)));
 }
 
 /** Whether the path is inside a removed list item that no allowed manager owns. */
 function isRemovedWithItem(
-  sets: { readonly removed: FieldSet; readonly keptByAny: FieldSet },
+  sets: { readonly removed: FieldSet; readonly keptByAnyManager: FieldSet },
   path: FieldPath,
 ): boolean {
   return path.some((element, index) => {
     const prefix = path.slice(0, index + 1);
     return (
-      element.kind === "key" && hasPath(sets.removed, prefix) && !hasPath(sets.keptByAny, prefix)
+      element.kind === "key" &&
+      hasPath(sets.removed, prefix) &&
+      !hasPath(sets.keptByAnyManager, prefix)
     );
   });
 }

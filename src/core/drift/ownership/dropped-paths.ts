@@ -31,9 +31,9 @@ function collectionPathsOf(set: FieldSet, prefix: FieldPath): readonly FieldPath
   return sortedNodes(set).flatMap((node) => {
     const path = [...prefix, node.element];
     if (isEmptySet(node.children)) return [];
-    // A list item is owned like a single value, so its own path is left out.
-    const ownPath = node.element.kind === "field" ? [path] : [];
-    return [...ownPath, ...collectionPathsOf(node.children, path)];
+    // A list item is owned like a single value, so it does not count as a collection.
+    const collectionPath = node.element.kind === "field" ? [path] : [];
+    return [...collectionPath, ...collectionPathsOf(node.children, path)];
   });
 }
 
@@ -65,9 +65,9 @@ export function findPathsOwnedByOthers(
   desired: JsonObject,
   isExempt: (path: FieldPath) => boolean,
 ): FieldSet {
-  const others = entries.filter(({ subresource }) => subresource === "");
+  const mainResourceEntries = entries.filter(({ subresource }) => subresource === "");
   return unionAll(
-    others.map(({ fields }) =>
+    mainResourceEntries.map(({ fields }) =>
       filterSet(fields, (path) => resolvePath(desired, path).kind === "found" && !isExempt(path)),
     ),
   );

@@ -19,8 +19,8 @@ interface ReleaseInput {
  * Plans the release of an object, which removes Lockstep's Apply entry, labels and annotations. All
  * other values and entries are kept. Lockstep's fields become unowned, so the next tool can apply
  * them without conflicts.
- * @returns A JSON patch guarded by the resourceVersion. It is empty if the object has nothing of
- * Lockstep's.
+ * @returns A JSON patch guarded by the resourceVersion. It is empty if there is nothing to
+ * remove.
  */
 export function planObjectRelease(input: ReleaseInput): readonly Operation[] {
   const { live } = input;
@@ -93,7 +93,7 @@ function isLockstepEntry(raw: Json, managers: readonly string[]): boolean {
  * The field manager of the release marker: the `managedFields` entry that shows that Lockstep released
  * the object.
  */
-export const MARKER_MANAGER = "lockstep-released";
+export const RELEASE_MARKER_MANAGER = "lockstep-released";
 
 /** The marker owns this annotation, but it is never set on the object. */
 const MARKER_ANNOTATION = "lockstep.dev/released";
@@ -104,13 +104,13 @@ const MARKER_PATH = fieldPath(["metadata", "annotations", MARKER_ANNOTATION]);
  * An entry that replaces Lockstep's on a released object, and owns no existing field.
  *
  * An empty `managedFields` would be a reset: the server would stop tracking updates, and the next
- * apply would conflict with `before-first-apply`. If Lockstep takes the object back, the marker
+ * apply would conflict with `before-first-apply`. If Lockstep manages the object again, the marker
  * also shows that the unowned fields were its own.
  * @param time RFC 3339 in whole seconds.
  */
 function renderReleaseMarker(apiVersion: string, time: string): JsonObject {
   return {
-    manager: MARKER_MANAGER,
+    manager: RELEASE_MARKER_MANAGER,
     operation: "Update",
     apiVersion,
     time,
@@ -125,7 +125,8 @@ export function isReleaseMarker({
   subresource,
   fields,
 }: ManagerEntry): boolean {
-  const isMarkerEntry = manager === MARKER_MANAGER && operation === "Update" && subresource === "";
+  const isMarkerEntry =
+    manager === RELEASE_MARKER_MANAGER && operation === "Update" && subresource === "";
   return isMarkerEntry && hasPath(fields, MARKER_PATH);
 }
 

@@ -47,7 +47,7 @@ interface TransferInput {
   readonly apiVersion: string;
   readonly moves: readonly Move[];
   /**
-   * Unowned paths to claim after Lockstep's entry was lost, so that the next apply removes them.
+   * Unowned paths to add to Lockstep's entry after that was lost, so that the next apply removes them.
    */
   readonly claims?: FieldSet;
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
@@ -81,14 +81,14 @@ export interface TransferPlan {
  * without entries is not patched: its first apply makes the server record `before-first-apply`.
  */
 export function planTransfer(input: TransferInput): TransferPlan {
-  const { entries, undecodable } = readManagerEntries(input.live);
+  const { entries, unparsableCount } = readManagerEntries(input.live);
   const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
   const [possibleMoves, skipped] = partitionMoves(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
-  const isBlocked = entries.length === 0 || (ownEntry === undefined && undecodable > 0);
-  if (isBlocked) return { patch: [], skipped: input.moves };
+  const cannotPatch = entries.length === 0 || (ownEntry === undefined && unparsableCount > 0);
+  if (cannotPatch) return { patch: [], skipped: input.moves };
 
-  const entryChanges = changeSourceEntries(entries, pathsByIdentity(possibleMoves), input.live);
+  const entryChanges = removeMovedPaths(entries, pathsByIdentity(possibleMoves), input.live);
   const transferredPaths = unionAll([
     input.claims ?? EMPTY_SET,
     ...entryChanges.map((each) => each.transferredPaths),
@@ -117,18 +117,21 @@ function partitionMoves(
   const { byVersion = new Map() } = input;
   const destination = { apiVersion: ownEntryVersion(ownEntry, input), byVersion };
   const liveIdentities = new Set(entries.map(entryIdentity));
-  const rebased = input.moves.map((move) => {
+  const movesWithMovablePaths = input.moves.map((move) => {
     const { entry } = move;
 
     const isMovable =
       isOfMainResource(entry) &&
       !isOwnEntry(entry, input.manager) &&
       liveIdentities.has(entryIdentity(entry));
-    return { move, paths: isMovable ? rebasePaths(entry, move.paths, destination) : EMPTY_SET };
+    return {
+      move,
+      paths: isMovable ? filterPathsValidAtVersion(entry, move.paths, destination) : EMPTY_SET,
+    };
   });
   return [
-    rebased.map(({ move, paths }) => ({ entry: move.entry, paths })),
-    rebased
+    movesWithMovablePaths.map(({ move, paths }) => ({ entry: move.entry, paths })),
+    movesWithMovablePaths
       .filter(({ move, paths }) => !isEmptySet(differenceSets(move.paths, paths)))
       .map(({ move }) => move),
   ];
@@ -179,7 +182,7 @@ interface EntryChange {
   readonly after: JsonObject | undefined;
 }
 
-function changeSourceEntries(
+function removeMovedPaths(
   entries: readonly ManagerEntry[],
   movedByIdentity: ReadonlyMap<string, FieldSet>,
   live: JsonObject,
@@ -201,8 +204,8 @@ function changeSourceEntries(
 }
 
 /**
- * Whether a set owns a real value. An entry often keeps only empty maps, such as `f:annotations:
- * {}`, or the write-only `stringData`.
+ * Whether a set owns a real value. After a transfer, an entry often keeps only empty maps, such as
+ * `f:annotations: {}`, or the write-only `stringData`.
  */
 function ownsValue(set: FieldSet, live: JsonObject): boolean {
   return leavesOf(set).some((path) => {
@@ -247,7 +250,7 @@ export type ObjectByVersion = ReadonlyMap<string, JsonObject>;
  * The paths of an entry that exist with an equal value at another API version. Other paths may mean
  * something else there, so they cannot be transferred.
  */
-export function rebasePaths(
+export function filterPathsValidAtVersion(
   entry: ManagerEntry,
   paths: FieldSet,
   destination: { readonly apiVersion: string; readonly byVersion: ObjectByVersion },

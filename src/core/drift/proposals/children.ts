@@ -3,8 +3,8 @@ import { isSameProposal } from "./tracking.ts";
 
 /**
  * Copies the children's proposals (changes that a pull request offers to adopt) into the list of their
- * top-level stack, which opens the pull request. The child owns what has drifted, and the top-level
- * stack owns the pull request number and whether it was declined. So each field has a single writer.
+ * top-level stack, which opens the pull request. Each field of a proposal has a single writer: the child sets
+ * the drift, and the top-level stack sets the pull request number and whether it was declined.
  * @param proposalsByChild The proposals of each child whose state is known.
  * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its copies
  * are kept.
@@ -44,9 +44,9 @@ export function applyPullRequestOutcomes(
   proposals: ProposalList,
   copies: ProposalList,
 ): ProposalList {
-  const outcomes = byIdentity(copies);
+  const copiesByIdentity = byIdentity(copies);
   const next = proposals.flatMap((proposal) => {
-    const copy = outcomes.get(driftIdentity(proposal.drift)) ?? proposal;
+    const copy = copiesByIdentity.get(driftIdentity(proposal.drift)) ?? proposal;
     if (copy.isResolved === true && isSameProposal(copy, proposal)) return [];
     const { pullRequest, isDeclined } = copy;
     const isSame = pullRequest === proposal.pullRequest && isDeclined === proposal.isDeclined;

@@ -25,7 +25,7 @@ interface HotfixContent {
   /** The rollback or window that keeps the stack at an earlier commit, if any. */
   readonly pin: Pick<StackStatus, "rollback" | "window">;
   /** Whether the edits are based on an earlier commit than the branch's tip. */
-  readonly isBehind: boolean;
+  readonly isBehindTip: boolean;
 }
 
 const ROWS_MAX = 25;
@@ -38,7 +38,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
   );
   const subject = `Hot-fix of ${commitText(hotfix.id.replace(/\.[^/]*/, ""))} in ${cluster}`;
   const title = reason === "" ? subject : `${subject}: ${truncate(reason, 60)}`;
-  const edited = adoption.edited.map(({ drift, file, line }) =>
+  const editedRows = adoption.edited.map(({ drift, file, line }) =>
     markdownRow([
       [
         markdownCode(readablePath(drift.path)),
@@ -48,7 +48,7 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
       codeOrUnknown(drift.manager),
     ]),
   );
-  const unadopted = adoption.unadopted.map((each) =>
+  const unadoptedRows = adoption.unadopted.map((each) =>
     markdownRow([markdownCode(readablePath(each.drift.path)), explainUnadopted(each.reason)]),
   );
   const body = [
@@ -56,13 +56,13 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     `**Unless this is merged, Lockstep reverts the fix at ${expiryText(hotfix.untilMs)}.**`,
     ...(hotfix.reason === "" ? [] : [`Reason: ${markdownCode(hotfix.reason)}`]),
     ...warnOfPin(content),
-    ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], edited)),
+    ...markdownSection("Changes", tableOf(["Git → cluster", "Changed by"], editedRows)),
     ...markdownSection(
       "Not included: commit these yourself, or they are reverted",
-      tableOf(["Field", "Why"], unadopted),
+      tableOf(["Field", "Why"], unadoptedRows),
     ),
     ...markdownSection("What to do", [
-      unadopted.length === 0
+      unadoptedRows.length === 0
         ? "- **Merge** to keep the fix. It stays live until the commit is applied, which restarts no pods."
         : "- **Merge** to keep the changes above, and commit those that are not included.",
       "- **Close** to revert it now.",
@@ -71,18 +71,19 @@ export function renderHotfixPullRequest(content: HotfixContent): RenderedPullReq
     "Further edits of the object update this pull request. The values come from the cluster, so review them like an untrusted contribution.",
   ];
   const lines = adoption.edited.map(({ drift }) => `- ${commitText(readablePath(drift.path))}`);
+  // The trailer marks the commit as Lockstep's proposal ("offer") for the stack.
   const message = `${title}\n\n${lines.join("\n")}\n\nLockstep-Offer: ${cluster}/${stack}\n`;
   return { title, body: `${body.join("\n\n")}\n`, message };
 }
 
 /** Warnings about what a merge does while a rollback or window keeps the stack at an earlier commit. */
-function warnOfPin({ pin: { rollback, window }, isBehind }: HotfixContent): readonly string[] {
+function warnOfPin({ pin: { rollback, window }, isBehindTip }: HotfixContent): readonly string[] {
   const warnings = [
     rollback &&
       "**Merging ends the rollback**, and deploys the commits that it left. Revert or fix them first.",
     window &&
       "A window holds the stack's changes. After a merge, the fix stays live for up to 7 days, until one opens.",
-    isBehind && "This is based on the commit that runs, and may conflict with later ones.",
+    isBehindTip && "This is based on the commit that runs, and may conflict with later ones.",
   ];
   return warnings.filter((each) => typeof each === "string");
 }

@@ -33,22 +33,24 @@ export class PrivateValues {
 
   /**
    * Why a drift's values must stay out of Git, or `undefined` if they need not. `encrypted`: a
-   * decrypted value. `rendered`: a variable's value. It searches by value too, because users paste
-   * private values into other fields and objects.
+   * decrypted value. `credential`: a known secret was pasted here. `rendered`: a variable's value. It
+   * searches by value as well as by path, because users paste private values into other fields and objects.
    */
   find({ id, path, live, desired }: Omit<AdoptableDrift, "class">): UnadoptedReason | undefined {
     const strings = scalarStringsOf([live ?? null, desired ?? null]);
     if (strings.some((text) => this.#secrets.mask(text) !== text)) return "encrypted";
     if (this.#secrets.isPasted(live, desired)) return "credential";
     const manifest = this.#manifests[indexOfKey(this.#manifests, objectKey(id))];
-    const computedReason = manifest && findComputedFieldReason(manifest, path);
+    const computedFieldReason = manifest && findComputedFieldReason(manifest, path);
     const containedVariables = this.#variableValues.filter((value) =>
       strings.some((text) => text.includes(value)),
     );
-    if (computedReason !== undefined || containedVariables.length === 0) return computedReason;
+    if (computedFieldReason !== undefined || containedVariables.length === 0) {
+      return computedFieldReason;
+    }
     const { unresolved, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
-    const inGit = unresolved.length === 0 ? scalarStringsOf(value) : [];
-    return containedVariables.every((each) => inGit.some((text) => text.includes(each)))
+    const stringsInGit = unresolved.length === 0 ? scalarStringsOf(value) : [];
+    return containedVariables.every((each) => stringsInGit.some((text) => text.includes(each)))
       ? undefined
       : "rendered";
   }
@@ -67,16 +69,17 @@ export class PrivateValues {
   hideInBlockers(status: StackStatus): StackStatus {
     if (this.#variableValues.length === 0) return status;
     const hidden =
-      this.#maskedStatusCache.get(status) ?? mapBlockers(status, (text) => this.#hide(text));
+      this.#maskedStatusCache.get(status) ??
+      mapBlockers(status, (text) => this.#hideVariables(text));
     this.#maskedStatusCache.set(status, hidden);
     return hidden;
   }
 
   hideInRollout(record: RolloutRecord): RolloutRecord {
-    return hideInRollout(record, (text) => this.#hide(text));
+    return hideInRollout(record, (text) => this.#hideVariables(text));
   }
 
-  #hide(text: string): string {
+  #hideVariables(text: string): string {
     return this.#variableValues.reduce((masked, value) => masked.replaceAll(value, HIDDEN), text);
   }
 }
@@ -94,7 +97,7 @@ export function hideBlockers(status: StackStatus): StackStatus {
   return mapBlockers(status, (text) => text && HIDDEN);
 }
 
-/** Hides the versions and the cause of a rollout, by default in full. */
+/** Applies `hide` to the versions and the cause of a rollout. The default hides each of them completely. */
 export function hideInRollout(
   record: RolloutRecord,
   hide: (text: string) => string = () => HIDDEN,

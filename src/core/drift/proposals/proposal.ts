@@ -13,6 +13,7 @@ export interface ProposalCandidate {
   readonly action: DriftAction;
   /** The mode that prevented a revert. */
   readonly mode?: NonEnforcingMode;
+  /** Set if the drift is already known not to be adoptable, with the reason. */
   readonly unadoptable?: Unadoptable;
 }
 
@@ -79,7 +80,7 @@ interface PullRequestRecord {
   readonly closed: number;
   /** When Lockstep closed that pull request, in epoch milliseconds. */
   readonly closedAtMs: number;
-  /** How many pull requests Lockstep closed in quick succession. */
+  /** How many pull requests Lockstep itself closed in quick succession. */
   readonly ownCloses: number;
 }
 

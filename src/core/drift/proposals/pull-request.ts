@@ -57,7 +57,7 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
       ? `Report ${countText(adoption.unadopted.length, "change")} made in ${cluster} to stack ${stack}`
       : `Adopt ${countText(count, "change")} made in ${cluster} into stack ${stack}`;
   const bodies = ROW_LIMITS.map((rowLimit) =>
-    (count === 0 ? renderReportBody : renderBody)(content, rowLimit),
+    (count === 0 ? renderReportOnlyBody : renderAdoptionBody)(content, rowLimit),
   );
   const body = bodies.find((text) => text.length <= content.bodyMax) ?? bodies.at(-1) ?? "";
   const lines = (count === 0 ? adoption.unadopted.slice(0, ROW_LIMITS[0]) : adoption.edited).map(
@@ -69,7 +69,7 @@ export function renderPullRequest(content: PullRequestContent): RenderedPullRequ
 }
 
 /** The body of a pull request with edits: the changes first, then how to respond to them. */
-function renderBody(content: PullRequestContent, rowLimit: number): string {
+function renderAdoptionBody(content: PullRequestContent, rowLimit: number): string {
   const { adoption, report } = content;
   const unadoptedCount = adoption.unadopted.length;
   return `${[
@@ -85,7 +85,7 @@ function renderBody(content: PullRequestContent, rowLimit: number): string {
   ].join("\n\n")}\n`;
 }
 
-function renderReportBody(content: PullRequestContent, rowLimit: number): string {
+function renderReportOnlyBody(content: PullRequestContent, rowLimit: number): string {
   const { report, stack, cluster } = content;
   return `${[
     `Stack ${markdownCode(stack)} was changed in cluster ${markdownCode(cluster)}, and Lockstep has no edit to propose. This pull request holds only the drift report.`,
@@ -118,9 +118,10 @@ function renderIntro(content: PullRequestContent): string {
 
 function renderDeferred({ deferredCount }: PullRequestContent): readonly string[] {
   if (deferredCount === 0) return [];
-  const [is, them] = deferredCount === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
+  const [is, deferralClause] =
+    deferredCount === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
   return [
-    `${countText(deferredCount, "more difference")} ${is} older than these, or in files that were not read: ${them} until some of these are resolved.`,
+    `${countText(deferredCount, "more difference")} ${is} older than these, or in files that were not read: ${deferralClause} until some of these are resolved.`,
   ];
 }
 
@@ -233,7 +234,7 @@ export interface NewestAdoption {
  * Plans the edits for the newest adoptable drifts that fit into the budget. `request.drifts` must
  * be sorted oldest first.
  */
-export function planNewest(
+export function planNewestAdoption(
   request: AdoptionRequest<ProposedDrift>,
   budget: ProposalBudget,
 ): NewestAdoption {
@@ -243,8 +244,8 @@ export function planNewest(
     fullAdoption.edited.length -
     takeFitting(newestFirst.slice(0, budget.count), budget.bytes, serializeAtMaxSize).length;
   if (deferredCount === 0) return { adoption: fullAdoption, deferredCount };
-  const chosen = new Set(fullAdoption.edited.slice(deferredCount).map(({ drift }) => drift));
-  const drifts = request.drifts.filter((drift) => chosen.has(drift));
+  const chosenDrifts = new Set(fullAdoption.edited.slice(deferredCount).map(({ drift }) => drift));
+  const drifts = request.drifts.filter((drift) => chosenDrifts.has(drift));
   const adoption = planAdoption({ ...request, drifts });
   return {
     adoption: { ...adoption, unadopted: [...fullAdoption.unadopted, ...adoption.unadopted] },

@@ -90,16 +90,16 @@ export function serializeProposals({ proposals, notes }: StoredProposals): strin
     return "";
   }
   const newestFirst = proposals.toReversed();
-  const ranked = newestFirst.toSorted((a, b) => rankOf(b) - rankOf(a));
+  const byPriority = newestFirst.toSorted((a, b) => storagePriorityOf(b) - storagePriorityOf(a));
   const budget = SERIALIZED_LENGTH_MAX - JSON.stringify({ notes, offers: [] }).length;
-  const fittingProposals = new Set(takeFitting(ranked, budget, serializeProposal));
+  const fittingProposals = new Set(takeFitting(byPriority, budget, serializeProposal));
   return JSON.stringify({
     notes,
     offers: proposals.filter((entry) => fittingProposals.has(entry)).map(toStoredProposal),
   });
 }
 
-function rankOf({ isDeclined, pullRequest }: ProposedChange): number {
+function storagePriorityOf({ isDeclined, pullRequest }: ProposedChange): number {
   if (isDeclined) return 2;
   return pullRequest === 0 ? 0 : 1;
 }
@@ -135,12 +135,12 @@ export function spendProposalBudget(
 
 /** Serializes a drift with the longest possible metadata, as an upper bound of its stored size. */
 export function serializeAtMaxSize(drift: ProposedDrift): string {
-  const longest = {
+  const longestMetadata = {
     state: "reverted",
     foundAtMs: 8.6e15,
     pullRequest: Number.MAX_SAFE_INTEGER,
   } as const;
-  return serializeProposal({ drift, ...longest, isDeclined: false });
+  return serializeProposal({ drift, ...longestMetadata, isDeclined: false });
 }
 
 function serializeProposal(proposal: ProposedChange): string {
@@ -168,8 +168,8 @@ function toStoredProposal({
   const { id, class: driftClass, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
-    // A withheld change is stored with the class `missing`, which earlier releases skip. They would
-    // otherwise read an entry without values as a removal.
+    // A change whose values are withheld is stored with the class `missing`, which earlier releases skip.
+    // They would otherwise read an entry without values as a removal.
     ...(withheld === undefined ? { class: driftClass } : { class: "missing", withheld }),
     path,
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),

@@ -31,26 +31,29 @@ export interface ProposalRules {
 
 /**
  * Updates the proposals after a pass. A drift is proposed while it is present, and for some days
- * after a user's change was reverted. Each field keeps only its newest drift. A drift with the same
- * identity keeps its pull request and stays declined.
+ * after a user's change was reverted. Each field keeps only its newest drift. A drift that is found
+ * again (the same `driftIdentity`) keeps its pull request number and whether it was declined.
  */
 export function updateProposals(
   proposals: ProposalList,
   scan: DriftScan,
   rules: ProposalRules,
 ): ProposalList {
-  const existing = new Map(proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]));
+  const proposalsByIdentity = new Map(
+    proposals.map((proposal) => [driftIdentity(proposal.drift), proposal]),
+  );
   const hotfixCandidates = new Set(
     scan.proposalCandidates.filter(({ action, drift }) => isHotfixDrift({ ...drift, action })),
   );
   const foundProposals = scan.proposalCandidates
     .filter((each) => !hotfixCandidates.has(each))
-    .flatMap((each) => toProposal(each, existing, { scan, rules }));
+    .flatMap((each) => toProposal(each, proposalsByIdentity, { scan, rules }));
   // A hot-fix's own pull request replaces an earlier proposal for the same field.
   const foundFields = new Set([...foundProposals, ...hotfixCandidates].map(fieldKey));
   const keptProposals = proposals.filter(
     (proposal) =>
       !foundFields.has(fieldKey(proposal)) &&
+      // `stack` marks a copy of a child's proposal, which `copyChildProposals` updates instead.
       (proposal.stack !== undefined || isStillProposed(proposal, scan, rules)),
   );
   const next = [...keptProposals, ...foundProposals].slice(-TRACKED_PROPOSALS_MAX);
@@ -178,7 +181,7 @@ export function applyPullRequestState(
   );
 }
 
-/** Replaces `OPENING` with the number of the new pull request. */
+/** Replaces the placeholder `OPENING` with the number of the new pull request. */
 export function setOpenedNumber(proposals: ProposalList, number: number): ProposalList {
   return mapOrReuse(proposals, (proposal) =>
     proposal.pullRequest === OPENING ? { ...proposal, pullRequest: number } : proposal,
@@ -189,17 +192,19 @@ export function setOpenedNumber(proposals: ProposalList, number: number): Propos
  * Records which changes a pull request contains, and unassigns those that it no longer does.
  *
  * @param number `OPENING` before the pull request is created.
- * @param proposed The `driftIdentity` of each change.
+ * @param proposedIdentities The `driftIdentity` of each change.
  */
 export function assignPullRequest(
   proposals: ProposalList,
   number: number,
-  proposed: ReadonlySet<string>,
+  proposedIdentities: ReadonlySet<string>,
 ): ProposalList {
   return mapOrReuse(proposals, (proposal) => {
     const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
     const numberIfNotProposed = isInThisPullRequest ? 0 : proposal.pullRequest;
-    const next = proposed.has(driftIdentity(proposal.drift)) ? number : numberIfNotProposed;
+    const next = proposedIdentities.has(driftIdentity(proposal.drift))
+      ? number
+      : numberIfNotProposed;
     return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
   });
 }
@@ -207,29 +212,32 @@ export function assignPullRequest(
 /**
  * Records which pull request reported drifts that cannot be adopted.
  *
- * @param reported The `driftIdentity` of each drift.
+ * @param reportedIdentities The `driftIdentity` of each drift.
  */
 export function markReported(
   proposals: ProposalList,
   number: number,
-  reported: ReadonlySet<string>,
+  reportedIdentities: ReadonlySet<string>,
 ): ProposalList {
   return mapOrReuse(proposals, (proposal) =>
-    proposal.reportedIn === undefined && reported.has(driftIdentity(proposal.drift))
+    proposal.reportedIn === undefined && reportedIdentities.has(driftIdentity(proposal.drift))
       ? { ...proposal, reportedIn: number }
       : proposal,
   );
 }
 
 /**
- * Removes the proposals whose `driftIdentity` is in `dropped`. A copy of a child's reverted change is
+ * Removes the proposals whose `driftIdentity` is in `droppedIdentities`. A copy of a child's reverted change is
  * marked `isResolved` instead: the child still has the original, and drops it only when it sees that
  * flag.
  */
-export function dropProposals(proposals: ProposalList, dropped: ReadonlySet<string>): ProposalList {
-  if (dropped.size === 0) return proposals;
+export function dropProposals(
+  proposals: ProposalList,
+  droppedIdentities: ReadonlySet<string>,
+): ProposalList {
+  if (droppedIdentities.size === 0) return proposals;
   return proposals.flatMap((each): ProposalList => {
-    if (!dropped.has(driftIdentity(each.drift))) return [each];
+    if (!droppedIdentities.has(driftIdentity(each.drift))) return [each];
     const isKeptByChild = each.stack !== undefined && each.state === "reverted";
     return isKeptByChild ? [{ ...each, isResolved: true }] : [];
   });

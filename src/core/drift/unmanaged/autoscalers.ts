@@ -46,7 +46,7 @@ export const AUTOSCALERS = {
 export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
 /** Workloads that have replicas whether or not Git sets them. */
-const SCALED_KINDS: ReadonlySet<string> = new Set([
+const KINDS_WITH_REPLICAS: ReadonlySet<string> = new Set([
   "Deployment.apps",
   "ReplicaSet.apps",
   "StatefulSet.apps",
@@ -59,11 +59,12 @@ export function autoscalerKindsOf(
   configured?: readonly AutoscalerEntry[],
 ): readonly Pick<ObjectId, "group" | "kind">[] {
   if (id.namespace === "") return [];
+  // Autoscalers that edit fields of this kind directly, without the scale subresource.
   const policyKinds = autoscalerEntries(configured)
     .filter(({ target }) => target === kindKey(id))
     .map(({ kind }) => parseKind(kind));
   const possibleReplicas = isBuiltInKind(body) ? valueAt(body, "spec", "replicas") : body["spec"];
-  return SCALED_KINDS.has(kindKey(id)) || hasNumber(possibleReplicas)
+  return KINDS_WITH_REPLICAS.has(kindKey(id)) || hasNumber(possibleReplicas)
     ? [...policyKinds, ...Object.values(AUTOSCALERS)]
     : policyKinds;
 }
@@ -170,7 +171,7 @@ export function findAutoscaledPaths(
   targets: readonly JsonObject[],
 ): readonly string[] {
   const paths = targets
-    .flatMap((target) => itemsOf(target, entry))
+    .flatMap((target) => scaledItemsOf(target, entry))
     .flatMap(({ item, prefix }) =>
       policies
         .filter((policy) => appliesTo(policy, item, entry))
@@ -179,7 +180,7 @@ export function findAutoscaledPaths(
   return [...new Set(paths)];
 }
 
-function itemsOf(
+function scaledItemsOf(
   target: JsonObject,
   { items }: AutoscalerEntry,
 ): readonly { readonly item: Json; readonly prefix: string }[] {

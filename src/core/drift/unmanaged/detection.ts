@@ -21,11 +21,7 @@ import { findAutoscaledPaths, type Scaler } from "./autoscalers.ts";
 import { findReplacedPorts } from "./flagger-ports.ts";
 import { isSuspendedByGitChange, resolvePointer, selectsObject } from "./ignore-scope.ts";
 import { findProtectedPaths } from "./live-protections.ts";
-import {
-  findFilledPlaceholders,
-  findInjectedPaths,
-  type PlaceholderSubject,
-} from "./placeholders.ts";
+import { type DesiredAndLive, findFilledPlaceholders, findInjectedPaths } from "./placeholders.ts";
 import { describeIgnoreRule, type IgnoreRule, type UnmanagedPath } from "./unmanaged-path.ts";
 
 /** The inputs that decide which paths are unmanaged. */
@@ -60,9 +56,9 @@ export interface UnmanagedPaths {
   readonly paths: readonly UnmanagedPath[];
   readonly atomicAncestors: readonly AtomicAncestor[];
   /** A rule covers the whole object. Its edits are not drift, but changes in Git are applied. */
-  readonly ignoresDrift?: true;
+  readonly ignoresAllDrift?: true;
   /** Autoscaled paths that Lockstep reverts anyway, because `ownership.strict` is set. */
-  readonly strictlyReverted?: readonly UnmanagedPath[];
+  readonly revertedInStrictMode?: readonly UnmanagedPath[];
 }
 
 const NO_UNMANAGED_PATHS: UnmanagedPaths = { paths: [], atomicAncestors: [] };
@@ -73,7 +69,7 @@ const REPLICAS_PATH = "/spec/replicas";
 const HPA_MANAGER = "kube-controller-manager";
 
 /** One object as it is in Git, in the cluster, and as last applied. */
-interface ObjectVersions extends PlaceholderSubject {
+interface DesiredLiveAndApplied extends DesiredAndLive {
   readonly id: ObjectId;
   /** The manifest that was last applied, if it is known. */
   readonly appliedBody?: JsonObject | undefined;
@@ -93,7 +89,7 @@ interface ObjectInputs {
  * Finds the paths of one object that controllers or ignore rules take out of Lockstep's management.
  */
 export function findUnmanagedPaths(
-  object: ObjectVersions,
+  object: DesiredLiveAndApplied,
   inputs: UnmanagedPathInputs,
 ): UnmanagedPaths {
   const rules = inputs.ignore.filter(
@@ -110,8 +106,8 @@ export function findUnmanagedPaths(
     ...findProtectedPaths(object, inputs.ownership),
     ...(inputs.ownership?.isStrict === true ? [] : findReplacedPorts(object.id, object)),
   ];
-  const hasNoCause = [rules, scalers, controllerPaths].every((each) => each.length === 0);
-  if (hasNoCause && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
+  const isFullyManaged = [rules, scalers, controllerPaths].every((each) => each.length === 0);
+  if (isFullyManaged && !autoscalerListFailed) return NO_UNMANAGED_PATHS;
   const replicasPath = inputs.replicasPaths?.get(kindKey(object.id));
   const isStrict = inputs.ownership?.isStrict === true;
   const objectInputs = {
@@ -125,21 +121,28 @@ export function findUnmanagedPaths(
   return unmanagedPathsOf(object, objectInputs);
 }
 
-function unmanagedPathsOf(object: ObjectVersions, objectInputs: ObjectInputs): UnmanagedPaths {
+function unmanagedPathsOf(
+  object: DesiredLiveAndApplied,
+  objectInputs: ObjectInputs,
+): UnmanagedPaths {
   const { rules, controllerPaths } = objectInputs;
   const entries = object.live === undefined ? [] : readManagerEntries(object.live).entries;
   const ignored = rules.flatMap((rule) => {
     if (rule.isPointer !== true) return pathsIgnoredBy(rule, rule.path, entries);
-    if (ignoresObject(rule)) return [];
+    if (ignoresWholeObject(rule)) return [];
     const shape = shapeOf(entries.map(({ fields }) => fields));
     return resolvePointer(rule.path, [object.body, object.live ?? {}], shape).flatMap((path) =>
       pathsIgnoredBy(rule, path, entries),
     );
   });
   const owned = entries.map((entry) => entry.fields).reduce(unionSets, EMPTY_SET);
-  const atomic = ignored.flatMap((each) => findAtomicAncestors(each, { owned, body: object.body }));
+  const allAtomicAncestors = ignored.flatMap((each) =>
+    findAtomicAncestors(each, { owned, body: object.body }),
+  );
   const effectiveIgnored = ignored.flatMap((each): readonly UnmanagedPath[] => {
-    const atomicAncestors = atomic.filter(({ ignoredPath }) => ignoredPath === each.path);
+    const atomicAncestors = allAtomicAncestors.filter(
+      ({ ignoredPath }) => ignoredPath === each.path,
+    );
     if (atomicAncestors.length === 0) return [each];
     return atomicAncestors.every(({ hasNamedItems }) => hasNamedItems)
       ? [{ ...each, kind: "copied" }]
@@ -149,25 +152,25 @@ function unmanagedPathsOf(object: ObjectVersions, objectInputs: ObjectInputs): U
   const effectiveAutoscaled = objectInputs.isStrict
     ? autoscaled.filter(({ path }) => path === REPLICAS_PATH)
     : autoscaled;
-  const strictlyReverted = autoscaled.filter(
+  const revertedInStrictMode = autoscaled.filter(
     (each) =>
       !effectiveAutoscaled.includes(each) &&
       !effectiveIgnored.some(({ path }) => matchesPattern(path, each.path)),
   );
   return {
     paths: [...effectiveIgnored, ...effectiveAutoscaled, ...controllerPaths],
-    ...(strictlyReverted.length > 0 && { strictlyReverted }),
-    ...(rules.some(ignoresObject) && { ignoresDrift: true }),
-    atomicAncestors: atomic.filter(({ hasNamedItems }) => !hasNamedItems),
+    ...(revertedInStrictMode.length > 0 && { revertedInStrictMode }),
+    ...(rules.some(ignoresWholeObject) && { ignoresAllDrift: true }),
+    atomicAncestors: allAtomicAncestors.filter(({ hasNamedItems }) => !hasNamedItems),
   };
 }
 
-function ignoresObject({ path, manager }: IgnoreRule): boolean {
+function ignoresWholeObject({ path, manager }: IgnoreRule): boolean {
   return path === "" && manager === undefined;
 }
 
 function findAutoscaled(
-  { body, live = {} }: ObjectVersions,
+  { body, live = {} }: DesiredLiveAndApplied,
   { scalers, autoscalerListFailed, replicasPath }: ObjectInputs,
   entries: readonly ManagerEntry[],
 ): readonly UnmanagedPath[] {
@@ -176,11 +179,11 @@ function findAutoscaled(
     leavesOf(fields).map(formatPath),
   );
   // If the CRD is unreadable, the replicas path is known only from a `scale` entry in
-  // managedFields. The server records no such entry for a field without an owner, so the apply
-  // copies the live value to keep owning it.
+  // managedFields. The server records no such entry for a field without an owner. So Lockstep
+  // applies the live value (`copied`) instead of omitting it, which keeps the field owned.
   const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
-  // If autoscalers cannot be listed, a write by their controller shows that there is one.
+  // If autoscalers cannot be listed, a write to `scale` by the HPA controller shows that one exists.
   if (
     autoscalerListFailed &&
     scalers.length === 0 &&
@@ -253,9 +256,9 @@ function findAtomicAncestors(
         .every((segment, index) => matchesSegment(patternSegments[index] ?? "", segment));
     const found = isAncestor ? resolvePath(object.body, leaf) : undefined;
     if (found?.kind !== "found" || !isNonEmptyCollection(found.value)) return [];
-    const isByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
+    const selectsItemsByName = /^(?:\*$|\[name=)/.test(patternSegments[leaf.length + 1] ?? "");
     const hasNamedItems =
-      isByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
+      selectsItemsByName && isJsonList(found.value) && itemsByName(found.value) !== undefined;
     return [{ ignoredPath: path, ancestorPath: leafPointer, hasNamedItems }];
   });
 }

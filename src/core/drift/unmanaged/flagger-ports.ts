@@ -4,7 +4,7 @@ import { nodeAt, sortedNodes } from "../ownership/fields/field-set.ts";
 import { readManagerEntries } from "../ownership/fields/manager-entry.ts";
 import { fieldPath, formatPath } from "../ownership/fields/path.ts";
 import { setsPath } from "../ownership/fields/resolution.ts";
-import type { PlaceholderSubject } from "./placeholders.ts";
+import type { DesiredAndLive } from "./placeholders.ts";
 import type { UnmanagedPath } from "./unmanaged-path.ts";
 
 const PORTS = fieldPath(["spec", "ports"]);
@@ -17,7 +17,7 @@ const PORTS = fieldPath(["spec", "ports"]);
  */
 export function findReplacedPorts(
   id: ObjectId,
-  { body, live }: PlaceholderSubject,
+  { body, live }: DesiredAndLive,
 ): readonly UnmanagedPath[] {
   if (live === undefined || kindKey(id) !== "Service") return [];
   const livePortNumbers = new Set(

@@ -69,7 +69,7 @@ function matchesTarget(
   body: JsonObject,
 ): boolean {
   const values = { ...id, version: textAt(body, "apiVersion")?.split("/").at(-1) ?? "" };
-  function matchesMap(selector: string | undefined, field: string): boolean {
+  function matchesSelector(selector: string | undefined, field: string): boolean {
     return parseLabelSelector(selector ?? "")?.(objectAt(body, "metadata", field)) === true;
   }
   return (
@@ -77,8 +77,8 @@ function matchesTarget(
       const pattern = target[field] ?? "";
       return pattern === "" || new RegExp(`^(?:${pattern})$`).test(values[field]);
     }) &&
-    matchesMap(target.labelSelector, "labels") &&
-    matchesMap(target.annotationSelector, "annotations")
+    matchesSelector(target.labelSelector, "labels") &&
+    matchesSelector(target.annotationSelector, "annotations")
   );
 }
 
@@ -100,7 +100,7 @@ export function resolvePointer(
 }
 
 function elementsOf(
-  [segment, ...others]: readonly string[],
+  [segment, ...remainingSegments]: readonly string[],
   values: readonly Json[],
   shape: MergeShape | undefined,
 ): readonly PathElement[] {
@@ -112,7 +112,7 @@ function elementsOf(
   const field: PathElement = { kind: "field", name: segment };
   if (item === undefined) {
     const childValues = values.map((each) => valueAt(each, segment) ?? null);
-    return [field, ...elementsOf(others, childValues, shape?.fields.get(segment))];
+    return [field, ...elementsOf(remainingSegments, childValues, shape?.fields.get(segment))];
   }
   const name = textAt(item, "name");
   const byName: PathElement =
@@ -121,7 +121,7 @@ function elementsOf(
   return [
     element,
     ...elementsOf(
-      others,
+      remainingSegments,
       items.map((each) => each ?? null),
       shape?.item,
     ),

@@ -96,23 +96,23 @@ function copyItems(git: readonly Json[], live: readonly Json[], walk: Walk): rea
   const [gitItems, liveItems] = [git, live].map((list) => itemsByName(list, field));
   if (gitItems === undefined || liveItems === undefined) return git;
   const copiedItems = [...gitItems].map(([name, item]) => {
-    const isNew = !liveItems.has(name) && !walk.isRemoving;
-    return isNew
+    const isMissingFromLive = !liveItems.has(name) && !walk.isRemoving;
+    return isMissingFromLive
       ? item
       : (copyValue(item, liveItems.get(name), stepInto(walk, namedItem(name))) ?? item);
   });
   if (!walk.isInItem) return copiedItems;
   // An item that Git lacks is kept only if a path names it exactly.
-  const exactWalk = {
+  const walkWithoutWildcards = {
     ...walk,
     patterns: walk.patterns.filter(([first = ""]) => !first.includes("*")),
   };
-  const added = [...liveItems].flatMap(([name, item]) => {
+  const liveOnlyItems = [...liveItems].flatMap(([name, item]) => {
     const values = gitItems.has(name)
       ? null
-      : copyValue(undefined, item, stepInto(exactWalk, namedItem(name)));
+      : copyValue(undefined, item, stepInto(walkWithoutWildcards, namedItem(name)));
     if (!isJsonObject(values)) return [];
     return [isEmbedded ? item : { name, ...values }];
   });
-  return [...copiedItems, ...added];
+  return [...copiedItems, ...liveOnlyItems];
 }

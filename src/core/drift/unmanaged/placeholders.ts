@@ -15,7 +15,7 @@ import {
 import { CA_BUNDLE_PATHS } from "../ownership/rules/never-touched.ts";
 import type { UnmanagedPath } from "./unmanaged-path.ts";
 
-export interface PlaceholderSubject {
+export interface DesiredAndLive {
   /** The desired object. */
   readonly body: JsonObject;
   readonly live: JsonObject | undefined;
@@ -27,20 +27,21 @@ export interface PlaceholderSubject {
 }
 
 /**
- * Finds values that are blank in Git and that a program has filled: CA bundles, and the keys of a
- * Secret that has or had no data in Git.
+ * Finds values that are blank in Git and that a controller or other program has filled: CA bundles, and
+ * the keys of a Secret that has or had no data in Git.
  */
 export function findFilledPlaceholders(
-  { body, live, dataWriters = readDataWriters(live) }: PlaceholderSubject,
+  { body, live, dataWriters = readDataWriters(live) }: DesiredAndLive,
   rules: OwnershipRules | undefined,
 ): readonly UnmanagedPath[] {
   const kind = kindKey(idOf(body));
-  const hasGitAndFilledData = kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
+  const wasFilledBeforeGitSetData =
+    kind === "Secret" && dataWriters.length > 0 && !declaresNoData(body);
   const pattern =
-    hasGitAndFilledData || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
+    wasFilledBeforeGitSetData || declaresNoData(body) ? "/data/*" : CA_BUNDLE_PATHS.get(kind);
   if (pattern === undefined || live === undefined || rules === undefined) return [];
   const entries = readManagerEntries(live).entries.filter(
-    ({ manager }) => !hasGitAndFilledData || dataWriters.includes(manager),
+    ({ manager }) => !wasFilledBeforeGitSetData || dataWriters.includes(manager),
   );
   return entries.flatMap((entry) =>
     leavesOf(entry.fields).flatMap((leaf): readonly UnmanagedPath[] => {

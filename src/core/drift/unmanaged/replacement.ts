@@ -45,19 +45,19 @@ export function replaceUnmanaged(
   const unmanagedValues: UnmanagedValue[] = [];
   // Whether to keep a map that became empty. In a custom resource, omitting it could make the
   // server remove other managers' fields in it too.
-  function keepsEmpty(cursor: Cursor): boolean {
+  function keepsEmptiedMap(cursor: Cursor): boolean {
     const mayExistLive = shape === undefined || cursor.shape !== undefined;
     return (
       mayExistLive && !isBuiltInKind(body) && formatPath(cursor.path.slice(0, 1)) !== "/metadata"
     );
   }
-  const walk: Walk = { unmanagedValues, choose, unmanaged, keepsEmpty };
+  const walk: Walk = { unmanagedValues, choose, unmanaged, keepsEmptiedMap };
   const replaced = replaceFields(body, { path: [], partialMatches, shape, keys: NO_KEYS }, walk);
   return { body: replaced ?? {}, unmanagedValues };
 }
 
 interface Walk {
-  readonly keepsEmpty: (cursor: Cursor) => boolean;
+  readonly keepsEmptiedMap: (cursor: Cursor) => boolean;
   readonly unmanagedValues: UnmanagedValue[];
   readonly choose: Replacement["choose"];
   readonly unmanaged: readonly UnmanagedPath[];
@@ -105,7 +105,7 @@ function replaceFields(value: JsonObject, cursor: Cursor, walk: Walk): JsonObjec
     return replacedValue === undefined ? [] : [[name, replacedValue]];
   });
   const isEmptied = keptFields.length === 0 && names.length > 0;
-  return isEmptied && !walk.keepsEmpty(cursor) ? undefined : Object.fromEntries(keptFields);
+  return isEmptied && !walk.keepsEmptiedMap(cursor) ? undefined : Object.fromEntries(keptFields);
 }
 
 function replaceItems(
@@ -126,13 +126,13 @@ function stepInto(cursor: Cursor, element: PathElement): Cursor {
   const segment = formatPath([element]).slice(1);
   return {
     path: [...cursor.path, element],
-    partialMatches: cursor.partialMatches.flatMap((match) => advance(match, segment)),
+    partialMatches: cursor.partialMatches.flatMap((match) => matchNextSegment(match, segment)),
     shape: element.kind === "field" ? cursor.shape?.fields.get(element.name) : cursor.shape?.item,
     keys: element.kind === "key" ? element.keys : NO_KEYS,
   };
 }
 
-function advance(
+function matchNextSegment(
   { unmanagedPath, remainingSegments }: PartialMatch,
   segment: string,
 ): readonly PartialMatch[] {

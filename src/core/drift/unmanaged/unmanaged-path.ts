@@ -82,17 +82,19 @@ export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): strin
 
 /** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
 export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
-  const omitted = unmanaged.filter(({ kind }) => kind !== "node-only" && kind !== "copied");
-  if (omitted.length === 0) return EMPTY_SET;
-  return filterSet(set, (path) => isOmitted(path, omitted));
+  const omittedFromApply = unmanaged.filter(
+    ({ kind }) => kind !== "node-only" && kind !== "copied",
+  );
+  if (omittedFromApply.length === 0) return EMPTY_SET;
+  return filterSet(set, (path) => isOmitted(path, omittedFromApply));
 }
 
 function isOmitted(path: FieldPath, unmanaged: readonly UnmanagedPath[]): boolean {
   const isUnmanaged = findUnmanaged(unmanaged, formatPath(path)) !== undefined;
-  return isUnmanaged && (!isItemKey(path) || isOmitted(path.slice(0, -1), unmanaged));
+  return isUnmanaged && (!isMergeKeyField(path) || isOmitted(path.slice(0, -1), unmanaged));
 }
 
-function isItemKey(path: FieldPath): boolean {
+function isMergeKeyField(path: FieldPath): boolean {
   const [item, field] = path.slice(-2);
   return item?.kind === "key" && field?.kind === "field" && item.keys.has(field.name);
 }

@@ -12,7 +12,7 @@ import { replaceUnmanaged, type UnmanagedValue } from "./replacement.ts";
  */
 export function warnOfUnmanagedPaths(
   { id, location }: Manifest,
-  { atomicAncestors, strictlyReverted = [] }: UnmanagedPaths,
+  { atomicAncestors, revertedInStrictMode = [] }: UnmanagedPaths,
   unmanagedValues: readonly UnmanagedValue[],
 ): readonly Warning[] {
   const where = formatLocation(location);
@@ -33,7 +33,7 @@ export function warnOfUnmanagedPaths(
     ({ ignoredPath, ancestorPath }) =>
       `ignoring ${readablePath(ignoredPath)} has no effect on ${object}: ${readablePath(ancestorPath)} is an atomic field; ignore the whole field`,
   );
-  const strictMessages = strictlyReverted.map(
+  const strictMessages = revertedInStrictMode.map(
     ({ path, controllerOrRule }) =>
       `ownership.strict reverts what ${controllerOrRule} sets on ${object}: to keep it, add an ignore rule for ${path}`,
   );
@@ -43,7 +43,7 @@ export function warnOfUnmanagedPaths(
 }
 
 /** Warns about namespaces whose autoscalers cannot be listed. */
-export function warnOfUnlistedAutoscalers(
+export function warnOfAutoscalerListErrors(
   listErrors: ReadonlyMap<string, string>,
 ): readonly Warning[] {
   const kind = kindKey(AUTOSCALERS.horizontal);

@@ -27,42 +27,48 @@ const BUILD_FILE_BY_TOOL = { helm: CHART_FILE, kustomize: KUSTOMIZATION_FILE };
  */
 export function filterDirectory(settings: DirectorySettings): FolderFilter {
   const { recurse = false, include, exclude, build } = settings;
-  const isPlain = recurse || (include ?? exclude) !== undefined;
+  const forcesPlainManifests = recurse || (include ?? exclude) !== undefined;
   return (entries, folder) => {
-    const own = entries.filter(({ path }) => folderOf(path) === folder);
+    const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
       (each) =>
-        !isPlain &&
+        !forcesPlainManifests &&
         (build ?? each) === each &&
-        own.some(({ path }) => BUILD_FILE_BY_TOOL[each].test(path)),
+        directEntries.some(({ path }) => BUILD_FILE_BY_TOOL[each].test(path)),
     );
     if (tool !== undefined) {
-      // Drop nested kustomizations, so that they are built only if the folder's own refers to them.
+      // Drop nested kustomizations, so that they are built only if the folder's own one refers to them.
       const buildEntries = entries.filter(
         ({ path }) =>
           !KUSTOMIZATION_FILE.test(path) || (tool === "kustomize" && folderOf(path) === folder),
       );
       return { entries: buildEntries, problems: [] };
     }
-    const overrides = own.filter(({ path }) => OVERRIDE_FILE.test(path));
+    const overrides = directEntries.filter(({ path }) => OVERRIDE_FILE.test(path));
     if (build !== undefined) {
       const expected = `${build === "helm" ? "a Chart.yaml" : "a kustomization.yaml"}, and no recurse, include or exclude`;
       const what = `the folder cannot be built with ${build}`;
       return { entries: overrides, problems: [{ where: folder, what, expected }] };
     }
-    const read = entries.filter(
+    const entriesToRead = entries.filter(
       ({ path, target }) =>
         isWithin(path, folder) &&
         (target.kind === "submodule"
           ? recurse
-          : isRead(folder === "." ? path : path.slice(folder.length + 1), settings)),
+          : isSelectedManifest(folder === "." ? path : path.slice(folder.length + 1), settings)),
     );
-    const problems = read.flatMap(({ path }) => findUnreadable(path) ?? []);
-    return { entries: problems.length > 0 ? overrides : [...overrides, ...read], problems };
+    const problems = entriesToRead.flatMap(({ path }) => findUnsupportedFileProblem(path) ?? []);
+    return {
+      entries: problems.length > 0 ? overrides : [...overrides, ...entriesToRead],
+      problems,
+    };
   };
 }
 
-function isRead(path: string, { recurse, include, exclude }: DirectorySettings): boolean {
+function isSelectedManifest(
+  path: string,
+  { recurse, include, exclude }: DirectorySettings,
+): boolean {
   return (
     (recurse === true || !path.includes("/")) &&
     MANIFEST_FILE.test(path) &&
@@ -73,7 +79,7 @@ function isRead(path: string, { recurse, include, exclude }: DirectorySettings):
   );
 }
 
-function findUnreadable(where: string): Problem | undefined {
+function findUnsupportedFileProblem(where: string): Problem | undefined {
   const expected = "the file in the directory's exclude pattern";
   if (where.endsWith(".jsonnet")) return { where, what: "Jsonnet is not supported", expected };
   const what = "a kustomization is not built in a directory of plain manifests";

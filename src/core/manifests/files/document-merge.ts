@@ -15,10 +15,12 @@ export function compareDocuments(older: string, newer: string): DocumentMerge | 
   if (before === undefined || after === undefined) return undefined;
   const keys = [...new Set([...after.keys(), ...before.keys()])];
   return {
-    changed: keys.filter((key) => bodyOf(before.get(key)) !== bodyOf(after.get(key))),
-    restore: (restored) =>
+    changed: keys.filter(
+      (key) => withoutSeparator(before.get(key)) !== withoutSeparator(after.get(key)),
+    ),
+    restore: (keysToRestore) =>
       keys
-        .flatMap((key) => (restored.has(key) ? before : after).get(key) ?? [])
+        .flatMap((key) => (keysToRestore.has(key) ? before : after).get(key) ?? [])
         .reduce((text, next) => {
           if (text === "") return next;
           return `${text}${text.endsWith("\n") ? "" : "\n"}${SEPARATOR.test(next) ? "" : "---\n"}${next}`;
@@ -28,7 +30,7 @@ export function compareDocuments(older: string, newer: string): DocumentMerge | 
 
 const SEPARATOR = /^---[ \t]*\r?\n/;
 
-function bodyOf(document: string | undefined): string | undefined {
+function withoutSeparator(document: string | undefined): string | undefined {
   return document?.replace(SEPARATOR, "");
 }
 

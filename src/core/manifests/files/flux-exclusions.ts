@@ -27,18 +27,22 @@ const DEFAULT_RULES: readonly FluxRule[] = [
  * deeper files come later. Unlike in Git, `!` re-includes a file below an excluded folder.
  *
  * @param ignoreFiles - The text of each `.sourceignore`, by its path.
- * @param configured - The text of `source.ignore`, whose rules come last.
+ * @param configuredRules - The text of `source.ignore`, whose rules come last.
  */
 export function findFluxExclusions(
   paths: readonly string[],
   ignoreFiles: ReadonlyMap<string, string>,
-  configured = "",
+  configuredRules = "",
 ): ReadonlyMap<string, FluxRule> {
   const fileRules = [...ignoreFiles]
     .toSorted(([a], [b]) => ancestorsOf(a).length - ancestorsOf(b).length)
     .flatMap(([path, text]) => parseRules(path, text));
   const excluded = new Map<string, FluxRule>();
-  for (const rule of [...DEFAULT_RULES, ...fileRules, ...parseRules("source.ignore", configured)]) {
+  for (const rule of [
+    ...DEFAULT_RULES,
+    ...fileRules,
+    ...parseRules("source.ignore", configuredRules),
+  ]) {
     for (const path of findMatches(rule, paths)) {
       if (rule.pattern.startsWith("!")) excluded.delete(path);
       else excluded.set(path, rule);

@@ -16,27 +16,27 @@ const SETTINGS_FILE = /(?:^|\/)\.(?:\w+ignore|argocd-source[^/]*)$/;
 export class TreeChanges {
   /** The changed paths, and all folders above them. */
   readonly #paths = new Set<string>();
-  #touchesAll = false;
+  #touchesEveryFootprint = false;
 
   constructor(before: readonly TreeEntry[], after: readonly TreeEntry[]) {
-    const remaining = new Map(before.map((entry) => [entry.path, entry]));
+    const unmatchedEarlierEntries = new Map(before.map((entry) => [entry.path, entry]));
     for (const entry of after) {
-      const earlier = remaining.get(entry.path);
-      remaining.delete(entry.path);
+      const earlier = unmatchedEarlierEntries.get(entry.path);
+      unmatchedEarlierEntries.delete(entry.path);
       if (earlier?.oid === entry.oid && earlier.kind === entry.kind) continue;
       this.#add(entry);
       if (earlier !== undefined) this.#add(earlier);
     }
-    for (const entry of remaining.values()) this.#add(entry);
+    for (const entry of unmatchedEarlierEntries.values()) this.#add(entry);
   }
 
   touches(footprint: Footprint): boolean {
-    return this.#touchesAll || footprint.some((path) => this.#paths.has(path));
+    return this.#touchesEveryFootprint || footprint.some((path) => this.#paths.has(path));
   }
 
   #add(entry: TreeEntry): void {
     for (const each of [entry.path, ...ancestorsOf(entry.path)]) this.#paths.add(each);
-    if (touchesAll(entry)) this.#touchesAll = true;
+    if (mayAffectAnyPath(entry)) this.#touchesEveryFootprint = true;
   }
 }
 
@@ -44,10 +44,10 @@ export class TreeChanges {
 export function entriesOf(footprint: Footprint, tree: readonly TreeEntry[]): readonly TreeEntry[] {
   if (footprint.length === 0) return [];
   return tree.filter(
-    (entry) => touchesAll(entry) || footprint.some((path) => isWithin(entry.path, path)),
+    (entry) => mayAffectAnyPath(entry) || footprint.some((path) => isWithin(entry.path, path)),
   );
 }
 
-function touchesAll({ path, kind }: TreeEntry): boolean {
+function mayAffectAnyPath({ path, kind }: TreeEntry): boolean {
   return kind !== "file" || SETTINGS_FILE.test(path);
 }

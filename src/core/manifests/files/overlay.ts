@@ -32,6 +32,7 @@ interface Labels {
   readonly includeTemplates?: boolean | undefined;
 }
 
+/** A stack's `kustomize` settings, to be merged into the kustomization that it builds. */
 export interface StackOverlay {
   readonly settings: KustomizeSettings;
   readonly conventions?: Conventions | undefined;

@@ -57,7 +57,7 @@ export interface Selection {
   readonly folder?: string;
   /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
-  /** The marker file of each folder that is built on its own. */
+  /** For each folder that is built on its own, its `Chart.yaml`, kustomization or other file in `markers`. */
   readonly builds: readonly SelectedFile[];
   /**
    * Files that no renderer reads. They block pruning if their content looks as if it defines
@@ -135,15 +135,15 @@ const SUBMODULE_ERROR = "Git submodules are not supported";
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
   const walked = walk(folder, tree, options);
-  const { entries: found = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
-  const files = found.flatMap(({ path, target }) =>
+  const { entries = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
+  const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
   );
   const builtFolderPaths = builtFolders(files, options);
   const { kustomizations, others: otherBuildFiles } = findBuilds(files, builtFolderPaths, options);
   const limitErrors = [
-    ...checkLimit(files.filter(isManifest).length, FILES_MAX, "files"),
-    ...checkLimit(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
+    ...findLimitProblems(files.filter(isManifest).length, FILES_MAX, "files"),
+    ...findLimitProblems(kustomizations.size, KUSTOMIZATIONS_MAX, "kustomizations"),
   ];
   if (limitErrors.length > 0) return { ...EMPTY_SELECTION, problems: limitErrors };
   // Flux builds each outermost kustomization, and reads only YAML files beside them. Source:
@@ -153,7 +153,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     ? chooseOutermost(kustomizations)
     : chooseKustomizeRoots(kustomizations, tree);
   const standaloneFiles = files.filter(
-    ({ path }) => !isInside(path, builtFolderPaths) && (!isFlux || /\.ya?ml$/.test(path)),
+    ({ path }) => !isInsideAny(path, builtFolderPaths) && (!isFlux || /\.ya?ml$/.test(path)),
   );
   const fault = "the kustomization in a parent folder does not refer to this one";
   const builds = [
@@ -168,13 +168,13 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
     overrides: files.filter(
       ({ path }) =>
         OVERRIDE_FILE.test(path) &&
-        (buildFolders.has(folderOf(path)) || !isInside(path, builtFolderPaths)),
+        (buildFolders.has(folderOf(path)) || !isInsideAny(path, builtFolderPaths)),
     ),
     unrecognized: standaloneFiles.filter(
       (file) => !isManifest(file) && !isNonManifestFile(file.path),
     ),
-    unread: [...found.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
-    problems: [...problems, ...found.flatMap(findLinkProblem)],
+    unread: [...entries.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
+    problems: [...problems, ...entries.flatMap(findLinkProblem)],
   };
 }
 
@@ -197,12 +197,12 @@ function findBuilds(
   );
   const otherToolFolders = new Set(
     [...builtFolderPaths].filter(
-      (each) => !kustomizationTexts.has(each) && !isInside(each, builtFolderPaths),
+      (each) => !kustomizationTexts.has(each) && !isInsideAny(each, builtFolderPaths),
     ),
   );
   return {
     kustomizations: new Map(
-      [...kustomizationTexts].filter(([folder]) => !isInside(folder, otherToolFolders)),
+      [...kustomizationTexts].filter(([folder]) => !isInsideAny(folder, otherToolFolders)),
     ),
     others: files.filter(
       ({ path }) => isBuildFile(path, options) && otherToolFolders.has(folderOf(path)),
@@ -212,15 +212,15 @@ function findBuilds(
 
 /**
  * The entries that are not ignored, each once, including those of linked folders.
- * Ignore rules match the path that a checkout shows (`shownAs`), not the link's target.
+ * Ignore rules match the path that a checkout shows (`checkoutPath`), not the link's target.
  */
 function walk(start: string, tree: SourceTree, options: SelectOptions): readonly WalkedEntry[] {
   const reportsFolder = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
   const visitedPaths = new Set<string>();
   const found: WalkedEntry[] = [];
-  const folders = [{ folder: start, shownAs: start }];
-  for (const { folder, shownAs } of folders) {
+  const folders = [{ folder: start, checkoutFolder: start }];
+  for (const { folder, checkoutFolder } of folders) {
     const listedEntries = tree
       .list(folder)
       .filter(({ path }) => reportsFolder === "." || !isWithin(path, reportsFolder))
@@ -228,32 +228,32 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
       .map((entry) => ({
         path: entry.path,
         kind: entry.kind,
-        shown:
-          folder === "." || folder === shownAs
+        checkoutPath:
+          folder === "." || folder === checkoutFolder
             ? entry.path
-            : shownAs + entry.path.slice(folder.length),
+            : checkoutFolder + entry.path.slice(folder.length),
         target:
           entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
       }));
     for (const each of listedEntries.filter(
       ({ path, kind }) => kind === "file" && isIgnoreFile(path),
     )) {
-      ignoreFiles.set(folderOf(each.shown), options.textOf(each.path) ?? "");
+      ignoreFiles.set(folderOf(each.checkoutPath), options.textOf(each.path) ?? "");
     }
     const isIgnored = buildIgnoreMatcher(ignoreFiles);
     const includedEntries = listedEntries.filter(
-      ({ shown, target }) => !isIgnored(shown, target.kind !== "file"),
+      ({ checkoutPath, target }) => !isIgnored(checkoutPath, target.kind !== "file"),
     );
     const builtFolderPaths = builtFolders(includedEntries, options);
     for (const each of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
-      const { path, shown, target } = each;
+      const { path, checkoutPath, target } = each;
       visitedPaths.add(path);
       if (target.kind !== "folder") found.push(each);
-      else if (isInside(path, builtFolderPaths) || target.path === start) continue;
+      else if (isInsideAny(path, builtFolderPaths) || target.path === start) continue;
       // A link to a parent of the stack would also deploy its sibling environments.
       else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
         found.push(each);
-      } else folders.push({ folder: target.path, shownAs: shown });
+      } else folders.push({ folder: target.path, checkoutFolder: checkoutPath });
     }
   }
   return found;
@@ -291,7 +291,7 @@ function builtFolders(
   );
 }
 
-function isInside(path: string, folders: ReadonlySet<string>): boolean {
+function isInsideAny(path: string, folders: ReadonlySet<string>): boolean {
   return folders.size > 0 && ancestorsOf(path).some((folder) => folders.has(folder));
 }
 
@@ -307,7 +307,7 @@ export function isIgnoreFile(path: string): boolean {
   return path === IGNORE_FILE || path.endsWith(`/${IGNORE_FILE}`);
 }
 
-function checkLimit(count: number, max: number, noun: string): readonly Problem[] {
+function findLimitProblems(count: number, max: number, noun: string): readonly Problem[] {
   const expected = `at most ${max}; split the stack or list some in .lockstepignore`;
   return count > max ? [{ where: ".", what: `the stack has ${count} ${noun}`, expected }] : [];
 }
@@ -331,23 +331,23 @@ export function buildIgnoreMatcher(
       ignore({ ignorecase: false, allowRelativePaths: true }).add(text),
     ]),
   );
-  const folders = new Map<string, boolean>([[".", false]]);
+  const isIgnoredByFolder = new Map<string, boolean>([[".", false]]);
 
   function matchesIgnoreRules(path: string, isFolder: boolean): boolean {
     if (isFolderIgnored(folderOf(path))) return true;
     for (const folder of ancestorsOf(path)) {
       const relative = folder === "." ? path : path.slice(folder.length + 1);
-      const verdict = rules.get(folder)?.test(isFolder ? `${relative}/` : relative);
-      if (verdict?.ignored === true || verdict?.unignored === true) return verdict.ignored;
+      const match = rules.get(folder)?.test(isFolder ? `${relative}/` : relative);
+      if (match?.ignored === true || match?.unignored === true) return match.ignored;
     }
     return false;
   }
 
   function isFolderIgnored(folder: string): boolean {
-    const cachedResult = folders.get(folder);
+    const cachedResult = isIgnoredByFolder.get(folder);
     if (cachedResult !== undefined) return cachedResult;
     const isIgnored = matchesIgnoreRules(folder, true);
-    folders.set(folder, isIgnored);
+    isIgnoredByFolder.set(folder, isIgnored);
     return isIgnored;
   }
 
@@ -418,15 +418,15 @@ function chooseKustomizeRoots(
  * For each folder, the folders that it refers to, directly or indirectly. A folder includes itself
  * only in a cycle.
  */
-type Reachable = ReadonlyMap<string, ReadonlySet<string>>;
+type ReachableFolders = ReadonlyMap<string, ReadonlySet<string>>;
 
-function isCandidateRoot(folder: string, reachable: Reachable): boolean {
+function isCandidateRoot(folder: string, reachable: ReachableFolders): boolean {
   return ancestorsOf(folder).every(
     (ancestor) => !reachable.has(ancestor) || reachable.get(folder)?.has(ancestor) === true,
   );
 }
 
-function isPartOf(folder: string, referrer: string, reachable: Reachable): boolean {
+function isPartOf(folder: string, referrer: string, reachable: ReachableFolders): boolean {
   return (
     reachable.get(referrer)?.has(folder) === true && reachable.get(folder)?.has(referrer) !== true
   );

@@ -11,13 +11,13 @@ export type ResolvedPath =
 export class SourceTree {
   readonly #entries: ReadonlyMap<string, TreeEntry>;
   readonly #folders: ReadonlySet<string>;
-  readonly #targetOf: (link: string) => string | undefined;
+  readonly #readLink: (link: string) => string | undefined;
 
-  constructor(entries: readonly TreeEntry[], targetOf: (link: string) => string | undefined) {
+  constructor(entries: readonly TreeEntry[], readLink: (link: string) => string | undefined) {
     this.#entries = new Map(entries.map((entry) => [entry.path, entry]));
     const parents = [...new Set(entries.map(({ path }) => folderOf(path)))];
     this.#folders = new Set([".", ...parents, ...parents.flatMap(ancestorsOf)]);
-    this.#targetOf = targetOf;
+    this.#readLink = readLink;
   }
 
   /** All entries below a folder, sorted by path. Symlinks are not followed. */
@@ -37,17 +37,17 @@ export class SourceTree {
       const entry = this.#entries.get(resolved.join("/"));
       if (entry?.kind === "submodule") return { kind: "submodule" };
       if (entry?.kind !== "symlink") continue;
-      const target = this.#targetOf(entry.path) ?? "";
+      const target = this.#readLink(entry.path) ?? "";
       if (target.startsWith("/")) return { kind: "outside" };
       hops += 1;
       if (hops > LINK_HOPS_MAX) return { kind: "missing" };
       resolved.pop();
       remaining.unshift(...segmentsOf(target));
     }
-    return this.#targetAt(resolved.join("/") || ".");
+    return this.#describePath(resolved.join("/") || ".");
   }
 
-  #targetAt(path: string): ResolvedPath {
+  #describePath(path: string): ResolvedPath {
     const entry = this.#entries.get(path);
     if (entry !== undefined) return { kind: "file", entry };
     return this.#folders.has(path) ? { kind: "folder", path } : { kind: "missing" };

@@ -59,7 +59,7 @@ export function explainUnreadFile(path: string, bytes: Uint8Array): string | und
   // oxlint-disable-next-line no-control-regex -- control characters tell binary data from text
   if (/[\u0000-\u0006]/.test(text)) return "it is an archive or another binary file";
   if (isEncrypted(text)) return "it is encrypted";
-  return hasObjectKeys(text)
+  return hasApiVersionAndKind(text)
     ? "it looks like a manifest, but its name does not end in .yaml, .yml or .json"
     : undefined;
 }
@@ -71,8 +71,9 @@ export function explainUnreadDocument(value: Json): string | undefined {
   }
   if (isJsonObject(value) && isJsonObject(value["sops"])) return "it is encrypted";
   if (typeof value === "string" && isEncrypted(value)) return "it is encrypted";
-  const isWrapper = typeof value === "string" ? hasObjectKeys(value) : containsObject(value);
-  return isWrapper ? "it contains objects below the top level" : undefined;
+  const hasNestedObjects =
+    typeof value === "string" ? hasApiVersionAndKind(value) : containsObject(value);
+  return hasNestedObjects ? "it contains objects below the top level" : undefined;
 }
 
 /**
@@ -109,6 +110,6 @@ function isEncrypted(text: string): boolean {
   return ENCRYPTED_HEADER.test(text) || CIPHERTEXT.test(text);
 }
 
-function hasObjectKeys(text: string): boolean {
+function hasApiVersionAndKind(text: string): boolean {
   return /apiVersion\\*["']?\s*[:=]/.test(text) && /kind\\*["']?\s*[:=]/.test(text);
 }

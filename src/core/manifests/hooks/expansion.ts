@@ -37,7 +37,7 @@ export function expandHooks(inputManifests: readonly Manifest[]): Expansion {
     .filter(({ body }) => !isSkipHook(body))
     .flatMap((each) => expand(each, usedKeys));
   const { manifests, warnings } = resolveTwins(expanded, (each, hook) =>
-    withPhaseName(each, hook, usedKeys),
+    withUniqueName(each, hook, usedKeys),
   );
   return {
     manifests,
@@ -60,16 +60,19 @@ function expand(manifest: Manifest, usedKeys: Set<ObjectKey>): readonly Manifest
   const operations = [...new Set(hooks.flatMap((hook) => hook.operations))];
   const isNamed = textAt(manifest.body, "metadata", "name") !== undefined;
   return (first.isTask ? hooks : [{ ...first, operations }]).map((hook, index) =>
-    isNamed && index === 0 ? { ...manifest, hook } : withPhaseName(manifest, hook, usedKeys),
+    isNamed && index === 0 ? { ...manifest, hook } : withUniqueName(manifest, hook, usedKeys),
   );
 }
 
-function withPhaseName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>): Manifest {
+/** Renames a hook to an unused name with its phase, such as `migrate-pre`, and adds it to `usedKeys`. */
+function withUniqueName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>): Manifest {
   let { id } = manifest;
   for (let count = 1; usedKeys.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {
     const suffix = count === 1 ? `-${hook.phase}` : `-${hook.phase}-${count}`;
-    const stem = manifest.id.name.slice(0, NAME_LENGTH_MAX - suffix.length).replace(/[-.]$/, "");
-    id = { ...id, name: stem + suffix };
+    const namePrefix = manifest.id.name
+      .slice(0, NAME_LENGTH_MAX - suffix.length)
+      .replace(/[-.]$/, "");
+    id = { ...id, name: namePrefix + suffix };
   }
   usedKeys.add(objectKey(id));
   const { generateName: _, ...metadata } = objectAt(manifest.body, "metadata") ?? {};

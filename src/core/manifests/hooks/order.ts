@@ -18,15 +18,19 @@ import type { Manifest } from "../manifest.ts";
  */
 export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly Edge[]): HookOrder {
   const positions = rankPositions(manifests);
-  const hooks = new Set(positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key));
+  const hookKeys = new Set(
+    positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key),
+  );
   // A PodDisruptionBudget that happens to select a hook's pods must not move the hook to an earlier
   // stage.
   const relevantEdges = graphEdges.filter(
     (edge) =>
-      !(isFoundByLabels(edge) && hooks.has(objectKey(edge.target))) &&
-      !(isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hooks.has(objectKey(id)))),
+      !(isFoundByLabels(edge) && hookKeys.has(objectKey(edge.target))) &&
+      !(
+        isPodSetup(edge) && [edge.dependent, edge.target].some((id) => hookKeys.has(objectKey(id)))
+      ),
   );
-  const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hooks)];
+  const edges = [...relevantEdges, ...findBindingEdges(relevantEdges, hookKeys)];
   const dependencies = groupBy(
     edges.filter((edge) => !edge.informational),
     (edge) => objectKey(edge.dependent),
@@ -68,15 +72,15 @@ function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition
       (a, b) => a.phase - b.phase || a.weight - b.weight || compareText(a.tieBreaker, b.tieBreaker),
     );
   const stages = groupBy(ranked, ({ phase, weight }) => `${phase} ${weight}`);
-  return [...stages.values()].flatMap((members, stage) =>
-    members.map(({ position }) => ({ ...position, stage })),
+  return [...stages.values()].flatMap((stageObjects, stage) =>
+    stageObjects.map(({ position }) => ({ ...position, stage })),
   );
 }
 
 /**
- * The rank of an ordinary object that replaces a pre hook of the same name (see `twins.ts`): just
- * before the hooks of that hook's weight. A workload keeps its normal rank, so that it never overtakes
- * a migration.
+ * The rank of an ordinary object that is applied in place of a pre hook of the same name, its "twin" (see
+ * `twins.ts`): just before the hooks with the twin's weight. A workload keeps its normal rank, so that it
+ * is never updated before a migration hook has run.
  */
 function findTwinRank({
   body,
@@ -101,14 +105,14 @@ function takeWithDependencies(
   dependencies: ReadonlyMap<ObjectKey, readonly Edge[]>,
 ): readonly RolloutPosition[] {
   const dependencyOrder: RolloutPosition[] = [];
-  const stack = [{ position: root, isExpanded: false }];
-  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+  const worklist = [{ position: root, isExpanded: false }];
+  for (let next = worklist.pop(); next !== undefined; next = worklist.pop()) {
     if (next.isExpanded) dependencyOrder.push(next.position);
     if (!unplaced.delete(next.position.key)) continue;
-    stack.push({ position: next.position, isExpanded: true });
+    worklist.push({ position: next.position, isExpanded: true });
     for (const { target } of dependencies.get(next.position.key) ?? []) {
       const position = unplaced.get(objectKey(target));
-      if (position !== undefined) stack.push({ position, isExpanded: false });
+      if (position !== undefined) worklist.push({ position, isExpanded: false });
     }
   }
   return dependencyOrder;
@@ -118,8 +122,11 @@ function takeWithDependencies(
  * Adds edges from each hook to the bindings of its ServiceAccount, which it needs but never names.
  * Bindings with an explicit order are left alone.
  */
-function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>): readonly Edge[] {
-  const explicitlyOrdered = new Set(
+function findBindingEdges(
+  edges: readonly Edge[],
+  hookKeys: ReadonlySet<ObjectKey>,
+): readonly Edge[] {
+  const explicitlyOrderedKeys = new Set(
     edges
       .filter(({ origin }) => !origin.startsWith("structure:"))
       .map(({ dependent }) => objectKey(dependent)),
@@ -129,13 +136,13 @@ function findBindingEdges(edges: readonly Edge[], hooks: ReadonlySet<ObjectKey>)
     serviceAccountEdges.filter(
       ({ dependent }) =>
         isBinding(dependent) &&
-        !explicitlyOrdered.has(objectKey(dependent)) &&
-        !hooks.has(objectKey(dependent)),
+        !explicitlyOrderedKeys.has(objectKey(dependent)) &&
+        !hookKeys.has(objectKey(dependent)),
     ),
     ({ target }) => objectKey(target),
   );
   return serviceAccountEdges
-    .filter(({ dependent }) => hooks.has(objectKey(dependent)) && !isBinding(dependent))
+    .filter(({ dependent }) => hookKeys.has(objectKey(dependent)) && !isBinding(dependent))
     .flatMap((accountEdge) =>
       (bindings.get(objectKey(accountEdge.target)) ?? []).map(({ dependent: target }) =>
         makeEdge({
@@ -170,22 +177,28 @@ export function findHookEdges(
 
 function buildChainEdges(
   stages: HookOrder["stages"],
-  isLink: (position: RolloutPosition) => boolean,
+  isChainHook: (position: RolloutPosition) => boolean,
 ): readonly Edge[] {
   const edges: (readonly Edge[])[] = [];
-  let lastLink: readonly RolloutPosition[] = [];
-  let objectsSinceLastLink: (readonly RolloutPosition[])[] = [];
+  let lastChainHook: readonly RolloutPosition[] = [];
+  let objectsSinceLastChainHook: (readonly RolloutPosition[])[] = [];
   for (const stage of stages) {
-    const nonLinks = stage.filter((position) => !isLink(position));
-    edges.push(lastLink.flatMap((link) => nonLinks.map((position) => edgeOf(position, link))));
-    for (const link of stage.filter(isLink)) {
+    const otherObjects = stage.filter((position) => !isChainHook(position));
+    edges.push(
+      lastChainHook.flatMap((chainHook) =>
+        otherObjects.map((position) => edgeOf(position, chainHook)),
+      ),
+    );
+    for (const chainHook of stage.filter(isChainHook)) {
       edges.push(
-        [...lastLink, ...objectsSinceLastLink.flat()].map((position) => edgeOf(link, position)),
+        [...lastChainHook, ...objectsSinceLastChainHook.flat()].map((position) =>
+          edgeOf(chainHook, position),
+        ),
       );
-      lastLink = [link];
-      objectsSinceLastLink = [];
+      lastChainHook = [chainHook];
+      objectsSinceLastChainHook = [];
     }
-    objectsSinceLastLink.push(nonLinks);
+    objectsSinceLastChainHook.push(otherObjects);
   }
   return edges.flat();
 }
@@ -193,7 +206,7 @@ function buildChainEdges(
 function edgeOf(dependent: RolloutPosition, target: RolloutPosition): Edge {
   const { hook } = target;
   // Existence is enough in three cases: Helm waits only for Jobs and Pods, Argo CD waits only
-  // between waves, and a claim may stay Pending until a pod uses it.
+  // between waves, and a PersistentVolumeClaim may stay Pending until a pod uses it.
   const isExistenceEnough =
     kindKey(target.id) === "PersistentVolumeClaim" ||
     (hook?.isTask === false && (hook.tool === "helm" || dependent.stage === target.stage));

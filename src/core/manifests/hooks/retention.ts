@@ -13,8 +13,8 @@ const DISPOSABLE_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Whether a hook delete policy deletes objects of this kind, which is not a Job or Pod. Other kinds may
- * hold data or generated values.
+ * Whether Lockstep follows the delete policy of a hook of this kind, as it does for Jobs and Pods. The
+ * other kinds may hold data or generated values.
  */
 export function isDisposableKind(id: ObjectId): boolean {
   return DISPOSABLE_KINDS.has(kindKey(id));
@@ -33,8 +33,8 @@ export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordina
   if (hook.tool !== "helm") return "ordinary";
   const id = idOf(object);
   const runsOnUpgrade = hooks.some(({ operations }) => operations.includes("upgrade"));
-  const isTemporary = hook.deleteWhen.complete;
-  if (kindKey(id) === "Secret") return runsOnUpgrade && isTemporary ? "disposable" : "kept";
-  if (isDisposableKind(id)) return runsOnUpgrade || isTemporary ? "disposable" : "kept";
+  const isDeletedOnSuccess = hook.deleteWhen.complete;
+  if (kindKey(id) === "Secret") return runsOnUpgrade && isDeletedOnSuccess ? "disposable" : "kept";
+  if (isDisposableKind(id)) return runsOnUpgrade || isDeletedOnSuccess ? "disposable" : "kept";
   return runsOnUpgrade ? "ordinary" : "kept";
 }

@@ -11,7 +11,7 @@ const RUN_FLAGS = ["isSuperseded", "continuesInstall", "isSkipped"] as const;
 /** The latest run of one hook. */
 export interface Run {
   readonly status: (typeof STATUSES)[number];
-  /** The run annotation of the Job or Pod, or its uid if it was applied without that annotation. */
+  /** The `lockstep.dev/hook-run` annotation of the Job or Pod, or its uid if it was applied without one. */
   readonly id: string;
   /** Digest of the desired content that the run is for. */
   readonly contentDigest: string;
@@ -36,7 +36,7 @@ export interface HookState {
   readonly runs: ReadonlyMap<string, Run>;
   /** The times at which the stack was reinstalled from scratch, oldest first. */
   readonly reinstallTimesMs: readonly number[];
-  /** A reinstall has begun, and missing objects may still be recorded as applied. */
+  /** A reinstall has begun, but the histories of the missing objects may still record an apply. */
   readonly isResetting: boolean;
 }
 
@@ -65,13 +65,13 @@ export function serializeHookState({
 /** Parses the result of `serializeHookState`. Malformed lines are ignored. */
 export function parseHookState(text: string): HookState | undefined {
   const [header = [], ...lines] = text.split("\n").map((line) => line.split(" "));
-  const [operation, contentDigest = "", retryDigest = "", times = "", flag] = header;
+  const [operation, contentDigest = "", retryDigest = "", reinstallTimes = "", flag] = header;
   if (operation !== "install" && operation !== "upgrade") return undefined;
   const runs = lines.flatMap(
-    ([key = "", statusText, id = "", digest = "", time, ...words]): [string, Run][] => {
+    ([key = "", statusText, id = "", digest = "", time, ...flagNames]): [string, Run][] => {
       const status = STATUSES.find((each) => each === statusText);
       const endedAtMs = Number(time);
-      const flags = Object.fromEntries(RUN_FLAGS.map((each) => [each, words.includes(each)]));
+      const flags = Object.fromEntries(RUN_FLAGS.map((each) => [each, flagNames.includes(each)]));
       return status === undefined || Number.isNaN(endedAtMs)
         ? []
         : [[key, { status, id, contentDigest: digest, endedAtMs, ...flags }]];
@@ -82,7 +82,7 @@ export function parseHookState(text: string): HookState | undefined {
     contentDigest,
     retryDigest,
     runs: new Map(runs),
-    reinstallTimesMs: times.match(/\d+/g)?.map(Number) ?? [],
+    reinstallTimesMs: reinstallTimes.match(/\d+/g)?.map(Number) ?? [],
     isResetting: flag === "resetting",
   };
 }

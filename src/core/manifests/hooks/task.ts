@@ -14,7 +14,7 @@ import { isHookTask } from "../hook-annotations.ts";
 import type { Run } from "./state.ts";
 
 /** The annotation that holds the run's id on a hook's Job or Pod. */
-const RUN_KEY = "lockstep.dev/hook-run";
+const RUN_ID_ANNOTATION = "lockstep.dev/hook-run";
 
 /**
  * The lowest TTL that is sent for a hook Job. A finished Job must outlive an agent outage, or its
@@ -31,7 +31,7 @@ const START_ERRORS: ReadonlySet<string> = new Set([
 
 /** The Job or Pod to create for a run. */
 export function buildRunTask(body: JsonObject, run: Run): JsonObject {
-  const annotations = { ...objectAt(body, "metadata", "annotations"), [RUN_KEY]: run.id };
+  const annotations = { ...objectAt(body, "metadata", "annotations"), [RUN_ID_ANNOTATION]: run.id };
   const annotated = { ...body, metadata: { ...objectAt(body, "metadata"), annotations } };
   return shortTtlMsOf(body) === undefined
     ? annotated
@@ -48,7 +48,10 @@ export function shortTtlMsOf(body: JsonObject): number | undefined {
 }
 
 export function belongsToRun(task: JsonObject | undefined, run: Run): boolean {
-  return task !== undefined && (annotationOf(task, RUN_KEY) === run.id || uidOf(task) === run.id);
+  return (
+    task !== undefined &&
+    (annotationOf(task, RUN_ID_ANNOTATION) === run.id || uidOf(task) === run.id)
+  );
 }
 
 export function statusOf(task: JsonObject): "running" | "complete" | "failed" {

@@ -15,14 +15,14 @@ type HookManifest = Manifest & { readonly hook: Hook };
 /** Gives a hook a name that no other object has. */
 type Rename = (manifest: Manifest, hook: Hook) => Manifest;
 
-/** Objects with the same id, called twins. `keeper` keeps the name, and `others` are hooks. */
+/** Objects with the same id, called twins. `primary` keeps the name, and `others` are hooks. */
 interface Twins {
-  readonly keeper: Manifest;
+  readonly primary: Manifest;
   readonly others: readonly HookManifest[];
 }
 
-/** The fields of a pod spec that name a ConfigMap or Secret: the parent's key, then the field's. */
-const REFERENCES: ReadonlyMap<string, readonly string[]> = new Map([
+/** The fields of a pod spec that name a ConfigMap or Secret, each as `<parent key>.<field>`. */
+const REFERENCE_FIELDS_BY_KIND: ReadonlyMap<string, readonly string[]> = new Map([
   ["ConfigMap", ["configMap.name", "configMapRef.name", "configMapKeyRef.name"]],
   [
     "Secret",
@@ -47,31 +47,31 @@ export function resolveTwins(
   rename: Rename,
 ): { readonly manifests: readonly Manifest[]; readonly warnings: readonly Warning[] } {
   const groups = findTwins(manifests);
-  const twins = new Set(groups.flatMap(({ keeper, others }) => [keeper, ...others]));
-  let resolved = [
+  const twins = new Set(groups.flatMap(({ primary, others }) => [primary, ...others]));
+  let resolvedManifests = [
     ...manifests.filter((each) => !twins.has(each)),
     ...groups
       .filter(({ others }) => others.some(isTask))
-      .flatMap(({ keeper, others }) => [
-        { ...keeper, twins: [] },
+      .flatMap(({ primary, others }) => [
+        { ...primary, twins: [] },
         ...others.map((each) => rename(each, each.hook)),
       ]),
   ];
   const warnings: Warning[] = [];
-  for (const { keeper, others } of groups.filter((each) => !each.others.some(isTask))) {
-    const merged: Hook[] = [];
+  for (const { primary, others } of groups.filter((each) => !each.others.some(isTask))) {
+    const mergedHooks: Hook[] = [];
     for (const twin of others) {
-      const isSame = hasSameContent(twin, keeper);
-      if (!isSame && resolved.some((each) => usesTwin(each, twin))) {
-        resolved = [...separate(twin, resolved, rename)];
+      const isSame = hasSameContent(twin, primary);
+      if (!isSame && resolvedManifests.some((each) => usesTwin(each, twin))) {
+        resolvedManifests = [...renameTwinAndReferences(twin, resolvedManifests, rename)];
         continue;
       }
-      merged.push(twin.hook);
-      if (!isSame) warnings.push(warnOfIgnoredContent(twin, keeper));
+      mergedHooks.push(twin.hook);
+      if (!isSame) warnings.push(warnOfIgnoredContent(twin, primary));
     }
-    resolved.push(merge(keeper, merged));
+    resolvedManifests.push(merge(primary, mergedHooks));
   }
-  return { manifests: resolved, warnings };
+  return { manifests: resolvedManifests, warnings };
 }
 
 /**
@@ -83,12 +83,15 @@ function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   if (hookKeys.size === 0) return [];
   const candidates = manifests.filter(({ id }) => hookKeys.has(objectKey(id)));
   return [...groupBy(candidates, ({ id }) => objectKey(id)).values()].flatMap((group) => {
-    const keeper = group.find((each) => !isHook(each)) ?? group[0];
-    const others = group.filter((each) => each !== keeper);
+    const primary = group.find((each) => !isHook(each)) ?? group[0];
+    const others = group.filter((each) => each !== primary);
     const argoPhases = group.flatMap(({ hook }) => (hook?.tool === "argo" ? [hook.phase] : []));
-    const isMistake = new Set(argoPhases).size < argoPhases.length;
-    return keeper !== undefined && others.length > 0 && others.every(isHook) && !isMistake
-      ? [{ keeper, others }]
+    const hasDuplicateArgoPhase = new Set(argoPhases).size < argoPhases.length;
+    return primary !== undefined &&
+      others.length > 0 &&
+      others.every(isHook) &&
+      !hasDuplicateArgoPhase
+      ? [{ primary, others }]
       : [];
   });
 }
@@ -106,19 +109,19 @@ function hasSameContent(a: Manifest, b: Manifest): boolean {
 }
 
 /**
- * Merges twin hooks into `keeper`. If that is a hook too, it gets the earliest phase and all their
+ * Merges twin hooks into `primary`. If that is a hook too, it gets the earliest phase and all their
  * operations.
  */
-function merge(keeper: Manifest, twins: readonly Hook[]): Manifest {
-  if (keeper.hook === undefined) return { ...keeper, twins };
-  const hooks = [keeper.hook, ...twins];
-  const [earliest = keeper.hook] = hooks.toSorted(
+function merge(primary: Manifest, twins: readonly Hook[]): Manifest {
+  if (primary.hook === undefined) return { ...primary, twins };
+  const hooks = [primary.hook, ...twins];
+  const [earliest = primary.hook] = hooks.toSorted(
     (a, b) => PHASE_RANK[a.phase] - PHASE_RANK[b.phase] || a.weight - b.weight,
   );
   const operations = [...new Set(hooks.flatMap((each) => each.operations))].toSorted();
   const complete = hooks.every(({ deleteWhen }) => deleteWhen.complete);
   const deleteWhen = { ...earliest.deleteWhen, complete };
-  return { ...keeper, twins, hook: { ...earliest, operations, deleteWhen } };
+  return { ...primary, twins, hook: { ...earliest, operations, deleteWhen } };
 }
 
 /** Whether the manifest is a hook Job or Pod that refers to the twin, in the same phase and operation. */
@@ -129,15 +132,15 @@ function usesTwin(manifest: Manifest, { id, hook }: HookManifest): manifest is H
     manifest.id.namespace === id.namespace &&
     manifest.hook.phase === hook.phase &&
     manifest.hook.operations.some((each) => hook.operations.includes(each)) &&
-    !isJsonEqual(spec, redirect(spec, id, ""))
+    !isJsonEqual(spec, replaceReferences(spec, id, ""))
   );
 }
 
 /**
- * Renames the twin, and points the hook Jobs and Pods that use it at the new name. One that also runs
- * for an operation (install or upgrade) without the twin is split in two.
+ * Renames the twin, and points the hook Jobs and Pods that use it at the new name. A Job or Pod that
+ * also runs for an operation (install or upgrade) without the twin is split in two.
  */
-function separate(
+function renameTwinAndReferences(
   twin: HookManifest,
   manifests: readonly Manifest[],
   rename: Rename,
@@ -145,12 +148,14 @@ function separate(
   const renamed = rename(twin, twin.hook);
   const redirected = manifests.flatMap((each): readonly Manifest[] => {
     if (!usesTwin(each, twin)) return [each];
-    const spec = redirect(objectAt(each.body, "spec") ?? {}, twin.id, renamed.id.name);
+    const spec = replaceReferences(objectAt(each.body, "spec") ?? {}, twin.id, renamed.id.name);
     const redirectedTask = { ...each, body: { ...each.body, spec } };
-    const rest = each.hook.operations.filter((event) => !twin.hook.operations.includes(event));
-    if (rest.length === 0) return [redirectedTask];
+    const operationsWithoutTwin = each.hook.operations.filter(
+      (operation) => !twin.hook.operations.includes(operation),
+    );
+    if (operationsWithoutTwin.length === 0) return [redirectedTask];
     return [
-      { ...each, hook: { ...each.hook, operations: rest } },
+      { ...each, hook: { ...each.hook, operations: operationsWithoutTwin } },
       rename(redirectedTask, { ...each.hook, operations: twin.hook.operations }),
     ];
   });
@@ -158,22 +163,22 @@ function separate(
 }
 
 /** Replaces each reference to the ConfigMap or Secret `from` with `name`. */
-function redirect(value: Json, from: ObjectId, name: string, parent = ""): Json {
-  if (isJsonList(value)) return value.map((each) => redirect(each, from, name, parent));
+function replaceReferences(value: Json, from: ObjectId, name: string, parent = ""): Json {
+  if (isJsonList(value)) return value.map((each) => replaceReferences(each, from, name, parent));
   if (!isJsonObject(value)) return value;
-  const fields = REFERENCES.get(kindKey(from)) ?? [];
+  const fields = REFERENCE_FIELDS_BY_KIND.get(kindKey(from)) ?? [];
   return Object.fromEntries(
     Object.entries(value).map(([key, each]) => [
       key,
       each === from.name && fields.includes(`${parent}.${key}`)
         ? name
-        : redirect(each, from, name, key),
+        : replaceReferences(each, from, name, key),
     ]),
   );
 }
 
-function warnOfIgnoredContent(twin: HookManifest, keeper: Manifest): Warning {
-  const other = keeper.hook === undefined ? "the main object" : "the first hook";
+function warnOfIgnoredContent(twin: HookManifest, primary: Manifest): Warning {
+  const other = primary.hook === undefined ? "the main object" : "the first hook";
   return {
     where: formatLocation(twin.location),
     what: `${objectKey(twin.id)}: this ${twin.hook.phase} hook differs from ${other} of the same name, which is applied in its place`,

@@ -22,7 +22,10 @@ type Objects = readonly ParsedManifest[];
 
 /** Adds `commonMetadata` to the objects of a file. Unchanged input gives the same array. */
 export class CommonMetadataCache {
-  readonly #results = new WeakMap<Objects, { readonly key: string; readonly objects: Objects }>();
+  readonly #results = new WeakMap<
+    Objects,
+    { readonly settingsKey: string; readonly objects: Objects }
+  >();
 
   addTo(objects: Objects, { commonMetadata, helm, secrets = [] }: Settings): Objects {
     if (commonMetadata === undefined) return objects;
@@ -30,13 +33,13 @@ export class CommonMetadataCache {
     const isSensitive = [commonMetadata.labels, commonMetadata.annotations]
       .flatMap((each) => Object.entries(each ?? {}).flat())
       .some((text) => secrets.some((secret) => holdsSecret(text, secret)));
-    const key = JSON.stringify([commonMetadata, skipsHooks, isSensitive]);
+    const settingsKey = JSON.stringify([commonMetadata, skipsHooks, isSensitive]);
     const cached = this.#results.get(objects);
-    if (cached?.key === key) return cached.objects;
+    if (cached?.settingsKey === settingsKey) return cached.objects;
     const result = objects.map((each) =>
       isExempt(each, skipsHooks) ? each : withMetadata(each, commonMetadata, isSensitive),
     );
-    this.#results.set(objects, { key, objects: result });
+    this.#results.set(objects, { settingsKey, objects: result });
     return result;
   }
 }

@@ -19,7 +19,7 @@ export interface DataObject extends DataObjectId {
 }
 
 /** With any value but `override`, Flux lets other clients change the content, so Git's may be outdated. */
-const APPLY_POLICY = "kustomize.toolkit.fluxcd.io/ssa";
+const FLUX_APPLY_POLICY = "kustomize.toolkit.fluxcd.io/ssa";
 
 export function isSameDataObject(a: DataObjectId, b: DataObjectId): boolean {
   return a.kind === b.kind && a.namespace === b.namespace && a.name === b.name;
@@ -45,10 +45,10 @@ export function readDataObject(
   defaultNamespace: string,
 ): DataObject | undefined {
   const { id, body, rendering } = manifest;
-  const isOwnedByGit =
-    (annotationOf(body, APPLY_POLICY) ?? "override").toLowerCase() === "override" &&
+  const isDeterminedByGit =
+    (annotationOf(body, FLUX_APPLY_POLICY) ?? "override").toLowerCase() === "override" &&
     (rendering?.generated.length ?? 0) === 0;
-  if (!isDataObject(manifest) || !isOwnedByGit) return undefined;
+  if (!isDataObject(manifest) || !isDeterminedByGit) return undefined;
   const data = dataOf(body, id.kind);
   if (Object.values(data).every((each) => each === "")) return undefined;
   const fields = id.kind === "Secret" ? [] : findSecretFields(manifest);

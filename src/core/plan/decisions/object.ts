@@ -53,7 +53,7 @@ function planObject(item: ObjectState, context: PlanContext): ObjectPlan {
     return completePlan(item, context, withHeldStep(item, held, context));
   }
   const drift =
-    item.live === undefined || item.unmanaged.ignoresDrift === true
+    item.live === undefined || item.unmanaged.ignoresAllDrift === true
       ? NO_DRIFT
       : decideDrift(item, item.live, context);
   requestQueries(context, drift.queries);

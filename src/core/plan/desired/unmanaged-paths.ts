@@ -48,7 +48,7 @@ export function withoutUnmanagedPaths(
   if (
     unmanaged.paths.length === 0 &&
     unmanaged.atomicAncestors.length === 0 &&
-    unmanaged.strictlyReverted === undefined
+    unmanaged.revertedInStrictMode === undefined
   ) {
     return { desired: fullDesired, warnings: [], ownsUnmanagedPaths: false };
   }

@@ -323,7 +323,7 @@ function findConfirmedDrift(
   // The first sync applies all of Git, except values that a known operator manages.
   const allowedPaths = initialResult.allowed
     .filter(({ by }) => item.lastApplied.kind === "known" || by === "integration")
-    .map(({ location: path }) => path);
+    .map(({ parsedPath: path }) => path);
   const byVersion = readAtOtherApiVersions(subject, initialResult.found);
   const dryRunCreate = initialResult.needsDryRunCreate ? findDryRunCreate(subject) : undefined;
   if (isPendingQueries(byVersion) || isPendingQueries(dryRunCreate)) {

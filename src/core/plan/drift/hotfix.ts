@@ -73,7 +73,7 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
     found,
     moves: found.flatMap(({ moves }) => moves),
     claims: EMPTY_SET,
-    allowedPaths: [...drift.allowedPaths, ...edits.map(({ location }) => location)],
+    allowedPaths: [...drift.allowedPaths, ...edits.map(({ parsedPath }) => parsedPath)],
   };
 }
 
@@ -118,7 +118,7 @@ export function withKeptEdits(
   if (hotfix.kept.length === 0) return [write];
   if (item.lastApplied.kind !== "known") {
     const isInGit = hotfix.kept.every((each) =>
-      isJsonEqual(valueIn(write.desired.body, each.location), each.drift.live),
+      isJsonEqual(valueIn(write.desired.body, each.parsedPath), each.drift.live),
     );
     return isInGit ? [write] : [];
   }

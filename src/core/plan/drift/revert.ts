@@ -64,7 +64,7 @@ export function planRevert(
   const outOfScopeDrift = drift.found.filter(
     (each) => needsRevert(each) && !isInScope(each, scope),
   );
-  const omittedPaths = outOfScopeDrift.filter(isNoLongerOwned).map(({ location: path }) => path);
+  const omittedPaths = outOfScopeDrift.filter(isNoLongerOwned).map(({ parsedPath: path }) => path);
   const body = withoutPaths(desired.body, omittedPaths);
   return {
     write: { kind: "revert", desired: { ...desired, body }, isPartial: true },

@@ -3,7 +3,7 @@ import { type Drift, type DriftAction, HOTFIX_RULE } from "../../drift/drift.ts"
 import { type ListedFight, listFights, type UnenforcedPaths } from "../../drift/fights/summary.ts";
 import { isOwnAnnotation } from "../../drift/own-annotations.ts";
 import { valueIn } from "../../drift/ownership/fields/resolution.ts";
-import { MARKER_MANAGER } from "../../drift/ownership/release.ts";
+import { RELEASE_MARKER_MANAGER } from "../../drift/ownership/release.ts";
 import { isPersonLike } from "../../drift/ownership/rules/field-managers.ts";
 import { maskedName } from "../../model/base/masking.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../model/object/json.ts";
@@ -86,7 +86,9 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
  * in Git again. That is not drift.
  */
 function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
-  return concerns === "lost" && drift.manager === MARKER_MANAGER && lastApplied.kind === "none";
+  return (
+    concerns === "lost" && drift.manager === RELEASE_MARKER_MANAGER && lastApplied.kind === "none"
+  );
 }
 
 /**
@@ -95,7 +97,7 @@ function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: Objec
  * applied state.
  */
 function isAdopted(
-  { drift, location: path, concerns }: FoundDrift,
+  { drift, parsedPath: path, concerns }: FoundDrift,
   { step }: Decision,
   item: ObjectState,
 ): boolean {
@@ -112,7 +114,7 @@ function isAdopted(
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const gitBody = findGitBaseline(item);
   if (found.concerns !== "value" || gitBody === undefined) return found;
-  const { drift, location: path } = found;
+  const { drift, parsedPath: path } = found;
   const desired = valueIn(gitBody, path);
   if (isJsonEqual(desired, drift.desired)) return found;
   return { ...found, drift: { ...drift, desired, class: classOf(desired, drift.live) } };

@@ -77,10 +77,10 @@ export function withChanges(value: Json, changes: readonly TextChange[]): Json {
 /**
  * Adjusts the index of an append, so that several appends to one list do not overwrite each other.
  */
-function withAppendIndex(change: TextChange, before: Json, current: Json): TextChange {
+function withAppendIndex(change: TextChange, original: Json, current: Json): TextChange {
   const parentSteps = change.steps.slice(0, -1);
   const step = change.steps.at(-1);
-  const oldValue = typeof step === "number" ? valueAt(before, ...parentSteps) : undefined;
+  const oldValue = typeof step === "number" ? valueAt(original, ...parentSteps) : undefined;
   const list = valueAt(current, ...parentSteps);
   return isJsonList(oldValue) && isJsonList(list) && step === oldValue.length
     ? { ...change, steps: [...parentSteps, list.length] }
@@ -102,8 +102,11 @@ export function splitChange(document: Json, change: TextChange): readonly TextCh
   if (change.kind !== "set" || oldValue === undefined) return [change];
   const minimalChanges = diffValues(oldValue, change.value, change.steps);
   const [firstChange] = minimalChanges;
-  const isWhole = firstChange === undefined || firstChange.steps.length === change.steps.length;
-  return isWhole || minimalChanges.length > SPLIT_CHANGES_MAX ? [change] : minimalChanges;
+  const replacesWholeValue =
+    firstChange === undefined || firstChange.steps.length === change.steps.length;
+  return replacesWholeValue || minimalChanges.length > SPLIT_CHANGES_MAX
+    ? [change]
+    : minimalChanges;
 }
 
 /**

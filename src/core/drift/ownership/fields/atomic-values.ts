@@ -51,8 +51,8 @@ function pairItems(
       desired: desired[index],
     }));
   }
-  const order = [...liveItems.keys()].filter((name) => desiredItems.has(name));
-  if (!isJsonEqual(order, [...desiredItems.keys()])) return undefined;
+  const namesInLiveOrder = [...liveItems.keys()].filter((name) => desiredItems.has(name));
+  if (!isJsonEqual(namesInLiveOrder, [...desiredItems.keys()])) return undefined;
   return [...liveItems].map(([name, item]) => ({
     path: [...path, namedItem(name)],
     live: item,

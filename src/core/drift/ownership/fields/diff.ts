@@ -34,9 +34,9 @@ export function diffJson(
   return diffAt({ path: [], before, after }, shape);
 }
 
-type Pair = Omit<Difference, "kind">;
+type ValuesAtPath = Omit<Difference, "kind">;
 
-function diffAt(pair: Pair, shape: MergeShape | undefined): readonly Difference[] {
+function diffAt(pair: ValuesAtPath, shape: MergeShape | undefined): readonly Difference[] {
   const { before, after } = pair;
   if (isJsonEqual(before, after)) return [];
   const wholeDifference: readonly Difference[] = [

@@ -13,8 +13,8 @@ export interface FieldNode {
 }
 
 /**
- * An immutable set of field paths, stored as a tree like FieldsV1. A node that is not a member
- * always has children.
+ * An immutable set of field paths, stored as a tree like FieldsV1. Its members are the paths in the set.
+ * A node that is not a member always has children.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#field-management
  */
 export interface FieldSet {

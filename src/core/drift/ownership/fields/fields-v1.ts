@@ -28,18 +28,18 @@ type ParsedFieldSet =
 export function parseFieldSet(json: Json, depthLeft = DEPTH_MAX): ParsedFieldSet {
   if (!isJsonObject(json)) return { ok: false, what: "a field set is not an object" };
   if (depthLeft === 0) return { ok: false, what: `nested deeper than ${DEPTH_MAX}` };
-  const members = Object.entries(json);
+  const entries = Object.entries(json);
   // Most nodes are leaves.
-  return members.length === 0 ? EMPTY_RESULT : parseMembers(members, depthLeft);
+  return entries.length === 0 ? EMPTY_RESULT : parseEntries(entries, depthLeft);
 }
 
-function parseMembers(
-  members: readonly (readonly [string, Json])[],
+function parseEntries(
+  entries: readonly (readonly [string, Json])[],
   depthLeft: number,
 ): ParsedFieldSet {
   const nodes = new Map<string, FieldNode>();
-  for (const [key, childJson] of members) {
-    const parsed = key === "." ? SKIPPED : parseElement(key);
+  for (const [key, childJson] of entries) {
+    const parsed = key === "." ? DOT_ELEMENT : parseElement(key);
     if (parsed.kind === "malformed") return { ok: false, what: parsed.what };
     if (parsed.kind === "unknown") continue;
     const children = parseFieldSet(childJson, depthLeft - 1);
@@ -53,8 +53,8 @@ function parseMembers(
 
 const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
-/** The result for the key `.`, which marks its parent as a member and is not a child. */
-const SKIPPED: ParsedElement = { kind: "unknown" };
+/** The result for the key `.`, which says that its parent's own path is in the set. It is not a child. */
+const DOT_ELEMENT: ParsedElement = { kind: "unknown" };
 
 /**
  * Adds a node, merging it with an equivalent element such as one with its merge keys in another

@@ -29,7 +29,7 @@ interface ManagerEntries {
   /** In the server's order. */
   readonly entries: readonly ManagerEntry[];
   /** The number of entries that could not be parsed. Their fields are unknown. */
-  readonly undecodable: number;
+  readonly unparsableCount: number;
   /**
    * The object has no entries, because the list was reset or a cache or proxy dropped it. No field
    * can be attributed to a manager.
@@ -60,7 +60,7 @@ function parseAllEntries(live: JsonObject): ManagerEntries {
   const entries = rawEntries.flatMap((raw) => readEntry(raw) ?? []);
   return {
     entries,
-    undecodable: rawEntries.length - entries.length,
+    unparsableCount: rawEntries.length - entries.length,
     isStripped: rawEntries.length === 0,
   };
 }

@@ -88,7 +88,7 @@ export function elementKey(element: PathElement): string {
 /** The order of elements in FieldsV1: fields, keyed items, set values, indexes. */
 export function compareElements(a: PathElement, b: PathElement): number {
   if (a.kind === "field" && b.kind === "field") return compareText(a.name, b.name);
-  if (a.kind === "key" && b.kind === "key") return compareMembers(a.keys, b.keys);
+  if (a.kind === "key" && b.kind === "key") return compareMaps(a.keys, b.keys);
   if (a.kind === "value" && b.kind === "value") return compareValues(a.value, b.value);
   if (a.kind === "index" && b.kind === "index") return a.index - b.index;
   return ELEMENT_RANK[a.kind] - ELEMENT_RANK[b.kind];
@@ -144,7 +144,7 @@ function compareValues(a: Json, b: Json): number {
   if (typeof a === "string" && typeof b === "string") return compareText(a, b);
   if (isJsonList(a) && isJsonList(b)) return compareLists(a, b);
   if (isJsonObject(a) && isJsonObject(b)) {
-    return compareMembers(new Map(Object.entries(a)), new Map(Object.entries(b)));
+    return compareMaps(new Map(Object.entries(a)), new Map(Object.entries(b)));
   }
   return Number(a) - Number(b);
 }
@@ -166,7 +166,7 @@ function compareLists(a: readonly Json[], b: readonly Json[]): number {
   return a.length - b.length;
 }
 
-function compareMembers(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Json>): number {
+function compareMaps(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Json>): number {
   const others = sortedKeys(b);
   for (const [index, [name, value]] of sortedKeys(a).entries()) {
     const other = others[index];
@@ -203,8 +203,9 @@ function formatElement(element: PathElement): string {
 
 /** Writes a string without quotes if that is unambiguous, and anything else as JSON. */
 function formatKeyPart(value: Json): string {
-  const isPlain = typeof value === "string" && UNQUOTED_WORD.test(value) && !JSON_WORD.test(value);
-  return isPlain ? value : JSON.stringify(value);
+  const needsNoQuotes =
+    typeof value === "string" && UNQUOTED_WORD.test(value) && !JSON_WORD.test(value);
+  return needsNoQuotes ? value : JSON.stringify(value);
 }
 
 const UNQUOTED_WORD = /^[^\s[\]{}",=]+$/;

@@ -64,10 +64,10 @@ function childAt(collection: Json, element: PathElement): Json | undefined {
 }
 
 function itemWithKeys(list: readonly Json[], keys: ReadonlyMap<string, Json>): Json | undefined {
-  const exact = list.find((item) => matchesKeys(item, keys, { allowAbsent: false }));
-  if (exact !== undefined) return exact;
-  const loose = list.filter((item) => matchesKeys(item, keys, { allowAbsent: true }));
-  return loose.length === 1 ? loose[0] : undefined;
+  const exactMatch = list.find((item) => matchesKeys(item, keys, { allowAbsent: false }));
+  if (exactMatch !== undefined) return exactMatch;
+  const partialMatches = list.filter((item) => matchesKeys(item, keys, { allowAbsent: true }));
+  return partialMatches.length === 1 ? partialMatches[0] : undefined;
 }
 
 function matchesKeys(

@@ -101,15 +101,15 @@ export function findAllowRule(
   target: RuleTarget,
   rules: OwnershipRules,
 ): AllowRule | undefined {
-  const userRule = rules.allow.find((rule) => covers(rule, entry, target));
+  const userRule = rules.allow.find((rule) => matchesRule(rule, entry, target));
   // Only the user's rules apply to subresources. Autoscaled paths need no rule, because the caller
   // already treats them as unmanaged.
   if (userRule !== undefined || entry.subresource !== "") return userRule;
-  const builtIn = BUILT_IN_RULES.find((rule) => covers(rule, entry, target));
-  if (builtIn !== undefined || isAlwaysReverted(target.path, rules)) return builtIn;
+  const builtInRule = BUILT_IN_RULES.find((rule) => matchesRule(rule, entry, target));
+  if (builtInRule !== undefined || isAlwaysReverted(target.path, rules)) return builtInRule;
   return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
-      covers(rule, entry, target) &&
+      matchesRule(rule, entry, target) &&
       (formatManagerPattern(rule.manager) !== "*" || isProgram(entry, rules)),
   );
 }
@@ -125,7 +125,7 @@ export function findUnconditionalRule(
       rule.addsOnly !== true &&
       (rule.operation ?? rule.annotation ?? rule.marker) === undefined &&
       matchesManager(rule.manager, manager) &&
-      coversTarget(rule, { id, path }),
+      matchesKindAndPath(rule, { id, path }),
   );
 }
 
@@ -165,7 +165,7 @@ interface RuleTarget {
   readonly git?: JsonObject | undefined;
 }
 
-function covers(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): boolean {
+function matchesRule(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): boolean {
   return (
     (rule.addsOnly !== true || target.isSetByGit !== true) &&
     matchesManager(rule.manager, entry.manager) &&
@@ -173,11 +173,11 @@ function covers(rule: AllowRule, entry: ManagerEntry, target: RuleTarget): boole
     (rule.annotation === undefined ||
       annotationOf(target.git ?? {}, rule.annotation) !== undefined) &&
     (rule.marker === undefined || ownsAnnotation(entry, rule.marker)) &&
-    coversTarget(rule, target)
+    matchesKindAndPath(rule, target)
   );
 }
 
-function coversTarget(rule: AllowRule, target: RuleTarget): boolean {
+function matchesKindAndPath(rule: AllowRule, target: RuleTarget): boolean {
   return (
     (rule.kinds.length === 0 || rule.kinds.includes(kindKey(target.id))) &&
     (rule.paths.length === 0 || rule.paths.some((path) => matchesPattern(path, target.path)))

@@ -29,8 +29,8 @@ const STATUS = fieldPath(["status"]);
 const FINALIZERS = fieldPath(["metadata", "finalizers"]);
 
 /**
- * Why a program may keep a field that Git does not set and that no rule allows. Returns `undefined`
- * if it may not.
+ * Why a program (a field manager that is neither a person nor Lockstep) may keep a field that Git does
+ * not set and that no rule allows. Returns `undefined` if it may not.
  */
 export function explainAllowedAddition(
   entry: ManagerEntry,
@@ -102,10 +102,11 @@ export function isPlaceholder(value: Json): boolean {
  * writes in annotations, and write again if those are removed.
  */
 function isProgramWrittenData(entry: ManagerEntry, pointer: string): boolean {
-  const isBookkeeping = matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
+  const isProgramAnnotation =
+    matchesPattern("/metadata/annotations", pointer) && !isDeployTool(entry);
   return (
     DATA_FIELDS.some((name) => matchesPattern(`/${name}`, pointer)) ||
-    (isBookkeeping && ownsData(entry))
+    (isProgramAnnotation && ownsData(entry))
   );
 }
 
@@ -117,21 +118,22 @@ export function findControllerRole(
   { live, git }: ManagedObject,
 ): ControllerRole | undefined {
   if (isDeployTool(entry) || !isAttributable(entry)) return undefined;
-  const sets = readManagerEntries(live)
+  const ownedFieldSets = readManagerEntries(live)
     .entries.filter(({ manager }) => manager === entry.manager)
     .map(({ fields }) => fields);
-  if (sets.some((set) => (nodeAt(set, STATUS)?.children.nodes.size ?? 0) > 0)) {
+  if (ownedFieldSets.some((set) => (nodeAt(set, STATUS)?.children.nodes.size ?? 0) > 0)) {
     return "writes its status";
   }
-  const holdsFinalizer = sets
+  const holdsFinalizer = ownedFieldSets
     .flatMap((set) => [...(nodeAt(set, FINALIZERS)?.children.nodes.values() ?? [])])
     .some(({ element }) => !setsPath(git, [...FINALIZERS, element]));
   return holdsFinalizer ? "holds a finalizer" : undefined;
 }
 
 /**
- * Whether a controller may add this metadata to a built-in kind. Labels can grant permissions and
- * any editor can add a finalizer, so only a controller that writes the status may add labels.
+ * Whether a controller may add this metadata to a built-in kind. Labels can grant permissions, so only a
+ * controller that writes the status may add them. Holding a finalizer is too weak a sign, because anyone
+ * who can edit the object can add one.
  */
 function isControllerMetadata(pointer: string, role: ControllerRole): boolean {
   return (

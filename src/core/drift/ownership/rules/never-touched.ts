@@ -51,7 +51,7 @@ function rootOf(path: string): string {
   return path.slice(1, end < 0 ? path.length : end);
 }
 
-interface NeverTouched {
+interface NeverTouchedEntry {
   /** The kinds that the paths apply to. The default is every kind. */
   readonly kinds?: readonly string[];
   readonly paths: readonly string[];
@@ -83,8 +83,8 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
  * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their keys
  * and are not in their Git. So the first sync removes the keys, and the status names the other tool.
- * The exception is a stack that runs the tool's own repository: the tool would not delete its objects,
- * so the keys are preserved through `NeverTouchedOptions.toolTrackingPaths`.
+ * The exception is a stack that syncs a Flux or Argo CD repository as it is. Its objects are still in
+ * the tool's Git, so the keys are preserved through `NeverTouchedOptions.toolTrackingPaths`.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.
@@ -92,7 +92,7 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * @see https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/
  */
-const NEVER_TOUCHED: readonly NeverTouched[] = [
+const NEVER_TOUCHED: readonly NeverTouchedEntry[] = [
   // Identity fields. The server never tracks them, so only a forged entry can own one.
   // https://github.com/kubernetes/apimachinery/blob/master/pkg/util/managedfields/internal/stripmeta.go
   {
@@ -134,14 +134,18 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
       `/metadata/annotations/${escapePathComponent(key)}`,
     ]),
   },
-  // Helm's record of the release. Without it, Helm refuses to take the object back.
+  // Helm's record of the release. Without it, Helm refuses to manage the object again.
   // https://github.com/helm/helm/blob/main/pkg/action/validate.go
   { paths: ["/metadata/annotations/meta.helm.sh~1release-*"] },
   // Lockstep's restart annotations, left on a workload after `lockstep release`. Removing them would
   // restart its pods.
-  { paths: inTemplates(`/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`) },
+  {
+    paths: inPodTemplates(
+      `/metadata/annotations/${escapePathComponent(CONTROL_PREFIXES.content)}*`,
+    ),
+  },
   // Set by `kubectl rollout restart`. Reverting it would start another rollout (k9s#3285).
-  { paths: inTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt") },
+  { paths: inPodTemplates("/metadata/annotations/kubectl.kubernetes.io~1restartedAt") },
   // The rollout history of the Deployment controller, and the DaemonSet's old template generation.
   {
     paths: [
@@ -154,12 +158,12 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   {
     paths: [
       "/metadata/annotations/reloader.stakater.com~1last-reloaded-from",
-      ...inTemplates("/metadata/annotations/reloader.stakater.com~1*"),
-      ...inTemplates("/spec/*/*/env/[name=STAKATER_*]"),
+      ...inPodTemplates("/metadata/annotations/reloader.stakater.com~1*"),
+      ...inPodTemplates("/spec/*/*/env/[name=STAKATER_*]"),
     ],
   },
   // Wave's restart marker. https://github.com/wave-k8s/wave
-  { paths: inTemplates("/metadata/annotations/wave.pusher.com~1config-hash") },
+  { paths: inPodTemplates("/metadata/annotations/wave.pusher.com~1config-hash") },
   // Allocated by the server. They are immutable, or could be given to another Service if removed.
   // https://kubernetes.io/docs/concepts/services-networking/service/
   {
@@ -262,7 +266,7 @@ const NEVER_TOUCHED: readonly NeverTouched[] = [
   ...[...CA_BUNDLE_PATHS].map(([kind, path]) => ({ kinds: [kind], paths: [path] })),
 ];
 
-function inTemplates(path: string): readonly string[] {
+function inPodTemplates(path: string): readonly string[] {
   return POD_TEMPLATE_PATHS.map((template) => `${template}${path}`);
 }
 

@@ -29,8 +29,8 @@ export interface GeneratedField {
   /** The field's decoded value in the second render. Charts are rendered twice to find generated fields. */
   readonly other?: string;
   /**
-   * The strings that went into the render, if its output has a salted hash. One may be the hash's
-   * password.
+   * The strings that went into the render, if its output has a salted hash. One of them may be the
+   * password that was hashed.
    */
   readonly hashInputs?: readonly HashInput[] | undefined;
 }
@@ -92,7 +92,7 @@ export function withoutGeneratedValues(
   fields: readonly GeneratedField[],
 ): JsonObject {
   return fields.reduce(
-    (remainder, { path, pattern = [] }) => setField(remainder, path, fillPattern(pattern, [])),
+    (result, { path, pattern = [] }) => setField(result, path, fillPattern(pattern, [])),
     body,
   );
 }
@@ -164,17 +164,22 @@ export function findLiveValue(
 ): Json | undefined {
   if (step === undefined) return live;
   // An item whose name is itself generated can be found only by its position.
-  const isMovable = typeof step === "number" && path[0] !== "name";
-  const liveStep = isMovable ? findItem(listAt(body), listAt(live), step) : step;
+  const mayHaveMoved = typeof step === "number" && path[0] !== "name";
+  const liveStep = mayHaveMoved ? findLiveItemIndex(listAt(body), listAt(live), step) : step;
   return findLiveValue(valueAt(body, step), valueAt(live, liveStep), path);
 }
 
-function findItem(rendered: readonly Json[], live: readonly Json[], index: number): number {
+function findLiveItemIndex(
+  rendered: readonly Json[],
+  live: readonly Json[],
+  index: number,
+): number {
   const identity = identityOf(rendered, index);
   if (identity === undefined || identity === identityOf(live, index)) return index;
   return live.findIndex((_, other) => identityOf(live, other) === identity);
 }
 
+/** What identifies a list item: its `name`, or for an argument its own `--flag=` or the flag before it. */
 function identityOf(items: readonly Json[], index: number): string | undefined {
   const item = items[index];
   if (typeof item !== "string") return textAt(item, "name");

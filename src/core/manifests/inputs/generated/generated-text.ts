@@ -84,20 +84,22 @@ export function generatedValues(pattern: TextPattern): readonly string[] {
 
 /** The values that a live string has in place of the generated ones; `undefined` when they cannot be located in it. */
 export function findLiveValues(pattern: TextPattern, live: string): readonly string[] | undefined {
-  const fixedParts = new Set(pattern);
-  const candidates =
-    pattern.length === 1 ? [live] : splitLines(live).filter((line) => !fixedParts.has(line));
+  const patternLines = new Set(pattern);
+  const liveGeneratedLines =
+    pattern.length === 1 ? [live] : splitLines(live).filter((line) => !patternLines.has(line));
   const generatedLines = pattern.filter((line) => typeof line !== "string");
   const areAllLiveLinesMatched =
-    candidates.length > 0 &&
-    candidates.every((line) => generatedLines.some(({ before }) => line.startsWith(before)));
+    liveGeneratedLines.length > 0 &&
+    liveGeneratedLines.every((line) =>
+      generatedLines.some(({ before }) => line.startsWith(before)),
+    );
   const values = generatedLines.map((generatedLine) => {
     const samePrefixLines = generatedLines.filter(({ before }) =>
       before.startsWith(generatedLine.before),
     );
-    const matches = candidates.filter((line) => line.startsWith(generatedLine.before));
-    // No live line is left that could be this line's earlier form, so it is new and keeps its rendered
-    // value.
+    const matches = liveGeneratedLines.filter((line) => line.startsWith(generatedLine.before));
+    // Every live line belongs to another line of the pattern. So this line is new, and keeps its
+    // rendered value.
     if (matches.length === 0 && areAllLiveLinesMatched) return generatedLine.value;
     const afterPrefix = matches[samePrefixLines.indexOf(generatedLine)]?.slice(
       generatedLine.before.length,
@@ -114,11 +116,11 @@ function extractValue(
   { value, after, between = [] }: Exclude<Line, string>,
 ): string | undefined {
   if (between.length > 0) {
-    const fixedParts = new Set(between);
-    const [words = [], rendered = []] = [afterPrefix, value + after].map((text) =>
-      wordsOf(text).map((word) => (fixedParts.has(word) ? word : "")),
+    const fixedWords = new Set(between);
+    const [liveWords = [], renderedWords = []] = [afterPrefix, value + after].map((text) =>
+      wordsOf(text).map((word) => (fixedWords.has(word) ? word : "")),
     );
-    if (words.join() !== rendered.join()) return undefined;
+    if (liveWords.join() !== renderedWords.join()) return undefined;
   }
   if (afterPrefix[value.length] === after.charAt(0)) return afterPrefix.slice(0, value.length);
   return afterPrefix.endsWith(after)

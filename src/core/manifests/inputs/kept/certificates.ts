@@ -15,7 +15,7 @@ interface Context {
 
 /** A generated field that contains PEM blocks. */
 interface PemField {
-  readonly kept: GeneratedText;
+  readonly field: GeneratedText;
   /** The blocks in the first render. `other` has those in the second. */
   readonly rendered: readonly string[];
   readonly other: readonly string[];
@@ -33,7 +33,8 @@ interface GeneratedCertificate extends KeyPair {
   readonly certificate: Certificate;
   /** The same certificate in the second render. What both have in common is fixed by the chart. */
   readonly other: Certificate;
-  readonly holders: readonly PemField[];
+  /** The fields that contain the certificate or its key. */
+  readonly pemFields: readonly PemField[];
   readonly liveCertificates: readonly string[];
   readonly liveKeys: readonly string[];
   /** Whether an object that exists, or will be created, contains the private key. */
@@ -58,82 +59,92 @@ export function keepCertificates(
   texts: readonly GeneratedText[],
   context: Context,
 ): readonly GeneratedText[] {
-  const holders = texts.flatMap((kept) => toPemField(kept, context.cryptography));
-  const all = findGenerated(holders, context);
-  const roots = all.filter(({ issuer }) => !all.some(({ pem }) => pem === issuer));
+  const pemFields = texts.flatMap((field) => toPemField(field, context.cryptography));
+  const certificates = findGeneratedCertificates(pemFields, context);
+  const roots = certificates.filter(
+    ({ issuer }) => !certificates.some(({ pem }) => pem === issuer),
+  );
   const choices = roots.flatMap((root) => {
     const issuer = root.issuer === undefined ? undefined : { pem: root.issuer, key: undefined };
-    return choosePairs(root, issuer, all, context) ?? [];
+    return choosePairs(root, issuer, certificates, context) ?? [];
   });
-  const results = new Map(holders.map((each) => [each.kept, fill(each, all, new Map(choices))]));
+  const results = new Map(
+    pemFields.map((each) => [each.field, fillChosenBlocks(each, certificates, new Map(choices))]),
+  );
   for (const root of roots) {
-    const chainFields = fieldsOfChain(root, all).flatMap(({ kept }) => results.get(kept) ?? []);
+    const chainFields = fieldsOfChain(root, certificates).flatMap(
+      ({ field }) => results.get(field) ?? [],
+    );
     const holdReason = findChainHoldReason(chainFields);
     if (holdReason === undefined) continue;
-    for (const { kept } of fieldsOfChain(root, all)) {
-      const result = results.get(kept) ?? kept;
-      const mayChange = ["writable", "install-only"].includes(kept.object.access);
-      if (mayChange && result.text !== kept.live) results.set(kept, { ...kept, holdReason });
+    for (const { field } of fieldsOfChain(root, certificates)) {
+      const result = results.get(field) ?? field;
+      const mayChange = ["writable", "install-only"].includes(field.object.access);
+      if (mayChange && result.text !== field.live) results.set(field, { ...field, holdReason });
     }
   }
-  return texts.map((kept) => results.get(kept) ?? kept);
+  return texts.map((field) => results.get(field) ?? field);
 }
 
-function toPemField(kept: GeneratedText, cryptography: Cryptography): readonly PemField[] {
-  const rendered = findPemBlocks(kept.rendered);
+function toPemField(field: GeneratedText, cryptography: Cryptography): readonly PemField[] {
+  const rendered = findPemBlocks(field.rendered);
   if (rendered.length === 0) return [];
-  const other = findPemBlocks(kept.other);
+  const other = findPemBlocks(field.other);
   const generated = rendered.filter((block) => !other.includes(block));
   const fixed = rendered.filter((block) => other.includes(block));
-  const liveBlocks = findPemBlocks(kept.live ?? "").filter((block) => !fixed.includes(block));
+  const liveBlocks = findPemBlocks(field.live ?? "").filter((block) => !fixed.includes(block));
   function namesOf(block: string): string | undefined {
     return cryptography.readCertificate(block)?.names.toSorted().join("\n");
   }
+  // Match each block to a live one of the same type (key or certificate): by names, or else by position.
   const live = rendered.map((block) => {
-    const [wanted = [], found = []] = [generated, liveBlocks].map((blocks) =>
+    const [renderedOfType = [], liveOfType = []] = [generated, liveBlocks].map((blocks) =>
       blocks.filter((each) => isKey(each) === isKey(block)),
     );
-    const [wantedAlike = [], foundAlike = []] = [wanted, found].map((blocks) =>
-      blocks.filter((each) => namesOf(each) === namesOf(block)),
+    const [renderedWithSameNames = [], liveWithSameNames = []] = [renderedOfType, liveOfType].map(
+      (blocks) => blocks.filter((each) => namesOf(each) === namesOf(block)),
     );
-    const atPosition = wanted.length === found.length ? found[wanted.indexOf(block)] : undefined;
-    return foundAlike[wantedAlike.indexOf(block)] ?? atPosition;
+    const atPosition =
+      renderedOfType.length === liveOfType.length
+        ? liveOfType[renderedOfType.indexOf(block)]
+        : undefined;
+    return liveWithSameNames[renderedWithSameNames.indexOf(block)] ?? atPosition;
   });
-  return [{ kept, rendered, other, live }];
+  return [{ field, rendered, other, live }];
 }
 
 function isKey(block: string): boolean {
   return !block.startsWith("-----BEGIN CERTIFICATE");
 }
 
-function findGenerated(
-  holders: readonly PemField[],
+function findGeneratedCertificates(
+  pemFields: readonly PemField[],
   context: Context,
 ): readonly GeneratedCertificate[] {
   const { cryptography } = context;
-  const counterparts = new Map(
-    holders.flatMap(({ rendered, other }) =>
+  const secondRenderBlocks = new Map(
+    pemFields.flatMap(({ rendered, other }) =>
       rendered.flatMap((block, index) =>
         other.includes(block) ? [] : [[block, other[index] ?? block] as const],
       ),
     ),
   );
-  const keys = [...counterparts.keys()].filter(isKey);
-  if (keys.length === counterparts.size) return [];
+  const keys = [...secondRenderBlocks.keys()].filter(isKey);
+  if (keys.length === secondRenderBlocks.size) return [];
   const issuers = [
-    ...holders.flatMap(({ rendered }) => rendered),
+    ...pemFields.flatMap(({ rendered }) => rendered),
     ...context.fixedTexts().flatMap(({ pemBlocks }) => pemBlocks),
   ].filter((block) => !isKey(block));
-  function holdersOf(block: string | undefined): readonly PemField[] {
-    return holders.filter(({ rendered }) => rendered.some((each) => each === block));
+  function fieldsContaining(block: string | undefined): readonly PemField[] {
+    return pemFields.filter(({ rendered }) => rendered.some((each) => each === block));
   }
-  function liveOf(block: string | undefined): readonly string[] {
-    const blocks = holdersOf(block).flatMap(
+  function liveBlocksFor(block: string | undefined): readonly string[] {
+    const blocks = fieldsContaining(block).flatMap(
       ({ rendered, live }) => live[rendered.indexOf(block ?? "")] ?? [],
     );
     return [...new Set(blocks)];
   }
-  return [...counterparts].flatMap(([pem, otherPem]) => {
+  return [...secondRenderBlocks].flatMap(([pem, otherPem]) => {
     const [certificate, other] = [pem, otherPem].map((each) => cryptography.readCertificate(each));
     if (certificate === undefined || other === undefined) return [];
     const key = keys.find((each) => cryptography.publicKeyOf(each) === certificate.publicKey);
@@ -143,11 +154,11 @@ function findGenerated(
       key,
       certificate,
       other,
-      holders: [...holdersOf(pem), ...holdersOf(key)],
-      liveCertificates: liveOf(pem),
-      liveKeys: liveOf(key),
-      needsKey: !holdersOf(key).every(isOptional),
-      sharesKey: [...counterparts.keys()].some(
+      pemFields: [...fieldsContaining(pem), ...fieldsContaining(key)],
+      liveCertificates: liveBlocksFor(pem),
+      liveKeys: liveBlocksFor(key),
+      needsKey: !fieldsContaining(key).every(isOptional),
+      sharesKey: [...secondRenderBlocks.keys()].some(
         (each) =>
           each !== pem && cryptography.readCertificate(each)?.publicKey === certificate.publicKey,
       ),
@@ -157,30 +168,35 @@ function findGenerated(
   });
 }
 
-function isOptional({ kept }: PemField): boolean {
-  return kept.object.access === "optional";
+/** Whether the field's object is absent and may stay so, like a finished hook. */
+function isOptional({ field }: PemField): boolean {
+  return field.object.access === "optional";
 }
 
 function fieldsOfChain(
   parent: GeneratedCertificate,
-  all: readonly GeneratedCertificate[],
+  certificates: readonly GeneratedCertificate[],
 ): readonly PemField[] {
-  const children = all.filter(({ issuer }) => issuer === parent.pem);
-  return [...parent.holders, ...children.flatMap((child) => fieldsOfChain(child, all))];
+  const children = certificates.filter(({ issuer }) => issuer === parent.pem);
+  return [...parent.pemFields, ...children.flatMap((child) => fieldsOfChain(child, certificates))];
 }
 
-/** Chooses the first usable certificate and key for which every certificate that it signs has one too. */
+/**
+ * Chooses the pairs for a certificate and all that it signs. It takes the first usable pair with which each
+ * signed certificate also gets a usable pair.
+ */
 function choosePairs(
   generated: GeneratedCertificate,
   issuer: KeyPair | undefined,
-  all: readonly GeneratedCertificate[],
+  certificates: readonly GeneratedCertificate[],
   context: Context,
 ): Choices | undefined {
-  const children = all.filter((each) => each.issuer === generated.pem);
+  const children = certificates.filter((each) => each.issuer === generated.pem);
   for (const pair of listUsablePairs(generated, issuer, context)) {
     const results = children.map(
       (child) =>
-        choosePairs(child, pair, all, context) ?? (child.holders.every(isOptional) ? [] : null),
+        choosePairs(child, pair, certificates, context) ??
+        (child.pemFields.every(isOptional) ? [] : null),
     );
     if (results.every((each) => each !== null)) return [[generated, pair], ...results.flat()];
   }
@@ -201,7 +217,7 @@ function* listUsablePairs(
     const certificate = cryptography.readCertificate(pem);
     if (certificate === undefined) return [];
     const matchesChart =
-      hasChartNames(certificate, generated) &&
+      matchesFixedProperties(certificate, generated) &&
       (issuer === undefined || cryptography.isIssuedBy(pem, issuer.pem));
     const key = generated.liveKeys.find(
       (each) => cryptography.publicKeyOf(each) === certificate.publicKey,
@@ -226,20 +242,20 @@ function* listUsablePairs(
 }
 
 /**
- * Whether a live certificate has the names, key and issuer on which both renders agree. A name may be
- * random.
+ * Whether a live certificate has the names, key and issuer on which both renders agree. Those that differ
+ * between the renders are random, and are not compared.
  */
-function hasChartNames(live: Certificate, generated: GeneratedCertificate): boolean {
+function matchesFixedProperties(live: Certificate, generated: GeneratedCertificate): boolean {
   const { certificate, other } = generated;
-  const isIssuerUnseen = generated.issuer === undefined && !generated.isSelfSigned;
-  function follows(part: "issuer" | "publicKey"): boolean {
+  const isIssuerMissingFromRender = generated.issuer === undefined && !generated.isSelfSigned;
+  function matchesIfFixed(part: "issuer" | "publicKey"): boolean {
     return certificate[part] !== other[part] || live[part] === certificate[part];
   }
   return (
     live.names.length === certificate.names.length &&
     certificate.names.every((name) => live.names.includes(name) || !other.names.includes(name)) &&
-    follows("publicKey") &&
-    (!isIssuerUnseen || follows("issuer"))
+    matchesIfFixed("publicKey") &&
+    (!isIssuerMissingFromRender || matchesIfFixed("issuer"))
   );
 }
 
@@ -257,31 +273,31 @@ function issue(
   const issuerKey = isSelfSigned ? key : issuer?.key;
   const lifetimeMs = certificate.notAfterMs - certificate.notBeforeMs;
   if (issuerKey === undefined || lifetimeMs <= 0) return [];
-  const lifetimes = Math.max(0, Math.floor((nowMs - certificate.notBeforeMs) / lifetimeMs));
-  const notBeforeMs = certificate.notBeforeMs + lifetimes * lifetimeMs;
+  const elapsedLifetimes = Math.max(0, Math.floor((nowMs - certificate.notBeforeMs) / lifetimeMs));
+  const notBeforeMs = certificate.notBeforeMs + elapsedLifetimes * lifetimeMs;
   const dates = { notBeforeMs, notAfterMs: notBeforeMs + lifetimeMs };
   const pem = cryptography.issue({ template, key, issuer: issuer?.pem, issuerKey, ...dates });
   return pem === undefined ? [] : [{ pem, key }];
 }
 
-function fill(
+function fillChosenBlocks(
   pemField: PemField,
-  all: readonly GeneratedCertificate[],
+  certificates: readonly GeneratedCertificate[],
   choices: ReadonlyMap<GeneratedCertificate, KeyPair>,
 ): GeneratedText {
-  const { kept, rendered, other, live } = pemField;
-  if (!all.some(({ holders }) => holders.includes(pemField))) return kept;
+  const { field, rendered, other, live } = pemField;
+  if (!certificates.some(({ pemFields }) => pemFields.includes(pemField))) return field;
   const blocks = rendered.map((block, index) => {
-    const generated = all.find(({ pem, key }) => block === pem || block === key);
+    const generated = certificates.find(({ pem, key }) => block === pem || block === key);
     if (generated === undefined) return other.includes(block) ? block : (live[index] ?? block);
     return choices.get(generated)?.[isKey(block) ? "key" : "pem"];
   });
   if (!blocks.every((block) => block !== undefined)) {
-    return { ...kept, holdReason: "certificate-issuer" };
+    return { ...field, holdReason: "certificate-issuer" };
   }
-  const { text, holdReason } = chooseFrame(kept, PEM);
+  const { text, holdReason } = chooseFrame(field, PEM);
   return {
-    ...kept,
+    ...field,
     text: holdReason === undefined ? fillPemBlocks(text, blocks) : text,
     holdReason,
   };
@@ -293,10 +309,10 @@ function fill(
  */
 function findChainHoldReason(chainFields: readonly GeneratedText[]): HoldReason | undefined {
   if (chainFields.some(({ object }) => object.access === "unknown")) return "unknown-source";
-  const isStuck = chainFields.some(
+  const hasFieldThatCannotChange = chainFields.some(
     ({ object: { access }, text, live, holdReason }) =>
       access !== "optional" &&
       (holdReason === "mixed-text" || (access !== "writable" && text !== live)),
   );
-  return isStuck ? "certificate-holder" : undefined;
+  return hasFieldThatCannotChange ? "certificate-holder" : undefined;
 }

@@ -2,7 +2,7 @@ import type { Digest } from "../../../model/base/digest.ts";
 import { base64Of } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import { findLiveValues, generatedValues } from "../generated/generated-text.ts";
-import { isDerived } from "./embedded.ts";
+import { containsPemOrHash } from "./embedded.ts";
 import { pairItems } from "./lists.ts";
 import type { GeneratedText, ObjectText } from "./rendered-strings.ts";
 
@@ -13,7 +13,7 @@ export interface KeptValue {
   readonly value: string;
 }
 
-/** Who owns the live value of a field: only other clients, they and Lockstep, or only Lockstep. */
+/** Who owns the live value of a field: only `other` field managers, only `lockstep`, or `both`. */
 export type WriterOf = (
   field: Pick<ObjectText, "object" | "path">,
 ) => "other" | "both" | "lockstep";
@@ -22,7 +22,7 @@ export type WriterOf = (
  * Pairs each generated value in the fields with the value to apply. Values that are a whole field come
  * first.
  */
-export function listValues(texts: readonly GeneratedText[]): readonly KeptValue[] {
+export function listKeptValues(texts: readonly GeneratedText[]): readonly KeptValue[] {
   const values = texts.flatMap((source) => {
     const { pattern = [] } = source.field;
     const [keptValues, otherValues] = [source.text, source.other].map(
@@ -54,36 +54,36 @@ function unquote(value: string): string {
  * The shortest generated value that is replaced in other fields. Shorter ones may occur there by
  * chance.
  */
-const SHARED_LENGTH_MIN = 5;
+const PROPAGATED_LENGTH_MIN = 5;
 
 /**
  * Replaces a rendered random value with the kept live one wherever a new field or list item repeats it:
  * as plain text, in base64 or as a checksum.
  */
-export function shareValues(
+export function propagateKeptValues(
   texts: readonly GeneratedText[],
   digest: Digest,
 ): readonly GeneratedText[] {
-  const sources = listValues(texts).filter(
+  const replacedValues = listKeptValues(texts).filter(
     ({ source, rendered, value }) =>
-      rendered.length >= SHARED_LENGTH_MIN &&
+      rendered.length >= PROPAGATED_LENGTH_MIN &&
       (rendered !== value || source.object.access === "unknown"),
   );
-  const replacements = sources.flatMap(({ source, rendered, value }) =>
+  const replacements = replacedValues.flatMap(({ source, rendered, value }) =>
     [String, base64Of, digest].map((encode) => ({
       source,
       from: encode(rendered),
       to: encode(value),
     })),
   );
-  return texts.map((kept) => {
-    if (kept.text === kept.live || kept.object.access === "unknown") return kept;
+  return texts.map((field) => {
+    if (field.text === field.live || field.object.access === "unknown") return field;
     return replacements.reduce((result, { source, from, to }): GeneratedText => {
-      if (!result.text.includes(from) || kept.live?.includes(from) === true) return result;
+      if (!result.text.includes(from) || field.live?.includes(from) === true) return result;
       return source.object.access === "unknown" || source.holdReason !== undefined
         ? { ...result, holdReason: "unknown-source" }
         : { ...result, text: result.text.replaceAll(from, () => to) };
-    }, kept);
+    }, field);
   });
 }
 
@@ -96,11 +96,11 @@ const NEEDS_NO_ESCAPING = /^[\w.~-]+$/;
  * Copies a generated password that a user edited in a Secret to the URLs and files that embed it. If
  * the copies differ in any other way, their objects are held.
  */
-export function followEdits(
+export function propagatePasswordEdits(
   texts: readonly GeneratedText[],
   writerOf: WriterOf,
 ): readonly GeneratedText[] {
-  const values = listValues(texts).filter(
+  const values = listKeptValues(texts).filter(
     ({ source: { object, path, live, holdReason, rendered: text }, rendered, value }) =>
       object.manifest.id.kind === "Secret" &&
       object.access !== "unknown" &&
@@ -108,40 +108,43 @@ export function followEdits(
       holdReason === undefined &&
       live?.includes(value) === true &&
       PASSWORD.test(rendered) &&
-      !isDerived(text),
+      !containsPemOrHash(text),
   );
   const results = new Map<GeneratedText, GeneratedText>();
   for (const copies of groupBy(values, ({ rendered }) => rendered).values()) {
     if (new Set(copies.map(({ value }) => value)).size === 1) continue;
-    const byWriter = groupBy(copies, ({ source }) => writerOf(source));
-    const edits = byWriter.get("other") ?? byWriter.get("both") ?? [];
+    const copiesByWriter = groupBy(copies, ({ source }) => writerOf(source));
+    const edits = copiesByWriter.get("other") ?? copiesByWriter.get("both") ?? [];
     // A user who edited several copies may have meant them to differ, as with an escaped password.
     if (new Set(edits.map(({ value }) => value)).size > 1) continue;
     const edit = edits.find(isWholeField) ?? edits[0];
     for (const copy of copies.filter(({ value }) => value !== edit?.value)) {
-      results.set(copy.source, withEdit(results.get(copy.source) ?? copy.source, copy, edit));
+      results.set(
+        copy.source,
+        withEditedPassword(results.get(copy.source) ?? copy.source, copy, edit),
+      );
     }
   }
-  return texts.map((kept) => results.get(kept) ?? kept);
+  return texts.map((field) => results.get(field) ?? field);
 }
 
 /**
  * Puts the edited password into one copy, or marks the copy as `copies-differ`. A field that holds only
  * the password may be the original, so an edit elsewhere never replaces it.
  */
-function withEdit(
-  kept: GeneratedText,
+function withEditedPassword(
+  field: GeneratedText,
   copy: KeptValue,
   edit: KeptValue | undefined,
 ): GeneratedText {
-  const parts = kept.text.split(copy.value);
-  const canFollow =
+  const parts = field.text.split(copy.value);
+  const canApplyEdit =
     edit !== undefined &&
     isWholeField(edit) &&
     !isWholeField(copy) &&
     NEEDS_NO_ESCAPING.test(edit.value) &&
-    parts.length === kept.rendered.split(copy.rendered).length;
-  return canFollow
-    ? { ...kept, text: parts.join(edit.value) }
-    : { ...kept, holdReason: "copies-differ" };
+    parts.length === field.rendered.split(copy.rendered).length;
+  return canApplyEdit
+    ? { ...field, text: parts.join(edit.value) }
+    : { ...field, holdReason: "copies-differ" };
 }

@@ -26,8 +26,8 @@ function replaceEmbedded(
   replace: (match: Embedded) => string,
 ): string {
   function visit(layer: string, depth: number): string {
-    const either = new RegExp(`(${pattern.source})|${BASE64.source}`, "g");
-    return layer.replace(either, (value, match: string | undefined, offset: number) => {
+    const patternOrBase64 = new RegExp(`(${pattern.source})|${BASE64.source}`, "g");
+    return layer.replace(patternOrBase64, (value, match: string | undefined, offset: number) => {
       if (match !== undefined) return replace({ value, label: labelBefore(layer, offset) });
       const bytes = depth < DEPTH_MAX ? decodeBytes(value) : undefined;
       if (bytes === undefined) return value;
@@ -52,8 +52,7 @@ export function findEmbedded(text: string, pattern: RegExp): readonly Embedded[]
   return matches;
 }
 
-/** Whether a text holds a certificate, a private key or a hash. */
-export function isDerived(text: string): boolean {
+export function containsPemOrHash(text: string): boolean {
   return [PEM, HASH].some((pattern) => findEmbedded(text, pattern).length > 0);
 }
 

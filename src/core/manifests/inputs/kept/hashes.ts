@@ -19,9 +19,12 @@ interface Context {
 }
 
 /** A string that may be the password of a hash. */
-interface Candidate {
+interface PasswordCandidate {
+  /** The string in the render, which is tested against the rendered hash. */
   readonly rendered: string;
+  /** The string that is applied. It differs from `rendered` if a live password is kept. */
   readonly value: string;
+  /** The string is generated, or its key suggests a password, so it is tried early. */
   readonly isLikely: boolean;
   readonly object?: RenderedObject;
   /** Set for a generated password whose live value could not be found. */
@@ -35,7 +38,7 @@ const PASSWORD_LENGTH_MAX = 72;
 const TRIES_PER_HASH_MAX = 48;
 
 /** The most failed comparisons for all hashes of one render. */
-const MISSES_MAX = 240;
+const FAILED_COMPARISONS_MAX = 240;
 
 const PASSWORD_KEY = /pass|pwd|secret|token/i;
 
@@ -44,7 +47,7 @@ const PASSWORD_KEY = /pass|pwd|secret|token/i;
  * its password, and replaces the others. The password is found by testing the strings of the chart's
  * inputs and output against the rendered hash.
  *
- * @returns The fields, and `stamps`: the annotation `hashInputs` for each object with a hash whose
+ * @returns The fields, and `inputHashes`: the annotation `hashInputs` for each object with a hash whose
  * password was not found. It is a hash of all inputs, which shows later whether the password may have
  * changed.
  */
@@ -54,73 +57,80 @@ export async function keepHashes(
   context: Context,
 ): Promise<{
   readonly texts: readonly GeneratedText[];
-  readonly stamps: ReadonlyMap<RenderedObject, string>;
+  readonly inputHashes: ReadonlyMap<RenderedObject, string>;
 }> {
   const search = new PasswordSearch(values, context);
-  const stamps = new Map<RenderedObject, string>();
+  const inputHashes = new Map<RenderedObject, string>();
   const results: GeneratedText[] = [];
-  for (const kept of texts) {
-    const rendered = findEmbedded(kept.rendered, HASH);
+  for (const generatedText of texts) {
+    const rendered = findEmbedded(generatedText.rendered, HASH);
     const hashes: string[] = [];
     let holdReason: HoldReason | undefined;
     for (const hash of rendered) {
-      const subject = { kept, hash: hash.value, live: findLiveHash(kept, hash, rendered) };
-      const choice = kept.other.includes(hash.value)
+      const hashField = {
+        generatedText,
+        hash: hash.value,
+        live: findLiveHash(generatedText, hash, rendered),
+      };
+      const choice = generatedText.other.includes(hash.value)
         ? { hash: hash.value }
-        : await chooseHash(subject, search, context);
+        : await chooseHash(hashField, search, context);
       hashes.push(choice.hash);
       holdReason ??= choice.holdReason;
-      if (choice.stamp !== undefined) stamps.set(kept.object, choice.stamp);
+      if (choice.inputsHash !== undefined) inputHashes.set(generatedText.object, choice.inputsHash);
     }
-    results.push(hashes.length === 0 ? kept : withHashes(kept, hashes, holdReason));
+    results.push(
+      hashes.length === 0 ? generatedText : withHashes(generatedText, hashes, holdReason),
+    );
   }
-  return { texts: results, stamps };
+  return { texts: results, inputHashes };
 }
 
 function withHashes(
-  kept: GeneratedText,
+  generatedText: GeneratedText,
   hashes: readonly string[],
   holdReason: HoldReason | undefined,
 ): GeneratedText {
-  const frame = chooseFrame(kept, HASH);
+  const frame = chooseFrame(generatedText, HASH);
   return (holdReason ?? frame.holdReason) === undefined
-    ? { ...kept, text: fillEmbedded(frame.text, HASH, hashes), holdReason }
-    : { ...kept, holdReason: holdReason ?? frame.holdReason };
+    ? { ...generatedText, text: fillEmbedded(frame.text, HASH, hashes), holdReason }
+    : { ...generatedText, holdReason: holdReason ?? frame.holdReason };
 }
 
 /** The live hash with the same label, such as the user name in an htpasswd file. */
 function findLiveHash(
-  kept: GeneratedText,
+  generatedText: GeneratedText,
   hash: Embedded,
   rendered: readonly Embedded[],
 ): string | undefined {
-  const [wanted = [], found = []] = [rendered, findEmbedded(kept.live ?? "", HASH)].map((hashes) =>
-    hashes.filter(({ label }) => label === hash.label),
-  );
-  return found[wanted.indexOf(hash)]?.value;
+  const [renderedWithLabel = [], liveWithLabel = []] = [
+    rendered,
+    findEmbedded(generatedText.live ?? "", HASH),
+  ].map((hashes) => hashes.filter(({ label }) => label === hash.label));
+  return liveWithLabel[renderedWithLabel.indexOf(hash)]?.value;
 }
 
 interface HashField {
-  readonly kept: GeneratedText;
+  readonly generatedText: GeneratedText;
   readonly hash: string;
   readonly live: string | undefined;
 }
 
-interface Choice {
+interface HashChoice {
   readonly hash: string;
   readonly holdReason?: HoldReason;
-  readonly stamp?: string;
+  readonly inputsHash?: string;
 }
 
 async function chooseHash(
-  subject: HashField,
+  hashField: HashField,
   search: PasswordSearch,
   context: Context,
-): Promise<Choice> {
-  const { hash, live } = subject;
+): Promise<HashChoice> {
+  const { hash, live } = hashField;
   const { cryptography } = context;
-  const password = await search.find(subject);
-  if (password === undefined) return chooseByInputs(subject, search.hasKeptValues, context);
+  const password = await search.find(hashField);
+  if (password === undefined) return chooseByInputs(hashField, search.hasKeptValues, context);
   if (password.isUnknown === true) return { hash, holdReason: "unknown-source" };
   if (live !== undefined && (await cryptography.matchesHash(password.value, live))) {
     return { hash: live };
@@ -131,37 +141,38 @@ async function chooseHash(
 
 /**
  * Chooses a hash whose password was not found, because the template computes it. The live hash is kept
- * while the chart's inputs are unchanged. After a change the rendered hash is used, unless its password
- * may derive from a random value that a live one replaced. The object is then held.
+ * while the chart's inputs are unchanged. After a change, the rendered hash is used. But if the live value
+ * of a generated string is kept, the rendered hash may be of the discarded value, so the object is held.
  */
 async function chooseByInputs(
-  { kept, hash, live }: HashField,
+  { generatedText, hash, live }: HashField,
   hasKeptValues: boolean,
   { cryptography, digest }: Context,
-): Promise<Choice> {
-  const inputs = digest(JSON.stringify(kept.field.hashInputs ?? []));
-  const liveStamp = annotationOf(kept.object.live[0] ?? {}, CONTROL_KEYS.hashInputs);
-  const isStale = liveStamp !== undefined && !(await cryptography.matchesHash(inputs, liveStamp));
-  const salt = findEmbedded(kept.rendered, HASH)[0]?.value ?? hash;
-  const stamp =
-    liveStamp === undefined || isStale
-      ? await cryptography.hashWithSaltOf(inputs, salt)
-      : liveStamp;
-  if (live !== undefined && !isStale) return { hash: live, stamp };
-  return hasKeptValues ? { hash, holdReason: "hash-input" } : { hash, stamp };
+): Promise<HashChoice> {
+  const inputsDigest = digest(JSON.stringify(generatedText.field.hashInputs ?? []));
+  const liveInputsHash = annotationOf(generatedText.object.live[0] ?? {}, CONTROL_KEYS.hashInputs);
+  const haveInputsChanged =
+    liveInputsHash !== undefined && !(await cryptography.matchesHash(inputsDigest, liveInputsHash));
+  const salt = findEmbedded(generatedText.rendered, HASH)[0]?.value ?? hash;
+  const inputsHash =
+    liveInputsHash === undefined || haveInputsChanged
+      ? await cryptography.hashWithSaltOf(inputsDigest, salt)
+      : liveInputsHash;
+  if (live !== undefined && !haveInputsChanged) return { hash: live, inputsHash };
+  return hasKeptValues ? { hash, holdReason: "hash-input" } : { hash, inputsHash };
 }
 
 /** Finds the passwords of the hashes of one render, in an order that is the same for each render. */
 class PasswordSearch {
   readonly #values: readonly KeptValue[];
   readonly #context: Context;
-  readonly #passwordByHash = new Map<string, Candidate | undefined>();
-  #missCount = 0;
+  readonly #passwordByHash = new Map<string, PasswordCandidate | undefined>();
+  #failedComparisonCount = 0;
 
   constructor(values: readonly KeptValue[], context: Context) {
     this.#values = values.filter(
       ({ source, rendered }) =>
-        isPassword(rendered) &&
+        mayBePassword(rendered) &&
         !source.path.includes("metadata") &&
         findEmbedded(source.rendered, HASH).every(({ value }) => !overlap(value, rendered)),
     );
@@ -173,22 +184,22 @@ class PasswordSearch {
     return this.#values.some(({ rendered, value }) => rendered !== value);
   }
 
-  async find({ kept, hash }: HashField): Promise<Candidate | undefined> {
+  async find({ generatedText, hash }: HashField): Promise<PasswordCandidate | undefined> {
     if (this.#passwordByHash.has(hash)) return this.#passwordByHash.get(hash);
-    let password: Candidate | undefined;
-    for (const candidate of this.#listCandidates(kept)) {
-      if (this.#missCount >= MISSES_MAX) break;
+    let password: PasswordCandidate | undefined;
+    for (const candidate of this.#listCandidates(generatedText)) {
+      if (this.#failedComparisonCount >= FAILED_COMPARISONS_MAX) break;
       if (await this.#context.cryptography.matchesHash(candidate.rendered, hash)) {
         password = candidate;
         break;
       }
-      this.#missCount += 1;
+      this.#failedComparisonCount += 1;
     }
     this.#passwordByHash.set(hash, password);
     return password;
   }
 
-  #listCandidates(kept: GeneratedText): readonly Candidate[] {
+  #listCandidates(generatedText: GeneratedText): readonly PasswordCandidate[] {
     const generated = this.#values.map(({ source, rendered, value }) => ({
       rendered,
       value: source.field.isBase64 === true ? decodeUtf8(value) : value,
@@ -196,7 +207,9 @@ class PasswordSearch {
       object: source.object,
       isUnknown: source.holdReason !== undefined || source.object.access === "unknown",
     }));
-    const inputs = (kept.field.hashInputs ?? []).map(([key, text]) => fixedCandidate(key, text));
+    const inputs = (generatedText.field.hashInputs ?? []).map(([key, text]) =>
+      fixedCandidate(key, text),
+    );
     const outputs = this.#context.fixedTexts().flatMap(({ object, short }) =>
       short
         .filter(({ path }) => object.manifest.id.kind === "Secret" && path[0] === "data")
@@ -209,27 +222,27 @@ class PasswordSearch {
     const foundPasswords = new Set(
       [...this.#passwordByHash.values()].map((each) => each?.rendered),
     );
-    function rankOf({ rendered, isLikely, object }: Candidate): number {
+    function rankOf({ rendered, isLikely, object }: PasswordCandidate): number {
       return (
         (isLikely ? 0 : 4) +
         (foundPasswords.has(rendered) ? 2 : 0) +
-        (object === kept.object ? 0 : 1)
+        (object === generatedText.object ? 0 : 1)
       );
     }
     const seenTexts = new Set<string>();
     return [...generated, ...inputs, ...outputs]
-      .filter(({ rendered }) => isPassword(rendered))
+      .filter(({ rendered }) => mayBePassword(rendered))
       .toSorted((a, b) => rankOf(a) - rankOf(b))
       .filter(({ rendered }) => !seenTexts.has(rendered) && seenTexts.add(rendered))
       .slice(0, TRIES_PER_HASH_MAX);
   }
 }
 
-function fixedCandidate(key: string, text: string): Candidate {
+function fixedCandidate(key: string, text: string): PasswordCandidate {
   return { rendered: text, value: text, isLikely: PASSWORD_KEY.test(key) };
 }
 
-function isPassword(text: string): boolean {
+function mayBePassword(text: string): boolean {
   return text.length <= PASSWORD_LENGTH_MAX && !text.trimEnd().includes("\n");
 }
 

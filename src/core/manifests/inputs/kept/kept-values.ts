@@ -15,8 +15,13 @@ import {
   setField,
 } from "../generated/generated-fields.ts";
 import { keepCertificates } from "./certificates.ts";
-import { followEdits, listValues, shareValues, type WriterOf } from "./copies.ts";
-import { isDerived } from "./embedded.ts";
+import {
+  listKeptValues,
+  propagateKeptValues,
+  propagatePasswordEdits,
+  type WriterOf,
+} from "./copies.ts";
+import { containsPemOrHash } from "./embedded.ts";
 import { keepHashes } from "./hashes.ts";
 import { keepListItems } from "./lists.ts";
 import {
@@ -59,21 +64,23 @@ export async function keepValues(
   const withLiveValues = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
   const withListItems = [...withLiveValues]
     .flatMap(([object, result]) => toTexts(object, result))
-    .map((kept) => (isDerived(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts)));
-  const withSharedValues = shareValues(
-    followEdits(withListItems, context.writerOf),
+    .map((kept) =>
+      containsPemOrHash(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts),
+    );
+  const withSharedValues = propagateKeptValues(
+    propagatePasswordEdits(withListItems, context.writerOf),
     context.digest,
   );
   const withCertificates = keepCertificates(withSharedValues, context);
-  const { texts, stamps } = await keepHashes(
+  const { texts, inputHashes } = await keepHashes(
     withCertificates,
-    listValues(withCertificates),
+    listKeptValues(withCertificates),
     context,
   );
   const textsByObject = groupBy(texts, ({ object }) => object);
   const results = [...withLiveValues].map(([object, { body }]) => {
     const result = toKeptObject(body, textsByObject.get(object) ?? []);
-    return [object, withHashInputs(object, result, stamps.get(object))] as const;
+    return [object, withHashInputs(object, result, inputHashes.get(object))] as const;
   });
   const problems = groupBy(texts.flatMap(describeHoldReason), ({ key }) => key);
   return {

@@ -18,7 +18,7 @@ describe("readManagerEntries", () => {
       { ...edit, fieldsV1: { f: {} } },
     ];
     const read = readManagerEntries({ metadata: { managedFields: list } });
-    expect([read.entries.length, read.undecodable, read.isStripped]).toEqual([1, 7, false]);
+    expect([read.entries.length, read.unparsableCount, read.isStripped]).toEqual([1, 7, false]);
   });
 
   test.each<{ live: JsonObject }>([
@@ -27,6 +27,6 @@ describe("readManagerEntries", () => {
     { live: { metadata: { managedFields: [] } } },
     { live: { metadata: { managedFields: "x" } } },
   ])("$live counts as stripped of managedFields", ({ live }) => {
-    expect(readManagerEntries(live)).toEqual({ entries: [], undecodable: 0, isStripped: true });
+    expect(readManagerEntries(live)).toEqual({ entries: [], unparsableCount: 0, isStripped: true });
   });
 });
