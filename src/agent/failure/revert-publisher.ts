@@ -243,7 +243,7 @@ export class RevertPublisher {
       cluster,
       stacks: [first, ...others],
       omitted,
-      sharing: otherStacksReadingRestoredFiles,
+      otherStacksReadingRestoredFiles,
     });
     return { base: tip, files: draft.files, ...texts };
   }

@@ -9,7 +9,7 @@ import type { ListedRollout, StackHistory } from "../../core/report/documents/hi
 import type { RolloutRecord } from "../../core/report/documents/rollout-record.ts";
 import { mergeRollouts } from "../../core/report/history/branch-files.ts";
 import { commitUrl, compareUrl, linksOf } from "../../core/report/messages/forge-urls.ts";
-import { findComparison } from "../../core/report/messages/rollouts.ts";
+import { findCommitRange } from "../../core/report/messages/rollouts.ts";
 import { openHistoryBranch } from "../publish/history.ts";
 import type { Reconciler } from "../reconcile/reconciler.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -40,7 +40,7 @@ export async function readHistory(
   const links = linksOf(config, stacks.current.get(rootNameOf(config)) ?? config);
   function withLinks(record: RolloutRecord, index: number): ListedRollout {
     const url = commitUrl(links, record.commit);
-    const range = findComparison(record, records[index + 1]);
+    const range = findCommitRange(record, records[index + 1]);
     const rangeUrl = range && compareUrl(links, range.base, range.head);
     return { ...record, ...(url && { url }), ...(rangeUrl && { compareUrl: rangeUrl }) };
   }

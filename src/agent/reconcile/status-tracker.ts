@@ -7,7 +7,7 @@ import { assessRollout } from "../../core/plan/stacks/rollout.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { describeFights } from "../../core/report/entries/drift.ts";
 import { CONFIG_REJECTED, explainListForbidden } from "../../core/report/messages/errors.ts";
-import { markTenant } from "../../core/report/messages/permissions.ts";
+import { markServiceAccountDenial } from "../../core/report/messages/permissions.ts";
 import { withChildren, withRemoval } from "../../core/report/status/children.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
 import { type PassSummary, StatusSummarizer } from "../../core/report/status/summary.ts";
@@ -201,7 +201,9 @@ export class StatusTracker {
     const status = this.#withOtherSyncConditions(summarized, snapshot);
     const { objects, lints } = status;
     const { suspendedInGit } = snapshot.rules;
-    const refusals = status.refusals.map((each) => markTenant(each, setup.config.serviceAccount));
+    const refusals = status.refusals.map((each) =>
+      markServiceAccountDenial(each, setup.config.serviceAccount),
+    );
     const promotion = isPreview ? undefined : this.#parts.promoter.status;
     const rollout = assessRollout(status);
     const isFullyObserved =

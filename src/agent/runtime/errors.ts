@@ -3,7 +3,10 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { Observation } from "../../core/model/object/observation.ts";
 import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
-import { describeMissingPermissions, markTenant } from "../../core/report/messages/permissions.ts";
+import {
+  describeMissingPermissions,
+  markServiceAccountDenial,
+} from "../../core/report/messages/permissions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import type { StackSetup } from "./setup.ts";
 
@@ -39,7 +42,7 @@ export class StackErrors {
     const message = withMissingRule(rawMessage);
     const isNew = this.#errors.get(origin)?.message !== message;
     const { name: stack, serviceAccount } = this.#setup.config;
-    const error = markTenant(
+    const error = markServiceAccountDenial(
       { id: "", code, message, service: SERVICE_BY_ORIGIN[origin] },
       serviceAccount,
     );

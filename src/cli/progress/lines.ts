@@ -27,7 +27,7 @@ import {
   nameObjects,
 } from "../../core/report/messages/objects.ts";
 import { explainSkip } from "../../core/report/messages/outcomes.ts";
-import { findNewActions } from "../../core/report/status/required-actions.ts";
+import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
 import {
   describeBlocker,
   describeDrift,
@@ -274,7 +274,7 @@ function objectChanges(
       plural: `are held (${each.reason})`,
     })),
     ...(hasPhaseChanged ? phaseChanges(object, { name, isApplied, nowMs: transition.nowMs }) : []),
-    ...findNewActions(object, before).map(({ type, message }) => ({
+    ...findNewRequiredActions(object, before).map(({ type, message }) => ({
       name,
       text: `has the condition ${type}: ${message}`,
     })),

@@ -10,7 +10,7 @@ import {
   describeMissingPermissions,
   isMissingPermission,
 } from "../../core/report/messages/permissions.ts";
-import { findNewActions } from "../../core/report/status/required-actions.ts";
+import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { findNew } from "../status/descriptions.ts";
 import { findDeniedObjects } from "../status/summary.ts";
@@ -144,7 +144,7 @@ function logObjects(
   }
   const previousById = new Map(replaced.map((each) => [each.id, each]));
   for (const object of changed) {
-    for (const { type, message } of findNewActions(object, previousById.get(object.id))) {
+    for (const { type, message } of findNewRequiredActions(object, previousById.get(object.id))) {
       log.warn(message, { stack: next.name, object: object.id, condition: type });
     }
   }

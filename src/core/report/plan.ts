@@ -74,7 +74,7 @@ const DIAGRAM_MAX = { nodes: 200, edges: 400, characters: 50_000 };
  * `everyMs`. A change is an entry that the previous report does not have in the same state. Held
  * objects, the graph and ignored differences never trigger a commit.
  *
- * After `everyMs` without drift, a closing commit reports "no drift", as does any commit that finds
+ * After `everyMs` without drift, one more commit reports "no drift", as does any commit that finds
  * the cluster clean. A fight over one value therefore causes two commits, at its start and at its
  * end.
  */
@@ -84,13 +84,13 @@ export function planReport(input: ReportInput): ReportDecision {
       ? input.queue
       : enqueueDrift(input.queue, { drifts: input.drifts, nowMs: input.nowMs });
   const { previous } = input;
-  const selection = chooseEntries(queue, previous);
-  const dueAtMs = findCommitTime(selection, previous, { ...input, queue });
+  const chosenEntries = chooseEntries(queue, previous);
+  const dueAtMs = findCommitTime(chosenEntries, previous, { ...input, queue });
   if (dueAtMs === undefined) return { kind: "keep", queue };
   if (dueAtMs > input.nowMs) {
-    return { kind: "wait", untilMs: dueAtMs, hasChanges: selection.hasChanges, queue };
+    return { kind: "wait", untilMs: dueAtMs, hasChanges: chosenEntries.hasChanges, queue };
   }
-  const report = buildReport(input, queue, selection);
+  const report = buildReport(input, queue, chosenEntries);
   return {
     kind: "commit",
     files: renderFiles(report, input),
@@ -102,17 +102,21 @@ export function planReport(input: ReportInput): ReportDecision {
 
 /** When a commit is due, in epoch milliseconds; `undefined` if there is nothing to report. */
 function findCommitTime(
-  selection: ChosenEntries,
+  chosenEntries: ChosenEntries,
   previous: DriftReport | undefined,
   { queue, ...input }: ReportInput,
 ): number | undefined {
   // Before the first pass, an empty queue does not mean that the drift is gone.
   if (queue.present === undefined) return undefined;
-  if (input.status.suspended !== undefined && isReopened(selection, previous)) return input.nowMs;
+  if (input.status.suspended !== undefined && isReopened(chosenEntries, previous)) {
+    return input.nowMs;
+  }
   const afterCommitMs = afterInterval(input.lastCommitAtMs, input);
-  if (selection.hasChanges) return afterCommitMs;
-  const isClosing = queue.present.length === 0 && previous?.drift === "found";
-  return isClosing ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input)) : undefined;
+  if (chosenEntries.hasChanges) return afterCommitMs;
+  const hasDriftEnded = queue.present.length === 0 && previous?.drift === "found";
+  return hasDriftEnded
+    ? Math.max(afterCommitMs, afterInterval(queue.lastFoundAtMs, input))
+    : undefined;
 }
 
 /**
@@ -137,7 +141,7 @@ function afterInterval(
 function buildReport(
   { location, status, graph }: ReportInput,
   queue: ReportQueue,
-  selection: ChosenEntries,
+  chosenEntries: ChosenEntries,
 ): DriftReport {
   return truncateReport({
     version: 1,
@@ -145,10 +149,10 @@ function buildReport(
     stack: location.stack,
     revision: status.revision,
     drift: queue.present?.length === 0 ? "none" : "found",
-    entries: selection.entries,
-    dropped: selection.dropped,
+    entries: chosenEntries.entries,
+    dropped: chosenEntries.dropped,
     ignored: queue.ignored.toSorted(compareDrift),
-    held: heldOf(status),
+    held: listHeldObjects(status),
     ...skippedOf(status),
     ...overridesOf(status),
     fights: status.fights.map(withoutRevertTime),
@@ -184,7 +188,7 @@ function overridesOf({ objects }: ReportInput["status"]): Pick<DriftReport, "ove
   return overrides.length === 0 ? {} : { overrides };
 }
 
-function heldOf({ objects }: ReportInput["status"]): readonly HeldObject[] {
+function listHeldObjects({ objects }: ReportInput["status"]): readonly HeldObject[] {
   return objects
     .filter(({ blockers }) => blockers.length > 0)
     .map(({ id, tier, blockers, conditions }) => ({
@@ -231,15 +235,15 @@ function commitMessage(report: DriftReport): string {
   const { cluster, stack, entries } = report;
   const counts = summarizeReport(report);
   const stackText = `of ${stack} on ${cluster}`;
-  const isClosingReport = report.drift === "none";
-  const newest = entries.toSorted(compareNewest);
-  const subject = isClosingReport
+  const isNoDriftReport = report.drift === "none";
+  const newestFirst = entries.toSorted(compareNewest);
+  const subject = isNoDriftReport
     ? `No drift ${stackText}${counts === "" ? "" : `: ${counts}`}`
-    : `Drift ${stackText}: ${newestText(newest)}`;
-  const isInSubject = !isClosingReport && entries.length < 2;
+    : `Drift ${stackText}: ${newestText(newestFirst)}`;
+  const subjectNamesAllEntries = !isNoDriftReport && entries.length < 2;
   const body = [
-    isClosingReport ? "" : counts,
-    isInSubject ? "" : entryLines(newest),
+    isNoDriftReport ? "" : counts,
+    subjectNamesAllEntries ? "" : entryLines(newestFirst),
     `Lockstep-Report: ${cluster}/${stack}`,
   ];
   return `${[subject, ...body.filter((text) => text !== "")].join("\n\n")}\n`;
@@ -248,16 +252,18 @@ function commitMessage(report: DriftReport): string {
 /** The maximum number of entries that a message lists. */
 const LINES_MAX = 20;
 
-function entryLines(newest: readonly ReportEntry[]): string {
-  const more = newest.length - LINES_MAX;
-  const lines = newest.slice(0, LINES_MAX).map((each) => `- ${each.state}: ${entryText(each)}`);
-  return [...lines, ...(more > 0 ? [`- and ${more} more`] : [])].join("\n");
+function entryLines(newestFirst: readonly ReportEntry[]): string {
+  const omittedCount = newestFirst.length - LINES_MAX;
+  const lines = newestFirst
+    .slice(0, LINES_MAX)
+    .map((each) => `- ${each.state}: ${entryText(each)}`);
+  return [...lines, ...(omittedCount > 0 ? [`- and ${omittedCount} more`] : [])].join("\n");
 }
 
 /** The newest entry, and how many there are besides. */
-function newestText([newest, ...more]: readonly ReportEntry[]): string {
+function newestText([newest, ...others]: readonly ReportEntry[]): string {
   if (newest === undefined) return "0 entries";
-  return `${entryText(newest)}${more.length === 0 ? "" : ` and ${more.length} more`}`;
+  return `${entryText(newest)}${others.length === 0 ? "" : ` and ${others.length} more`}`;
 }
 
 function entryText({ id, path, manager }: ReportEntry): string {
@@ -280,13 +286,13 @@ interface ChosenEntries {
 }
 
 /**
- * Chooses the present drift, and the drift that ended since the last commit. A closing report
+ * Chooses the present drift, and the drift that ended since the last commit. A "no drift" report
  * repeats the entries of the previous one, to show how they ended.
  *
  * @param previous The report at the tip of the report branch.
  */
 function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): ChosenEntries {
-  // After a closing report, the same drift counts as new.
+  // After a "no drift" report, the same drift counts as new.
   const previousEntries = byIdentity(previous?.drift === "found" ? previous.entries : []);
   const currentEntries = (queue.present ?? []).map((drift) => entryOf(drift, "open"));
   const endedEntries = queue.ended.map((drift) => entryOf(drift, "gone"));
@@ -306,8 +312,8 @@ function chooseEntries(queue: ReportQueue, previous: DriftReport | undefined): C
       ...currentEntries.toSorted(compareOldest),
     ]).values(),
   ];
-  const newest = all.slice(-REPORT_ENTRIES_MAX).toReversed();
-  const entries = takeFitting(newest, ENTRIES_BYTES_MAX, renderReportItem);
+  const newestFirst = all.slice(-REPORT_ENTRIES_MAX).toReversed();
+  const entries = takeFitting(newestFirst, ENTRIES_BYTES_MAX, renderReportItem);
   return {
     entries: entries.toSorted(compareDrift),
     dropped: queue.dropped + all.length - entries.length,

@@ -54,11 +54,11 @@ export function enqueueDrift(
     ended.delete(identity);
     if (!present.has(identity)) ended.set(identity, drift);
   }
-  const kept = [...ended.values()].slice(-REPORT_ENTRIES_MAX);
+  const newestEnded = [...ended.values()].slice(-REPORT_ENTRIES_MAX);
   return {
     present: [...present.values()],
-    ended: kept,
-    dropped: queue.dropped + ended.size - kept.length,
+    ended: newestEnded,
+    dropped: queue.dropped + ended.size - newestEnded.length,
     ignored: pass.drifts.filter(({ action }) => action === "ignored"),
     lastFoundAtMs: present.size > 0 ? pass.nowMs : queue.lastFoundAtMs,
   };
@@ -91,15 +91,15 @@ const STORED_LENGTH_MAX = 100_000;
  */
 export function serializeQueue({ ended, present = [] }: ReportQueue): string {
   const drifts = [...ended, ...present].toReversed();
-  const kept: string[] = [];
+  const entryTexts: string[] = [];
   let length = 2;
   for (const drift of drifts) {
     const text = JSON.stringify(drift);
     length += text.length + 1;
     if (length > STORED_LENGTH_MAX) break;
-    kept.push(text);
+    entryTexts.push(text);
   }
-  return kept.length === 0 ? "" : `[${kept.toReversed().join(",")}]`;
+  return entryTexts.length === 0 ? "" : `[${entryTexts.toReversed().join(",")}]`;
 }
 
 const queuedDriftsSchema = z.array(driftSchema).max(10_000);

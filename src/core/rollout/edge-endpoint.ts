@@ -12,7 +12,7 @@ export interface EdgeEndpoint {
   readonly observation: "present" | "absent" | "unreadable" | "not-served";
   /** The missing permission, if that is why the object is unreadable. */
   readonly missingPermission?: string;
-  /** Set exactly when the object is `present`. */
+  /** The live object and its pods. Set exactly when the object is `present`. */
   readonly rollout: RolloutStatus | undefined;
   /**
    * The desired object from Git. `undefined` if this stack does not manage it, in which case its
@@ -52,8 +52,9 @@ export interface EdgeEndpoint {
   /** The object's managed fields have drifted and are not reverted yet. */
   readonly isDrifted: boolean;
   /**
-   * The object's downgrade is held because a dependent runs a higher version. Other dependents then do not
-   * wait for that write, which could deadlock three objects when a status reports only the lowest version.
+   * The object's downgrade is held because a dependent runs a higher version. Its other dependents then
+   * do not wait for that write. If they did, three objects could deadlock when a status reports only the
+   * lowest version.
    */
   readonly isDowngradeHeld?: boolean | undefined;
   /**

@@ -68,7 +68,7 @@ export function indexByKind<Entry extends HealthEntry | (HealthRule & { readonly
 }
 
 /** The catalogue's health rules. Each is compiled on first use, to keep start-up fast. */
-const ENTRIES = indexByKind(
+const CATALOGUE_RULES = indexByKind(
   CATALOGUE.flatMap(({ health = [] }) => health).map((entry) => ({
     ...entry,
     compile: once(() => ({
@@ -81,5 +81,5 @@ const ENTRIES = indexByKind(
 );
 
 export function findCatalogueRule(object: JsonObject): HealthRule | undefined {
-  return isBuiltInKind(object) ? undefined : ENTRIES.get(kindKey(idOf(object)))?.compile();
+  return isBuiltInKind(object) ? undefined : CATALOGUE_RULES.get(kindKey(idOf(object)))?.compile();
 }

@@ -9,7 +9,7 @@ import {
   describeDuration,
   describeOutcome,
   describeVersionChange,
-  findComparison,
+  findCommitRange,
   findPullRequest,
   listRolloutNotes,
 } from "../../core/report/messages/rollouts.ts";
@@ -108,7 +108,7 @@ function renderEntry(entry: Entry, context: StackContext): PageNode {
 function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   const { author, start, trigger } = record;
   const duration = describeDuration(record);
-  const comparison = findComparison(record, previous);
+  const comparison = findCommitRange(record, previous);
   // Show the commit's author and pull request only if the commit caused the rollout, or was already in
   // sync when the history began (`found`). For a rollback or a change of inputs, naming them would
   // mislead.

@@ -16,7 +16,7 @@ import { exceedsLimit } from "../../../core/plan/prune/limit.ts";
 import type { Review } from "../../../core/report/diff/review.ts";
 import { describeChangedSettings } from "../../../core/report/previews/changed-settings.ts";
 import {
-  describeAdded,
+  describeAddedChild,
   joinReviews,
   type StackReview,
   withoutMoved,
@@ -496,7 +496,7 @@ function describeDeclarationChange(
   after: StackConfig,
   tree: StackTree,
 ): readonly string[] {
-  if (change !== "changed") return change === "added" ? [describeAdded(after)] : [];
+  if (change !== "changed") return change === "added" ? [describeAddedChild(after)] : [];
   const showsValues = !followsOtherSource(tree.byName.get(after.parent?.name ?? ""), tree);
   // Settings that are restored from the state may be partial.
   const isComparable = before.parent?.invalid?.hasLastGood !== false;

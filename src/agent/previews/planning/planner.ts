@@ -308,7 +308,7 @@ export class PreviewPlanner {
       moved.manifests,
     );
     const activePlaceholders = activeRender?.placeholders ?? [];
-    if (comparison.changed.size > 0 || this.#isRemoved) {
+    if (comparison.changedKeys.size > 0 || this.#isRemoved) {
       const placeholders = [activePlaceholders, mergedRender.placeholders, moved.placeholders];
       return this.#planAgainstCluster(this.#readOnlySetup(merge, others), mergedRender.value, {
         comparison,

@@ -1,7 +1,7 @@
 import { forgeOf, type StackConfig } from "../../config/agent-config.ts";
 import { type ForgeAddress, inferForge, isApiOfSource } from "../../config/values/forge-address.ts";
 
-/** The core is compiled without the types of Node.js. This global does no I/O. */
+/** Declared here because `core` is compiled without the types of Node.js. `URL` does no I/O. */
 declare const URL: {
   new (text: string): { readonly origin: string; readonly pathname: string };
   canParse(text: string): boolean;
@@ -73,7 +73,7 @@ function locateRepository(
   source: LinkedStack["source"],
   settings: LinkedStack["forge"],
 ): { readonly forge: keyof typeof PATHS; readonly url: string } | undefined {
-  // Remove the user from an SSH URL: it is masked, and would not parse.
+  // The user name in an SSH URL may be masked, which would make the URL invalid, so remove it.
   const sourceUrl = webUrl(source.url) ?? source.url.replace(/(?<=:\/\/)[^/]*@/, "");
   const { forge, api, repository } = inferForge(sourceUrl, settings ?? {});
   if (forge === undefined || api === undefined || repository === undefined) return undefined;

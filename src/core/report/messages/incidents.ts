@@ -15,9 +15,9 @@ import { nameObjects } from "./objects.ts";
 /** A line below a stack's state. */
 export interface IncidentNote {
   readonly label: "rollback" | "window" | "hot-fix" | "revert" | "hook" | "next";
-  /** Commands and trailers are separate parts, so that the page can set them as code. */
+  /** Commands and commit trailers are separate parts, so that the status page can format them as code. */
   readonly parts: readonly (string | { readonly code: string })[];
-  /** The pull request whose name ends the note. */
+  /** A pull request to link to at the end of the note. */
   readonly pullRequest?: HotfixStatus["pullRequest"] | undefined;
 }
 
@@ -32,7 +32,7 @@ const HOTFIXES_MAX = 20;
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
-  const name = nameObjects(stack);
+  const nameOf = nameObjects(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),
@@ -44,7 +44,7 @@ export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly 
           parts: [explainClosedWindow(stack.closedWindow, nowMs)],
         },
     window && noteIgnoredOverride(window, stack.name),
-    ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, name(each.id), nowMs)),
+    ...hotfixes.slice(0, HOTFIXES_MAX).map((each) => noteHotfix(each, nameOf(each.id), nowMs)),
     revertPullRequest && {
       label: "revert",
       parts: ["to restore the last good files in Git, merge "],
@@ -66,8 +66,8 @@ export function noteText({ parts, pullRequest }: IncidentNote): string {
 
 export function noteRollback(
   rollback: RollbackStatus,
-  stack: string,
-  hasHeldChange = false,
+  stackName: string,
+  hasChangeHeldByWindow = false,
 ): IncidentNote {
   const { automatic, inheritedFrom, reason, since } = rollback;
   const origin =
@@ -79,8 +79,8 @@ export function noteRollback(
     parts: [
       origin,
       reason === "" ? "" : ` (${reason})`,
-      `; it lasts until ${hasHeldChange ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you run `,
-      { code: `lockstep resume ${inheritedFrom ?? stack}` },
+      `; it lasts until ${hasChangeHeldByWindow ? "a held change of the stack is deployed" : "a commit changes the stack"}, or you run `,
+      { code: `lockstep resume ${inheritedFrom ?? stackName}` },
     ],
   };
 }
@@ -119,14 +119,14 @@ export function noteActiveHook(id: string): IncidentNote {
 
 function noteWindow(
   { inheritedFrom, mayOverride, opensAt }: WindowHoldStatus,
-  stack: string,
+  stackName: string,
   nowMs?: number,
 ): IncidentNote {
   const opening =
     opensAt === "" ? "none opens within a year" : `opens at ${deadlineText(opensAt, nowMs)}`;
   const override = [
     "; to deploy now, push a commit with the trailer ",
-    { code: `${WINDOW_TRAILER}: ${inheritedFrom ?? stack}` },
+    { code: `${WINDOW_TRAILER}: ${inheritedFrom ?? stackName}` },
   ];
   return {
     label: "window",
@@ -136,12 +136,12 @@ function noteWindow(
 
 function noteIgnoredOverride(
   { ignoredOverride, inheritedFrom, mayOverride }: WindowHoldStatus,
-  stack: string,
+  stackName: string,
 ): IncidentNote | undefined {
   if (ignoredOverride === undefined) return undefined;
-  const holder = inheritedFrom ?? stack;
+  const stackWithWindow = inheritedFrom ?? stackName;
   const why = mayOverride
-    ? `stack ${holder} holds the commit for all its children; name ${holder} instead, which deploys every held change`
+    ? `stack ${stackWithWindow} holds the commit for all its children; name ${stackWithWindow} instead, which deploys every held change`
     : "a window that holds the commit lacks allowOverride";
   return {
     label: "window",
@@ -149,14 +149,14 @@ function noteIgnoredOverride(
   };
 }
 
-export function noteHotfix(hotfix: HotfixStatus, name: string, nowMs?: number): IncidentNote {
+export function noteHotfix(hotfix: HotfixStatus, objectName: string, nowMs?: number): IncidentNote {
   const { note, pullRequest, reason, state, until } = hotfix;
   const end = state === "merged" ? "its merged commit is applied" : deadlineText(until, nowMs);
   const advice = state === "merged" ? "; see" : "; to keep them, merge";
   return {
     label: "hot-fix",
     parts: [
-      `edits of ${name} stay live until ${end}`,
+      `edits of ${objectName} stay live until ${end}`,
       reason === "" ? "" : ` (${reason})`,
       note === undefined ? "" : `; ${note}`,
       pullRequest === undefined ? "" : `${advice} `,
@@ -184,6 +184,7 @@ function noteOnFailure(
 function noteStall(stack: StackStatus): IncidentNote | undefined {
   const { hotfixes = [], name, notEnforcing, objects, refusals, rollback } = stack;
   if (rollback !== undefined || notEnforcing !== undefined) return undefined;
+  // `refusals` are API errors.
   const explainedIds = new Set([...refusals, ...hotfixes].map(({ id }) => id));
   const hasStall = withoutReady(objects).some(
     ({ id, phase }) => phase === "Stalled" && !explainedIds.has(id),
@@ -213,8 +214,8 @@ export function explainWindow(
   { inheritedFrom, opensAt }: WindowHoldStatus,
   { revision, tip }: Pick<StackStatus, "revision" | "tip">,
 ): string {
-  const own = tip === revision ? "a change of inputs" : shortCommit(tip);
-  const subject = inheritedFrom === undefined ? own : `a change from stack ${inheritedFrom}`;
+  const ownChange = tip === revision ? "a change of inputs" : shortCommit(tip);
+  const subject = inheritedFrom === undefined ? ownChange : `a change from stack ${inheritedFrom}`;
   return opensAt === ""
     ? `${subject} waits for a deployment window, but none opens within a year`
     : `${subject} waits for the deployment window at ${timeText(opensAt)}`;

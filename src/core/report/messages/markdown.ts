@@ -1,7 +1,7 @@
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { canonicalText, type Json } from "../../model/object/json.ts";
 
-/** The length limit for untrusted text, in characters. The JSON report has more of it. */
+/** The length limit for untrusted text, in characters. The JSON report allows longer text. */
 const TEXT_LENGTH_MAX = 160;
 /** The length limit for a sentence, and how much of its end is kept. The end holds the advice. */
 const SENTENCE_LENGTH_MAX = 2_000;
@@ -26,7 +26,7 @@ export interface MarkdownTable {
 export function markdownTable(
   { columns = [], rows }: MarkdownTable,
   rowsMax: number,
-  notesOf: (more: number) => readonly string[],
+  notesOf: (omittedCount: number) => readonly string[],
 ): readonly string[] {
   const shown = rows.slice(0, rowsMax);
   const notes = notesOf(rows.length - shown.length);
@@ -70,15 +70,19 @@ export function markdownSentence(text: string): string {
 }
 
 /**
- * Builds a code span of at most `max` characters. If the text is truncated, its last `end`
+ * Builds a code span of at most `lengthMax` characters. If the text is truncated, its last `tailLength`
  * characters are kept.
  */
-function codeSpan(text: string, max: number, end = 0): string {
+function codeSpan(text: string, lengthMax: number, tailLength = 0): string {
   const characters = Array.from(escapeForgeCommands(escapeInvisibleCharacters(text)));
   const { length } = characters;
   const shown =
-    length > max
-      ? [...characters.slice(0, max - end), "…", ...characters.slice(length - end)]
+    length > lengthMax
+      ? [
+          ...characters.slice(0, lengthMax - tailLength),
+          "…",
+          ...characters.slice(length - tailLength),
+        ]
       : characters;
   const inner = shown.join("").replaceAll("`", "\\u0060").replaceAll("|", "\\u007c");
   return inner.trim() === "" ? "–" : `\`${inner}\``;

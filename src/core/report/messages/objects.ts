@@ -12,10 +12,10 @@ export type ObjectNamer = (id: string) => string;
  */
 export function nameObjects(stack: StackStatus): ObjectNamer {
   // Computed on first use, because most passes format no names.
-  const ambiguous = once(() => findAmbiguousKinds(stack));
+  const ambiguousKinds = once(() => findAmbiguousKinds(stack));
   return (id) => {
     const { kind, suffix } = partsOf(id);
-    return ambiguous().has(kind) ? id : kind + suffix;
+    return ambiguousKinds().has(kind) ? id : kind + suffix;
   };
 }
 
@@ -48,19 +48,21 @@ function partsOf(id: string): ReturnType<typeof parseKind> & { readonly suffix: 
  * Shows one version if Git and the cluster agree, and both otherwise. Empty if the object has no
  * version.
  *
- * @param isRollback The declared version is then not that of Git's newest commit.
+ * @param isRollback Whether the declared version comes from a rollback, and not from Git's newest commit.
  */
 export function describeVersion(
   { phase, version: { declared, running } }: ObjectStatus,
   isRollback = false,
 ): string {
-  const wanted = `${isRollback ? "going back to" : "Git says"} ${declared}`;
+  const declaredText = `${isRollback ? "going back to" : "Git says"} ${declared}`;
   const runningText = running.length === 0 ? "" : `runs ${running.join(" and ")}`;
   if (declared === null) return runningText;
   // A rollback does not rerun a Job, so do not say "going back to" when nothing runs or the Job is `Done`.
   if (isRollback && phase === "Done" && runningText !== "") return runningText;
-  if (runningText === "") return isRollback ? `declares ${declared}` : wanted;
-  return running.every((version) => version === declared) ? declared : `${runningText}, ${wanted}`;
+  if (runningText === "") return isRollback ? `declares ${declared}` : declaredText;
+  return running.every((version) => version === declared)
+    ? declared
+    : `${runningText}, ${declaredText}`;
 }
 
 /** The display name of each phase. JSON output and metric labels use the keys. */

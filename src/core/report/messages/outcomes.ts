@@ -38,13 +38,13 @@ export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
   }
 }
 
-function explainObserved({ class: kind, manager, mode }: DriftStatus): string {
+function explainObserved({ class: driftClass, manager, mode }: DriftStatus): string {
   if (mode !== undefined) return `mode ${mode}`;
-  if (kind === "coowned") {
+  if (driftClass === "coowned") {
     return "the value matches Git; Lockstep takes over the field when it is removed from Git";
   }
   // `legacy`: field ownership that predates Lockstep.
-  if (kind === "legacy") return "the value matches Git; the next apply takes over the field";
+  if (driftClass === "legacy") return "the value matches Git; the next apply takes over the field";
   // The name under which the API server merges its oldest `managedFields` entries.
   if (manager === "ancient-changes") {
     return "this managedFields entry may include fields of allowed managers; add the path to ownership.revert to revert it anyway";
@@ -112,6 +112,6 @@ export function explainSkip({
 }: Pick<SkipStatus, "label" | "by" | "until">): string {
   const who = by === "" ? "" : `, set by ${by}`;
   const end = parseTime(until) === undefined ? "" : ` until ${until}`;
-  const what = protectionsWithKey(label).length === 0 ? "label" : "protection";
-  return `no changes are applied${end} (${what} ${label}${who})`;
+  const skipKind = protectionsWithKey(label).length === 0 ? "label" : "protection";
+  return `no changes are applied${end} (${skipKind} ${label}${who})`;
 }

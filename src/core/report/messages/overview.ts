@@ -64,32 +64,35 @@ interface ListedStack {
   readonly mode?: Mode;
 }
 
-/** Sorts a stack into a group and finds out why. */
-export function assessStack(listed: ListedStack): Assessment {
-  const stack = listed.status;
+/** Assigns a stack to a group of the overview, and finds the cause of its state. */
+export function assessStack(listedStack: ListedStack): Assessment {
+  const stack = listedStack.status;
   const { text: state, tone } = describeState(stack);
-  if (isPaused(listed, tone)) return { group: "paused", state, cause: "" };
-  const name = nameObjects(stack);
-  const fault = findFault(stack, name);
-  const quietGroup = fault === undefined ? findQuietGroup(stack, tone) : undefined;
-  if (quietGroup !== undefined) return { group: quietGroup, state, cause: "" };
+  if (isPaused(listedStack, tone)) return { group: "paused", state, cause: "" };
+  const nameOf = nameObjects(stack);
+  const fault = findFault(stack, nameOf);
+  const groupWithoutCause = fault === undefined ? findGroupWithoutCause(stack, tone) : undefined;
+  if (groupWithoutCause !== undefined) return { group: groupWithoutCause, state, cause: "" };
   // The objects of a stack that is not enforced may be out of date, so they are not used as the cause.
-  const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, name) : "") ?? "";
+  const cause = fault ?? (stack.notEnforcing === undefined ? findDelay(stack, nameOf) : "") ?? "";
   return {
-    group: fault === undefined ? findDelayedGroup(stack, tone) : "failing",
+    group: fault === undefined ? groupOfUnsyncedStack(stack, tone) : "failing",
     state,
     cause: truncate(cause.replaceAll(/\s+/g, " "), CAUSE_LENGTH_MAX),
   };
 }
 
 /** The group of a stack without faults, if it needs no `cause` besides its state. */
-function findQuietGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGroup | undefined {
+function findGroupWithoutCause(
+  stack: StackStatus,
+  tone: StateSummary["tone"],
+): StackGroup | undefined {
   if (tone === "good") return "in-sync";
   if (findOwnHold(stack) !== undefined && findHold(stack) !== undefined) return "on-hold";
   return stack.notEnforcing === undefined && waitsOnlyForChildren(stack) ? "waiting" : undefined;
 }
 
-function findDelayedGroup(stack: StackStatus, tone: StateSummary["tone"]): StackGroup {
+function groupOfUnsyncedStack(stack: StackStatus, tone: StateSummary["tone"]): StackGroup {
   if (isOnlyObserved(stack)) return "observed";
   return tone === "wait" ? "progressing" : "failing";
 }
@@ -141,62 +144,67 @@ export function describeSize(stacks: readonly StackStatus[]): string {
 }
 
 /** The most severe finding that waiting does not resolve, in the order of `describeState`. */
-function findFault(stack: StackStatus, name: ObjectNamer): string | undefined {
+function findFault(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const { refusals, problems, cycles, promotion, notEnforcing } = stack;
-  const outage = refusals.find(({ id }) => id === "");
-  if (outage !== undefined) return describeApiError(outage);
+  // `refusals` are API errors. One with an empty id affects the whole stack.
+  const stackWideError = refusals.find(({ id }) => id === "");
+  if (stackWideError !== undefined) return describeApiError(stackWideError);
   const [problem] = problems;
   if (problem !== undefined && isTipRejected(stack)) return describeValidationError(problem);
-  const [refusal] = refusals;
-  if (refusal !== undefined) return describeApiError(refusal);
-  const objectFault = notEnforcing === undefined ? findObjectFault(stack, name) : undefined;
+  const [apiError] = refusals;
+  if (apiError !== undefined) return describeApiError(apiError);
+  const objectFault = notEnforcing === undefined ? findObjectFault(stack, nameOf) : undefined;
   if (objectFault !== undefined) return objectFault;
-  const invalid = problem ?? stack.children?.rejected[0];
-  if (invalid !== undefined) return describeValidationError(invalid);
+  const validationError = problem ?? stack.children?.rejected[0];
+  if (validationError !== undefined) return describeValidationError(validationError);
   const [cycle] = cycles;
-  if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(name).join(" waits for ");
+  if (cycle !== undefined) return [...cycle, ...cycle.slice(0, 1)].map(nameOf).join(" waits for ");
   return promotion?.state === "failed" ? explainPromotion(promotion) : undefined;
 }
 
-function findObjectFault({ objects }: StackStatus, name: ObjectNamer): string | undefined {
+function findObjectFault({ objects }: StackStatus, nameOf: ObjectNamer): string | undefined {
   const unready = withoutReady(objects);
   const stalled = unready.filter(({ phase }) => phase === "Stalled");
-  const first = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
-  if (first !== undefined) return describeObject(first, name);
+  const stalledObject = stalled.find(({ cause }) => cause !== undefined) ?? stalled[0];
+  if (stalledObject !== undefined) return describeObject(stalledObject, nameOf);
   for (const { id, blockers, conditions } of unready) {
-    const invalid = blockers.find(
+    const invalidDependency = blockers.find(
       ({ origin, reason }) =>
         origin === STACK_ORIGIN && (reason === "Cycle" || reason === "TargetNotFound"),
     );
-    if (invalid !== undefined) return `${name(id)} ${explainHeld(invalid, name)}`;
-    const action = conditions.find(({ type }) => type === "ActionRequired" || type === "Deadlock");
-    if (action !== undefined) return `${name(id)}: ${action.message}`;
+    if (invalidDependency !== undefined) {
+      return `${nameOf(id)} ${explainHeld(invalidDependency, nameOf)}`;
+    }
+    const requiredAction = conditions.find(
+      ({ type }) => type === "ActionRequired" || type === "Deadlock",
+    );
+    if (requiredAction !== undefined) return `${nameOf(id)}: ${requiredAction.message}`;
   }
   return undefined;
 }
 
-/** What keeps a stack without faults from being in sync. Lower tiers hold higher ones. */
-function findDelay(stack: StackStatus, name: ObjectNamer): string | undefined {
+/** What keeps a stack without faults from being in sync. The lowest tier comes first, because it holds the others. */
+function findDelay(stack: StackStatus, nameOf: ObjectNamer): string | undefined {
   const [object] = withoutReady(stack.objects)
     .filter((each) => !isSettled(each))
     .toSorted((a, b) => a.tier - b.tier);
-  if (object !== undefined) return describeObject(object, name);
+  if (object !== undefined) return describeObject(object, nameOf);
   const drift = stack.drift.find(isOpenDrift);
-  if (drift !== undefined) return `${name(drift.id)}: ${explainChange(drift)}`;
+  if (drift !== undefined) return `${nameOf(drift.id)}: ${explainChange(drift)}`;
   const orphan = stack.orphans.find(({ action }) => action !== "keep") ?? stack.orphans[0];
-  return orphan && `${name(orphan.id)}: ${explainOrphan(orphan, stack)}`;
+  return orphan && `${nameOf(orphan.id)}: ${explainOrphan(orphan, stack)}`;
 }
 
-function describeObject(object: ObjectStatus, name: ObjectNamer): string {
+function describeObject(object: ObjectStatus, nameOf: ObjectNamer): string {
   const { id, phase, cause, blockers, conditions } = object;
-  if (cause !== undefined) return `${name(id)}: ${explainCause(cause)}`;
+  if (cause !== undefined) return `${nameOf(id)}: ${explainCause(cause)}`;
   const [blocker] = blockers;
-  if (blocker !== undefined) return `${name(id)} ${explainHeld(blocker, name)}`;
+  if (blocker !== undefined) return `${nameOf(id)} ${explainHeld(blocker, nameOf)}`;
   if (phase === "Pending" && object.mode === "observe") {
-    return `${name(id)}: differs from Git, and is only observed`;
+    return `${nameOf(id)}: differs from Git, and is only observed`;
   }
   // A hook's first condition only names its phase. Prefer the next one, which says what it waits for.
   const [first, second] = conditions.filter(({ message }) => message !== "");
   const detail = ((first?.type === "Hook" ? second : undefined) ?? first)?.message;
-  return `${name(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;
+  return `${nameOf(id)}: ${PHASE_NAMES[phase].toLowerCase()}${detail === undefined ? "" : `; ${detail}`}`;
 }

@@ -2,7 +2,7 @@ import { type Denial, findMissingRule, parseDenial } from "../../model/base/deni
 import { groupBy } from "../../model/base/group-by.ts";
 import type { ErrorStatus } from "../documents/status-document.ts";
 
-type Failed = Pick<ErrorStatus, "message" | "tenant">;
+type RequestError = Pick<ErrorStatus, "message" | "tenant">;
 
 const SERVICE_ACCOUNT_PREFIX = "system:serviceaccount:";
 
@@ -20,7 +20,7 @@ export function isDeniedToServiceAccount(message: string): boolean {
 }
 
 /** Sets `tenant` on an error that RBAC returned to the stack's own service account. */
-export function markTenant(
+export function markServiceAccountDenial(
   error: ErrorStatus,
   account: { readonly namespace: string; readonly name: string } | undefined,
 ): ErrorStatus {
@@ -30,30 +30,31 @@ export function markTenant(
 }
 
 /**
- * One line for each user that lacks permissions, however many objects that holds. It names the
+ * One line for each user that lacks permissions, however many objects are affected. It names the
  * command to run. Errors that are not RBAC denials are left out.
  *
  * @param ref The unmerged ref that needs the permissions, quoted for a shell.
  */
 export function describeMissingPermissions(
-  errors: readonly Failed[],
+  errors: readonly RequestError[],
   ref?: string,
 ): readonly string[] {
   const denials = errors.flatMap(({ message, tenant }) => {
     const denial = parseDenial(message);
     return denial === undefined ? [] : [{ ...denial, isTenant: tenant === true }];
   });
-  return [...groupBy(denials, ({ user }) => user)].map(([user, ofUser]) => {
-    const actions = [...new Set(ofUser.map(({ action }) => action))].toSorted();
+  return [...groupBy(denials, ({ user }) => user)].map(([user, userDenials]) => {
+    const actions = [...new Set(userDenials.map(({ action }) => action))].toSorted();
     const omittedCount = actions.length - ACTIONS_MAX;
-    const listed = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;
-    return `${user} may not ${listed} (forbidden); ${adviceFor(user, ofUser, ref === undefined ? [] : [ref])}`;
+    const actionsText = `${actions.slice(0, ACTIONS_MAX).join(", ")}${omittedCount > 0 ? `, and ${omittedCount} more` : ""}`;
+    return `${user} may not ${actionsText} (forbidden); ${adviceFor(user, userDenials, ref === undefined ? [] : [ref])}`;
   });
 }
 
 /**
- * Explains an RBAC denial to a person on call, whose account may be a service account too. `install` and
- * `check` would list the agent's rules, so it names only the denied verb. `undefined` for other errors.
+ * Explains an RBAC denial to a person on call, even one who uses a service account. It suggests only the
+ * missing rule, because `install` and `check` would list all the rules that the agent needs. `undefined`
+ * for other errors.
  */
 export function describeOnCallDenial(message: string): string | undefined {
   const denial = parseDenial(message);
@@ -82,8 +83,8 @@ function adviceFor(
   if (isServiceAccount && !denials.some(({ isTenant }) => isTenant)) {
     return `run ${installCommand(refs)} and apply its output${alternative}`;
   }
-  const check = isServiceAccount ? "lockstep check" : "lockstep check --self";
-  return `run ${withRefs(check, refs)} and grant what it lists${alternative}`;
+  const checkCommand = isServiceAccount ? "lockstep check" : "lockstep check --self";
+  return `run ${withRefs(checkCommand, refs)} and grant what it lists${alternative}`;
 }
 
 function withRefs(command: string, refs: readonly string[]): string {

@@ -5,8 +5,8 @@ export function joinReportMessages(messages: readonly string[]): string {
   if (messages.length <= 1) return messages.join("");
   const subjects = messages.map((each) => `- ${each.slice(0, each.indexOf("\n"))}`);
   const trailers = messages.flatMap((each) => each.match(TRAILER) ?? []);
-  const isDrift = !subjects.some((each) => each.startsWith("- Record "));
-  return `${isDrift ? "Drift reports" : "Reports"} of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
+  const hasOnlyDriftReports = !subjects.some((each) => each.startsWith("- Record "));
+  return `${hasOnlyDriftReports ? "Drift reports" : "Reports"} of ${messages.length} stacks\n\n${subjects.join("\n")}\n\n${trailers.join("\n")}\n`;
 }
 
 /** The message of the commit that deletes the report of a removed child. */

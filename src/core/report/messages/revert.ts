@@ -11,11 +11,12 @@ import {
 
 const ROWS_MAX = 15;
 /** The maximum number of stacks that are described in full. */
-const DETAILED_MAX = 3;
+const DETAILED_STACKS_MAX = 3;
 
 /** A failed stack whose files a pull request restores. */
 export interface RevertedStack extends Failure {
   readonly stack: string;
+  /** The last good commit. */
   readonly good: string;
   /** The commit that the cluster was rolled back to, if it was. */
   readonly rolledBackTo: string | undefined;
@@ -26,8 +27,7 @@ interface RevertRequest {
   readonly stacks: readonly [RevertedStack, ...RevertedStack[]];
   /** The failed stacks whose files it does not restore, with the reason. */
   readonly omitted: readonly { readonly stack: string; readonly reason: string }[];
-  /** The other stacks that read one of the restored files. */
-  readonly sharing: readonly string[];
+  readonly otherStacksReadingRestoredFiles: readonly string[];
 }
 
 export const RECOVERY_COMMENT =
@@ -37,7 +37,7 @@ export const RECOVERY_COMMENT =
 export function describeRevert(
   request: RevertRequest,
 ): Record<"title" | "body" | "message", string> {
-  const { cluster, stacks, omitted, sharing } = request;
+  const { cluster, stacks, omitted, otherStacksReadingRestoredFiles } = request;
   const [first, ...others] = stacks;
   const subject =
     others.length === 0
@@ -45,18 +45,21 @@ export function describeRevert(
       : `${first.stack} and ${countText(others.length, "other stack")}`;
   const title = `Revert ${subject}: the rollout failed in cluster ${cluster}`;
   const blocks = [
-    ...stacks.slice(0, DETAILED_MAX).map((each) => summarize(each, cluster)),
+    ...stacks.slice(0, DETAILED_STACKS_MAX).map((each) => summarize(each, cluster)),
     ...markdownSection("Before you merge", [
       ...stacks.flatMap((each) => warningsOf(each, others.length > 0)).slice(0, ROWS_MAX),
-      ...(sharing.length === 0
+      ...(otherStacksReadingRestoredFiles.length === 0
         ? []
-        : [`- **Other stacks read these files:** ${listAsCode(sharing)}.`]),
+        : [`- **Other stacks read these files:** ${listAsCode(otherStacksReadingRestoredFiles)}.`]),
     ]),
-    ...stacks.slice(0, DETAILED_MAX).flatMap((each) => detailsOf(each, others.length > 0)),
-    ...markdownSection("Also restored", list(stacks.slice(DETAILED_MAX).map(describeBriefly))),
+    ...stacks.slice(0, DETAILED_STACKS_MAX).flatMap((each) => detailsOf(each, others.length > 0)),
+    ...markdownSection(
+      "Also restored",
+      truncatedTable(stacks.slice(DETAILED_STACKS_MAX).map(describeBriefly)),
+    ),
     ...markdownSection(
       "Failed, but not restored",
-      list(omitted.map(({ stack, reason }) => `- ${markdownCode(stack)}: ${reason}`)),
+      truncatedTable(omitted.map(({ stack, reason }) => `- ${markdownCode(stack)}: ${reason}`)),
     ),
     "---",
     "Lockstep never merges this pull request. It closes it when the rollout recovers, for example after a commit that fixes the cause. If you close it, it stays closed.",
@@ -85,10 +88,10 @@ function summarize(failed: RevertedStack, cluster: string): string {
   ].join("\n");
 }
 
-function warningsOf(failed: RevertedStack, isNamed: boolean): string[] {
+function warningsOf(failed: RevertedStack, includesStackName: boolean): string[] {
   const { stack, newData, secrets, startedHooks } = failed;
-  const where = isNamed ? ` in ${stack}` : "";
-  const hooks = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
+  const where = includesStackName ? ` in ${stack}` : "";
+  const hooksWarning = `- **Hooks have run${where}.** Merging does not undo their work, such as a migration, and runs the hooks of the restored version.`;
   return [
     ...(secrets === undefined
       ? []
@@ -97,13 +100,13 @@ function warningsOf(failed: RevertedStack, isNamed: boolean): string[] {
       ({ id, loss }) =>
         `- **Data may be deleted.** Merging removes ${markdownCode(id)} from Git. If it were pruned, ${loss}.`,
     ),
-    ...(startedHooks === true ? [hooks] : []),
+    ...(startedHooks === true ? [hooksWarning] : []),
   ];
 }
 
-function detailsOf(failed: RevertedStack, isNamed: boolean): readonly string[] {
+function detailsOf(failed: RevertedStack, includesStackName: boolean): readonly string[] {
   const { stack, stalled, held = [], versions } = failed;
-  const where = isNamed ? ` in ${stack}` : "";
+  const where = includesStackName ? ` in ${stack}` : "";
   const causes = stalled.map(
     ({ id, reason, message }) =>
       `- ${markdownCode(id)} stalled: ${markdownCode(reason)}${message === "" ? "" : `\\\n  ${markdownSentence(message)}`}`,
@@ -115,11 +118,11 @@ function detailsOf(failed: RevertedStack, isNamed: boolean): readonly string[] {
     ...markdownSection(`Cause${where}`, causes),
     ...markdownSection(
       `Held back, so never applied${where}`,
-      list(held.map((id) => `- ${markdownCode(id)}`)),
+      truncatedTable(held.map((id) => `- ${markdownCode(id)}`)),
     ),
     ...markdownSection(
       `Versions${where}`,
-      list(rows, ["Object", "Before", "In the failed commit"]),
+      truncatedTable(rows, ["Object", "Before", "In the failed commit"]),
     ),
   ];
 }
@@ -128,13 +131,16 @@ function describeBriefly({ stack, good, stalled: [cause] }: RevertedStack): stri
   return `- ${markdownCode(stack)} to ${good}: ${markdownCode(cause?.reason ?? "Stalled")}`;
 }
 
-function list(rows: readonly string[], columns: readonly string[] = []): readonly string[] {
+function truncatedTable(
+  rows: readonly string[],
+  columns: readonly string[] = [],
+): readonly string[] {
   return markdownTable({ columns, rows }, ROWS_MAX, (more) =>
     more === 0 ? [] : [`And ${more} more.`],
   );
 }
 
-function listAsCode(all: readonly string[]): string {
-  const more = all.length > ROWS_MAX ? ` and ${all.length - ROWS_MAX} more` : "";
-  return all.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
+function listAsCode(names: readonly string[]): string {
+  const more = names.length > ROWS_MAX ? ` and ${names.length - ROWS_MAX} more` : "";
+  return names.slice(0, ROWS_MAX).map(markdownCode).join(", ") + more;
 }

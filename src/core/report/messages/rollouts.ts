@@ -14,7 +14,7 @@ export function describeOutcome({ outcome, trigger }: RolloutRecord): string {
   return `${trigger === "rollback" ? "rollback " : ""}${OUTCOME_NAMES[outcome]}`;
 }
 
-/** Empty for a rollout that is in progress, or that was not seen to begin. */
+/** Empty for a rollout that is in progress, or that had already finished when the history began (`found`). */
 export function describeDuration({ end = "", start, trigger }: RolloutRecord): string {
   const durationMs = Date.parse(end) - Date.parse(start);
   if (trigger === "found" || Number.isNaN(durationMs)) return "";
@@ -46,7 +46,7 @@ export function describeVersionChange({
  * The commits that a rollout added, or that a rollback undid. A forge compares an older commit with
  * a newer one, and shows nothing the other way round.
  */
-export function findComparison(
+export function findCommitRange(
   { commit, trigger }: RolloutRecord,
   previous: RolloutRecord | undefined,
 ): { readonly base: string; readonly head: string } | undefined {

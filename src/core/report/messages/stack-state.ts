@@ -19,11 +19,12 @@ export interface StateSummary {
 
 /** Summarizes a stack in one sentence, without its name. The most severe state wins. */
 export function describeState(stack: StackStatus): StateSummary {
-  const state = findSevereState(stack);
+  const severeState = findSevereState(stack);
   const { hotfixes = [], rollback, suspended, window } = stack;
-  const { text, tone } = state ?? withMode(summarizeProgress(stack), stack);
+  const { text, tone } = severeState ?? withMode(summarizeProgress(stack), stack);
   // `summarizeProgress` already mentions a rollback. The more severe states do not, so add it for them.
-  const rollbackText = state && rollback && explainRollback(rollback, isRollbackFinished(stack));
+  const rollbackText =
+    severeState && rollback && explainRollback(rollback, isRollbackFinished(stack));
   const parts = [
     ...(isRollbackInOutage(stack) ? [rollbackText, text] : [text, rollbackText]),
     window && explainWindow(window, stack),
@@ -41,7 +42,7 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
     findGitSuspension(stack) ??
     findStall(stack) ??
     findErrors(stack) ??
-    findUnmetCheck(stack) ??
+    findUnmetHealthCheck(stack) ??
     findManualRepair(stack)
   );
 }
@@ -51,6 +52,7 @@ function findSevereState(stack: StackStatus): StateSummary | undefined {
  * requests.
  */
 function isRollbackInOutage({ notEnforcing, refusals, revision, rollback }: StackStatus): boolean {
+  // `refusals` are API errors. One with an empty id affects the whole stack.
   const hasOutage = refusals.some(({ id }) => id === "");
   return hasOutage && notEnforcing === undefined && revision === rollback?.to;
 }
@@ -76,7 +78,10 @@ function findManualRepair(stack: StackStatus): StateSummary | undefined {
   };
 }
 
-function findUnmetCheck({ healthChecks = [], revision }: StackStatus): StateSummary | undefined {
+function findUnmetHealthCheck({
+  healthChecks = [],
+  revision,
+}: StackStatus): StateSummary | undefined {
   const first = healthChecks.find(({ isProgressing }) => !isProgressing) ?? healthChecks[0];
   if (first === undefined) return undefined;
   return {
@@ -93,12 +98,13 @@ function findOutage(stack: StackStatus): StateSummary | undefined {
   const { notEnforcing, refusals, revision } = stack;
   const failureText = explainFailedRequests(refusals);
   if (notEnforcing === undefined && failureText === "") return undefined;
-  const isActive = notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
-  const active = isActive ? `the active revision is ${shortCommit(revision)}` : "";
+  const namesActiveRevision =
+    notEnforcing === undefined && revision !== "" && !isRollbackInOutage(stack);
+  const revisionText = namesActiveRevision ? `the active revision is ${shortCommit(revision)}` : "";
   const parts = [
     notEnforcing === undefined ? "" : explainNotEnforcing(notEnforcing),
     failureText || (findRejectedTip(stack)?.text ?? ""),
-    findSuspension(stack)?.text ?? active,
+    findSuspension(stack)?.text ?? revisionText,
   ];
   return { text: parts.filter((part) => part !== "").join("; "), tone: "bad" };
 }
@@ -211,17 +217,17 @@ function summarizeProgress(stack: StackStatus): StateSummary {
     const counts = `${readyCount} of ${countText(objects.length, "object")} ready${heldText}${skippedNote}`;
     return { text: `${describeUnfinished(stack)}, ${counts}`, tone: "wait" };
   }
-  return findOnHold(stack) ?? findUnsyncedChildren(stack) ?? summarizeRest(stack);
+  return findOnHold(stack) ?? findUnsyncedChildren(stack) ?? summarizeSettledObjects(stack);
 }
 
 function describeUnfinished(stack: StackStatus): string {
   const commit = shortCommit(stack.revision);
   if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
   if (waitsForOtherWindow(stack)) return `${commit} waits for the window of a dependency`;
-  const isObserved = withoutReady(stack.objects).every(
+  const areUnsettledOnlyObserved = withoutReady(stack.objects).every(
     (each) => isSettled(each) || (each.mode === "observe" && each.phase !== "ApplyingChanges"),
   );
-  const isIdle = isObserved || stack.suspended?.manual === true;
+  const isIdle = areUnsettledOnlyObserved || stack.suspended?.manual === true;
   return `${commit} ${isIdle ? "is not rolled out" : "is rolling out"}`;
 }
 
@@ -232,7 +238,7 @@ function findOnHold(stack: StackStatus): StateSummary | undefined {
   if (rollback !== undefined) return { text: explainRollback(rollback, true), tone: "wait" };
   const childHolds = children === undefined ? "" : listChildHolds(children);
   const suffix = childHolds === "" ? "" : `; children: ${childHolds.slice(", ".length)}`;
-  // A hot-fix delays no commit, so only a window makes the text say "on hold".
+  // Say "on hold" only if a window delays a commit. A stack with a hot-fix is shown as "out of sync".
   const state = stack.window === undefined ? "out of sync" : "on hold";
   return { text: `${state} at ${shortCommit(revision)}${suffix}`, tone: "wait" };
 }
@@ -241,17 +247,17 @@ function findUnsyncedChildren(stack: StackStatus): StateSummary | undefined {
   const { children, revision, rollback } = stack;
   if (children === undefined || !waitsOnlyForChildren(stack)) return undefined;
   const { inSync, progressing, total } = children;
-  const onHold = countOnHold(children);
+  const onHoldCount = countOnHold(children);
   const state = findHold(stack) === "window" ? "on hold" : "out of sync";
   const text =
     rollback === undefined
       ? `${state} at ${shortCommit(revision)}, ${inSync} of ${total} children in sync${listChildHolds(children)}`
-      : `${explainRollback(rollback, false)}, ${inSync + onHold} of ${total} children done`;
-  return { text, tone: inSync + progressing + onHold === total ? "wait" : "bad" };
+      : `${explainRollback(rollback, false)}, ${inSync + onHoldCount} of ${total} children done`;
+  return { text, tone: inSync + progressing + onHoldCount === total ? "wait" : "bad" };
 }
 
 /** A stack whose objects are settled, but that is not in sync. */
-function summarizeRest(stack: StackStatus): StateSummary {
+function summarizeSettledObjects(stack: StackStatus): StateSummary {
   const { objects, drift, reconciling, revision, rollback } = stack;
   const openDriftCount = drift.filter(isOpenDrift).length;
   const why =
@@ -278,9 +284,9 @@ export function waitsOnlyForChildren({ children, objects, drift, orphans }: Stac
 /** Counts the objects that have a skip label or mode `off`. */
 function skippedText(objects: readonly ObjectStatus[]): string {
   const skippedObjects = withoutReady(objects).filter(({ phase }) => phase === "Skipped");
-  const off = skippedObjects.filter(({ mode }) => mode === "off").length;
-  const skipped = skippedObjects.length - off;
-  return `${skipped === 0 ? "" : `, ${skipped} skipped`}${off === 0 ? "" : `, ${off} off`}`;
+  const offCount = skippedObjects.filter(({ mode }) => mode === "off").length;
+  const skippedCount = skippedObjects.length - offCount;
+  return `${skippedCount === 0 ? "" : `, ${skippedCount} skipped`}${offCount === 0 ? "" : `, ${offCount} off`}`;
 }
 
 /** Whether the object has a pending change that `observe` mode will never apply. */

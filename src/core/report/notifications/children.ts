@@ -35,27 +35,32 @@ export function groupNotifications<Entry extends { readonly notification: Notifi
   return [...groups.values()].toSorted((a, b) => lastPosition(a) - lastPosition(b));
 }
 
-/** Merges a group of children's notifications into one, sent in the name of the top-level stack `root`. */
+/** Merges a group of children's notifications into one, sent in the name of the top-level stack `rootName`. */
 export function mergeNotifications(
-  root: string,
+  rootName: string,
   last: Notification,
-  all: readonly Notification[],
+  group: readonly Notification[],
 ): Notification {
-  const names = [...new Set(all.map(({ stack }) => stack))].toSorted();
+  const names = [...new Set(group.map(({ stack }) => stack))].toSorted();
   const details = limitDetails(
-    all.flatMap(({ stack, details: lines }) => lines.map((each) => `${stack}: ${each}`)),
+    group.flatMap(({ stack, details: lines }) => lines.map((each) => `${stack}: ${each}`)),
   );
   if (names.length === 1) {
-    return { ...last, stack: root, summary: `child ${listNames(names)}: ${last.summary}`, details };
+    return {
+      ...last,
+      stack: rootName,
+      summary: `child ${listNames(names)}: ${last.summary}`,
+      details,
+    };
   }
-  const isOneCommit = all.every(({ commit }) => commit === last.commit);
+  const isOneCommit = group.every(({ commit }) => commit === last.commit);
   return {
     ...last,
-    stack: root,
+    stack: rootName,
     summary: `${names.length} children ${SUMMARIES[last.event]}: ${listNames(names)}`,
     details,
     object: undefined,
     subject: isOneCommit ? last.subject : undefined,
-    next: last.next && `lockstep status ${root}`,
+    next: last.next && `lockstep status ${rootName}`,
   };
 }

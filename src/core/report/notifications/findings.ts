@@ -21,7 +21,7 @@ export interface AdviceInput {
   /** Newest first. */
   readonly rollouts: readonly RolloutRecord[];
   /** Whether `onFailure.rollback` is on. */
-  readonly rollsBack?: boolean;
+  readonly isAutomaticRollbackOn?: boolean;
   /** Why `onFailure.rollback` would not roll back the newest rollout. */
   readonly explainNoRollback?: () => string | undefined;
 }
@@ -30,17 +30,20 @@ export interface AdviceInput {
  * The keys of a status's findings: validation errors, stalls, fights and drift. A finding is not reported
  * again while its key is present.
  */
-export function listFindingKeys(status: StackStatus, isStalledOnly = false): readonly string[] {
+export function listFindingKeys(
+  status: StackStatus,
+  listsOnlyStalledObjects = false,
+): readonly string[] {
   // A crash-looping object leaves `Stalled` repeatedly, so its stall lasts until it is ready.
   const unready = withoutReady(status.objects).filter(({ phase }) =>
-    isStalledOnly ? phase === "Stalled" : phase !== "Ready",
+    listsOnlyStalledObjects ? phase === "Stalled" : phase !== "Ready",
   );
   return [
     ...(status.problems.length === 0 ? [] : [`tip ${status.tip}`]),
     ...(status.children?.rejected ?? []).map(({ what }) => `declaration ${what}`),
     ...unready.map(({ id, appliedRevision }) => `stall ${id} ${appliedRevision}`),
-    ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldOf(each)}`),
-    ...status.drift.filter((each) => !isResolved(each)).map((each) => `drift ${fieldOf(each)}`),
+    ...status.fights.filter((each) => each.contested).map((each) => `fight ${fieldKey(each)}`),
+    ...status.drift.filter((each) => !isResolved(each)).map((each) => `drift ${fieldKey(each)}`),
   ];
 }
 
@@ -55,13 +58,13 @@ export function findUnreportedFindings(
 ): readonly Change[] {
   const { status } = view;
   const { name, problems, tip, revision } = status;
-  const isRejected = problems.length > 0 && markReported(`tip ${tip}`);
-  // Rejected declarations produce no stack that could report them.
-  const declarations = (status.children?.rejected ?? []).filter(({ what }) =>
+  const isNewlyRejected = problems.length > 0 && markReported(`tip ${tip}`);
+  // The parent reports a rejected declaration, because no child exists that could.
+  const rejectedDeclarations = (status.children?.rejected ?? []).filter(({ what }) =>
     markReported(`declaration ${what}`),
   );
   const fights = status.fights.filter(
-    (each) => each.contested && markReported(`fight ${fieldOf(each)}`),
+    (each) => each.contested && markReported(`fight ${fieldKey(each)}`),
   );
   const stalls = withoutReady(status.objects).filter(
     ({ id, phase, appliedRevision }) =>
@@ -72,14 +75,14 @@ export function findUnreportedFindings(
       event: "commit-rejected",
       commit: tip,
       summary: `rejected commit ${shortCommit(tip)}`,
-      details: isRejected ? problems.map(describeValidationError) : [],
+      details: isNewlyRejected ? problems.map(describeValidationError) : [],
       next: "push a commit that fixes it; lockstep validate checks one beforehand",
     },
     {
       event: "commit-rejected",
       commit: tip,
-      summary: `rejected ${countText(declarations.length, "declaration")} of commit ${shortCommit(tip)}`,
-      details: declarations.map(describeValidationError),
+      summary: `rejected ${countText(rejectedDeclarations.length, "declaration")} of commit ${shortCommit(tip)}`,
+      details: rejectedDeclarations.map(describeValidationError),
     },
     describeDrift(status, drift, markReported),
     {
@@ -90,7 +93,7 @@ export function findUnreportedFindings(
     },
     {
       event: "stalled",
-      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${explainOrigin(view)}`,
+      summary: `${countText(stalls.length, "object")} stalled at commit ${shortCommit(revision)}${mentionFirstFailedCommit(view)}`,
       details: stalls.map(describeStall),
       next: adviseOnStall(view),
     },
@@ -98,22 +101,29 @@ export function findUnreportedFindings(
   return changes.filter(({ details }) => details.length > 0);
 }
 
-function explainOrigin({ status, rollouts }: AdviceInput): string {
-  const first = status.children === undefined ? findFirstFailure(rollouts) : undefined;
-  return first === undefined ? "" : `, which still has the change of ${shortCommit(first)}`;
+function mentionFirstFailedCommit({ status, rollouts }: AdviceInput): string {
+  const firstFailedCommit = status.children === undefined ? findFirstFailure(rollouts) : undefined;
+  return firstFailedCommit === undefined
+    ? ""
+    : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
 }
 
-function adviseOnStall({ status, rollouts, rollsBack, explainNoRollback }: AdviceInput): string {
+function adviseOnStall({
+  status,
+  rollouts,
+  isAutomaticRollbackOn,
+  explainNoRollback,
+}: AdviceInput): string {
   const { name, rollback } = status;
   if (rollback !== undefined) return `lockstep status ${name}`;
   const [newest, ...earlier] = rollouts;
   if (!earlier.some(({ outcome }) => outcome === "succeeded")) return "push a fix";
   const manualAdvice = `push a fix, or run lockstep rollback ${name}`;
-  if (rollsBack !== true || newest?.outcome !== "failed") return manualAdvice;
-  const obstacle = explainNoRollback?.();
-  return obstacle === undefined
+  if (isAutomaticRollbackOn !== true || newest?.outcome !== "failed") return manualAdvice;
+  const noRollbackReason = explainNoRollback?.();
+  return noRollbackReason === undefined
     ? "push a fix; onFailure may roll it back first"
-    : `${manualAdvice}; it is not rolled back automatically, because ${obstacle}`;
+    : `${manualAdvice}; it is not rolled back automatically, because ${noRollbackReason}`;
 }
 
 /**
@@ -125,11 +135,11 @@ function describeDrift(
   drift: readonly DriftStatus[],
   markReported: MarkReported,
 ): Change {
-  const contested = new Set(status.fights.filter((each) => each.contested).map(fieldOf));
+  const contestedFields = new Set(status.fights.filter((each) => each.contested).map(fieldKey));
   const details = drift
     .filter((each) => each.action !== "ignored" && !["coowned", "legacy"].includes(each.class))
-    .filter((each) => markReported(`drift ${fieldOf(each)}`) && !isHotfixDrift(each))
-    .filter((each) => !contested.has(fieldOf(each)) && !contested.has(`${each.id} `))
+    .filter((each) => markReported(`drift ${fieldKey(each)}`) && !isHotfixDrift(each))
+    .filter((each) => !contestedFields.has(fieldKey(each)) && !contestedFields.has(`${each.id} `))
     .map((each) => `${each.id}: ${explainEdit(each)} (${each.action})`);
   const summary = `drift: ${countText(details.length, "difference")} from Git`;
   return { event: "drift", summary, details, next: `lockstep drift ${status.name}` };
@@ -139,6 +149,6 @@ function describeDrift(
  * Identifies a field. The value is left out, because a controller may keep changing a field that is not
  * reverted.
  */
-function fieldOf({ id, path }: Pick<DriftStatus, "id" | "path">): string {
+function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
   return `${id} ${path}`;
 }

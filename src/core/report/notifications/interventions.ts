@@ -9,27 +9,29 @@ export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes
 
 /**
  * The current suspension, rollback and hot-fixes.
- * @param suspension The stack's own. An inherited suspension is reported by the ancestor.
+ * @param suspension The stack's own suspension. An inherited suspension is reported by the ancestor.
  */
 export function listInterventions(
   { rollback, hotfixes = [], reconciling, tip }: StackStatus,
   suspension: SuspensionStatus | undefined,
 ): Interventions {
-  const isOwn = rollback !== undefined && rollback.inheritedFrom === undefined;
+  const hasOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
   return {
     suspension: suspension && { since: suspension.since, until: suspension.until },
-    rollback: isOwn ? { since: rollback.since, tip: reconciling ? rollback.from : tip } : undefined,
+    rollback: hasOwnRollback
+      ? { since: rollback.since, tip: reconciling ? rollback.from : tip }
+      : undefined,
     hotfixes: hotfixes.length === 0 ? undefined : hotfixes.map(({ id, since }) => ({ id, since })),
   };
 }
 
 export function findSuspensionChange(
   before: Notified["suspension"],
-  now: SuspensionStatus | undefined,
+  current: SuspensionStatus | undefined,
   { status, nowMs }: { readonly status: StackStatus; readonly nowMs: number },
 ): readonly Change[] {
-  if (before?.since === now?.since && before?.until === now?.until) return [];
-  if (now === undefined) {
+  if (before?.since === current?.since && before?.until === current?.until) return [];
+  if (current === undefined) {
     const hasExpired = Date.parse(before?.until ?? "") <= nowMs;
     const { rollback, window } = status;
     const summary = withoutEmpty(
@@ -39,9 +41,9 @@ export function findSuspensionChange(
     ).join("; ");
     return [{ event: "resumed", summary, details: [] }];
   }
-  const summary = `suspended until ${timeText(now.until) ?? "it is resumed"}`;
+  const summary = `suspended until ${timeText(current.until) ?? "it is resumed"}`;
   const next = `lockstep resume ${status.name}`;
-  return [{ event: "suspended", summary, details: withoutEmpty(now.reason), next }];
+  return [{ event: "suspended", summary, details: withoutEmpty(current.reason), next }];
 }
 
 export function findRollbackChange(
@@ -49,12 +51,15 @@ export function findRollbackChange(
   status: StackStatus,
 ): readonly Change[] {
   const { name, revision, rollback, tip, window } = status;
-  const held = window && explainWindow(window, status);
+  const windowHoldText = window && explainWindow(window, status);
   if (rollback === undefined) {
     const [commit, summary] =
-      held === undefined
+      windowHoldText === undefined
         ? [tip, `is no longer rolled back, and continues with commit ${shortCommit(tip)}`]
-        : [revision, `is no longer rolled back, but stays at ${shortCommit(revision)}: ${held}`];
+        : [
+            revision,
+            `is no longer rolled back, but stays at ${shortCommit(revision)}: ${windowHoldText}`,
+          ];
     // A new commit that ends a rollback gets its own message when it has rolled out.
     return before?.tip === tip ? [{ event: "resumed", commit, summary, details: [] }] : [];
   }
@@ -68,14 +73,14 @@ export function findRollbackChange(
       summary: `is rolling back${how} from commit ${shortCommit(from)} to ${shortCommit(to)}`,
       details: withoutEmpty(reason, ...warnOfSecrets(rollback)),
       next:
-        held === undefined
+        windowHoldText === undefined
           ? `push a fix, which ends the rollback; run lockstep resume ${name} only to deploy the same change again`
-          : `${held}, and then ends the rollback; if it is not a fix, push one before then`,
+          : `${windowHoldText}, and then ends the rollback; if it is not a fix, push one before then`,
     },
   ];
 }
 
-const ENDINGS = {
+const HOTFIX_END_SUMMARIES = {
   merged: "a hot-fix has ended: it is merged and applied",
   closed: "a hot-fix has ended: its pull request was closed, so its edits are reverted",
   expired: "a hot-fix has expired, so its edits are reverted",
@@ -92,7 +97,7 @@ export function findHotfixChanges(
       const { why, reason = "", pullRequest } = endedHotfixes.find(isSameHotfix(each)) ?? {};
       return {
         event: "hotfix-ended",
-        summary: why === undefined ? "a hot-fix has ended" : ENDINGS[why],
+        summary: why === undefined ? "a hot-fix has ended" : HOTFIX_END_SUMMARIES[why],
         details: [withoutEmpty(each.id, reason).join(": ")],
         object: each.id,
         url: pullRequest?.url,
@@ -116,7 +121,7 @@ function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boole
   return (b) => a.id === b.id && a.since === b.since;
 }
 
-/** Reformats a time. It comes from the cluster, and a summary must not quote text from there. */
+/** Parses and reformats a time that was read from the cluster, so that a summary quotes no untrusted text. */
 function timeText(time: string): string | undefined {
   const atMs = Date.parse(time);
   return Number.isNaN(atMs) ? undefined : new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z");

@@ -10,11 +10,15 @@ import { notificationSchema } from "../documents/notification.ts";
 export const FINDINGS_MAX = 2_000;
 const OUTBOX_BYTES_MAX = 30_000;
 
+/** A period in which a stack cannot deploy. */
 const outageSchema = z.object({
   sinceMs: z.number(),
-  /** When an obstacle appeared that no `stalled` or `commit-rejected` event has reported. */
+  /** Since when the outage has had a cause that no `stalled` or `commit-rejected` event has reported. */
   unreportedSinceMs: z.number().optional(),
-  /** Set once `blocked` was sent. `repeat`: it only repeated a `stalled` or `commit-rejected` event. */
+  /**
+   * Set once the `blocked` event was sent. `repeat`: that event only repeated a `stalled` or
+   * `commit-rejected` event. `new`: it reported another cause.
+   */
   sent: z.enum(["repeat", "new"]).optional(),
 });
 export type Outage = Readonly<z.output<typeof outageSchema>>;
@@ -52,7 +56,7 @@ const notifiedSchema = z.object({
 /** What a stack has reported, so that another process neither repeats nor omits it. */
 export type Notified = Readonly<z.output<typeof notifiedSchema>>;
 
-/** `undefined` if there is none, or if the text was edited and is invalid. */
+/** `undefined` if nothing is stored, or if the text was edited and is invalid. */
 export function parseNotified(text = ""): Notified | undefined {
   return text === "" ? undefined : notifiedSchema.safeParse(parseJson(text)).data;
 }

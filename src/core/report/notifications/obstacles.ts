@@ -16,13 +16,13 @@ export interface Obstacle {
 
 /**
  * Whether a stack can deploy.
- * - `hidden`: it waits for a pod to end, or for a parent or child, which reports its own obstacles.
+ * - `waiting`: it waits for a prune, or for a parent or child, which reports its own obstacles.
  * - `paused`: it is suspended, so it is unknown whether it could deploy.
- * - `free`: it has nothing to do, or waits on purpose.
+ * - `unblocked`: it has nothing to do, or waits on purpose.
  */
 export type Assessment =
   | { readonly kind: "blocked"; readonly obstacles: readonly Obstacle[] }
-  | { readonly kind: "progressing" | "hidden" | "paused" | "free" };
+  | { readonly kind: "progressing" | "waiting" | "paused" | "unblocked" };
 
 export interface AssessedStack {
   readonly status: StackStatus;
@@ -39,36 +39,40 @@ export function assessObstacles({
 }: AssessedStack): Assessment {
   const { refusals, suspended } = status;
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
-  // Errors of the report branch and the forge do not keep a stack from deploying.
-  const errors = refusals.filter(
+  // `refusals` are API errors. Those of the report branch and the forge do not keep a stack from deploying.
+  const stackWideErrors = refusals.filter(
     ({ id, service }) => id === "" && service !== "reports" && service !== "forge",
   );
   if (
-    errors.some(
+    stackWideErrors.some(
       (each) => each.code === "held-by-parent" || failingAncestorServices.includes(each.service),
     )
   ) {
-    return { kind: "hidden" };
+    return { kind: "waiting" };
   }
   if (isObserveMode && status.removed === true) return { kind: "paused" };
   const problems = [...status.problems, ...(status.children?.rejected ?? [])];
   const obstacles: Obstacle[] = [
-    ...errors.map((each) => ({ text: describeApiError(each) })),
+    ...stackWideErrors.map((each) => ({ text: describeApiError(each) })),
     ...problems.map(
       (each): Obstacle => ({ text: describeValidationError(each), reportedAs: "commit-rejected" }),
     ),
   ];
-  const objects = listUnfinished(status);
-  if (status.notEnforcing === undefined) obstacles.push(...findInRollout(status, objects));
+  const unfinishedObjects = listUnfinished(status);
+  if (status.notEnforcing === undefined) {
+    obstacles.push(...findRolloutObstacles(status, unfinishedObjects));
+  }
   if (obstacles.length > 0) return { kind: "blocked", obstacles };
   if (status.rollout === undefined) {
     const text = "no pass has compared the commit with the cluster; a request or a render is slow";
     return { kind: "blocked", obstacles: [{ text }] };
   }
-  const waitsForRollout = objects.some(({ blockers }) => blockers.some(isStackRollingOut));
-  if (waitsForRollout || objects.some(isChanging)) return { kind: "progressing" };
+  const waitsForRollout = unfinishedObjects.some(({ blockers }) =>
+    blockers.some(isStackRollingOut),
+  );
+  if (waitsForRollout || unfinishedObjects.some(isChanging)) return { kind: "progressing" };
   const isPruning = status.orphans.some(({ action }) => action !== "keep");
-  return { kind: isPruning || waitsForChildRollbacks(status) ? "hidden" : "free" };
+  return { kind: isPruning || waitsForChildRollbacks(status) ? "waiting" : "unblocked" };
 }
 
 function waitsForChildRollbacks(status: StackStatus): boolean {
@@ -97,25 +101,28 @@ function isStackRollingOut({ origin, reason }: ObjectStatus["blockers"][number])
   return reason === "RollingOut" && origin === STACK_ORIGIN;
 }
 
-function findInRollout(status: StackStatus, objects: readonly ObjectStatus[]): readonly Obstacle[] {
-  const stalls = objects
+function findRolloutObstacles(
+  status: StackStatus,
+  unfinishedObjects: readonly ObjectStatus[],
+): readonly Obstacle[] {
+  const stalls = unfinishedObjects
     .filter(({ phase }) => phase === "Stalled")
     .map((each): Obstacle => ({ text: describeStall(each), reportedAs: "stalled" }));
   const { otherAgent, suspended, healthChecks = [] } = status;
   if (otherAgent?.state === "unknown") return [{ text: otherAgent.message }];
   if (otherAgent !== undefined || suspended !== undefined) return stalls;
   const observedIds = idsOf(withoutReady(status.objects).filter(({ mode }) => mode === "observe"));
-  const rejections = status.refusals.filter(({ id }) => id !== "" && !observedIds.has(id));
-  const stalledIds = idsOf(objects.filter(({ phase }) => phase === "Stalled"));
+  const objectErrors = status.refusals.filter(({ id }) => id !== "" && !observedIds.has(id));
+  const stalledIds = idsOf(unfinishedObjects.filter(({ phase }) => phase === "Stalled"));
   const ownObstacles = [
     ...stalls,
-    ...rejections
+    ...objectErrors
       .filter(({ id }) => !stalledIds.has(id))
       .map((each) => ({ text: describeApiError(each) })),
-    ...findHolds(status, objects, idsOf(rejections)),
+    ...findRootBlockers(status, unfinishedObjects, idsOf(objectErrors)),
   ];
   // While objects are unfinished, prunes and health checks only wait for them, and are not listed.
-  if (objects.length > 0) return ownObstacles;
+  if (unfinishedObjects.length > 0) return ownObstacles;
   return [
     ...ownObstacles,
     ...findHeldPrunes(status),
@@ -134,20 +141,24 @@ export function describeStall({ id, cause }: ObjectStatus): string {
  * gate is left out if its target is rolling out, is stalled or rejected, or waits on purpose, because that
  * already explains the hold.
  */
-function findHolds(
-  { hotfixes = [], objects: all }: StackStatus,
-  objects: readonly ObjectStatus[],
+function findRootBlockers(
+  { hotfixes = [], objects: allObjects }: StackStatus,
+  unfinishedObjects: readonly ObjectStatus[],
   rejectedIds: ReadonlySet<string>,
 ): readonly Obstacle[] {
   const explainedIds = new Set([
     ...rejectedIds,
     ...idsOf(hotfixes),
-    ...idsOf(withoutReady(all).filter(({ mode }) => mode === "observe")),
-    ...idsOf(objects.filter((each) => isChanging(each) || each.phase === "Stalled")),
+    ...idsOf(withoutReady(allObjects).filter(({ mode }) => mode === "observe")),
+    ...idsOf(unfinishedObjects.filter((each) => isChanging(each) || each.phase === "Stalled")),
   ]);
-  const held = objects.filter(({ id, blockers }) => blockers.length > 0 && !rejectedIds.has(id));
-  const heldIds = idsOf(held);
-  const gates = held.flatMap(({ id, blockers }) => blockers.map((blocker) => ({ id, blocker })));
+  const heldObjects = unfinishedObjects.filter(
+    ({ id, blockers }) => blockers.length > 0 && !rejectedIds.has(id),
+  );
+  const heldIds = idsOf(heldObjects);
+  const gates = heldObjects.flatMap(({ id, blockers }) =>
+    blockers.map((blocker) => ({ id, blocker })),
+  );
   const rootGates = gates.filter(
     ({ id, blocker }) => blocker.to === id || !heldIds.has(blocker.to),
   );
@@ -165,14 +176,14 @@ function findHolds(
 function findHeldPrunes(status: StackStatus): readonly Obstacle[] {
   const { orphans, children, lints, removed, reconciling, name } = status;
   const waitsForChildren = children?.rolledOut !== children?.total;
-  const held = orphans
+  const obstacles = orphans
     .filter(({ action, endsByItself }) => action !== "keep" && endsByItself !== true)
     .filter((each) => each.confirm !== undefined || !waitsForChildren)
     .map(({ id, reason, terminating }) => ({
       text: `the prune of ${id} ${terminating === true ? "has not finished" : "is held"}: ${reason}`,
     }));
-  const isRemovalHeld = removed === true && reconciling !== true && held.length === 0;
-  return isRemovalHeld ? [{ text: lints[0]?.what ?? `${name} is not removed yet` }] : held;
+  const isRemovalHeld = removed === true && reconciling !== true && obstacles.length === 0;
+  return isRemovalHeld ? [{ text: lints[0]?.what ?? `${name} is not removed yet` }] : obstacles;
 }
 
 function idsOf(entries: readonly { readonly id: string }[]): ReadonlySet<string> {

@@ -25,12 +25,13 @@ export function advanceOutage(before: Outage | undefined, observation: Observati
     if (before?.sent === undefined) {
       // After a restart, a child or parent that is still starting hides the obstacle for a moment. Keep the
       // outage's start time.
-      const isKept = assessment.kind === "hidden" && nowMs < (findDueTime(before, deadlineMs) ?? 0);
-      return { outage: isKept ? before : undefined, changes: [] };
+      const keepsOutage =
+        assessment.kind === "waiting" && nowMs < (findDueTime(before, deadlineMs) ?? 0);
+      return { outage: keepsOutage ? before : undefined, changes: [] };
     }
     // Progress alone does not end a reported outage, because a crash-looping object seems to progress after
     // each restart.
-    if (assessment.kind !== "free") {
+    if (assessment.kind !== "unblocked") {
       return { outage: { sinceMs: before.sinceMs, sent: before.sent }, changes: [] };
     }
     return { outage: undefined, changes: [describeRecovery(status, nowMs - before.sinceMs)] };
@@ -66,8 +67,8 @@ function continueOutage(
 }
 
 /**
- * When the `blocked` event is due. If the last one only repeated other events, a new obstacle causes
- * another.
+ * When the `blocked` event is due. It is sent a second time only if the first one merely repeated other
+ * events, and an unreported obstacle has appeared since.
  */
 export function findDueTime(outage: Outage | undefined, deadlineMs: number): number | undefined {
   if (outage === undefined || outage.sent === "new") return undefined;

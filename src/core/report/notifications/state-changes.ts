@@ -19,6 +19,7 @@ import { advanceOutage, describeRecovery, findDueTime } from "./outage.ts";
 const DIGEST_LENGTH = 10;
 
 interface Settings {
+  /** How long a stack may be unable to deploy before the `blocked` event is sent. */
   readonly deadlineMs: number;
   /** False for a child at its parent's commit, whose rollout the parent reports. */
   readonly reportsRollouts: boolean;
@@ -29,7 +30,7 @@ export interface StackView extends AssessedStack, AdviceInput {
   /** The stack's own suspension, not an inherited one. */
   readonly suspension: SuspensionStatus | undefined;
   /** Whether `onFailure` has acted on the stack itself, and not only on a child. */
-  readonly hasFailed?: boolean;
+  readonly hasOnFailureActed?: boolean;
   readonly nowMs: number;
 }
 
@@ -37,7 +38,7 @@ export interface StackView extends AssessedStack, AdviceInput {
 export class StateChanges {
   readonly #settings: Settings;
   #notified: Notified = {};
-  /** How far the rollout in progress has come, and since when. */
+  /** When the rollout in progress last advanced. `key` is its commit and its number of unready objects. */
   #progress: { readonly key: string; readonly atMs: number } | undefined;
 
   constructor(settings: Settings) {
@@ -48,34 +49,34 @@ export class StateChanges {
     return this.#notified;
   }
 
-  /** When a `blocked` is due unless the stack recovers. */
+  /** When the `blocked` event is due, unless the stack recovers first. */
   get dueAtMs(): number | undefined {
     return findDueTime(this.#notified.outage, this.#settings.deadlineMs);
   }
 
   /**
    * Continues from what an earlier run or another leader stored.
-   * @param stored The stored status. If `notified` is missing, as after an upgrade, everything in this
+   * @param storedView The stored status. If `notified` is missing, as after an upgrade, everything in this
    * status counts as reported.
    */
-  restore(notified: Notified | undefined, stored?: StackView): void {
+  restore(notified: Notified | undefined, storedView?: StackView): void {
     this.#notified = notified ?? {};
-    if (stored === undefined) return;
+    if (storedView === undefined) return;
     if (notified !== undefined && (notified.findings?.length ?? 0) < FINDINGS_MAX) return;
-    const findings = listFindingKeys(stored.status, true).map(this.#digest);
-    this.#notified = { ...(notified ?? this.#assumeReported(stored)), findings };
+    const findings = listFindingKeys(storedView.status, true).map(this.#digest);
+    this.#notified = { ...(notified ?? this.#assumeReported(storedView)), findings };
   }
 
-  #assumeReported(stored: StackView): Notified {
-    const { status, suspension, rollouts, nowMs } = stored;
+  #assumeReported(storedView: StackView): Notified {
+    const { status, suspension, rollouts, nowMs } = storedView;
     // A status without `rollout` or errors was stored during a pass, and does not show whether the stack
     // was blocked.
     const isAssessed =
       status.rollout !== undefined || status.refusals.length + status.problems.length > 0;
-    const isBlocked = isAssessed && assessObstacles(stored).kind === "blocked";
-    const wasSuspended = status.suspended?.since === suspension?.since;
+    const isBlocked = isAssessed && assessObstacles(storedView).kind === "blocked";
+    const statusHasSuspension = status.suspended?.since === suspension?.since;
     return {
-      ...listInterventions(status, wasSuspended ? suspension : undefined),
+      ...listInterventions(status, statusHasSuspension ? suspension : undefined),
       outage: isBlocked ? { sinceMs: nowMs, sent: "new" } : undefined,
       rolledOut: this.#settings.reportsRollouts ? findRolledOut(status, rollouts) : undefined,
     };
@@ -90,21 +91,21 @@ export class StateChanges {
     const { status, suspension, nowMs } = view;
     const before = this.#notified;
     const interventions = listInterventions(status, suspension);
-    const isComplete = drift !== undefined;
+    const hasCompletePlan = drift !== undefined;
     this.#notified = {
       ...before,
-      ...(isComplete ? interventions : { suspension: interventions.suspension }),
+      ...(hasCompletePlan ? interventions : { suspension: interventions.suspension }),
     };
     const changes = [
       ...findSuspensionChange(before.suspension, suspension, { status, nowMs }),
-      ...this.#findUnreported(view, drift),
-      ...(isComplete ? findRollbackChange(before.rollback, status) : []),
-      ...(isComplete ? findHotfixChanges(before.hotfixes, status) : []),
+      ...this.#reportFindings(view, drift),
+      ...(hasCompletePlan ? findRollbackChange(before.rollback, status) : []),
+      ...(hasCompletePlan ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.nextOutage(view),
-      ...this.#findRevert(view),
+      ...this.#reportRevertPullRequest(view),
     ];
-    const end = isComplete ? this.#findRollbackEnd(view, changes) : [];
-    return [...changes, ...end, ...this.#findRollout(view, changes)];
+    const rollbackEnd = hasCompletePlan ? this.#reportRollbackEnd(view, changes) : [];
+    return [...changes, ...rollbackEnd, ...this.#reportRollout(view, changes)];
   }
 
   /** Like `next`, for a pass that could not read the stack's state. */
@@ -127,43 +128,47 @@ export class StateChanges {
     return changes;
   }
 
-  #findUnreported(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
-    const reported = new Set(this.#notified.findings);
+  #reportFindings(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
+    const reportedDigests = new Set(this.#notified.findings);
     const changes = findUnreportedFindings(view, drift ?? [], (key) => {
       const digest = this.#digest(key);
-      return !reported.has(digest) && reported.add(digest).has(digest);
+      return !reportedDigests.has(digest) && reportedDigests.add(digest).has(digest);
     });
-    const mayForgetEnded = drift !== undefined && reported.size > 0;
-    const present = mayForgetEnded
+    const mayForgetEndedFindings = drift !== undefined && reportedDigests.size > 0;
+    const digestsToKeep = mayForgetEndedFindings
       ? new Set(listFindingKeys(view.status).map(this.#digest))
-      : reported;
-    const findings = [...reported].filter((each) => present.has(each));
+      : reportedDigests;
+    const findings = [...reportedDigests].filter((each) => digestsToKeep.has(each));
     this.#notified = { ...this.#notified, findings };
     return changes;
   }
 
   /**
-   * Reports the end of an automatic rollback as `recovered`. No command waits for it, and it may finish
-   * before `blocked` is due, so nothing else would report it.
+   * Reports the end of an automatic rollback as `recovered`. Nothing else would report that end: no
+   * user is waiting for a command, and the rollback may finish before the `blocked` event is due.
    */
-  #findRollbackEnd(
+  #reportRollbackEnd(
     { status, rollouts, nowMs }: StackView,
-    others: readonly Change[],
+    otherChanges: readonly Change[],
   ): readonly Change[] {
     const { rollback } = status;
-    const events = new Set(others.map(({ event }) => event));
-    const isBegun = this.#notified.isRollingBack === true || events.has("rollback");
-    const isDue = isBegun && rollback?.automatic === true && !events.has("recovered");
-    const isDone = findHold(status) === "rollback" && this.#notified.outage?.sent === undefined;
-    this.#notified = { ...this.#notified, isRollingBack: isDue && !isDone ? true : undefined };
-    if (!isDue || !isDone) return [];
-    const failed = rollouts.find(({ trigger }) => trigger !== "rollback");
-    return [describeRecovery(status, nowMs - Date.parse(failed?.start ?? rollback.since))];
+    const events = new Set(otherChanges.map(({ event }) => event));
+    const wasStartReported = this.#notified.isRollingBack === true || events.has("rollback");
+    const isEndUnreported =
+      wasStartReported && rollback?.automatic === true && !events.has("recovered");
+    const isFinished = findHold(status) === "rollback" && this.#notified.outage?.sent === undefined;
+    this.#notified = {
+      ...this.#notified,
+      isRollingBack: isEndUnreported && !isFinished ? true : undefined,
+    };
+    if (!isEndUnreported || !isFinished) return [];
+    const failedRollout = rollouts.find(({ trigger }) => trigger !== "rollback");
+    return [describeRecovery(status, nowMs - Date.parse(failedRollout?.start ?? rollback.since))];
   }
 
-  #findRevert({ status, hasFailed }: StackView): readonly Change[] {
+  #reportRevertPullRequest({ status, hasOnFailureActed }: StackView): readonly Change[] {
     const { url } = status.revertPullRequest ?? {};
-    if (hasFailed !== true || url === undefined || url === this.#notified.revert) return [];
+    if (hasOnFailureActed !== true || url === undefined || url === this.#notified.revert) return [];
     this.#notified = { ...this.#notified, revert: url };
     const summary = "has failed, and a pull request restores its last good files";
     return [
@@ -171,7 +176,10 @@ export class StateChanges {
     ];
   }
 
-  #findRollout({ status, rollouts }: StackView, others: readonly Change[]): readonly Change[] {
+  #reportRollout(
+    { status, rollouts }: StackView,
+    otherChanges: readonly Change[],
+  ): readonly Change[] {
     if (!this.#settings.reportsRollouts || isStackOff(status)) return [];
     const before = this.#notified.rolledOut;
     if (status.rollback !== undefined && before !== undefined) {
@@ -181,10 +189,11 @@ export class StateChanges {
     const rolledOut = findRolledOut(status, rollouts);
     if (rolledOut === undefined) return [];
     const change = describeRollout(rolledOut, before, { status, rollouts });
-    // Until the stack is in sync, `rolledOut` may be older than a reported commit that changed nothing.
+    // A commit that changes nothing has no rollout record. While the stack is out of sync, `rolledOut` comes
+    // from the newest record, so it may be older than the commit last reported and must not replace it.
     if (status.inSync || change !== undefined) this.#notified = { ...this.#notified, rolledOut };
     if (change === undefined) return [];
-    const hasRecovered = others.some(({ event }) => event === "recovered");
+    const hasRecovered = otherChanges.some(({ event }) => event === "recovered");
     return [hasRecovered ? { ...change, repeats: ["recovered"] } : change];
   }
 
@@ -203,7 +212,7 @@ function findRolledOut(
 ): RolledOut | undefined {
   if (status.inSync) return { commit: status.revision, rollout: newest?.number ?? 0 };
   if (newest === undefined || newest.trigger === "rollback") return undefined;
-  // The history ignores rejected declarations, but they are a part of the commit that is not applied.
+  // A rollout can succeed although declarations were rejected, but then the commit is only partly applied.
   if ((status.children?.rejected.length ?? 0) > 0) return undefined;
   const rolledOut = { commit: newest.commit, rollout: newest.number };
   if (newest.outcome === "succeeded") return rolledOut;
@@ -228,11 +237,11 @@ function describeRollout(
   before: RolledOut = { commit: "", rollout: 0 },
   { status, rollouts }: Pick<StackView, "status" | "rollouts">,
 ): Change | undefined {
-  const completesPartial = before.isPartial === true && isPartial === undefined;
+  const completesPartialRollout = before.isPartial === true && isPartial === undefined;
   const isNew = commit !== before.commit && (status.inSync || rollout > before.rollout);
-  if (!isNew && !completesPartial) return undefined;
+  if (!isNew && !completesPartialRollout) return undefined;
   const hasChanged =
-    completesPartial ||
+    completesPartialRollout ||
     rollouts.some(({ number, trigger }) => trigger !== "found" && number > before.rollout);
   const exception = isPartial ? ", except for the children that wait for a deployment window" : "";
   return {

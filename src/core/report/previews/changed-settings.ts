@@ -5,10 +5,10 @@ import { markdownCode } from "../messages/markdown.ts";
 const VALUE_LENGTH_MAX = 80;
 
 /** The settings that are compared key by key. */
-const GROUPS: ReadonlySet<string> = new Set(["source", "helm", "helm.chart"]);
+const NESTED_SETTINGS: ReadonlySet<string> = new Set(["source", "helm", "helm.chart"]);
 
 /** The settings whose values are shown. Others may quote credentials or the agent's configuration. */
-const SHOWN: ReadonlySet<string> = new Set([
+const SETTINGS_WITH_SHOWN_VALUES: ReadonlySet<string> = new Set([
   "createNamespace",
   "dependsOn",
   "helm.chart.name",
@@ -21,7 +21,7 @@ const SHOWN: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Notes on the settings of a child that differ. The location of its declaration does not count as a
+ * Describes which settings of a child a pull request changes. The location of its declaration does not count as a
  * setting.
  *
  * @param showsValues False if readers may not have access to the declaration.
@@ -35,7 +35,8 @@ export function describeChangedSettings(
   const texts = findDifferences(before, after, "")
     .filter(({ key }) => key !== "parent" && !(key === "namespace" && warnsOfNamespace))
     .map(({ key, values }) => {
-      const [from, to] = showsValues && SHOWN.has(key) ? values.map(valueText) : [];
+      const [from, to] =
+        showsValues && SETTINGS_WITH_SHOWN_VALUES.has(key) ? values.map(valueText) : [];
       return markdownCode(key) + (from && to ? ` from ${from} to ${to}` : "");
     });
   if (!dequal(before.parent?.dataObjects, after.parent?.dataObjects)) {
@@ -58,7 +59,7 @@ function findDifferences(
   return [...new Set([...later.keys(), ...earlier.keys()])].flatMap((name) => {
     const [key, from, to] = [prefix + name, earlier.get(name), later.get(name)];
     if (dequal(from, to)) return [];
-    return GROUPS.has(key) && from instanceof Object && to instanceof Object
+    return NESTED_SETTINGS.has(key) && from instanceof Object && to instanceof Object
       ? findDifferences(from, to, `${key}.`)
       : [{ key, values: [from, to] }];
   });

@@ -9,7 +9,7 @@ import { listNames } from "../messages/child-names.ts";
 import { markdownCode, markdownRow, markdownTable } from "../messages/markdown.ts";
 import { isMissingPermission } from "../messages/permissions.ts";
 
-/** What a pull request does to one stack of a parent's tree. */
+/** What a pull request does to one stack of a family. */
 export interface StackReview {
   readonly name: string;
   readonly change: "added" | "changed" | "removed";
@@ -22,11 +22,11 @@ const ROWS_MAX = 100;
 /** With more stacks, the sections without errors or loss of data start collapsed. */
 const OPEN_SECTIONS_MAX = 3;
 
-const WITHHELD =
+const WITHHELD_NOTICE =
   "the details are withheld, because the stack reads another repository; run lockstep plan --ref to see them";
 
 /** A note on where an added child is declared, what else it reads, and what it waits for. */
-export function describeAdded({ dependsOn = [], parent, source }: StackConfig): string {
+export function describeAddedChild({ dependsOn = [], parent, source }: StackConfig): string {
   if (parent === undefined) return "";
   return [
     `A child of ${markdownCode(parent.name)}, declared by ${markdownCode(parent.file)}.`,
@@ -49,7 +49,7 @@ export function withoutValues(review: Review): Review {
     failures: review.failures.map((each) =>
       isMissingPermission(each.message) || each.code === "prune-limit"
         ? each
-        : { ...each, message: `${each.code}: ${WITHHELD}` },
+        : { ...each, message: `${each.code}: ${WITHHELD_NOTICE}` },
     ),
     notes: [...review.notes, "No values are shown, because the stack reads another repository."],
   };
@@ -72,7 +72,7 @@ export function withoutMoved(review: Review, ownerOf: (id: string) => string | u
 
 /** All stacks as one review, for the commit status and the head of the comment. */
 export function joinReviews(stacks: readonly StackReview[], ref: string): Review {
-  const all: Review = {
+  const combinedReview: Review = {
     name: (id) => id,
     changes: stacks.flatMap(({ review }) => review.changes),
     orphans: stacks.flatMap(({ review }) => review.orphans),
@@ -83,8 +83,15 @@ export function joinReviews(stacks: readonly StackReview[], ref: string): Review
   const counts = [...groupBy(stacks, ({ change }) => change)]
     .map(([change, { length }]) => `${countText(length, "stack")} ${change}`)
     .toSorted();
-  const isEmpty = all.changes.length + all.orphans.length + all.failures.length === 0;
-  return { ...all, summary: counts.join(", ") + (isEmpty ? "" : `: ${summarizeReview(all)}`) };
+  const isEmpty =
+    combinedReview.changes.length +
+      combinedReview.orphans.length +
+      combinedReview.failures.length ===
+    0;
+  return {
+    ...combinedReview,
+    summary: counts.join(", ") + (isEmpty ? "" : `: ${summarizeReview(combinedReview)}`),
+  };
 }
 
 /**
@@ -99,7 +106,7 @@ export function renderStackReviews(
 ): string {
   const sorted = stacks.toSorted((a, b) => urgencyOf(b) - urgencyOf(a));
   const denials = total.failures.filter(({ message }) => isMissingPermission(message));
-  const head = { ...total, changes: [], orphans: [], failures: denials };
+  const headerReview = { ...total, changes: [], orphans: [], failures: denials };
   const rows = sorted.map(({ name, change, review, hold }) =>
     markdownRow([
       markdownCode(name),
@@ -112,7 +119,7 @@ export function renderStackReviews(
     ROWS_MAX,
     (more) => (more === 0 ? [] : [`… and ${more} more.`]),
   );
-  const text = `${renderReview(title, head, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
+  const text = `${renderReview(title, headerReview, MARKDOWN_LENGTH_MAX / 4)}\n${table.join("\n")}\n\n`;
   const sections = sorted.map((stack) => {
     const isOpen = sorted.length <= OPEN_SECTIONS_MAX || urgencyOf(stack) > 1;
     return (lengthMax: number) => renderSection(stack, lengthMax, isOpen);

@@ -10,26 +10,26 @@ import { type DesiredState } from "../../plan/model/snapshot.ts";
 /** Compares a pull request with the active revision. Both are rendered with placeholders for secrets. */
 export class Comparison {
   /** The objects that the pull request adds, changes or removes. */
-  readonly changed: ReadonlySet<string>;
+  readonly changedKeys: ReadonlySet<string>;
   readonly before: ReadonlyMap<string, Manifest>;
   readonly after: ReadonlyMap<string, Manifest>;
-  /** The objects that change stacks, as their former stack rendered them, with placeholders. */
-  readonly moved: ReadonlyMap<string, Manifest>;
+  /** The objects that move here from another stack, as that stack rendered them, with placeholders. */
+  readonly movedManifests: ReadonlyMap<string, Manifest>;
   readonly #active: ReadonlyMap<string, Manifest>;
 
-  /** @param active The same commit as `before`, with its secrets. */
+  /** @param active The same commit as `before`, rendered with the real secrets. */
   constructor(
     active: readonly Manifest[],
     before: readonly Manifest[],
     after: readonly Manifest[],
-    moved: ReadonlyMap<string, Manifest>,
+    movedManifests: ReadonlyMap<string, Manifest>,
   ) {
-    this.moved = moved;
+    this.movedManifests = movedManifests;
     this.#active = byKey(active);
     this.before = byKey(before);
     this.after = byKey(after);
     const keys = [...this.before.keys(), ...this.after.keys()];
-    this.changed = new Set(
+    this.changedKeys = new Set(
       keys.filter((key) => !isSame(this.before.get(key), this.after.get(key))),
     );
   }
@@ -38,10 +38,10 @@ export class Comparison {
    * Whether placeholders make the preview's manifest differ from the one that a sync would apply.
    */
   hasPlaceholders(key: string): boolean {
-    const versions = [this.#active, this.before, this.after].map((each) => each.get(key));
+    const manifests = [this.#active, this.before, this.after].map((each) => each.get(key));
     return (
-      versions.some((each) => each?.rendering?.isSensitive === true) ||
-      !isSame(versions[0], versions[1])
+      manifests.some((each) => each?.rendering?.isSensitive === true) ||
+      !isSame(manifests[0], manifests[1])
     );
   }
 
@@ -63,17 +63,17 @@ export class Comparison {
   desiredStateToPlan(desired: DesiredState): DesiredState {
     const manifests = desired.manifests.map((each) => {
       const key = objectKey(each.id);
-      return this.changed.has(key) ? each : (this.#active.get(key) ?? each);
+      return this.changedKeys.has(key) ? each : (this.#active.get(key) ?? each);
     });
     // These objects are missing from both renders, because their names or their existence depend on
     // a secret.
-    const secretDependent = [...this.#active.values()]
+    const secretDependentKeys = [...this.#active.values()]
       .map(({ id }) => objectKey(id))
       .filter((key) => !this.before.has(key) && !this.after.has(key));
     return {
       ...desired,
       manifests,
-      skipped: new Set([...(desired.skipped ?? []), ...secretDependent]),
+      skipped: new Set([...(desired.skipped ?? []), ...secretDependentKeys]),
     };
   }
 }

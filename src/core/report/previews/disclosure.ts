@@ -52,19 +52,20 @@ interface PreviewInput {
  */
 export function reviewPullRequest(input: PreviewInput): Review {
   const { planned, current, comparison, snapshot } = input;
-  const { changed } = comparison;
-  const live = new Map<string, JsonObject>();
+  const { changedKeys } = comparison;
+  const liveObjects = new Map<string, JsonObject>();
   const nonMembers = new Set<string>();
   for (const [key, observation] of snapshot.observations) {
     if (observation.kind !== "present") continue;
-    live.set(key, observation.object);
+    liveObjects.set(key, observation.object);
     if (!snapshot.members.has(key)) nonMembers.add(key);
   }
+  /** Whether the object may hold secrets or is outside the stack, so that its live state must not be shown. */
   function isPrivate(id: string): boolean {
     return (
       nonMembers.has(id) ||
       comparison.holdsSecrets(id) ||
-      isSensitive(appliedDigestOf(live.get(id)))
+      isSensitive(appliedDigestOf(liveObjects.get(id)))
     );
   }
   const objects = planned.objects.map((each) => ({
@@ -72,7 +73,7 @@ export function reviewPullRequest(input: PreviewInput): Review {
     // Hide what a blocker quotes from a private target: its version or status.
     blockers: each.blockers.map((blocker) =>
       isPrivate(blocker.to) && blocker.reason !== "NotServed" && !isMissingPermission(blocker.have)
-        ? withoutObservation(blocker)
+        ? withoutTargetState(blocker)
         : blocker,
     ),
   }));
@@ -87,31 +88,31 @@ export function reviewPullRequest(input: PreviewInput): Review {
   });
   const review = reviewPlan({ ...planned, objects, orphans: previewOrphans });
   const { failures, notes } = filterFailures(review, input, isPrivate);
-  const before = indexStatuses(current.objects);
+  const currentStatuses = indexStatuses(current.objects);
   const orphans = new Map(planned.orphans.map((each) => [each.id, each]));
-  const uncompared: string[] = [];
+  const uncomparedNames: string[] = [];
   const changes = objects
     .filter(({ id, action, phase }) => {
       // A hook that is not due is left as it is.
       if (phase === "Done" && comparison.after.get(id)?.hook !== undefined) return false;
-      // The Namespace of `createNamespace` is used as it is once it exists.
-      if (live.has(id) && comparison.after.get(id)?.isImplicit === true) return false;
-      return changed.has(id)
+      // Lockstep never updates the Namespace that `createNamespace` adds, once it exists.
+      if (liveObjects.has(id) && comparison.after.get(id)?.isImplicit === true) return false;
+      return changedKeys.has(id)
         ? action !== "keep" || isPrivate(id)
-        : action === "restart" && before.get(id)?.action !== "restart";
+        : action === "restart" && currentStatuses.get(id)?.action !== "restart";
     })
     .map((each) => {
       const { id } = each;
       if (!isPrivate(id) && each.diff?.source === "server") return each;
-      const object = withGitDiff(each, live.get(id), input);
-      if (!live.has(id) || !changed.has(id) || comparison.before.has(id)) return object;
-      if (!comparison.moved.has(id)) uncompared.push(markdownCode(review.name(id)));
-      return asTakenOver(object, comparison.moved.has(id));
+      const object = withGitDiff(each, liveObjects.get(id), input);
+      if (!liveObjects.has(id) || !changedKeys.has(id) || comparison.before.has(id)) return object;
+      if (!comparison.movedManifests.has(id)) uncomparedNames.push(markdownCode(review.name(id)));
+      return asTakenOver(object, comparison.movedManifests.has(id));
     });
   return {
     ...review,
     changes,
-    orphans: [...(input.isRemoved === true ? orphans.keys() : changed)]
+    orphans: [...(input.isRemoved === true ? orphans.keys() : changedKeys)]
       .filter((id) => !comparison.after.has(id))
       .flatMap(
         (id) =>
@@ -120,13 +121,13 @@ export function reviewPullRequest(input: PreviewInput): Review {
       ),
     failures,
     ref: planned.revision,
-    notes: [...review.notes, ...notes, ...describeUncompared(uncompared)],
+    notes: [...review.notes, ...notes, ...describeUncompared(uncomparedNames)],
   };
 }
 
 /**
- * Marks an existing object that the stack takes over. An object from another stack counts as changed
- * instead if its manifests differ. The fields of a Secret are hidden, because the diff is the whole
+ * Marks an existing object that the stack takes over. An object that moves from another stack is shown
+ * as a change instead, if the two stacks' manifests differ. The fields of a Secret are hidden, because the diff is the whole
  * manifest and would show its passwords as new.
  */
 function asTakenOver({ takesOver = [], ...object }: ObjectStatus, isMoved: boolean): ObjectStatus {
@@ -143,7 +144,7 @@ function describeUncompared(names: readonly string[]): readonly string[] {
   ];
 }
 
-function withoutObservation({
+function withoutTargetState({
   denied: _denied,
   unreportedVersion: _unreported,
   ...blocker
@@ -164,13 +165,13 @@ function filterFailures(
     reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`),
   );
   const failures: Failure[] = [];
-  const unverified: string[] = [];
+  const unverifiedNames: string[] = [];
   for (const failure of review.failures) {
     const { where, code, message } = failure;
-    const isChanged = comparison.changed.has(where);
+    const isChanged = comparison.changedKeys.has(where);
     if (!isChanged && existingFailures.has(`${where} ${code}`)) continue;
     if (["invalid", "immutable"].includes(code) && comparison.hasPlaceholders(where)) {
-      if (isChanged) unverified.push(`${markdownCode(review.name(where))} (${code})`);
+      if (isChanged) unverifiedNames.push(`${markdownCode(review.name(where))} (${code})`);
       continue;
     }
     // Of a missing permission, only the user, verb, resource and namespace are shown.
@@ -184,8 +185,8 @@ function filterFailures(
       message: isPublic ? placeholders.mask(message) : `${code}: ${WITHHELD_NOTICE}`,
     });
   }
-  const note = `**Not verified:** the server rejected ${countText(unverified.length, "object")} with placeholders for secrets, which may be the cause: ${unverified.slice(0, NAMES_MAX).join(", ")}.`;
-  return { failures, notes: unverified.length === 0 ? [] : [note] };
+  const note = `**Not verified:** the server rejected ${countText(unverifiedNames.length, "object")} with placeholders for secrets, which may be the cause: ${unverifiedNames.slice(0, NAMES_MAX).join(", ")}.`;
+  return { failures, notes: unverifiedNames.length === 0 ? [] : [note] };
 }
 
 /** Replaces a diff with one that holds only what is in Git. */
@@ -196,7 +197,7 @@ function withGitDiff(
 ): ObjectStatus {
   const { diff: _, restartsPods, ...object } = planned;
   const [oldManifest, manifest] = [
-    comparison.before.get(object.id) ?? (live && comparison.moved.get(object.id)),
+    comparison.before.get(object.id) ?? (live && comparison.movedManifests.get(object.id)),
     comparison.after.get(object.id),
   ];
   if (manifest === undefined) return object;

@@ -28,7 +28,8 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
   }
   const parent = tree.byName.get(child.parent.name) ?? child;
   const origin = { name: child.name, file: child.parent.file };
-  const possibleParent = tree.stacks.find(
+  // The child may be moving to a parent whose declarations are invalid or unreadable.
+  const possibleNewParent = tree.stacks.find(
     (each) =>
       declaresChildren(each) &&
       each.parent?.isRemoved !== true &&
@@ -38,8 +39,8 @@ export function explainHold(child: StackConfig, merged: MergedTree): string | un
       mayExchangeChildren(each, parent),
   );
   return (
-    possibleParent &&
-    `nothing is pruned until stack ${markdownCode(possibleParent.name)}, which may declare it, is valid.`
+    possibleNewParent &&
+    `nothing is pruned until stack ${markdownCode(possibleNewParent.name)}, which may declare it, is valid.`
   );
 }
 
@@ -60,12 +61,12 @@ function findDependents({ name }: StackConfig, { stacks }: StackTree): readonly 
 }
 
 /**
- * The highest ancestor that rejects the merge. It holds the child, which gets its commits through each
- * ancestor that it shares them with.
+ * The highest ancestor that rejects the merge and whose commit the child shares. The child gets its commits
+ * from its parent, so it would never get this one.
  */
 function findInvalidAncestor({ parent }: StackConfig, merged: MergedTree): string | undefined {
   if (parent?.sharesCommit !== true) return undefined;
   const config = merged.tree.byName.get(parent.name);
-  const above = config && findInvalidAncestor(config, merged);
-  return above ?? (merged.isInvalid(parent.name) ? parent.name : undefined);
+  const higherAncestor = config && findInvalidAncestor(config, merged);
+  return higherAncestor ?? (merged.isInvalid(parent.name) ? parent.name : undefined);
 }

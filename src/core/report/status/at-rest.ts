@@ -38,21 +38,21 @@ export function isAtRest(status: StackStatus): boolean {
  * Whether every held object is permanently blocked. Objects are ordered with targets first, so one
  * iteration usually resolves a whole chain.
  */
-function areAllStuck(held: readonly ObjectStatus[], { objects }: StackStatus): boolean {
-  const targets = new Set(held.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
+function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackStatus): boolean {
+  const targets = new Set(heldObjects.flatMap(({ blockers }) => blockers.map(({ to }) => to)));
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
-  const undecided = new Map(held.map((each) => [each.id, each]));
+  const notProvenStuck = new Map(heldObjects.map((each) => [each.id, each]));
   const targetStates: TargetStates = {
-    isAtRest: (id) => !undecided.has(id) && byId().has(id),
+    isAtRest: (id) => !notProvenStuck.has(id) && byId().has(id),
     isReady: (id) => byId().get(id)?.phase === "Ready",
   };
-  for (let size = -1; size !== undecided.size; ) {
-    size = undecided.size;
-    for (const [id, each] of undecided) {
-      if (isPermanentlyHeld(each, targetStates)) undecided.delete(id);
+  for (let previousSize = -1; previousSize !== notProvenStuck.size; ) {
+    previousSize = notProvenStuck.size;
+    for (const [id, each] of notProvenStuck) {
+      if (isPermanentlyHeld(each, targetStates)) notProvenStuck.delete(id);
     }
   }
-  return undecided.size === 0;
+  return notProvenStuck.size === 0;
 }
 
 function isInFinalState(object: ObjectStatus): boolean {
@@ -102,9 +102,10 @@ function isStuck(
   if (blocker.denied) return true;
   const isStackUnavailable = blocker.reason === "Unreadable" || blocker.reason === "TargetNotFound";
   if (isStackUnavailable && blocker.origin === STACK_ORIGIN) return true;
-  const isFinalCause = blocker.reason !== "NotServed" || blocker.to === object.id;
+  // A kind that waits for its CRD may yet be served, so the CRD's own state decides.
+  const isReasonConclusive = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
-    (isFinalCause && reasonInfo(blocker.reason).endsBy === "user") ||
+    (isReasonConclusive && reasonInfo(blocker.reason).endsBy === "user") ||
     targetStates.isAtRest(blocker.to)
   );
 }

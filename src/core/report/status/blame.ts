@@ -96,9 +96,9 @@ export function describeBlame(input: BlameInput): Blame {
     stack: rules.name,
     inGit: manifest !== undefined,
     mode: manifest === undefined ? rules.mode : modeOf(manifest, rules).mode,
-    appliedRevision: maskName(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
-    // `judgedBy` is the public field for the commit that the object is compared with.
-    ...(git === undefined ? {} : { judgedBy: maskName(git.revision) }),
+    appliedRevision: maskUntrustedText(annotationOf(live, CONTROL_KEYS.revision) ?? ""),
+    // `judgedBy` is the JSON output's name for the commit that the object is compared with.
+    ...(git === undefined ? {} : { judgedBy: maskUntrustedText(git.revision) }),
     fields: leavesOf(ownedFields).map((path) =>
       describeField(path, { input, entries: mainEntries, applied }),
     ),
@@ -122,8 +122,8 @@ interface FieldContext {
 function describeField(path: FieldPath, { input, entries, applied }: FieldContext): FieldBlame {
   const { id, live, git, rules } = input;
   const desired = git?.desired;
-  const text = formatPath(path);
-  const location = { id, path: text, isSensitive: holdsSecrets(input) };
+  const pathText = formatPath(path);
+  const location = { id, path: pathText, isSensitive: holdsSecrets(input) };
   const desiredValue = desired === undefined ? undefined : valueIn(desired, path);
   const value = valueIn(live, path);
   const owners = entries.filter(({ fields }) => hasPath(fields, path));
@@ -132,7 +132,7 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
   const differsFromGit =
     isSetByGit && desiredValue !== undefined && !isJsonEqual(desiredValue, value);
   const unmanaged = git?.unmanaged ?? [];
-  const unmanagedPath = findUnmanaged(unmanaged, text);
+  const unmanagedPath = findUnmanaged(unmanaged, pathText);
   const object = { live, git: applied };
   const change = { path, live: value, desired: valueIn(applied, path) };
   const ownedField = {
@@ -144,7 +144,7 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
     object,
     change,
   };
-  const redactedPath = redactPath(input.secrets?.maskPath(text) ?? text);
+  const redactedPath = redactPath(input.secrets?.maskPath(pathText) ?? pathText);
   return {
     path: redactedPath,
     where: readablePath(redactedPath),
@@ -160,6 +160,7 @@ function describeField(path: FieldPath, { input, entries, applied }: FieldContex
 function describeOwner(entry: ManagerEntry, field: OwnedField, rules: StackRules): OwnerBlame {
   return {
     ...describeEntry(entry),
+    // `named`: the manager's name identifies the writer, unlike that of an entry that the API server merged.
     named: isAttributable(entry),
     ...explainOwner(entry, field, rules),
   };
@@ -167,7 +168,7 @@ function describeOwner(entry: ManagerEntry, field: OwnedField, rules: StackRules
 
 function describeEntry(entry: ManagerEntry): Omit<SubresourceBlame, "fields"> {
   const { manager, operation, subresource, apiVersion, time = "" } = entry;
-  return { manager: maskName(manager), operation, subresource, apiVersion, at: time };
+  return { manager: maskUntrustedText(manager), operation, subresource, apiVersion, at: time };
 }
 
 function describeSubresource(entry: ManagerEntry): SubresourceBlame {
@@ -182,7 +183,7 @@ function compareOwners(a: ManagerEntry, b: ManagerEntry, rules: StackRules): num
 }
 
 /** Masks credentials in a manager name or annotation, which are untrusted. */
-function maskName(text: string): string {
+function maskUntrustedText(text: string): string {
   return maskCredentials(text);
 }
 
@@ -201,29 +202,32 @@ interface OwnedField {
 }
 
 /**
- * Explains why a manager owns a field. `standing` is its category; see `ownerCategory` for the
- * values. This must use the rules of drift detection, in the same order.
+ * Explains why a manager owns a field. `standing` is the owner's category in the JSON output (see
+ * `ownerCategory`). This must use the rules of drift detection, in the same order.
  */
 function explainOwner(
   entry: ManagerEntry,
-  location: OwnedField,
+  field: OwnedField,
   rules: StackRules,
 ): Pick<OwnerBlame, "standing" | "why"> {
   const role = managerRoleOf(entry, rules);
-  if (location.unmanagedPath !== undefined) {
-    return explainUnmanagedOwner(location.unmanagedPath, role);
+  if (field.unmanagedPath !== undefined) {
+    return explainUnmanagedOwner(field.unmanagedPath, role);
   }
-  if (role === "own") return { standing: role, why: explainOwn(location) };
-  const allowed = explainAllowance(entry, location, rules);
-  const nestedUnmanagedPath = findUnmanagedInside(location.unmanaged, location.path);
+  if (role === "own") return { standing: role, why: explainOwn(field) };
+  const allowanceReason = explainAllowance(entry, field, rules);
+  const nestedUnmanagedPath = findUnmanagedInside(field.unmanaged, field.path);
   if (
     nestedUnmanagedPath !== undefined &&
-    (allowed !== undefined || isJsonEqual(location.change.live, location.change.desired))
+    (allowanceReason !== undefined || isJsonEqual(field.change.live, field.change.desired))
   ) {
     return { standing: "released", why: `partly ${explainUnmanaged(nestedUnmanagedPath)}` };
   }
-  if (allowed !== undefined) return { standing: "allowed", why: `allowed: ${allowed}` };
-  if (!location.isSetByGit && isUnenforced(location, rules)) {
+  if (allowanceReason !== undefined) {
+    return { standing: "allowed", why: `allowed: ${allowanceReason}` };
+  }
+  if (!field.isSetByGit && isIgnoredUnlessInGit(field, rules)) {
+    // `left`: Lockstep leaves the field to this manager.
     return { standing: "left", why: "ignored unless Git sets it" };
   }
   if (role === "legacy") {
@@ -232,21 +236,21 @@ function explainOwner(
       why: "predates Lockstep: the next apply takes over the fields that Git sets",
     };
   }
-  return { standing: "foreign", why: explainForeign(location) };
+  return { standing: "foreign", why: explainForeign(field) };
 }
 
 function explainAllowance(
   entry: ManagerEntry,
-  location: OwnedField,
+  field: OwnedField,
   rules: StackRules,
 ): string | undefined {
-  const { id, path, object, change } = location;
-  if (location.isSetByGit && !location.isOwnedByLockstep) {
+  const { id, path, object, change } = field;
+  if (field.isSetByGit && !field.isOwnedByLockstep) {
     return findChangeAllowance(entry, change, { id, object, rules })?.why;
   }
   const rule = findAllowRule(entry, { id, path, git: object.git }, rules);
   if (rule !== undefined) return describeAllowRule(rule);
-  return isUnenforced(location, rules)
+  return isIgnoredUnlessInGit(field, rules)
     ? undefined
     : inferAllowance(entry, change.path, { object, rules });
 }
@@ -270,7 +274,7 @@ function explainOwn({ path, isSetByGit }: OwnedField): string {
   return isSetByGit ? "from Git" : "Lockstep applied it; Git does not set it";
 }
 
-function isUnenforced({ id, path }: OwnedField, rules: StackRules): boolean {
+function isIgnoredUnlessInGit({ id, path }: OwnedField, rules: StackRules): boolean {
   return isNeverTouched(id, path, neverTouchedOptionsOf(rules));
 }
 
@@ -299,12 +303,12 @@ function findUnownedUnmanagedPaths(
   return replaceUnmanaged(git.desired, options)
     .unmanagedValues.filter(({ path }) => !ownsPath(ownedFields, path, ownedFields))
     .map(({ path, value: desiredValue, unmanagedPath }) => {
-      const text = formatPath(path);
-      const location = { id, path: text, isSensitive: holdsSecrets(input) };
+      const pathText = formatPath(path);
+      const location = { id, path: pathText, isSensitive: holdsSecrets(input) };
       const value = valueIn(live, path);
       return {
-        path: redactPath(text),
-        where: readablePath(redactPath(text)),
+        path: redactPath(pathText),
+        where: readablePath(redactPath(pathText)),
         value: redactValue(location, secrets?.maskPasted(value, desiredValue) ?? value),
         desired: redactValue(location, desiredValue),
         why: explainUnmanaged(unmanagedPath),

@@ -15,11 +15,11 @@ export interface ChildState {
   readonly isProgressing: boolean;
   /** Set if it is out of sync only on purpose. */
   readonly hold?: Hold | undefined;
-  /** The first stacks below it that are not in sync. */
-  readonly below: readonly string[];
+  /** The names of its first few descendants that are not in sync. */
+  readonly unsyncedDescendants: readonly string[];
 }
 
-const NAMES_BELOW_MAX = 3;
+const DESCENDANT_NAMES_MAX = 3;
 
 /** @param status `undefined` while the child is starting, or has not assessed its commit. */
 export function childStateOf(name: string, status: StackStatus | undefined): ChildState {
@@ -30,7 +30,7 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
       isRolledOut: false,
       isPruning: false,
       isProgressing: true,
-      below: [],
+      unsyncedDescendants: [],
     };
   }
   const { inSync, revision, tip, rollout, problems, refusals } = status;
@@ -43,13 +43,13 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     ...(hold && { hold }),
     isInSync: inSync,
     isRolledOut: isAssessed && hasRolledOutTip(status),
-    // A removed child does not count as pruning during a rollback, which keeps it if it has data.
+    // A removed child counts as pruning, except during a rollback, which keeps a child that has data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
     isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
-    below: (status.children?.notInSync ?? [])
+    unsyncedDescendants: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])
-      .slice(0, NAMES_BELOW_MAX),
+      .slice(0, DESCENDANT_NAMES_MAX),
   };
 }
 
@@ -59,23 +59,23 @@ export function summarizeChildren(
   warnings: readonly Warning[] = [],
 ): ChildrenStatus {
   const notInSync = states.filter(({ isInSync }) => !isInSync);
-  const pruning = states.filter(({ isPruning }) => isPruning).length;
+  const pruningCount = states.filter(({ isPruning }) => isPruning).length;
   const onHold: Partial<Record<Hold, number>> = {};
   for (const { hold } of notInSync) if (hold !== undefined) onHold[hold] = (onHold[hold] ?? 0) + 1;
   return {
     total: states.length,
     inSync: states.length - notInSync.length,
     rolledOut: states.filter(({ isRolledOut }) => isRolledOut).length,
-    ...(pruning > 0 && { pruning }),
+    ...(pruningCount > 0 && { pruning: pruningCount }),
     progressing: notInSync.filter(({ isProgressing }) => isProgressing).length,
     ...(Object.keys(onHold).length > 0 && { onHold }),
     notInSync: notInSync
       .toSorted((a, b) => rankOf(a) - rankOf(b))
       .slice(0, LISTED_CHILDREN_MAX)
-      .map(({ name, isProgressing, below }) => ({
+      .map(({ name, isProgressing, unsyncedDescendants }) => ({
         name,
         isProgressing,
-        ...(below.length > 0 && { below: [...below] }),
+        ...(unsyncedDescendants.length > 0 && { below: [...unsyncedDescendants] }),
       })),
     rejected: rejected
       .slice(0, LISTED_CHILDREN_MAX)
@@ -90,22 +90,23 @@ function rankOf({ hold, isProgressing }: ChildState): number {
 }
 
 /** A parent is in sync, or rolled out, only if its own objects and all its children are. */
-export function withChildren(own: StackStatus, children: ChildrenStatus): StackStatus {
+export function withChildren(ownStatus: StackStatus, children: ChildrenStatus): StackStatus {
   const isValid = children.rejected.length === 0;
   const isRolledOut = isValid && children.rolledOut === children.total;
   return {
-    ...own,
+    ...ownStatus,
     children,
-    inSync: own.inSync && isValid && children.inSync === children.total,
-    ...(own.rollout === "complete" && children.pruning !== undefined && { rollout: "pruning" }),
-    ...(own.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
+    inSync: ownStatus.inSync && isValid && children.inSync === children.total,
+    ...(ownStatus.rollout === "complete" &&
+      children.pruning !== undefined && { rollout: "pruning" }),
+    ...(ownStatus.rollout !== undefined && !isRolledOut && { rollout: "incomplete" }),
   };
 }
 
 /**
  * A child may store its status a moment after its parent has counted it as in sync. Such a parent is
  * summarized again, so that the stored statuses do not contradict each other.
- * @param statuses Each after its parent.
+ * @param statuses Ordered so that each child comes after its parent.
  */
 export function withLaggingChildren(statuses: readonly StackStatus[]): readonly StackStatus[] {
   const byName = new Map(statuses.map((each) => [each.name, each]));
@@ -124,24 +125,24 @@ export function withLaggingChildren(statuses: readonly StackStatus[]): readonly 
 
 /**
  * A removed child is not in sync for as long as it exists.
- * @param hold Why its removal is held.
+ * @param holdReason Why its removal is held.
  */
 export function withRemoval(
-  own: StackStatus,
+  ownStatus: StackStatus,
   where: string,
-  hold: string | undefined,
+  holdReason: string | undefined,
 ): StackStatus {
   const state =
-    own.rollback === undefined
+    ownStatus.rollback === undefined
       ? "the stack is no longer declared, and is being removed"
       : "the stack is newer than the rollback's commit, and is removed unless it holds data";
-  const what = hold === undefined ? state : `${state}: ${hold}`;
+  const what = holdReason === undefined ? state : `${state}: ${holdReason}`;
   return {
-    ...own,
+    ...ownStatus,
     removed: true,
     inSync: false,
-    lints: [{ where, what }, ...own.lints],
-    ...(own.inSync && hold === undefined && { reconciling: true }),
+    lints: [{ where, what }, ...ownStatus.lints],
+    ...(ownStatus.inSync && holdReason === undefined && { reconciling: true }),
   };
 }
 

@@ -1,7 +1,7 @@
 import { findHold } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 
-/** The part of a stack's gauges that its status decides. */
+/** The values of those metrics of a stack that are derived from its status. */
 export interface StatusHealth {
   readonly name: string;
   readonly isInSync: boolean;

@@ -41,25 +41,26 @@ export function withDriftHistory(
   previous: readonly DriftStatus[],
   current: readonly DriftStatus[],
 ): readonly DriftStatus[] {
-  const present = new Set(current.map(driftIdentity));
+  const currentIdentities = new Set(current.map(driftIdentity));
   const olderResolved = previous.filter(
-    (each) => isResolved(each) && !present.has(driftIdentity(each)),
+    (each) => isResolved(each) && !currentIdentities.has(driftIdentity(each)),
   );
-  const reverted = [...current.filter(isResolved), ...olderResolved].slice(0, DRIFTS_KEPT_MAX);
-  return [...current.filter((each) => !isResolved(each)), ...reverted];
+  const resolved = [...current.filter(isResolved), ...olderResolved].slice(0, DRIFTS_KEPT_MAX);
+  return [...current.filter((each) => !isResolved(each)), ...resolved];
 }
 
 /**
  * Whether a write reverted the drift or deliberately left a shared (`coowned`) field to its other
  * owner, so that no later pass finds it again.
  */
-export function isResolved({ action, class: kind }: DriftStatus): boolean {
-  return action === "reverted" || (action === "ignored" && kind === "coowned");
+export function isResolved({ action, class: driftClass }: DriftStatus): boolean {
+  return action === "reverted" || (action === "ignored" && driftClass === "coowned");
 }
 
 /**
- * Finds contested drift of earlier passes that is absent now, although its fight continues. Keeping
- * it between reverts stops the warning from flapping, and lets the report show a single fight.
+ * Finds drift that earlier passes saw in a fight (`contested`) and that is absent now, although the fight
+ * continues. Keeping it between reverts stops the warning from flapping, and lets the report show a
+ * single fight.
  *
  * @param current The drift that this pass found or could not check.
  */
@@ -103,9 +104,9 @@ function fieldKey({ id, path }: Pick<DriftStatus, "id" | "path">): string {
  * as new.
  */
 export function findFirstSeenTimes({ drift }: StackStatus): ReadonlyMap<string, string> {
-  const present = drift.filter((each) => !isResolved(each));
+  const unresolved = drift.filter((each) => !isResolved(each));
   return new Map(
-    present.flatMap((each): [string, string][] =>
+    unresolved.flatMap((each): [string, string][] =>
       each.seenAt === undefined ? [] : [[driftIdentity(each), each.seenAt]],
     ),
   );

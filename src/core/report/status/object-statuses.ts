@@ -32,10 +32,10 @@ export class ObjectStatuses {
     previous: readonly ObjectStatus[],
     summarize: (plan: ObjectPlan, before: ObjectStatus | undefined) => ObjectStatus,
   ): ObjectSummary {
-    const changed = new Map<number, ObjectStatus>();
+    const changedByIndex = new Map<number, ObjectStatus>();
     const indexesWithWrites: number[] = [];
     const previousById = once(() => indexStatuses(previous));
-    for (const index of this.#findOutdated(plans, previous)) {
+    for (const index of this.#findOutdatedIndexes(plans, previous)) {
       const plan = plans[index];
       if (plan === undefined) continue;
       const id = objectKey(plan.ref.id);
@@ -43,15 +43,15 @@ export class ObjectStatuses {
       const computed = summarize(plan, before);
       const cached = this.#objects[this.#positions.get(id) ?? -1];
       const status = cached !== undefined && dequal(cached, computed) ? cached : computed;
-      if (status !== this.#objects[index]) changed.set(index, status);
+      if (status !== this.#objects[index]) changedByIndex.set(index, status);
       if ((plan.step ?? plan.acknowledge ?? plan.restartsPods) !== undefined) {
         indexesWithWrites.push(index);
       }
     }
     this.#plans = plans;
     this.#indexesWithWrites = indexesWithWrites;
-    if (changed.size > 0 || plans.length !== this.#objects.length) {
-      this.#replace(changed, plans.length);
+    if (changedByIndex.size > 0 || plans.length !== this.#objects.length) {
+      this.#replaceStatuses(changedByIndex, plans.length);
     }
     return {
       objects: this.#objects,
@@ -60,7 +60,7 @@ export class ObjectStatuses {
     };
   }
 
-  #findOutdated(
+  #findOutdatedIndexes(
     plans: readonly ObjectPlan[],
     previous: readonly ObjectStatus[],
   ): ReadonlySet<number> {
@@ -71,13 +71,13 @@ export class ObjectStatuses {
     ]);
   }
 
-  #replace(changed: ReadonlyMap<number, ObjectStatus>, length: number): void {
+  #replaceStatuses(changedByIndex: ReadonlyMap<number, ObjectStatus>, length: number): void {
     const objects = this.#objects.slice(0, length);
     let hasSameIds = length === this.#objects.length;
     for (const dropped of this.#objects.slice(length)) {
       this.#unsettledCount -= countUnsettled(dropped);
     }
-    for (const [index, status] of changed) {
+    for (const [index, status] of changedByIndex) {
       hasSameIds &&= objects[index]?.id === status.id;
       this.#unsettledCount += countUnsettled(status) - countUnsettled(objects[index]);
       objects[index] = status;

@@ -1,7 +1,7 @@
 import type { ConditionStatus, ObjectStatus } from "../documents/status-document.ts";
 
 /** The conditions that require user action and that the object's previous status did not have. */
-export function findNewActions(
+export function findNewRequiredActions(
   { conditions }: ObjectStatus,
   before: ObjectStatus | undefined,
 ): readonly ConditionStatus[] {

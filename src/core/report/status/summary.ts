@@ -103,8 +103,8 @@ export interface PassSummary extends Pick<ObjectSummary, "positions"> {
    */
   readonly drift: readonly DriftStatus[];
   /**
-   * Contested drift of earlier passes that is absent now. The report lists it as present while the
-   * fight continues.
+   * Drift that earlier passes saw in a fight, and that is absent now. The report lists it as present
+   * while the fight continues.
    */
   readonly stillContested: readonly DriftStatus[];
   /**
@@ -152,7 +152,7 @@ function summarizeStack(
       pass.problems.length === 0 &&
       errors.length === 0 &&
       areSettled &&
-      pass.plan.active.every((each) => !each.isDriftUnknown && hasNothingToDo(each, pass)) &&
+      pass.plan.active.every((each) => !each.isDriftUnknown && areAllWritesDone(each, pass)) &&
       !drift.some(isOpenDrift) &&
       pass.plan.orphans.every(({ action }) => action === "keep"),
     writes: pass.writes,
@@ -171,7 +171,7 @@ function summarizeStack(
     ...(pass.suspension === undefined ? {} : { suspended: pass.suspension }),
   };
   const checkedPlans = pass.plan.active.filter((each) => !isDeferred(each, pass));
-  const unchecked = new Set<string>(
+  const uncheckedKeys = new Set<string>(
     pass.plan.active
       .filter((each) => each.isDriftUnknown || isDeferred(each, pass))
       .map(({ ref }) => objectKey(ref.id)),
@@ -183,7 +183,7 @@ function summarizeStack(
     stillContested,
     proposalCandidates: checkedPlans.flatMap((each) => proposalCandidatesOf(each, pass)),
     positions,
-    checkedKeys: { has: (id) => positions.has(id) && !unchecked.has(id) },
+    checkedKeys: { has: (id) => positions.has(id) && !uncheckedKeys.has(id) },
   };
 }
 
@@ -335,11 +335,13 @@ function phaseOf(plan: ObjectPlan, pass: PassResult): ObjectStatus["phase"] {
  */
 function startsRollout(plan: ObjectPlan, pass: PassResult): boolean {
   const result = resultOf(plan, pass);
-  const written = result?.kind === "written" ? result.object : undefined;
-  if (written === undefined || plan.phase !== "Ready" || !hasStatus(written)) return false;
+  const writtenObject = result?.kind === "written" ? result.object : undefined;
+  if (writtenObject === undefined || plan.phase !== "Ready" || !hasStatus(writtenObject)) {
+    return false;
+  }
   return (
     mayDeclareVersion(kindKey(plan.ref.id)) &&
-    !isJsonEqual(written["spec"] ?? null, plan.step?.live?.["spec"] ?? null)
+    !isJsonEqual(writtenObject["spec"] ?? null, plan.step?.live?.["spec"] ?? null)
   );
 }
 
@@ -413,8 +415,8 @@ function actionOfContested({ isPreview, suspension }: PassResult): PlannedDrift[
 }
 
 /**
- * Adds an error for each missing permission that holds an object. It names the RBAC rule, and is
- * reported once however many objects it holds.
+ * Adds an error for each missing permission that blocks an object. The error names the RBAC rule, and
+ * is added once however many objects are blocked.
  */
 function withPermissionErrors(
   errors: readonly ErrorStatus[],
@@ -450,7 +452,7 @@ function resultOf(plan: ObjectPlan, pass: PassResult): StepResult | undefined {
  * Whether all planned writes of the object were sent. A write that a preview only plans still
  * counts as pending.
  */
-function hasNothingToDo(plan: ObjectPlan, pass: PassResult): boolean {
+function areAllWritesDone(plan: ObjectPlan, pass: PassResult): boolean {
   const isAcknowledged =
     plan.acknowledge === undefined ||
     pass.acknowledgements?.get(objectKey(plan.ref.id))?.kind === "written";
@@ -475,12 +477,12 @@ function summarizeRestarts({
   previous,
   now,
 }: PassResult): Pick<StackStatus, "restarts"> {
-  const written = plan.active.flatMap(({ ref, step }) => {
+  const restarts = plan.active.flatMap(({ ref, step }) => {
     const consumer = objectKey(ref.id);
     if (step === undefined || results.get(consumer)?.kind !== "written") return [];
     return step.restartsFor.map((source) => ({ source, consumer }));
   });
-  const newRestarts = [...groupBy(written, ({ source }) => source)].map(
+  const newRestarts = [...groupBy(restarts, ({ source }) => source)].map(
     ([source, group]): RestartStatus => ({
       source,
       consumers: group.map(({ consumer }) => consumer),

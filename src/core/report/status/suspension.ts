@@ -11,21 +11,23 @@ export function withSuspension(
   return suspended === undefined ? otherFields : { ...otherFields, suspended };
 }
 
-/** How a stack with `apply.manual` reports that it has changes to apply. */
+/** The suspension that a stack with `apply.manual` shows in its status while it has changes to apply. */
 export function manualSuspension({ name, parent }: StackConfig): SuspensionStatus {
   // `--stack` cannot select a removed child, so name its parent.
-  const stack = parent?.isRemoved === true ? parent.name : name;
-  const reason = `it is synced manually; run: lockstep sync --stack ${stack}`;
+  const stackName = parent?.isRemoved === true ? parent.name : name;
+  const reason = `it is synced manually; run: lockstep sync --stack ${stackName}`;
   return { reason, until: "", since: "", manual: true };
 }
 
 /** The suspension of an ancestor, or of a renamed child's former name, as the child reports it. */
 export function inheritSuspension(
   suspension: SuspensionStatus,
-  stack: string,
+  stackName: string,
   isFormerName = false,
 ): SuspensionStatus {
   const detail = suspension.reason === "" ? "" : ` (${suspension.reason})`;
-  const subject = isFormerName ? `stack ${stack}, which it replaces,` : `stack ${stack} above it`;
+  const subject = isFormerName
+    ? `stack ${stackName}, which it replaces,`
+    : `stack ${stackName} above it`;
   return { ...suspension, reason: `${subject} is suspended${detail}` };
 }

@@ -17,7 +17,7 @@ import { findOwner } from "../../plan/policy/owner.ts";
  */
 export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<string> {
   const blockerKeys = [...findBlockerTargets(plan)]
-    .filter(([key, id]) => mayBelongToOther(key, id, snapshot))
+    .filter(([key, id]) => mayBelongToOtherStack(key, id, snapshot))
     .map(([key]) => key);
   const otherStacks = blockerKeys.length === 0 ? [] : snapshot.otherStacks.all();
   const blockingStacks = otherStacks.filter((otherStack) =>
@@ -33,7 +33,7 @@ export function findAwaitedStacks(plan: Plan, snapshot: Snapshot): ReadonlySet<s
 }
 
 /** Most blockers are the stack's own objects, for which the other stacks need not be searched. */
-function mayBelongToOther(key: ObjectKey, id: ObjectId, snapshot: Snapshot): boolean {
+function mayBelongToOtherStack(key: ObjectKey, id: ObjectId, snapshot: Snapshot): boolean {
   if (snapshot.members.has(key) || kindKey(id) === "Stack") return false;
   if (!isInGit(key, snapshot)) return true;
   const live = findLive(key, snapshot);
@@ -78,8 +78,8 @@ function refOf(id: ObjectId, { rollouts }: Snapshot): ObjectRef | undefined {
 }
 
 /**
- * The fought-over paths that are no longer reverted, by object key. For an orphan, that is the
- * whole object.
+ * The paths of fights that Lockstep no longer reverts, by object key. For an orphan, the empty path stands
+ * for the whole object.
  */
 export function findUnenforcedFights({
   active,
@@ -89,8 +89,8 @@ export function findUnenforcedFights({
     ...active
       .filter(({ unenforced }) => unenforced.size > 0)
       .map(({ ref, unenforced }) => [objectKey(ref.id), unenforced] as const),
-    ...orphans.map(({ ref }) => [objectKey(ref.id), REMOVED_FROM_GIT] as const),
+    ...orphans.map(({ ref }) => [objectKey(ref.id), WHOLE_OBJECT_REMOVED_FROM_GIT] as const),
   ]);
 }
 
-const REMOVED_FROM_GIT: UnenforcedPaths = new Map([["", "removed from Git"]]);
+const WHOLE_OBJECT_REMOVED_FROM_GIT: UnenforcedPaths = new Map([["", "removed from Git"]]);

@@ -37,15 +37,14 @@ export function checkDependent(
   const versionString = declaredVersion(write.body, paths);
   const newVersion = parseVersion(versionString);
   const maxVersion = maxVersionOf(endpoint, dependentOptions(paths));
-  // `lowest`: the dependent does not exist.
-  if (maxVersion.kind === "lowest" || !mayLower(write, edge, newVersion, paths)) return OPEN;
+  if (maxVersion.kind === "absent" || !mayLower(write, edge, newVersion, paths)) return OPEN;
   if (endpoint.observation === "unreadable") {
     return gateOfVerdict(edge, endpoint, assessPresence(endpoint), versionString);
   }
-  const knownVersion = highestOf(knownVersions(endpoint, dependentOptions(paths)));
+  const dependentVersion = highestOf(knownVersions(endpoint, dependentOptions(paths)));
   return newVersion === undefined
-    ? unknownTargetGate(resolvedEdge, versionString, knownVersion)
-    : checkDowngrade({ write, resolvedEdge, paths, newVersion }, maxVersion, knownVersion);
+    ? invalidTargetVersionGate(resolvedEdge, versionString, dependentVersion)
+    : checkDowngrade({ write, resolvedEdge, paths, newVersion }, maxVersion, dependentVersion);
 }
 
 interface Downgrade {
@@ -58,28 +57,35 @@ interface Downgrade {
 function checkDowngrade(
   downgrade: Downgrade,
   maxVersion: VersionBound,
-  knownVersion: Version | undefined,
+  dependentVersion: Version | undefined,
 ): GateResult {
   const { resolvedEdge, paths, newVersion } = downgrade;
   const { edge, endpoint } = resolvedEdge;
   const want = newVersion.text;
-  if (isNeverSatisfiable(downgrade)) {
+  if (isDependentAheadInGit(downgrade)) {
     const have = desiredVersionOf(endpoint, paths) ?? "";
     return closedGate(edge, endpoint, { reason: "VersionUnsatisfiable", want, have });
   }
-  if (knownVersion !== undefined && compareVersions(knownVersion, newVersion, edge.compare) > 0) {
-    return closedGate(edge, endpoint, { reason: "VersionAhead", want, have: knownVersion.text });
+  if (
+    dependentVersion !== undefined &&
+    compareVersions(dependentVersion, newVersion, edge.compare) > 0
+  ) {
+    return closedGate(edge, endpoint, {
+      reason: "VersionAhead",
+      want,
+      have: dependentVersion.text,
+    });
   }
   const result = checkMaxVersion(downgrade, maxVersion);
   if (
     result !== OPEN ||
-    knownVersion === undefined ||
-    !mayExceed(knownVersion, newVersion, edge.compare)
+    dependentVersion === undefined ||
+    !mayExceed(dependentVersion, newVersion, edge.compare)
   ) {
     return result;
   }
   return unknownVersionGate(edge, endpoint, want, {
-    detail: explainMajorOnly(knownVersion, newVersion),
+    detail: explainMajorOnly(dependentVersion, newVersion),
   });
 }
 
@@ -125,23 +131,23 @@ function mayLower(
   paths: VersionPaths,
 ): boolean {
   if (write.self.rollout === undefined && write.self.change !== "sent") return false;
-  const knownVersion = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
-  if (newVersion === undefined) return knownVersion !== undefined;
-  if (knownVersion === undefined || write.isRecreate === true) return true;
-  return mayExceed(knownVersion, newVersion, edge.compare);
+  const lowestKnownVersion = lowestOf(knownVersions(write.self, { paths, trust: edge.trust }));
+  if (newVersion === undefined) return lowestKnownVersion !== undefined;
+  if (lowestKnownVersion === undefined || write.isRecreate === true) return true;
+  return mayExceed(lowestKnownVersion, newVersion, edge.compare);
 }
 
 /**
  * The result for a write that leaves the target without a valid version to compare with the
  * dependent's.
  */
-function unknownTargetGate(
+function invalidTargetVersionGate(
   { edge, endpoint }: ResolvedEdge,
   versionString: string | undefined,
-  knownVersion: Version | undefined,
+  dependentVersion: Version | undefined,
 ): GateResult {
-  if (knownVersion === undefined) return OPEN;
-  const detail = `it runs ${knownVersion.text}, but ${describeInvalidVersion(versionString)} is not a valid version to compare with`;
+  if (dependentVersion === undefined) return OPEN;
+  const detail = `it runs ${dependentVersion.text}, but ${describeInvalidVersion(versionString)} is not a valid version to compare with`;
   return unknownVersionGate(edge, endpoint, undefined, { detail });
 }
 
@@ -151,7 +157,7 @@ function describeInvalidVersion(versionString: string | undefined): string {
     : `${versionString}, this object's value in Git,`;
 }
 
-function isNeverSatisfiable({ write, resolvedEdge, paths, newVersion }: Downgrade): boolean {
+function isDependentAheadInGit({ write, resolvedEdge, paths, newVersion }: Downgrade): boolean {
   const { edge, endpoint } = resolvedEdge;
   if (write.kind !== "change" || endpoint.desired === undefined) return false;
   const desiredVersion = parseVersion(declaredVersion(endpoint.desired, paths));
@@ -164,8 +170,8 @@ function isNeverSatisfiable({ write, resolvedEdge, paths, newVersion }: Downgrad
  * Whether the dependent declares a valid version. If not, it does not limit its target's version.
  */
 function declaresVersion({ endpoint }: ResolvedEdge, paths: VersionPaths): boolean {
-  const live = endpoint.rollout?.object ?? endpoint.desired;
-  return live !== undefined && parseVersion(declaredVersion(live, paths)) !== undefined;
+  const body = endpoint.rollout?.object ?? endpoint.desired;
+  return body !== undefined && parseVersion(declaredVersion(body, paths)) !== undefined;
 }
 
 function checkMaxVersion(
@@ -175,10 +181,10 @@ function checkMaxVersion(
   const { edge, endpoint } = resolvedEdge;
   const want = newVersion.text;
   switch (maxVersion.kind) {
-    case "lowest":
+    case "absent":
     case "version":
       return OPEN;
-    case "highest":
+    case "unbounded":
       return closedGate(edge, endpoint, {
         reason: "RollingOut",
         want,

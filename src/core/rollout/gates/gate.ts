@@ -53,8 +53,8 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
 
 /**
  * Whether waiting is pointless: the target is a finished Job, or its downgrade is held until a
- * dependent is downgraded. The latter does not apply to a range gate, which is about the running
- * version.
+ * dependent is downgraded. A range gate still waits for a held downgrade, because it checks the
+ * running version.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
   if (endpoint.isFinishedJob === true || edge.gate.kind === "range") {
@@ -125,20 +125,22 @@ function rangeGate(
     const have = describeUnobservedGeneration(target.rollout.object);
     return closedGate(edge, target, { reason: "NotObserved", want, have });
   }
-  // A status reports only the lowest version, so higher ones are unknown (`highest`) until the
+  // A status reports only the lowest version, so higher ones are unknown until the
   // rollout ends.
   if (
     !hasNoUpperBound(range) &&
-    maxVersionOf(target, { paths, trust: edge.trust }).kind === "highest"
+    maxVersionOf(target, { paths, trust: edge.trust }).kind === "unbounded"
   ) {
     const have = "not rolled out, so its highest version is not known";
     return closedGate(edge, target, { reason: "RollingOut", want, have });
   }
-  const unknown =
+  const unknownVersion =
     findUnusableVersion(versionStrings) ??
     findUnreportedVersion(versions) ??
     findPartlyInRange(versionStrings, range);
-  return unknown === undefined ? OPEN : unknownVersionGate(edge, target, want, unknown);
+  return unknownVersion === undefined
+    ? OPEN
+    : unknownVersionGate(edge, target, want, unknownVersion);
 }
 
 function isVersionOutOfRange(versionString: string, range: string): boolean {

@@ -33,8 +33,9 @@ export const OPEN: GateResult = { blockers: [], overrides: [] };
 
 export interface ClosedGate {
   readonly reason: ReasonCode;
-  /** `undefined` if any known version will do. */
+  /** What the gate requires; `undefined` if any known version will do. */
   readonly want: string | undefined;
+  /** What was observed instead. */
   readonly have: string;
   readonly facts?: ObservedFacts | undefined;
 }

@@ -116,8 +116,10 @@ function assessVersions(rollout: RolloutStatus, options: VersionOptions, memos: 
  * reported before unknown versions, because only the latter can be overridden.
  */
 function assessVersionGap(otherVersions: readonly string[], desiredVersion: Version): Verdict {
-  const byVersion = parseVersions(otherVersions).toSorted((a, b) => compareVersions(a, b, "full"));
-  const [lowest, highest] = [byVersion[0], byVersion.at(-1)];
+  const sortedVersions = parseVersions(otherVersions).toSorted((a, b) =>
+    compareVersions(a, b, "full"),
+  );
+  const [lowest, highest] = [sortedVersions[0], sortedVersions.at(-1)];
   if (lowest !== undefined && compareVersions(lowest, desiredVersion, "full") < 0) {
     return waiting("VersionBehind", lowest.text);
   }
@@ -136,10 +138,9 @@ function assessVersionGap(otherVersions: readonly string[], desiredVersion: Vers
  */
 function reportsVersion({ object, facts }: RolloutStatus, { paths }: VersionOptions): boolean {
   if (paths.get(kindKey(idOf(object)))?.running !== undefined) return true;
-  // The path segment after `status`.
-  const field = versionRuleOf(object, paths).running?.steps[1];
-  if (isBuiltInKind(object) || field?.kind !== "key") return false;
-  return facts.statusSchema?.fields.includes(field.key) ?? true;
+  const statusField = versionRuleOf(object, paths).running?.steps[1];
+  if (isBuiltInKind(object) || statusField?.kind !== "key") return false;
+  return facts.statusSchema?.fields.includes(statusField.key) ?? true;
 }
 
 function assessMissingVersions(versions: VersionStatus): Verdict {

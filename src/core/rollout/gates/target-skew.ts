@@ -119,9 +119,11 @@ function checkChange(check: TargetCheck): GateResult {
     });
   }
   if (direction === "lowers") return OPEN;
-  const upgrade = checkUpgrade(check);
-  if (upgrade.blockers.length > 0 || isHeldByDependents(write, resolvedEdge, paths)) return upgrade;
-  return mergeOverrides(upgrade, checkRollout(check));
+  const upgradeResult = checkUpgrade(check);
+  if (upgradeResult.blockers.length > 0 || isTargetHeldByDependents(write, resolvedEdge, paths)) {
+    return upgradeResult;
+  }
+  return combineResults(upgradeResult, checkRollout(check));
 }
 
 /** The upgrade rule, for a write that raises the dependent's highest version. */
@@ -143,9 +145,8 @@ function checkUpgrade(check: TargetCheck): GateResult {
         : unknownMinVersionGate(check, {
             detail: explainMajorOnly(newVersion, minVersion.version),
           });
-    // The bounds for an object that does not exist, or may run any version.
-    case "lowest":
-    case "highest":
+    case "absent":
+    case "unbounded":
       return closedGate(edge, endpoint, { reason: "RollingOut", want, have: "applied just now" });
     case "unknown":
       return unknownMinVersionGate(check, minVersion);
@@ -194,11 +195,11 @@ function versionBehindGate(
   const versions =
     endpoint.rollout &&
     readVersions(endpoint.rollout, { paths, trust: edge.trust }, endpoint.memos);
-  const isStatusOnly =
+  const isOnlyStatusBehind =
     versions?.statusBehindPods === true &&
     !versions.hasVisiblePods &&
     versions.running.includes(minVersion.text);
-  return isStatusOnly
+  return isOnlyStatusBehind
     ? closedGate(edge, endpoint, {
         reason: "StatusBehindPods",
         want,
@@ -210,10 +211,10 @@ function versionBehindGate(
 /** The rollout rule: the target's own change must be rolled out. */
 function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
   const { edge, endpoint } = resolvedEdge;
-  const rollout = rolledOutGate(edge, endpoint, paths);
-  if (rollout.blockers.length > 0) return rollout;
+  const rolloutResult = rolledOutGate(edge, endpoint, paths);
+  if (rolloutResult.blockers.length > 0) return rolloutResult;
   const versionString = desiredVersionOf(endpoint, paths);
-  if (parseVersion(versionString) !== undefined) return rollout;
+  if (parseVersion(versionString) !== undefined) return rolloutResult;
   const detail =
     versionString === undefined
       ? "it declares no version"
@@ -225,7 +226,7 @@ function checkRollout({ resolvedEdge, paths }: TargetCheck): GateResult {
  * The exception to the rollout rule: the target's write is itself held by the downgrade rule, for
  * this dependent or another. That write may be a change from Git or a revert.
  */
-function isHeldByDependents(
+function isTargetHeldByDependents(
   write: SkewWrite,
   { edge, endpoint }: ResolvedEdge,
   paths: VersionPaths,
@@ -238,9 +239,9 @@ function isHeldByDependents(
   return checkDependent(targetWrite, { edge, endpoint: write.self }, paths).blockers.length > 0;
 }
 
-function mergeOverrides(upgrade: GateResult, rollout: GateResult): GateResult {
-  if (rollout.blockers.length > 0) return rollout;
-  return upgrade.overrides.length > 0 ? upgrade : rollout;
+function combineResults(upgradeResult: GateResult, rolloutResult: GateResult): GateResult {
+  if (rolloutResult.blockers.length > 0) return rolloutResult;
+  return upgradeResult.overrides.length > 0 ? upgradeResult : rolloutResult;
 }
 
 /** What a write does to the highest version of its object. */

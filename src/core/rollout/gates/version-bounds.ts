@@ -16,9 +16,9 @@ import { findUnreportedVersion, type UnknownVersion } from "./result.ts";
 export type VersionBound =
   | { readonly kind: "version"; readonly version: Version }
   /** The object does not exist, which ranks below every version. */
-  | { readonly kind: "lowest" }
+  | { readonly kind: "absent" }
   /** The object may run any version, which ranks above every version. */
-  | { readonly kind: "highest" }
+  | { readonly kind: "unbounded" }
   /** The object exists but its version is unknown, for the reason in `detail`. */
   | ({ readonly kind: "unknown" } & UnknownVersion);
 
@@ -27,7 +27,7 @@ export function minVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   if (endpoint.observation === "unreadable") {
     return { kind: "unknown", detail: "it could not be read" };
   }
-  if (endpoint.rollout === undefined) return { kind: "lowest" };
+  if (endpoint.rollout === undefined) return { kind: "absent" };
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), lowestOf);
 }
@@ -43,13 +43,13 @@ export function maxVersionOf(endpoint: EdgeEndpoint, options: VersionOptions): V
   if (endpoint.rollout === undefined) {
     return endpoint.change === "sent"
       ? boundOf(versionStringsOf(endpoint, options), highestOf)
-      : { kind: "lowest" };
+      : { kind: "absent" };
   }
   const versions = readVersions(endpoint.rollout, options, endpoint.memos);
   const areAllVersionsKnown = versions.hasVisiblePods || versions.isScaledDown;
   if (versions.declared !== undefined && !areAllVersionsKnown) {
     if (endpoint.change === "sent" || !isRolloutComplete(endpoint, versions)) {
-      return { kind: "highest" };
+      return { kind: "unbounded" };
     }
   }
   return findUnknownBound(versions) ?? boundOf(versionStringsOf(endpoint, options), highestOf);
@@ -71,8 +71,8 @@ export function highestCertainVersion(
   options: VersionOptions,
 ): Version | undefined {
   const versions = endpoint.rollout && readVersions(endpoint.rollout, options, endpoint.memos);
-  const isStatusOnly = versions?.declared !== undefined && !versions.hasVisiblePods;
-  const versionStrings = isStatusOnly
+  const trustsOnlySpec = versions?.declared !== undefined && !versions.hasVisiblePods;
+  const versionStrings = trustsOnlySpec
     ? [versions.declared, plannedVersionOf(endpoint, options.paths)]
     : versionStringsOf(endpoint, options);
   return highestOf(parseVersions(versionStrings));

@@ -54,7 +54,7 @@ const DEFAULT_RULE: VersionRule = {
   declared: pathFromKeys(["spec", "version"]),
   running: pathFromKeys(["status", "version"]),
 };
-const BUILT_IN: VersionPaths = new Map(
+const BUILT_IN_RULES: VersionPaths = new Map(
   CATALOGUE.flatMap(({ health = [] }) => health).flatMap(({ kind, version }) => {
     if (version === undefined) return [];
     const [running, replicas, podField] = [version.running, version.replicas, version.podField].map(
@@ -104,10 +104,10 @@ export function isUnversioned(body: JsonObject, { unless }: VersionRule): boolea
 /** Whether a custom resource's running version can be read only from its pods. */
 export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean {
   if (isBuiltInKind(body) || declaredVersion(body, paths) === undefined) return false;
-  const path = versionRuleOf(body, paths);
+  const rule = versionRuleOf(body, paths);
   return (
-    path.running === undefined ||
-    (path === DEFAULT_RULE && reportedVersion(body, paths) === undefined)
+    rule.running === undefined ||
+    (rule === DEFAULT_RULE && reportedVersion(body, paths) === undefined)
   );
 }
 
@@ -173,7 +173,7 @@ function containerOf(pod: JsonObject, name: string): Json | undefined {
  */
 export function versionRuleOf(body: JsonObject, paths?: VersionPaths): VersionRule {
   const kind = kindKey(idOf(body));
-  const [configured, builtIn] = [paths?.get(kind), BUILT_IN.get(kind)];
+  const [configured, builtIn] = [paths?.get(kind), BUILT_IN_RULES.get(kind)];
   if (configured === undefined || builtIn === undefined) {
     return configured ?? builtIn ?? DEFAULT_RULE;
   }

@@ -4,9 +4,9 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
 import { findAfterEdges } from "./annotations/after.ts";
 import {
+  filterBuiltInEdges,
+  filterThirdPartyEdges,
   findUserEdges,
-  keepBuiltInEdges,
-  keepThirdPartyEdges,
   type UserEdges,
 } from "./annotations/user-edges.ts";
 import {
@@ -30,12 +30,12 @@ export function findEdges(
   set: ObjectSet,
   associationIndex: AssociationIndex,
 ): Pick<Graph, "waves"> & SetEdges {
-  const associations = set.objects.map((object) => ({
+  const associationResults = set.objects.map((object) => ({
     object,
     ...findAssociationEdges(object, associationIndex, set),
   }));
   const builtIn = [
-    ...associations.flatMap(({ edges }) => edges),
+    ...associationResults.flatMap(({ edges }) => edges),
     ...findStructureEdges(set),
     ...findPodSetupEdges(set),
   ];
@@ -44,30 +44,30 @@ export function findEdges(
   return {
     ...(userEdges.waves.size === 0 ? {} : { waves: { byObject: userEdges.waves, overridden } }),
     edges: mergeEdges([
-      ...keepBuiltInEdges(builtIn, userEdges),
-      ...keepThirdPartyEdges(userEdges),
+      ...filterBuiltInEdges(builtIn, userEdges),
+      ...filterThirdPartyEdges(userEdges),
       ...userEdges.after,
     ]),
     problems: [
-      ...associations.flatMap(({ object, problems }) =>
+      ...associationResults.flatMap(({ object, problems }) =>
         problems.map((problem) => ({ object, problem })),
       ),
       ...userEdges.problems,
     ],
-    warnings: [...warnOfUnusedNone(set, userEdges, builtIn), ...userEdges.warnings],
+    warnings: [...warnOfUnusedNoneGates(set, userEdges, builtIn), ...userEdges.warnings],
   };
 }
 
-/** Warns about a `@none` that disables nothing, which usually means a wrong id. */
-function warnOfUnusedNone(
+/** Warns about an `@none` item of `lockstep.dev/after` that disables no edge, which usually means a wrong id. */
+function warnOfUnusedNoneGates(
   set: ObjectSet,
   { disabled, thirdParty, waves }: UserEdges,
   builtIn: readonly Edge[],
 ): readonly Warning[] {
   if (disabled.length === 0) return [];
-  const existing = new Set([...builtIn, ...thirdParty].map(edgeKey));
+  const existingEdgeKeys = new Set([...builtIn, ...thirdParty].map(edgeKey));
   return disabled
-    .filter((edgeIds) => !existing.has(edgeKey(edgeIds)))
+    .filter((edgeIds) => !existingEdgeKeys.has(edgeKey(edgeIds)))
     .filter(({ dependent, target }) => {
       const dependentWave = waves.get(objectKey(dependent)) ?? -Infinity;
       const isInEarlierWave = (waves.get(objectKey(target)) ?? Infinity) < dependentWave;
@@ -100,12 +100,12 @@ export function findLiveEdges(
   // This runs for every write, so skip indexing the manifests when there are no references.
   if (objectsWithReferences.length === 0) return [];
   const set = indexManifests(input);
-  const found = objectsWithReferences.flatMap(({ id, body }) => {
+  const liveEdges = objectsWithReferences.flatMap(({ id, body }) => {
     const object = { id, body, where: objectKey(id) };
     return findAssociationEdges(object, associationIndex, set).edges;
   });
-  if (found.length === 0) return [];
-  return mergeEdges(keepBuiltInEdges(found, findUserEdges(set)));
+  if (liveEdges.length === 0) return [];
+  return mergeEdges(filterBuiltInEdges(liveEdges, findUserEdges(set)));
 }
 
 /**

@@ -58,11 +58,11 @@ function findAllEdges(
     { ...set, exemptFromWaves: new Set([...hookKeys, ...hookPrerequisites]) },
     associationIndex,
   );
-  const hooks = orderHooks(manifests, orderOf(keys, found.edges).edges);
+  const hookOrder = orderHooks(manifests, orderOf(keys, found.edges).edges);
   return {
     ...found,
-    hooks,
-    edges: mergeEdges([...hooks.edges, ...findHookEdges(hooks, () => true)]),
+    hooks: hookOrder,
+    edges: mergeEdges([...hookOrder.edges, ...findHookEdges(hookOrder, () => true)]),
   };
 }
 
@@ -76,15 +76,15 @@ function orderOf(
 ): ReturnType<typeof findOrder> & Pick<Graph, "edges"> {
   const order = findOrder(keys, edges);
   if (order.cyclicComponents.length === 0) return { edges, ...order };
-  const componentOf = new Map(
+  const componentByKey = new Map(
     order.cyclicComponents.flatMap((component) =>
       component.members.map((key) => [key, component] as const),
     ),
   );
   const requiredEdges = edges.filter((edge) => {
-    const component = componentOf.get(objectKey(edge.dependent));
+    const component = componentByKey.get(objectKey(edge.dependent));
     const isInCycle =
-      component !== undefined && component === componentOf.get(objectKey(edge.target));
+      component !== undefined && component === componentByKey.get(objectKey(edge.target));
     return !(isInCycle && (edge.isOptional === true || isFoundByLabels(edge)));
   });
   return requiredEdges.length === edges.length
@@ -98,11 +98,11 @@ function orderOf(
  */
 function problemsOf(component: CyclicComponent, set: ObjectSet): readonly ObjectProblem[] {
   const memberships = component.cycles.flatMap((cycle) => cycle.ids.map((id) => ({ id, cycle })));
-  const membershipsOf = groupBy(memberships, ({ id }) => objectKey(id));
+  const membershipsByKey = groupBy(memberships, ({ id }) => objectKey(id));
   return component.members.flatMap((key) => {
     const object = set.byKey.get(key);
     const cycles =
-      membershipsOf.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
+      membershipsByKey.get(key)?.map(({ cycle }) => cycle) ?? component.cycles.slice(0, 1);
     return object === undefined
       ? []
       : cycles.map((cycle) => ({ object, problem: cycleProblem(object.where, key, cycle) }));
@@ -120,9 +120,9 @@ function cycleProblem(where: string, key: ObjectKey, cycle: Cycle): Problem {
 
 function collectRejected(
   set: ObjectSet,
-  found: readonly ObjectProblem[],
+  objectProblems: readonly ObjectProblem[],
 ): ReadonlyMap<ObjectKey, readonly Problem[]> {
-  const byKey = groupBy(found, ({ object }) => objectKey(object.id));
+  const byKey = groupBy(objectProblems, ({ object }) => objectKey(object.id));
   return new Map(
     [...set.byKey.keys()].flatMap((key) => {
       const problems = byKey.get(key)?.map(({ problem }) => problem);

@@ -37,6 +37,7 @@ export function isGraphReusable(
 
 /**
  * Everything that `buildGraph` reads from an object. Extend this when you add a new kind of edge.
+ * `twins` are the hooks that have the same id as the object.
  */
 function graphInputsOf(
   { id, body, hook, twins }: Manifest,

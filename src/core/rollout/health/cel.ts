@@ -7,9 +7,15 @@ import type { CelRule } from "../health-rule.ts";
 import { failed, OK, type Verdict, waiting } from "../verdict.ts";
 
 /** The CEL library does not measure the cost of an evaluation, so these limits bound the cost beforehand. */
-const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, maps: 2, steps: 250_000 };
+const LIMITS = { nodes: 250, depth: 40, loopDepth: 2, growingCalls: 2, steps: 250_000 };
 
-const LOOPS: ReadonlySet<unknown> = new Set(["all", "exists", "exists_one", "filter", "map"]);
+const LOOP_METHODS: ReadonlySet<unknown> = new Set([
+  "all",
+  "exists",
+  "exists_one",
+  "filter",
+  "map",
+]);
 
 const environment = new Environment({
   unlistedVariablesAreDyn: true,
@@ -79,9 +85,11 @@ function findCostError(calls: readonly MethodCall[]): string | undefined {
   if (calls.some(({ depth }) => depth > LIMITS.loopDepth)) {
     return `nests more than ${LIMITS.loopDepth} loops`;
   }
-  const growing = calls.filter(({ name }) => name === "map" || name === "bind" || name === "join");
-  if (growing.length > LIMITS.maps) {
-    return `has more than ${LIMITS.maps} calls of map, join or bind`;
+  const growingCalls = calls.filter(
+    ({ name }) => name === "map" || name === "bind" || name === "join",
+  );
+  if (growingCalls.length > LIMITS.growingCalls) {
+    return `has more than ${LIMITS.growingCalls} calls of map, join or bind`;
   }
   const hasUnsafePattern = calls.some(({ name, args }) => {
     if (name !== "matches") return false;
@@ -105,11 +113,12 @@ function isNode(value: unknown): value is { readonly op: unknown; readonly args:
 function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall[] {
   if (isList(node)) return node.flatMap((each) => findMethodCalls(each, outerDepth));
   if (!isNode(node)) return [];
+  // `rcall` is the library's node for a method call.
   if (node.op !== "rcall" || !isList(node.args)) {
     return findMethodCalls(node.args, outerDepth);
   }
   const [name, receiver, args] = node.args;
-  const depth = outerDepth + Number(LOOPS.has(name));
+  const depth = outerDepth + Number(LOOP_METHODS.has(name));
   return [
     { name, args, depth },
     ...findMethodCalls(receiver, outerDepth),
@@ -123,7 +132,7 @@ function findMethodCalls(node: unknown, outerDepth: number): readonly MethodCall
 function evaluate({ run, calls }: Program, object: JsonObject): boolean | string {
   const splitsText = calls.some(({ name }) => name === "split");
   const depth = Math.max(0, ...calls.map((each) => each.depth));
-  if (findLongest(object, splitsText) ** depth > LIMITS.steps) {
+  if (findLargestLength(object, splitsText) ** depth > LIMITS.steps) {
     return "would take too long for this object";
   }
   try {
@@ -134,12 +143,12 @@ function evaluate({ run, calls }: Program, object: JsonObject): boolean | string
   }
 }
 
-function findLongest(value: Json, countsText: boolean): number {
-  if (typeof value === "string") return countsText ? value.length : 0;
+function findLargestLength(value: Json, countsStringLength: boolean): number {
+  if (typeof value === "string") return countsStringLength ? value.length : 0;
   if (typeof value !== "object" || value === null) return 0;
   const items = isJsonList(value) ? value : Object.values(value);
   return items.reduce<number>(
-    (longest, each) => Math.max(longest, findLongest(each, countsText)),
+    (longest, each) => Math.max(longest, findLargestLength(each, countsStringLength)),
     items.length,
   );
 }

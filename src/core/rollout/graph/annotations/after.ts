@@ -37,26 +37,26 @@ export function findAfterEdges(object: GraphObject, set: ObjectSet): AfterEdges 
   });
   const ownKey = objectKey(object.id);
   const dependent = object.id;
-  const otherItems = items.filter(({ target }) => objectKey(target) !== ownKey);
-  const idErrors = otherItems.flatMap(({ target }) => [
+  const itemsWithoutSelf = items.filter(({ target }) => objectKey(target) !== ownKey);
+  const idErrors = itemsWithoutSelf.flatMap(({ target }) => [
     ...findMissingGroup(target, set),
     ...findWrongCase(target, set),
   ]);
   return {
-    edges: otherItems.flatMap(({ target, gate }) =>
+    edges: itemsWithoutSelf.flatMap(({ target, gate }) =>
       gate.kind === "none" ? [] : [makeEdge({ dependent, target, gate, origin: ORIGIN })],
     ),
-    disabled: otherItems
+    disabled: itemsWithoutSelf
       .filter(({ gate }) => gate.kind === "none")
       .map(({ target }) => ({ dependent, target })),
     problems: [...errors, ...idErrors].map((error) =>
       annotationProblem(object, CONTROL_KEYS.after, error),
     ),
     warnings: [
-      ...(otherItems.length < items.length
+      ...(itemsWithoutSelf.length < items.length
         ? [selfReferenceWarning(object, CONTROL_KEYS.after)]
         : []),
-      ...otherItems.flatMap(({ target }) => findMistypedKind(object, target, set)),
+      ...itemsWithoutSelf.flatMap(({ target }) => findMistypedKind(object, target, set)),
     ],
   };
 }
@@ -94,14 +94,14 @@ const ORIGIN = `annotation:${CONTROL_KEYS.after}`;
  * does not.
  */
 function findWrongCase(target: ObjectId, set: ObjectSet): readonly AnnotationError[] {
-  const input = kindKey(target);
-  if (/^[A-Z]/.test(input) || set.byKind.has(input)) return [];
+  const targetKind = kindKey(target);
+  if (/^[A-Z]/.test(targetKind) || set.byKind.has(targetKind)) return [];
   const suggestion = [...set.byKind.keys()].find(
-    (kind) => kind.toLowerCase() === input.toLowerCase(),
+    (kind) => kind.toLowerCase() === targetKind.toLowerCase(),
   );
   return suggestion === undefined
     ? []
-    : [{ what: `refers to the unknown kind ${input}`, expected: suggestion }];
+    : [{ what: `refers to the unknown kind ${targetKind}`, expected: suggestion }];
 }
 
 /**

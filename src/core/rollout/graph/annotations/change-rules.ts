@@ -25,7 +25,7 @@ const EDGES_MAX = 100_000;
 export function findChangeRuleEdges(set: ObjectSet): SetEdges {
   const groups = findAnnotations(set, GROUP_KEY);
   const rules = findAnnotations(set, RULE_KEY);
-  const membersOf = groupBy(groups.annotations, ({ object, text }) =>
+  const membersByGroup = groupBy(groups.annotations, ({ object, text }) =>
     expandPlaceholders(text, object),
   );
   const edges: Edge[] = [];
@@ -39,7 +39,7 @@ export function findChangeRuleEdges(set: ObjectSet): SetEdges {
     const rule = parseRule(annotation);
     if ("expected" in rule) problems.push(problemOf(annotation, rule));
     else if (rule.order !== "none") {
-      const members = (membersOf.get(rule.group) ?? []).filter((each) =>
+      const members = (membersByGroup.get(rule.group) ?? []).filter((each) =>
         isOtherObject(each, annotation),
       );
       if (members.length === 0) warnings.push(emptyGroupWarning(annotation, rule.group));

@@ -92,7 +92,10 @@ function warnOfTemplateAnnotations({ id, body, where }: GraphObject): readonly W
  * and `@none` disables them. Other tools' annotations replace only an edge in the opposite direction: they
  * cannot express a version gate, so a built-in edge in the same direction must stay.
  */
-export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges): readonly Edge[] {
+export function filterBuiltInEdges(
+  builtIn: readonly Edge[],
+  userEdges: UserEdges,
+): readonly Edge[] {
   const { after, disabled, thirdParty } = userEdges;
   const overridden = edgeKeysOf([
     ...after,
@@ -106,7 +109,7 @@ export function keepBuiltInEdges(builtIn: readonly Edge[], userEdges: UserEdges)
 }
 
 /** Drops the edges from other tools' annotations that `lockstep.dev/after` replaces or disables. */
-export function keepThirdPartyEdges({ after, disabled, thirdParty }: UserEdges): readonly Edge[] {
+export function filterThirdPartyEdges({ after, disabled, thirdParty }: UserEdges): readonly Edge[] {
   const overridden = edgeKeysOf([...after, ...disabled]);
   return thirdParty.filter((edge) => !overridden.has(edgeKey(edge)));
 }

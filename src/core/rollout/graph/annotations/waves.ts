@@ -28,7 +28,7 @@ const EDGES_MAX = 100_000;
 /** The wave of each object. Empty if no object declares one. */
 export type Waves = ReadonlyMap<ObjectKey, number>;
 
-interface FoundWaves extends SetEdges {
+interface WaveEdges extends SetEdges {
   readonly waves: Waves;
 }
 
@@ -39,7 +39,7 @@ interface FoundWaves extends SetEdges {
  *
  * @see https://argo-cd.readthedocs.io/en/stable/user-guide/sync-waves/
  */
-export function findWaveEdges(fullSet: ObjectSet): FoundWaves {
+export function findWaveEdges(fullSet: ObjectSet): WaveEdges {
   const objectsWithWaves = fullSet.objects.map((object) => ({ object, ...readWave(object) }));
   const problems = objectsWithWaves.flatMap(({ object, problems: objectProblems }) =>
     objectProblems.map((problem) => ({ object, problem })),
@@ -48,24 +48,30 @@ export function findWaveEdges(fullSet: ObjectSet): FoundWaves {
     ({ object }) => fullSet.exemptFromWaves?.has(objectKey(object.id)) !== true,
   );
   const set = { ...fullSet, objects: nonExempt.map(({ object }) => object) };
-  const annotated = nonExempt.filter(({ wave }) => wave !== undefined).map(({ object }) => object);
-  if (annotated.length === 0) return { edges: [], waves: new Map(), problems, warnings: [] };
+  const objectsDeclaringWave = nonExempt
+    .filter(({ wave }) => wave !== undefined)
+    .map(({ object }) => object);
+  if (objectsDeclaringWave.length === 0) {
+    return { edges: [], waves: new Map(), problems, warnings: [] };
+  }
   const declaredWaves = new Map(
     nonExempt.map(({ object, wave }) => [objectKey(object.id), wave ?? 0]),
   );
   const waves = withPrerequisitesFirst(set, declaredWaves);
-  const groups = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
+  const objectsByWave = [...groupBy(set.objects, ({ id }) => waves.get(objectKey(id)) ?? 0)]
     .toSorted(([a], [b]) => a - b)
     .map(([, members]) => members);
-  const isWithinLimit = countEdges(groups) <= EDGES_MAX;
+  const isWithinLimit = countEdges(objectsByWave) <= EDGES_MAX;
   return {
-    edges: isWithinLimit ? edgesBetween(groups) : [],
+    edges: isWithinLimit ? edgesBetween(objectsByWave) : [],
     waves,
-    problems: isWithinLimit ? problems : [...problems, ...groups.slice(1).flat().map(tooManyEdges)],
+    problems: isWithinLimit
+      ? problems
+      : [...problems, ...objectsByWave.slice(1).flat().map(tooManyEdges)],
     warnings:
-      groups.length > 1 || nonExempt.length < objectsWithWaves.length
-        ? warnOfMovedPrerequisites(annotated, { declaredWaves, waves })
-        : annotated.map(singleWaveWarning),
+      objectsByWave.length > 1 || nonExempt.length < objectsWithWaves.length
+        ? warnOfMovedPrerequisites(objectsDeclaringWave, { declaredWaves, waves })
+        : objectsDeclaringWave.map(singleWaveWarning),
   };
 }
 
@@ -100,17 +106,17 @@ function withPrerequisitesFirst(set: ObjectSet, declaredWaves: Waves): Waves {
   return earliestWaves;
 }
 
-function countEdges(groups: readonly (readonly GraphObject[])[]): number {
-  return groups.reduce(
-    (sum, members, index) => sum + members.length * (groups[index - 1]?.length ?? 0),
+function countEdges(objectsByWave: readonly (readonly GraphObject[])[]): number {
+  return objectsByWave.reduce(
+    (sum, members, index) => sum + members.length * (objectsByWave[index - 1]?.length ?? 0),
     0,
   );
 }
 
-function edgesBetween(groups: readonly (readonly GraphObject[])[]): readonly Edge[] {
-  return groups.flatMap((members, index) =>
+function edgesBetween(objectsByWave: readonly (readonly GraphObject[])[]): readonly Edge[] {
+  return objectsByWave.flatMap((members, index) =>
     members.flatMap((dependent) =>
-      (groups[index - 1] ?? []).map((target) => waveEdge(dependent.id, target.id)),
+      (objectsByWave[index - 1] ?? []).map((target) => waveEdge(dependent.id, target.id)),
     ),
   );
 }
@@ -134,10 +140,10 @@ function tooManyEdges(object: GraphObject): ObjectProblem {
 
 /** Warns about a Namespace or CRD that declares a later wave than an object that needs it. */
 function warnOfMovedPrerequisites(
-  annotated: readonly GraphObject[],
+  objectsDeclaringWave: readonly GraphObject[],
   { declaredWaves, waves }: { readonly declaredWaves: Waves; readonly waves: Waves },
 ): readonly Warning[] {
-  return annotated.flatMap(({ id, where }) => {
+  return objectsDeclaringWave.flatMap(({ id, where }) => {
     const wave = waves.get(objectKey(id));
     if (wave === declaredWaves.get(objectKey(id))) return [];
     const why = `an object that needs it is in wave ${wave}`;

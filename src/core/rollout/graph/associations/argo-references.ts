@@ -9,8 +9,8 @@ export type ArgoReferenceFormat = "AnalysisTemplateRef" | "IstioVirtualService";
  * @see https://github.com/argoproj/argo-rollouts/blob/HEAD/utils/istio/istio.go for the form
  * `name.namespace`
  */
-export function toPlainReference(value: Json, selector: ArgoReferenceFormat): Json {
-  if (selector === "AnalysisTemplateRef") {
+export function toPlainReference(value: Json, format: ArgoReferenceFormat): Json {
+  if (format === "AnalysisTemplateRef") {
     const name = textAt(value, "templateName") ?? "";
     const isClusterScoped = valueAt(value, "clusterScope") === true;
     return isClusterScoped ? { name, kind: "ClusterAnalysisTemplate" } : { name };

@@ -73,10 +73,10 @@ const indexBuiltIn = once(() => {
  * resolved on first use.
  */
 export function indexAssociations(configured: readonly Association[]): AssociationIndex {
-  const resolved = new Map<string, readonly ResolvedAssociation[]>();
+  const resolvedByKind = new Map<string, readonly ResolvedAssociation[]>();
   function get(kind: string): readonly ResolvedAssociation[] {
-    const entries = resolved.get(kind) ?? resolveKind(kind, configured);
-    resolved.set(kind, entries);
+    const entries = resolvedByKind.get(kind) ?? resolveKind(kind, configured);
+    resolvedByKind.set(kind, entries);
     return entries;
   }
   return { get, has: (kind) => get(kind).length > 0 };
@@ -97,15 +97,15 @@ function merge(
   builtIn: readonly ResolvedAssociation[],
   configured: readonly Association[],
 ): readonly ResolvedAssociation[] {
-  const selectors = new Map(builtIn.map((entry) => [overrideKeyOf(entry), entry.selector]));
-  const replaced = new Set(configured.map(overrideKeyOf));
+  const builtInFormats = new Map(builtIn.map((entry) => [overrideKeyOf(entry), entry.selector]));
+  const replacedKeys = new Set(configured.map(overrideKeyOf));
   return [
-    ...builtIn.filter((entry) => !replaced.has(overrideKeyOf(entry))),
+    ...builtIn.filter((entry) => !replacedKeys.has(overrideKeyOf(entry))),
     ...configured
       .filter((entry) => entry.enabled)
       .map((entry) => ({
         ...entry,
-        selector: entry.selector ?? selectors.get(overrideKeyOf(entry)) ?? "any",
+        selector: entry.selector ?? builtInFormats.get(overrideKeyOf(entry)) ?? "any",
       })),
   ];
 }

@@ -25,8 +25,8 @@ import { type Reference, type ReferenceFieldError, readReference } from "./refer
 /**
  * Reads the edges of an object's reference fields, and the errors of invalid references.
  *
- * @param object A manifest or a live object. Live objects are read because their references hold a target's
- * downgrade.
+ * @param object A manifest or a live object. A live object's references matter because they can block
+ * the downgrade of a target.
  * @param set The objects in Git. Label selectors and client certificates resolve only against these.
  * @returns One edge for each reference except self-references. A target may be missing or unmanaged.
  */
@@ -35,10 +35,10 @@ export function findAssociationEdges(
   associationIndex: AssociationIndex,
   set: ObjectSet,
 ): FoundEdges {
-  const entries = associationIndex.get(kindKey(object.id));
-  const found = entries.map((entry): FoundInField => {
-    const result = readEntry({ object, entry, entries, set });
-    if (entry.optional !== true) return result;
+  const associations = associationIndex.get(kindKey(object.id));
+  const results = associations.map((association): EdgesAndErrors => {
+    const result = readAssociation({ object, association, associations, set });
+    if (association.optional !== true) return result;
     const edges = result.edges.filter(
       ({ target, externalKind }) => externalKind === "" && set.byKey.has(objectKey(target)),
     );
@@ -47,37 +47,39 @@ export function findAssociationEdges(
   const ownKey = objectKey(object.id);
   // Two associations may report the same malformed field.
   const errors = uniqueBy(
-    found.flatMap((each) => each.errors),
+    results.flatMap((each) => each.errors),
     ({ path, what }) => `${path} ${what}`,
   );
   return {
-    edges: found.flatMap(({ edges }) => edges).filter(({ target }) => objectKey(target) !== ownKey),
+    edges: results
+      .flatMap(({ edges }) => edges)
+      .filter(({ target }) => objectKey(target) !== ownKey),
     problems: errors.map((error) => problemOf(object, error)),
   };
 }
 
-/** One value of a reference field, with its object and the association (`entry`) that describes it. */
-interface Field {
+/** One value of a reference field, with its object and the association that describes it. */
+interface ReferenceField {
   readonly object: GraphObject;
-  readonly entry: ResolvedAssociation;
+  readonly association: ResolvedAssociation;
   /** All associations of the kind. */
-  readonly entries: readonly ResolvedAssociation[];
+  readonly associations: readonly ResolvedAssociation[];
   readonly value: FieldValue;
   readonly set: ObjectSet;
 }
 
-interface FoundInField {
+interface EdgesAndErrors {
   readonly edges: readonly Edge[];
   readonly errors: readonly ReferenceFieldError[];
 }
 
-function readEntry(context: Omit<Field, "value">): FoundInField {
-  const { object, entry, set } = context;
-  const { selector } = entry;
+function readAssociation(context: Omit<ReferenceField, "value">): EdgesAndErrors {
+  const { object, association, set } = context;
+  const { selector: format } = association;
   // `source` is a reference to a Secret or ConfigMap, from `secrets.references`.
-  if (selector === "source") {
-    const edges = findFieldReferences(object, entry)
-      .filter(({ id }) => hasRequiredAnnotation(entry, set.byKey.get(objectKey(id))?.body))
+  if (format === "source") {
+    const edges = findFieldReferences(object, association)
+      .filter(({ id }) => hasRequiredAnnotation(association, set.byKey.get(objectKey(id))?.body))
       .map(({ id }) =>
         makeEdge({
           dependent: object.id,
@@ -88,32 +90,38 @@ function readEntry(context: Omit<Field, "value">): FoundInField {
       );
     return { edges, errors: [] };
   }
-  const { values, typeMismatches } = findFieldValues(object.body, entry.field);
+  const { values, typeMismatches } = findFieldValues(object.body, association.field);
   const typeErrors = typeMismatches.map(({ path, expected }) => ({
     path,
     what: `is not ${expected}`,
     expected,
   }));
-  const result = values.map((value) => readField({ ...context, value }, selector));
+  const results = values.map((value) => readField({ ...context, value }, format));
   return {
-    edges: result.flatMap(({ edges }) => edges),
-    errors: [...typeErrors, ...result.flatMap(({ errors }) => errors)],
+    edges: results.flatMap(({ edges }) => edges),
+    errors: [...typeErrors, ...results.flatMap(({ errors }) => errors)],
   };
 }
 
-function readField(field: Field, selector: Exclude<ReferenceFormatName, "source">): FoundInField {
-  if (selector === "labels" || selector === "labelsInAllNamespaces") return readLabels(field);
-  if (selector === "AnalysisTemplateRef" || selector === "IstioVirtualService") {
-    const value = { ...field.value, value: toPlainReference(field.value.value, selector) };
-    return readField({ ...field, value, entry: { ...field.entry, selector: "any" } }, "any");
+function readField(
+  field: ReferenceField,
+  format: Exclude<ReferenceFormatName, "source">,
+): EdgesAndErrors {
+  if (format === "labels" || format === "labelsInAllNamespaces") return readLabels(field);
+  if (format === "AnalysisTemplateRef" || format === "IstioVirtualService") {
+    const value = { ...field.value, value: toPlainReference(field.value.value, format) };
+    return readField(
+      { ...field, value, association: { ...field.association, selector: "any" } },
+      "any",
+    );
   }
-  const result = readReference(field.value, selector);
+  const result = readReference(field.value, format);
   return result.ok
     ? { edges: edgesOf(field, result.reference), errors: [] }
     : { edges: [], errors: result.errors };
 }
 
-function edgesOf(field: Field, reference: Reference): readonly Edge[] {
+function edgesOf(field: ReferenceField, reference: Reference): readonly Edge[] {
   if (reference.name !== "") {
     const target = targetOf(field, reference);
     return hasOtherAssociation(field, kindKey(target))
@@ -122,43 +130,47 @@ function edgesOf(field: Field, reference: Reference): readonly Edge[] {
   }
   if (reference.secretName === "") return [];
   const secret = secretOf(field, reference.secretName);
-  return [{ ...edgeTo(field, secret), externalKind: field.entry.target }];
+  return [{ ...edgeTo(field, secret), externalKind: field.association.target }];
 }
 
 /**
  * Whether another association of the same field handles this kind. A field can have one for each
  * kind that it may name.
  */
-function hasOtherAssociation({ entry, entries }: Field, kind: string): boolean {
+function hasOtherAssociation({ association, associations }: ReferenceField, kind: string): boolean {
   return (
-    kind !== entry.target &&
-    entries.some(({ field, target }) => field === entry.field && target === kind)
+    kind !== association.target &&
+    associations.some(({ field, target }) => field === association.field && target === kind)
   );
 }
 
 /** The target's kind and group. A kind or group in the reference overrides the association's default. */
-function kindOf({ entry, entries, value: { value } }: Field): Pick<ObjectId, "kind" | "group"> {
-  const defaultKind = parseKind(entry.target);
-  if (entry.selector !== "any") return defaultKind;
+function kindOf({
+  association,
+  associations,
+  value: { value },
+}: ReferenceField): Pick<ObjectId, "kind" | "group"> {
+  const defaultKind = parseKind(association.target);
+  if (association.selector !== "any") return defaultKind;
   const explicitKind = textAt(value, "kind") ?? "";
   const kind = explicitKind === "" ? defaultKind.kind : explicitKind;
   const apiVersion = textAt(value, "apiVersion") ?? "";
   if (apiVersion !== "") return { kind, group: groupOf(apiVersion) };
-  const matchingEntry = [entry, ...entries].find(
-    (each) => each.field === entry.field && parseKind(each.target).kind === kind,
+  const matchingAssociation = [association, ...associations].find(
+    (each) => each.field === association.field && parseKind(each.target).kind === kind,
   );
-  const { group } = parseKind((matchingEntry ?? entry).target);
+  const { group } = parseKind((matchingAssociation ?? association).target);
   return { kind, group: textAt(value, "group") ?? textAt(value, "apiGroup") ?? group };
 }
 
-function targetOf(field: Field, { name, namespace }: Reference): ObjectId {
+function targetOf(field: ReferenceField, { name, namespace }: Reference): ObjectId {
   const { object, set } = field;
   const kind = kindOf(field);
   if (set.scopeOf(kind) === "cluster") return { ...kind, namespace: "", name };
   return { ...kind, namespace: namespace === "" ? object.id.namespace : namespace, name };
 }
 
-function secretOf({ object }: Field, name: string): ObjectId {
+function secretOf({ object }: ReferenceField, name: string): ObjectId {
   return { group: "", kind: "Secret", namespace: object.id.namespace, name };
 }
 
@@ -166,7 +178,7 @@ function secretOf({ object }: Field, name: string): ObjectId {
  * The edge to the Secret with the reference's client certificate, if it is in Git. The Secret is in
  * the dependent's namespace.
  */
-function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
+function certificateEdges(field: ReferenceField, reference: Reference): readonly Edge[] {
   const target = secretOf(field, reference.clientCertificateSecretName);
   if (!field.set.byKey.has(objectKey(target))) return [];
   const dependent = field.object.id;
@@ -174,8 +186,8 @@ function certificateEdges(field: Field, reference: Reference): readonly Edge[] {
 }
 
 /** Resolves a label selector, or a plain map of labels, against the objects in Git. */
-function readLabels(field: Field): FoundInField {
-  const { entry, object, set, value } = field;
+function readLabels(field: ReferenceField): EdgesAndErrors {
+  const { association, object, set, value } = field;
   if (!isJsonObject(value.value)) {
     const error = { path: value.path, what: "is not a label selector", expected: "an object" };
     return { edges: [], errors: [error] };
@@ -183,8 +195,8 @@ function readLabels(field: Field): FoundInField {
   const [namespaceSelector] = findFieldValues(object.body, "spec.namespaceSelector").values;
   const isMap = Object.values(value.value).every((each) => typeof each === "string");
   const selector = isMap ? { matchLabels: value.value } : value.value;
-  const isSameNamespaceOnly = entry.selector === "labels" && object.id.namespace !== "";
-  const targets = selectByLabels(set.labelIndexOf(entry.target), selector).filter(({ id }) =>
+  const isSameNamespaceOnly = association.selector === "labels" && object.id.namespace !== "";
+  const targets = selectByLabels(set.labelIndexOf(association.target), selector).filter(({ id }) =>
     namespaceSelector === undefined
       ? !isSameNamespaceOnly || id.namespace === "" || id.namespace === object.id.namespace
       : isSelected(namespaceLabels(id.namespace, set), namespaceSelector.value),
@@ -199,12 +211,15 @@ function namespaceLabels(name: string, set: ObjectSet): JsonObject {
   return { ...labelsInGit, "kubernetes.io/metadata.name": name };
 }
 
-function edgeTo({ object, entry }: Field, target: ObjectId): Edge {
-  const gate = parseGate(entry.gate);
-  invariant(gate, `association ${entry.kind} ${entry.field} has the unknown gate ${entry.gate}`);
-  const { informational, compare, unknownVersion, trust } = entry;
+function edgeTo({ object, association }: ReferenceField, target: ObjectId): Edge {
+  const gate = parseGate(association.gate);
+  invariant(
+    gate,
+    `association ${association.kind} ${association.field} has the unknown gate ${association.gate}`,
+  );
+  const { informational, compare, unknownVersion, trust } = association;
   return makeEdge(
-    { dependent: object.id, target, gate, origin: `association:${entry.field}` },
+    { dependent: object.id, target, gate, origin: `association:${association.field}` },
     { informational, compare, unknownVersion, trust },
   );
 }

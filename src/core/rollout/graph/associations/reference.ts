@@ -49,7 +49,7 @@ const FIELDS = [
  * How many of the leading `FIELDS` each reference format allows. The capitalized names are Go types of
  * Elastic's operator.
  */
-const FIELD_COUNT: Readonly<Record<ReferenceFormat, number>> = {
+const ALLOWED_FIELD_COUNTS: Readonly<Record<ReferenceFormat, number>> = {
   name: 1,
   LocalObjectSelector: 3,
   ObjectSelector: 4,
@@ -100,8 +100,8 @@ function findUnknownFields(
   reference: Fields,
   format: ReferenceFormat,
 ): readonly ReferenceFieldError[] {
-  const expected = `one of ${FIELDS.slice(0, FIELD_COUNT[format]).join(", ")}`;
-  return FIELDS.slice(FIELD_COUNT[format])
+  const expected = `one of ${FIELDS.slice(0, ALLOWED_FIELD_COUNTS[format]).join(", ")}`;
+  return FIELDS.slice(ALLOWED_FIELD_COUNTS[format])
     .filter((field) => reference[field] !== "")
     .map((field) => ({
       path: `${path}.${field}`,

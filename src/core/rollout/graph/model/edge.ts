@@ -146,9 +146,9 @@ export function edgeKey({ dependent, target }: EdgeIds): EdgeKey {
  */
 export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
   const merged = new Map<EdgeKey, Edge>();
-  for (const { edge, pair } of edges.map(withSortKeys).toSorted(compareKeyed)) {
-    const earlierEdge = merged.get(pair);
-    merged.set(pair, earlierEdge === undefined ? edge : stricterOf(earlierEdge, edge));
+  for (const { edge, key } of edges.map(withSortKeys).toSorted(compareKeyed)) {
+    const earlierEdge = merged.get(key);
+    merged.set(key, earlierEdge === undefined ? edge : stricterOf(earlierEdge, edge));
   }
   return [...merged.values()];
 }
@@ -156,12 +156,12 @@ export function mergeEdges(edges: readonly Edge[]): readonly Edge[] {
 function stricterOf(a: Edge, b: Edge): Edge {
   const difference = strictness(a) - strictness(b);
   const isOnlyOneOptional = a.isOptional !== b.isOptional;
-  const required = isOnlyOneOptional ? { isOptional: false } : {};
-  if (difference !== 0) return { ...(difference > 0 ? a : b), ...required };
+  const optionalFlag = isOnlyOneOptional ? { isOptional: false } : {};
+  if (difference !== 0) return { ...(difference > 0 ? a : b), ...optionalFlag };
   const origins = new Set([...a.origin.split(ORIGIN_SEPARATOR), b.origin]);
   return {
     ...a,
-    ...required,
+    ...optionalFlag,
     origin: [...origins].join(ORIGIN_SEPARATOR),
     compare: a.compare === b.compare ? a.compare : "full",
     unknownVersion: a.unknownVersion === b.unknownVersion ? a.unknownVersion : "hold",
@@ -188,7 +188,7 @@ function strictness({ informational, gate }: Edge): number {
 /** An edge with its sort keys precomputed. */
 interface KeyedEdge {
   readonly edge: Edge;
-  readonly pair: EdgeKey;
+  readonly key: EdgeKey;
   readonly dependent: ObjectKey;
   readonly target: ObjectKey;
 }
@@ -196,7 +196,7 @@ interface KeyedEdge {
 function withSortKeys(edge: Edge): KeyedEdge {
   const dependent = objectKey(edge.dependent);
   const target = objectKey(edge.target);
-  return { edge, pair: `${dependent} after ${target}`, dependent, target };
+  return { edge, key: `${dependent} after ${target}`, dependent, target };
 }
 
 function compareKeyed(a: KeyedEdge, b: KeyedEdge): number {

@@ -11,13 +11,13 @@ const CYCLES_MAX = 10;
  * @param members The component's keys, sorted.
  * @param edgesOf The edges of a member, sorted by target.
  */
-export function findCycles<L extends EdgeIds>(
+export function findCycles<AnyEdge extends EdgeIds>(
   members: readonly ObjectKey[],
-  edgesOf: (member: ObjectKey) => readonly L[],
-): readonly (readonly L[])[] {
+  edgesOf: (member: ObjectKey) => readonly AnyEdge[],
+): readonly (readonly AnyEdge[])[] {
   const memberKeys = new Set(members);
   const keysInCycles = new Set<ObjectKey>();
-  const cycles: (readonly L[])[] = [];
+  const cycles: (readonly AnyEdge[])[] = [];
   for (const member of members) {
     if (keysInCycles.has(member) || cycles.length === CYCLES_MAX) continue;
     const edges = shortestCycle(member, (key) =>
@@ -30,11 +30,11 @@ export function findCycles<L extends EdgeIds>(
 }
 
 /** Finds a shortest path from `start` back to itself by breadth-first search. */
-function shortestCycle<L extends EdgeIds>(
+function shortestCycle<AnyEdge extends EdgeIds>(
   start: ObjectKey,
-  edgesOf: (member: ObjectKey) => readonly L[],
-): readonly L[] {
-  const incomingEdges = new Map<ObjectKey, L>();
+  edgesOf: (member: ObjectKey) => readonly AnyEdge[],
+): readonly AnyEdge[] {
+  const incomingEdges = new Map<ObjectKey, AnyEdge>();
   const queue = [start];
   // The queue grows while it is walked; each member enters it once.
   for (const current of queue) {
@@ -49,11 +49,11 @@ function shortestCycle<L extends EdgeIds>(
   return [];
 }
 
-function pathBack<L extends EdgeIds>(
+function pathBack<AnyEdge extends EdgeIds>(
   start: ObjectKey,
-  incomingEdges: ReadonlyMap<ObjectKey, L>,
-): readonly L[] {
-  const reversedEdges: L[] = [];
+  incomingEdges: ReadonlyMap<ObjectKey, AnyEdge>,
+): readonly AnyEdge[] {
+  const reversedEdges: AnyEdge[] = [];
   let edge = incomingEdges.get(start);
   while (edge !== undefined) {
     reversedEdges.push(edge);
@@ -63,7 +63,9 @@ function pathBack<L extends EdgeIds>(
   return reversedEdges.toReversed();
 }
 
-function rotateToSmallestKey<L extends EdgeIds>(edges: readonly L[]): readonly L[] {
+function rotateToSmallestKey<AnyEdge extends EdgeIds>(
+  edges: readonly AnyEdge[],
+): readonly AnyEdge[] {
   const keys = edges.map(({ dependent }) => objectKey(dependent));
   const startIndex = keys.reduce(
     (best, key, index) => (key < (keys[best] ?? key) ? index : best),
@@ -92,9 +94,9 @@ export function describeCycles(
 const SHOWN_MAX = 12;
 
 /** Formats a cycle as `A → B (…) → A (…)`. `describe` supplies the text in parentheses. */
-export function formatCycle<L extends EdgeIds>(
-  edges: readonly L[],
-  describe: (edge: L) => string,
+export function formatCycle<AnyEdge extends EdgeIds>(
+  edges: readonly AnyEdge[],
+  describe: (edge: AnyEdge) => string,
 ): string {
   const hops = edges.map((edge) => ` → ${objectKey(edge.target)} (${describe(edge)})`);
   const start = edges.slice(0, 1).map(({ dependent }) => objectKey(dependent));

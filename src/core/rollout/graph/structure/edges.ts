@@ -28,7 +28,7 @@ export function findStructureEdges(set: ObjectSet): readonly Edge[] {
       ...crdPrerequisites,
       ...prerequisites,
       ...prerequisites.flatMap((each) => findBackends(each, set, workloadIndex)),
-      ...findBudgetWorkloads(object, workloadIndex),
+      ...findPdbWorkloads(object, workloadIndex),
     ]
       .filter(
         ({ id, isRequiredOutsideGit = false }) =>
@@ -120,7 +120,7 @@ function findBackends(
  * The workloads whose pods a PodDisruptionBudget selects. In `policy/v1` an empty selector selects
  * all.
  */
-function findBudgetWorkloads(
+function findPdbWorkloads(
   { id, body }: GraphObject,
   workloadIndex: WorkloadIndex,
 ): readonly Prerequisite[] {
@@ -134,7 +134,7 @@ function findBudgetWorkloads(
   }));
 }
 
-const SETUP_KINDS: readonly string[] = [
+const POD_SETUP_KINDS: readonly string[] = [
   "LimitRange",
   "RoleBinding.rbac.authorization.k8s.io",
   "ClusterRoleBinding.rbac.authorization.k8s.io",
@@ -147,7 +147,7 @@ const POD_SETUP_ORIGIN = "structure:pod-setup";
  * of their namespace, which apply only to new pods, and the bindings of their ServiceAccount.
  */
 export function findPodSetupEdges(set: ObjectSet): readonly Edge[] {
-  const setupTargets = SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap(
+  const setupTargets = POD_SETUP_KINDS.flatMap((kind) => set.byKind.get(kind) ?? []).flatMap(
     (object) => {
       const { id } = object;
       // Each object is indexed by what it applies to: a namespace, or the keys of ServiceAccounts.

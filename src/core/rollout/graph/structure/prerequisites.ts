@@ -167,8 +167,10 @@ function resolvePodReference(
 
 /** The object of this kind and name as an `exists` prerequisite, or none if the name is unset. */
 function prerequisite(
-  kind: Omit<ObjectId, "name">,
+  kindAndNamespace: Omit<ObjectId, "name">,
   name: string | undefined,
 ): readonly Prerequisite[] {
-  return name === undefined || name === "" ? [] : [{ id: { ...kind, name }, gate: "exists" }];
+  return name === undefined || name === ""
+    ? []
+    : [{ id: { ...kindAndNamespace, name }, gate: "exists" }];
 }

@@ -25,7 +25,7 @@ const MUST_BE_TRUE =
 /** Condition types that must not be false, even if `Ready` is true. */
 const MUST_NOT_BE_FALSE =
   /(?:Applied|Healthy|Reconciled|Synced|Updated|UpToDate|^Configured|^Stable|^ReconcileSucce\w+)$/;
-/** Condition types that must be true, but do not prove readiness. */
+/** Condition types that must be true unless `Ready` is, but do not prove readiness. */
 const EARLY_STEP = /^(?:Approved|Created|Initialized|Scheduled|Validated)$/;
 /** Condition types that may be false, as they are for an idle or finished object. */
 const MAY_BE_FALSE = /(?:Active|Enabled|Running|Idle|InUse|Upgraded)$/;
@@ -65,10 +65,10 @@ interface Context {
 export function readConditions(status: JsonObject, kind: string): readonly Signal[] {
   const topLevelSignals = readConditionList(status, kind);
   if (hasReadyCondition(status)) return topLevelSignals;
-  const nested = Object.values(status)
+  const nestedSignals = Object.values(status)
     .flatMap((value) => (isJsonList(value) ? value : [value]))
     .flatMap((part) => readConditionList(part, kind));
-  return [...topLevelSignals, ...nested];
+  return [...topLevelSignals, ...nestedSignals];
 }
 
 /** Whether the condition `Ready` is true. */
@@ -86,7 +86,7 @@ export function hasSummaryCondition(status: JsonObject): boolean {
  * Whether `Running` is true with the reason `Running`. Ansible-based operators set that while their
  * playbook runs, and change the reason on success.
  */
-export function mayBeFirstRun(status: JsonObject): boolean {
+export function mayBeRunningPlaybook(status: JsonObject): boolean {
   const running = latestConditions(status).get("Running");
   return isTrue(running) && textAt(running, "reason") === "Running";
 }
@@ -125,17 +125,19 @@ function readConditionList(parent: Json, kind: string): readonly Signal[] {
 function meaningIfTrue(condition: Condition, context: Context): Meaning {
   if (isLeftFromFinishedWork(condition, context)) return "unknown";
   const { kind, isReady } = context;
-  const reason = meaningOf(condition.reason, kind);
+  const reasonMeaning = meaningOf(condition.reason, kind);
   switch (meaningOf(condition.type, kind)) {
     case "failed":
-      return isReady || reason === "waiting" ? "waiting" : "failed";
+      return isReady || reasonMeaning === "waiting" ? "waiting" : "failed";
     case "waiting":
       return "waiting";
     case "ready":
-      if (reason === "failed") return "waiting";
+      if (reasonMeaning === "failed") return "waiting";
       return isIntermediateStep(condition.type, kind) ? "unknown" : "ready";
     case "unknown":
-      return !isReady && (reason === "waiting" || reason === "failed") ? "waiting" : "unknown";
+      return !isReady && (reasonMeaning === "waiting" || reasonMeaning === "failed")
+        ? "waiting"
+        : "unknown";
   }
 }
 
@@ -166,19 +168,23 @@ function meaningIfNotTrue(condition: Condition, { isReady }: Context): Meaning {
     return isRequired || /Paused|Suspended/.test(reason) ? "waiting" : "unknown";
   }
   // For an unknown condition type, an error reason shows that false is the unhealthy value.
-  return !isReady && !isNegative(type) && meaningOf(reason) === "failed" ? "waiting" : "unknown";
+  return !isReady && !isUnhealthyIfTrue(type) && meaningOf(reason) === "failed"
+    ? "waiting"
+    : "unknown";
 }
 
 function mustBeTrue({ type, status, reason }: Condition, isReady: boolean): boolean {
   if (MUST_BE_TRUE.test(type)) return true;
-  if (isNegative(type) || (DISABLED_REASON.test(reason) && wordsOf(type).length > 1)) return false;
+  if (isUnhealthyIfTrue(type) || (DISABLED_REASON.test(reason) && wordsOf(type).length > 1)) {
+    return false;
+  }
   if (status === "false" && MUST_NOT_BE_FALSE.test(type)) return true;
   if (isReady || MAY_BE_FALSE.test(type)) return false;
   return EARLY_STEP.test(type) || meaningOf(type) === "ready";
 }
 
 /** Whether true is the unhealthy value of this condition type, as for `Degraded`. */
-function isNegative(type: string): boolean {
+function isUnhealthyIfTrue(type: string): boolean {
   return ["waiting", "failed"].includes(meaningOf(type));
 }
 

@@ -14,7 +14,7 @@ import type { RolloutStatus } from "../../rollout-status.ts";
 import { hasStatus, NO_STATUS, summarizeConditions } from "../../status-fields.ts";
 import { failed, OK, type Verdict, waiting } from "../../verdict.ts";
 import { findComponentGroups, readComponentCounts, readComponents } from "./components.ts";
-import { hasReadyCondition, mayBeFirstRun, readConditions } from "./conditions.ts";
+import { hasReadyCondition, mayBeRunningPlaybook, readConditions } from "./conditions.ts";
 import { readCounts } from "./counts.ts";
 import {
   findStateFields,
@@ -44,7 +44,7 @@ export function assessByConventions(rollout: RolloutStatus): Verdict {
   }
   const unknownSignal = signals.find(({ meaning }) => meaning === "unknown");
   if (unknownSignal !== undefined) return inconclusive(unknownSignal.message, object);
-  if (signals.length === 1 && mayBeFirstRun(objectAt(object, "status") ?? {})) {
+  if (signals.length === 1 && mayBeRunningPlaybook(objectAt(object, "status") ?? {})) {
     return inconclusive(
       "its status says only Running=True, which may mean that the operator is still working",
       object,
@@ -60,9 +60,9 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
   const { object } = rollout;
   const { kind } = idOf(object);
   const status = objectAt(object, "status") ?? {};
-  const groups = findComponentGroups(status);
-  const counts = [...readCounts(rollout), ...readComponentCounts(groups, object)];
-  const components = hasReadyCondition(status) ? [] : readComponents(groups, object);
+  const componentGroups = findComponentGroups(status);
+  const counts = [...readCounts(rollout), ...readComponentCounts(componentGroups, object)];
+  const components = hasReadyCondition(status) ? [] : readComponents(componentGroups, object);
   const signals = [
     ...readConditions(status, kind),
     ...readStates(status, kind),
@@ -73,13 +73,13 @@ export function readSignals(rollout: RolloutStatus): readonly Signal[] {
     ...counts.filter(({ meaning }) => meaning !== "ready" || !isTaskKind(kind)),
     ...components.filter(({ meaning }) => meaning === "waiting"),
     // Generations and versions show whether the rest of the status describes an earlier spec.
-    ...readGenerations(rollout),
-    ...readVersions(rollout),
+    ...readGenerationLag(rollout),
+    ...readVersionLag(rollout),
   ];
   if (signals.length > 0 || isTaskKind(kind)) return signals;
   // If the object has no signal of its own, it is ready when all its components are.
-  const parts = [...components, ...readComponentFlags(status, kind)];
-  return parts.every(({ meaning }) => meaning === "ready") ? parts : [];
+  const componentSignals = [...components, ...readComponentFlags(status, kind)];
+  return componentSignals.every(({ meaning }) => meaning === "ready") ? componentSignals : [];
 }
 
 /**
@@ -105,11 +105,11 @@ function describeStatusFields(object: JsonObject): string {
 }
 
 /** A waiting verdict for an unrecognized status. Its message suggests a health rule. */
-function inconclusive(observed: string, object: JsonObject): Verdict {
+function inconclusive(statusDescription: string, object: JsonObject): Verdict {
   const rule = `{ kind: ${kindKey(idOf(object))}, ready: '${suggestExpression(object).replaceAll("'", "''")}' }`;
   return waiting(
     "NotReady",
-    `${observed}; if that means ready, add to the stack's health: ${rule}`,
+    `${statusDescription}; if that means ready, add to the stack's health: ${rule}`,
   );
 }
 
@@ -126,7 +126,7 @@ function suggestExpression(object: JsonObject): string {
   return `exists(${pathText(["status", ...Object.keys(status).slice(0, 1)])})`;
 }
 
-/** Other names for `observedGeneration`. With any other prefix it may be the generation of another object. */
+/** Other names for `observedGeneration`. Any other `…Generation` field may be about another object. */
 const OBSERVED_GENERATION_ALIAS =
   /^(?:last|(?:last|controller|operator|scheduler)Observed|(?:last)?(?:applied|processed|reconciled|successful|synced))Generation$/i;
 const NESTED_GENERATION_KEYS = ["observed", "reconciled"];
@@ -138,7 +138,7 @@ const CURRENT_VERSION_KEYS = ["currentVersion", "observedVersion", "version"];
  * Signals for generation fields that lag behind the spec. They are skipped without a status
  * subresource, because each status write then bumps the generation.
  */
-function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
+function readGenerationLag({ object, facts }: RolloutStatus): readonly Signal[] {
   if (!facts.hasStatusSubresource) return [];
   const generation = numberAt(object, "metadata", "generation") ?? 0;
   const status = objectAt(object, "status") ?? {};
@@ -149,19 +149,19 @@ function readGenerations({ object, facts }: RolloutStatus): readonly Signal[] {
   return paths.flatMap((steps): Signal[] => {
     const value = valueAt(status, ...steps) ?? generation;
     if (typeof value === "object") return [unexpectedTypeSignal(...steps)];
-    const observed = Number(value);
-    return observed < generation
+    const observedGeneration = Number(value);
+    return observedGeneration < generation
       ? [
           {
             meaning: "waiting",
-            message: `${statusPath(...steps)} is ${observed}, not ${generation}`,
+            message: `${statusPath(...steps)} is ${observedGeneration}, not ${generation}`,
           },
         ]
       : [];
   });
 }
 
-function readVersions({ object }: RolloutStatus): readonly Signal[] {
+function readVersionLag({ object }: RolloutStatus): readonly Signal[] {
   const targetKey = TARGET_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
   const currentKey = CURRENT_VERSION_KEYS.find((key) => versionAt(object, key) !== "");
   if (targetKey === undefined || currentKey === undefined) return [];

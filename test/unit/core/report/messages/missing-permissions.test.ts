@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { progressLines } from "../../../../../src/cli/progress/lines.ts";
 import { logPass } from "../../../../../src/cli/progress/log-entries.ts";
 import { describeApiErrors } from "../../../../../src/core/report/messages/errors.ts";
-import { markTenant } from "../../../../../src/core/report/messages/permissions.ts";
+import { markServiceAccountDenial } from "../../../../../src/core/report/messages/permissions.ts";
 import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 const AGENT = "system:serviceaccount:lockstep-system:lockstep";
@@ -40,7 +40,7 @@ test("a role that grants more than the agent has is a missing right", () => {
 
 test("install is suggested only for the agent, not for a tenant or a person", () => {
   const errors = [AGENT, "system:serviceaccount:shop:deployer", "oidc:dev"].map((user) =>
-    markTenant(denied("a", { user }), { namespace: "shop", name: "deployer" }),
+    markServiceAccountDenial(denied("a", { user }), { namespace: "shop", name: "deployer" }),
   );
   expect(describeApiErrors(errors).map((line) => /run (.*?) and/.exec(line)?.[1])).toEqual([
     "lockstep install",
