@@ -12,7 +12,7 @@ async function lockstepSamples(
     .filter((line) => line.startsWith("lockstep_") && !line.includes("_bucket"));
 }
 
-test("the event loop's lag does not include the longer sampling interval", async () => {
+test("the event loop's lag is reported as if it were sampled every 10 ms", async () => {
   const monitor = vi
     .spyOn(perfHooks, "monitorEventLoopDelay")
     .mockImplementation(({ resolution }) => {

@@ -5,15 +5,15 @@ import { contentKeys } from "../../../../src/adapters/digest/digests.ts";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import type { ContentKeys } from "../../../../src/core/rollout/restart/source-view.ts";
 
-function open(data: JsonObject): ContentKeys {
+function openKeyRing(data: JsonObject): ContentKeys {
   const keys = contentKeys.open({ kind: "Secret", data });
   if (keys === undefined) throw new Error("no keys");
   return keys;
 }
 
-const K1 = { k1: randomBytes(32).toString("base64") };
-const K2 = { k2: randomBytes(32).toString("base64") };
-const KEY_RING = open(K1);
+const OLD_KEY_DATA = { k1: randomBytes(32).toString("base64") };
+const NEW_KEY_DATA = { k2: randomBytes(32).toString("base64") };
+const KEY_RING = openKeyRing(OLD_KEY_DATA);
 
 function secret(data: Readonly<Record<string, string>>, overrides: JsonObject = {}): JsonObject {
   const encoded = Object.entries(data).map(([key, text]) => [key, base64(text)] as const);
@@ -74,7 +74,7 @@ describe("the content digest", () => {
     ],
     ["an omitted default type", secret({ a: "b" }), { kind: "Secret", data: { a: base64("b") } }],
     ["empty data", { kind: "ConfigMap" }, { kind: "ConfigMap", data: {} }],
-  ])("the content digest ignores %s", (_what, one, other) => {
+  ])("ignores %s", (_what, one, other) => {
     expect(KEY_RING.digest(one)).toBe(KEY_RING.digest(other));
   });
 
@@ -84,7 +84,7 @@ describe("the content digest", () => {
       property(data, data, (one, other) => {
         const reversed = Object.fromEntries(Object.entries(one).toReversed());
         expect(KEY_RING.digest(secret(reversed))).toBe(KEY_RING.digest(secret(one)));
-        const isSame = JSON.stringify(sorted(one)) === JSON.stringify(sorted(other));
+        const isSame = JSON.stringify(sortedEntries(one)) === JSON.stringify(sortedEntries(other));
         expect(KEY_RING.digest(secret(one)) === KEY_RING.digest(secret(other))).toBe(isSame);
       }),
       { numRuns: 300 },
@@ -92,32 +92,37 @@ describe("the content digest", () => {
   });
 });
 
-function sorted(data: Readonly<Record<string, string>>): readonly (readonly [string, string])[] {
+function sortedEntries(
+  data: Readonly<Record<string, string>>,
+): readonly (readonly [string, string])[] {
   return Object.entries(data).toSorted(([a], [b]) => (a < b ? -1 : 1));
 }
 
 describe("the key ring", () => {
   test("verifies digests of an older key, and creates new ones with the newest key", () => {
-    const bothKeys = open({ ...K1, ...K2 });
+    const bothKeys = openKeyRing({ ...OLD_KEY_DATA, ...NEW_KEY_DATA });
     expect(bothKeys.isSame(BASE_SECRET, KEY_RING.digest(BASE_SECRET))).toBe(true);
     expect(bothKeys.isSame(secret({ a: "c" }), KEY_RING.digest(BASE_SECRET))).toBe(false);
     expect(bothKeys.digest(BASE_SECRET)).toMatch(/^k2-[0-9a-f]{8}\.[0-9a-f]{32}$/);
   });
 
   test("does not recognize a digest of a different key with the same name", () => {
-    const regeneratedKeys = open({ k1: randomBytes(32).toString("base64") });
+    const regeneratedKeys = openKeyRing({ k1: randomBytes(32).toString("base64") });
     expect(regeneratedKeys.isSame(BASE_SECRET, KEY_RING.digest(BASE_SECRET))).toBeUndefined();
   });
 
   test("k10 is newer than k9", () => {
-    const ring = open({ k9: K1.k1, k10: K2.k2 });
+    const ring = openKeyRing({ k9: OLD_KEY_DATA.k1, k10: NEW_KEY_DATA.k2 });
     expect(ring.digest(BASE_SECRET)).toMatch(/^k10-/);
   });
 
   test.each<[string, JsonObject]>([
     ["an empty Secret", {}],
     ["a short key", { k1: base64("short") }],
-    ["keys with invalid names", { key: K1.k1, k0: K1.k1, "k1.txt": K1.k1 }],
+    [
+      "keys with invalid names",
+      { key: OLD_KEY_DATA.k1, k0: OLD_KEY_DATA.k1, "k1.txt": OLD_KEY_DATA.k1 },
+    ],
     ["a value that is not a string", { k1: 1 }],
   ])("finds no usable key in %s", (_what, data) => {
     expect(contentKeys.open({ kind: "Secret", data })).toBeUndefined();
@@ -125,6 +130,6 @@ describe("the key ring", () => {
 
   test("creates a different usable key each time", () => {
     const [one, other] = [contentKeys.generate(), contentKeys.generate()];
-    expect(open(one).digest(BASE_SECRET)).not.toBe(open(other).digest(BASE_SECRET));
+    expect(openKeyRing(one).digest(BASE_SECRET)).not.toBe(openKeyRing(other).digest(BASE_SECRET));
   });
 });

@@ -9,7 +9,7 @@ import { CaFileError } from "../../../../src/adapters/http/connections.ts";
 
 const GET_REQUEST = { method: "GET", headers: {}, signal: new AbortController().signal } as const;
 
-test("a redirect is followed only with followRedirect, and gets its target's headers", async () => {
+test("a redirect is followed only with followRedirect, and headers are built for the new host", async () => {
   const target = await serve((request, response) => response.end(request.headers["x-host"]));
   const url = await serve((_, response) =>
     response.writeHead(307, { location: target.href }).end(),
@@ -21,9 +21,9 @@ test("a redirect is followed only with followRedirect, and gets its target's hea
     ...GET_REQUEST,
     url,
     headers: async ({ host }) => ({ "x-host": host }),
-    async followRedirect(each) {
-      if (each.status !== 307) return undefined;
-      await each.discard();
+    async followRedirect(redirect) {
+      if (redirect.status !== 307) return undefined;
+      await redirect.discard();
       return target;
     },
   });
@@ -47,7 +47,7 @@ test("a CA file that was missing is read again for the next request", async () =
   expect((await client.send({ ...GET_REQUEST, url })).status).toBe(200);
 });
 
-test("closing aborts an unread body and rejects later requests", async () => {
+test("the client closes despite an unread body, and then rejects requests", async () => {
   const url = await serve((_, response) => response.write("unfinished"));
   const client = openClient();
   await client.send({ ...GET_REQUEST, url });

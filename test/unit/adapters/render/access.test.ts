@@ -59,11 +59,14 @@ describe("wildcards in allowHosts", () => {
     }
   });
 
-  test.each([PUBLIC_ADDRESS, "172.32.0.1", "2001:db8::1"])("pin a name to %s", async (address) => {
-    expect(await accessTo("*", address).checkAddresses(CHARTS_URL, "direct")).toMatchObject([
-      { address },
-    ]);
-  });
+  test.each([PUBLIC_ADDRESS, "172.32.0.1", "2001:db8::1"])(
+    "accept a name that resolves to %s, and return that address to connect to",
+    async (address) => {
+      expect(await accessTo("*", address).checkAddresses(CHARTS_URL, "direct")).toMatchObject([
+        { address },
+      ]);
+    },
+  );
 
   test("do not restrict a host that is also listed by name", async () => {
     const access = accessTo("* charts.example.org", "10.0.0.1");
@@ -88,7 +91,7 @@ describe("public registries", () => {
     "quay.io cdn03.quay.io",
     "public.ecr.aws d2glxqk2uabbnd.cloudfront.net",
     "registry.k8s.io us-west2-docker.pkg.dev",
-  ])("the first host is enough for %s", (chain) => {
+  ])("allowing the first host also allows the hosts that it leads to: %s", (chain) => {
     const urls = chain.split(" ").map((host) => new URL(`https://${host}`));
     const access = accessTo(urls[0]?.host ?? "");
     expect(urls.filter((url, index) => !access.allows(url, urls.slice(0, index)))).toEqual([]);

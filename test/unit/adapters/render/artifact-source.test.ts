@@ -14,11 +14,11 @@ const ALLOWED_HOSTS = [{ host: "127.0.0.1", port: undefined }];
 
 async function openArtifactSource(
   host: string,
-  fields: object = {},
-  overrides: object = {},
+  artifactFields: object = {},
+  optionOverrides: object = {},
 ): Promise<SourcePort> {
   const workDir = await folderWith({});
-  const artifact = { url: `oci://${host}/team/config`, ...fields };
+  const artifact = { url: `oci://${host}/team/config`, ...artifactFields };
   const options = {
     workDir,
     configFolder: workDir,
@@ -28,7 +28,7 @@ async function openArtifactSource(
     httpsProxy: undefined,
     noProxy: undefined,
     remotes: { allowHosts: ALLOWED_HOSTS, credentials: [] },
-    ...overrides,
+    ...optionOverrides,
   };
   return openArtifactOrRepository({ url: ".", branch: "main", path: "app", artifact }, options, {});
 }
@@ -59,8 +59,8 @@ test("follows a moving tag, and reads earlier revisions after a restart during a
     expect(await readFileAt(restarted, tip, "app/a")).toBe(String(index));
   }
   const secretRef = { name: "other", namespace: "store" };
-  const other = await openArtifactSource(host, { secretRef }, options);
-  expect(await errorOf(other.readTree(tips[0] ?? ""))).toMatch(/^unreachable: /);
+  const sourceWithOtherSecret = await openArtifactSource(host, { secretRef }, options);
+  expect(await errorOf(sourceWithOtherSecret.readTree(tips[0] ?? ""))).toMatch(/^unreachable: /);
 });
 
 test("chooses the highest tag of a range from all pages", async () => {
@@ -103,7 +103,7 @@ test.each([
   ["a path leaves the artifact", archiveWithPath("app/../../a"), {}],
   ["invalid artifact archive", Buffer.from("plain text"), {}],
   ["has no layer of the type text/plain", archiveWithPath("app/a"), { mediaType: "text/plain" }],
-])("reports that %s", async (message, archive, fields) => {
-  const source = await openArtifactSource((await serve(registryOf(archive))).host, fields);
+])("reports that %s", async (message, archive, artifactFields) => {
+  const source = await openArtifactSource((await serve(registryOf(archive))).host, artifactFields);
   expect(await errorOf(source.findTip())).toContain(message);
 });

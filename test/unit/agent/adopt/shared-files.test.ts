@@ -14,12 +14,12 @@ test.each([
   async (path, file, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
-    const other = {
+    const otherStack = {
       ...config,
       source: { ...config.source, path },
       helm: { ...config.helm, chart, valuesFiles: [file] },
     };
-    const files = await SharedFiles.read([], new FakeSource(), [other]);
+    const files = await SharedFiles.read([], new FakeSource(), [otherStack]);
     expect(files.isFileShared("app/values.yaml", "helm.chart/Chart.yaml")).toBe(isShared);
   },
 );

@@ -17,7 +17,7 @@ import {
 const PRE_INSTALL_AND_UPGRADE = helmHook("pre-install,pre-upgrade");
 const EXPECT_OUT_OF_SYNC = { inSync: false };
 const DEADLINE_MS = 600_000;
-const COMPLETE = { conditions: [{ type: "Complete", status: "True" }] };
+const COMPLETE_STATUS = { conditions: [{ type: "Complete", status: "True" }] };
 
 function app(version: number): JsonObject {
   return configMapManifest("app", { version: String(version) });
@@ -27,19 +27,22 @@ function secret(name: string, annotations: JsonObject): JsonObject {
   return { apiVersion: "v1", kind: "Secret", metadata: { name, annotations } };
 }
 
-function podUsing(name: string): JsonObject {
+function podUsing(configMapName: string): JsonObject {
   return {
-    containers: [{ name: "main", image: "tools:1", envFrom: [{ configMapRef: { name } }] }],
+    containers: [
+      { name: "main", image: "tools:1", envFrom: [{ configMapRef: { name: configMapName } }] },
+    ],
   };
 }
 
+// Writes are listed as `+` for a create, `~` for an update and `-` for a delete.
 describe("hooks that share a name with another object", () => {
-  const temporary = helmHook("pre-install", "hook-succeeded");
+  const temporaryInstallHook = helmHook("pre-install", "hook-succeeded");
 
   test("a non-hook object replaces the hook of the same name: it is applied before the hook Job, and not deleted", async () => {
     const stack = new FakeHookStack();
     const hooks = [
-      withMetadata(app(1), { annotations: temporary }),
+      withMetadata(app(1), { annotations: temporaryInstallHook }),
       hookJob("setup", PRE_INSTALL_AND_UPGRADE),
     ];
     stack.commit(...hooks, app(1), secret("late", {}));
@@ -66,7 +69,7 @@ describe("hooks that share a name with another object", () => {
 
   test("a hook that differs from the non-hook object of the same name is not applied, and gets a warning", async () => {
     const stack = new FakeHookStack();
-    stack.commit(withMetadata(app(0), { annotations: temporary }), app(1));
+    stack.commit(withMetadata(app(0), { annotations: temporaryInstallHook }), app(1));
     expect(await stack.sync()).toEqual(["+configmaps/app"]);
     expect(JSON.stringify(stack.reconciler.status.lints)).toContain("differs from the main object");
   });
@@ -84,7 +87,10 @@ describe("hooks that share a name with another object", () => {
 
   test("two hook Secrets with one name are merged into one that serves both events", async () => {
     const stack = new FakeHookStack();
-    const hooks = [secret("login", helmHook("post-upgrade")), secret("login", temporary)];
+    const hooks = [
+      secret("login", helmHook("post-upgrade")),
+      secret("login", temporaryInstallHook),
+    ];
     stack.commit(...hooks, hookJob("setup", PRE_INSTALL_AND_UPGRADE), app(1));
     expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
   });
@@ -106,7 +112,7 @@ describe("a post hook that a workload's pods need in order to become ready", () 
     expect(stack.writes()).toEqual(["+jobs/migrate"]);
   });
 
-  test("keeps a sync waiting although the workload has stalled", async () => {
+  test("keeps `lockstep sync` waiting for the hook, although the workload has stalled", async () => {
     const stack = new FakeHookStack(["gates: { progressDeadline: 10s }"]);
     stack.commit(web, migrate);
     await stack.passes(15);
@@ -145,7 +151,7 @@ describe("a post hook that a workload's pods need in order to become ready", () 
   test.each([
     ["is an Argo CD hook", argoHook("PostSync")],
     [
-      "names the workload",
+      "names the workload in lockstep.dev/after",
       { ...helmHook("post-install"), "lockstep.dev/after": "Deployment.apps/web" },
     ],
   ])("keeps waiting if it %s", async (_, annotations) => {
@@ -192,9 +198,9 @@ describe("a hook that hangs", () => {
       hookJob("migrate", helmHook("pre-install")),
       "migrate",
     ],
-  ])("is replaced at the deadline by a commit that %s", async (_, annotations, fixed, name) => {
+  ])("is replaced at the deadline by a commit that %s", async (_, annotations, fixedHook, name) => {
     const stack = await openWithHangingHook(annotations);
-    stack.commit(fixed, app(2));
+    stack.commit(fixedHook, app(2));
     await stack.passes(1);
     await stack.clock.advance(DEADLINE_MS - 20_000);
     expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual([]);
@@ -269,7 +275,7 @@ describe("a chart whose output differs between Helm revisions", () => {
     stack.commit(hookJob("import-2", {}), app(1));
     await stack.clock.advance(2 * DEADLINE_MS);
     expect(await stack.sync(EXPECT_OUT_OF_SYNC)).toEqual(["+jobs/import-2"]);
-    stack.setStatus(stack.find(job), COMPLETE);
+    stack.setStatus(stack.find(job), COMPLETE_STATUS);
     expect(await stack.sync()).toEqual(["-jobs/import-1"]);
   });
 });

@@ -12,6 +12,7 @@ const HOOKS = [
   hookJob("notify", helmHook("post-upgrade", "hook-succeeded")),
 ];
 
+/** An event is an object's name when it is applied, or `<name> done` when its Job completes. */
 const UPGRADE_EVENTS = ["migrate", "migrate done", "app", "notify", "notify done"];
 const EXPECTED_EVENTS = [
   "migrate",
@@ -44,7 +45,7 @@ async function passOrRestart(fake: FakeStack): Promise<FakeStack> {
 }
 
 /**
- * Installs, upgrades and rolls back. The agent is killed just before write number `killAt`; 0 never
+ * Commits versions 1, 2 and 1 again. The agent is killed just before write number `killAt`; 0 never
  * kills it.
  */
 async function runScenario(killAt: number): Promise<{ events: string[]; writes: number }> {

@@ -9,6 +9,7 @@ import { configMapManifest } from "../../../support/manifests/kube-manifests.ts"
 const SETUP = hookJob("setup", helmHook("pre-install"));
 const SEED = hookJob("seed", helmHook("post-install"));
 const HOOKS = [SETUP, hookJob("migrate", helmHook("pre-upgrade")), SEED];
+/** Writes are listed as `+` for a create, `~` for an update and `-` for a delete. */
 const INSTALL_WRITES = ["+jobs/setup", "+configmaps/app", "+jobs/seed"];
 const OTHER_CONFIG_MAP = configMapManifest("other", {});
 const LOGIN_SECRET = { apiVersion: "v1", kind: "Secret", metadata: { name: "login" } };
@@ -49,12 +50,12 @@ test.each([
   ["a new agent and a new commit", true, true],
 ])(
   "a stack whose objects were all deleted is reinstalled in hook order by %s",
-  async (_, restarts, commits) => {
+  async (_, shouldRestart, shouldCommit) => {
     const stack = await installStack(...HOOKS, app(1));
     for (const version of [2, 3]) {
       stack.emptyNamespace();
-      if (restarts) stack.restart();
-      if (commits) stack.commit(...HOOKS, app(version));
+      if (shouldRestart) stack.restart();
+      if (shouldCommit) stack.commit(...HOOKS, app(version));
       expect(await stack.sync()).toEqual(INSTALL_WRITES);
     }
     stack.commit(...HOOKS, app(4));
@@ -83,14 +84,14 @@ test("during a reinstall, non-hook objects wait for the install hook", async () 
 });
 
 test("a commit during a reinstall is still an install, although a ClusterRole survived", async () => {
-  const paused = hookJob("setup", helmHook("pre-install"), { spec: { suspend: true } });
+  const pausedHook = hookJob("setup", helmHook("pre-install"), { spec: { suspend: true } });
   const stack = await installStack(...HOOKS, app(1), ROLE);
   stack.emptyNamespace();
-  stack.commit(paused, ...HOOKS.slice(1), app(1), ROLE);
+  stack.commit(pausedHook, ...HOOKS.slice(1), app(1), ROLE);
   await stack.passes(3);
-  stack.commit(paused, ...HOOKS.slice(1), app(2), ROLE);
+  stack.commit(pausedHook, ...HOOKS.slice(1), app(2), ROLE);
   await stack.passes(1);
-  stack.patch(paused, { spec: { suspend: false } });
+  stack.patch(pausedHook, { spec: { suspend: false } });
   expect(await stack.sync()).toEqual(INSTALL_WRITES);
 });
 
@@ -121,16 +122,16 @@ test("deleting the only non-hook object is drift, not a reinstall, while a hook'
 });
 
 test("Jobs that are deleted after they finish cause no reinstall", async () => {
-  const report = hookJob("report", {});
+  const reportJob = hookJob("report", {});
   const stack = await installStack(
     hookJob("setup", helmHook("pre-install", "hook-succeeded")),
-    report,
+    reportJob,
   );
-  stack.delete(report);
+  stack.delete(reportJob);
   expect(await stack.sync()).toEqual([]);
 });
 
-test("a stack whose objects are deleted repeatedly is restored as drift, not reinstalled", async () => {
+test("after five reinstalls in a row, deleted objects are restored as drift, without hooks", async () => {
   const stack = await installStack(...HOOKS, app(1));
   for (let count = 0; count < 5; count += 1) {
     stack.emptyNamespace();

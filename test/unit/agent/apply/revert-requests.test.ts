@@ -20,12 +20,13 @@ function withRevertRequest(): JsonObject {
 }
 
 interface Options {
+  /** The outcome of the object's write step. Without it, the object has no step. */
   readonly outcome?: (live: JsonObject) => Outcome;
   readonly mayWrite?: boolean;
   readonly error?: ClusterError["code"];
 }
 
-/** Acknowledges a revert request, and returns the outcome followed by the requests sent. */
+/** Removes the revert annotation, and returns the outcome followed by the API requests sent. */
 async function acknowledge({
   outcome,
   mayWrite = true,
@@ -44,9 +45,12 @@ async function acknowledge({
   const plan = planOf(
     objectPlan(ID, { ...step, acknowledge: { ref, live, annotations: [REVERT_ANNOTATION] } }),
   );
-  const writes = outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
+  const stepOutcomes =
+    outcome === undefined ? new Map() : new Map([[objectKey(ref.id), outcome(live)]]);
   const options = { cluster, concurrency: 1, mayWrite: () => mayWrite };
-  const outcomes = [...(await acknowledgeRevertRequests(plan.objects, writes, options)).values()];
+  const outcomes = [
+    ...(await acknowledgeRevertRequests(plan.objects, stepOutcomes, options)).values(),
+  ];
   return [...outcomes.map(({ kind }) => kind), ...requests].join(", ");
 }
 
@@ -79,8 +83,8 @@ test.each<[string, Options, string]>([
     "refused, patch ConfigMap/shop/a",
   ],
   ["a forbidden patch is an error", { error: "forbidden" }, "refused, patch ConfigMap/shop/a"],
-])("%s", async (_, options, line) => {
-  expect(await acknowledge(options)).toBe(line);
+])("%s", async (_, options, expected) => {
+  expect(await acknowledge(options)).toBe(expected);
 });
 
 test("removes only the annotation, and only from the version that was read", async () => {

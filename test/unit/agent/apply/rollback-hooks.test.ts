@@ -10,7 +10,7 @@ import { helmHook, hookJob, runnerAccount } from "../../../support/manifests/hoo
 import { configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 
 const POST_HOOK_ANNOTATIONS = helmHook("post-install,post-upgrade", "hook-succeeded");
-const PRE = helmHook("pre-install,pre-upgrade");
+const PRE_HOOK_ANNOTATIONS = helmHook("pre-install,pre-upgrade");
 const PAUSED = { spec: { suspend: true } };
 const EXPECT_OUT_OF_SYNC = { inSync: false };
 
@@ -29,7 +29,7 @@ async function openAfterBadCommit(good: readonly JsonObject[], bad: readonly Jso
   return stack;
 }
 
-/** @returns the writes of the rollback, which must complete. */
+/** @returns the writes (`+` create, `~` update, `-` delete) of the rollback, which must complete. */
 async function rollBack(stack: FakeHookStack): Promise<readonly string[]> {
   const { records } = stack.reconciler.rollouts;
   const request = { stack: "shop", records, reason: "", nowMs: stack.clock.now() };
@@ -70,7 +70,7 @@ test("after a rollback, a revert commit runs no hook, but a new commit does", as
 });
 
 test("`lockstep resume` runs the hooks of the newest commit again", async () => {
-  const hook = hookJob("migrate", PRE);
+  const hook = hookJob("migrate", PRE_HOOK_ANNOTATIONS);
   const stack = await openAfterBadCommit([hook, app(1)], [hook, app(2)]);
   await rollBack(stack);
   await endRollback(stack.reconciler);
@@ -91,29 +91,32 @@ function statusText({ reconciler, clock }: FakeHookStack): string {
 }
 
 test.each([
-  ["changed", [hookJob("migrate", PRE)]],
+  ["changed", [hookJob("migrate", PRE_HOOK_ANNOTATIONS)]],
   ["added", []],
-])("a running hook that the bad commit %s stays, and the status warns of it", async (_, hooks) => {
-  const hook = hookJob("migrate", PRE, { ...PAUSED, tag: "2" });
-  const stack = await openAfterBadCommit([...hooks, app(1)], [hook, app(2)]);
-  stack.startJob(hook);
-  await stack.passes(1);
-  expect(statusText(stack)).not.toContain("kubectl delete");
-  await stack.clock.advance(3_600_000);
-  expect(await rollBack(stack)).toEqual([]);
-  stack.restart();
-  await stack.passes(2);
-  expect(statusText(stack)).toMatch(/still active.*kubectl delete job migrate -n shop/);
-  expect(statusText(stack)).not.toMatch(/Not run|going back/);
-  stack.setStatus(stack.find(hook), { conditions: [{ type: "Complete", status: "True" }] });
-  await stack.passes(2);
-  expect(statusText(stack)).not.toContain("kubectl delete");
-});
+])(
+  "a rollback leaves a running hook that the bad commit %s, and the status warns of it",
+  async (_, hooks) => {
+    const hook = hookJob("migrate", PRE_HOOK_ANNOTATIONS, { ...PAUSED, tag: "2" });
+    const stack = await openAfterBadCommit([...hooks, app(1)], [hook, app(2)]);
+    stack.startJob(hook);
+    await stack.passes(1);
+    expect(statusText(stack)).not.toContain("kubectl delete");
+    await stack.clock.advance(3_600_000);
+    expect(await rollBack(stack)).toEqual([]);
+    stack.restart();
+    await stack.passes(2);
+    expect(statusText(stack)).toMatch(/still active.*kubectl delete job migrate -n shop/);
+    expect(statusText(stack)).not.toMatch(/Not run|going back/);
+    stack.setStatus(stack.find(hook), { conditions: [{ type: "Complete", status: "True" }] });
+    await stack.passes(2);
+    expect(statusText(stack)).not.toContain("kubectl delete");
+  },
+);
 
 test("the status says when a hook that cannot pull its image counts as stalled", async () => {
   const labels = { job: "migrate" };
   const spec = { suspend: true, selector: { matchLabels: labels } };
-  const hook = hookJob("migrate", PRE, { spec });
+  const hook = hookJob("migrate", PRE_HOOK_ANNOTATIONS, { spec });
   const stack = await openAfterBadCommit([app(1)], [hook, app(2)]);
   stack.startJob(hook);
   const uid = uidOf(stack.find(hook) ?? {});

@@ -42,7 +42,7 @@ async function execute(
 
 /**
  * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or `c
- * written in 2 requests`.
+ * written in 2 requests`. "half done" means that field ownership was transferred, but the apply failed.
  */
 function formatOutcome(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
@@ -68,7 +68,7 @@ function clusterRejecting(
 }
 
 describe("executeSteps, order", () => {
-  test("a step starts only after its predecessors are written, at any concurrency", async () => {
+  test("a step starts only after its predecessors are written, with a concurrency of 1", async () => {
     const cluster = new FakeCluster();
     const steps = [createStep("a"), createStep("b", "a"), createStep("c", "b"), createStep("d")];
     expect(await execute(steps, { cluster, concurrency: 1 })).toEqual([
@@ -167,12 +167,12 @@ describe("executeSteps, mayWrite", () => {
 });
 
 describe("executeSteps, existing objects", () => {
-  const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
-  const live = appliedAt(a, NEW_COMMIT);
+  const configMapA = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
+  const live = appliedAt(configMapA, NEW_COMMIT);
 
   /** The step that reverts an edit of `a`. */
   function revertStep(edited: typeof live): WriteStep {
-    const { plan } = planWithQueryResults(snapshotOf({ git: [a], live: [edited] }));
+    const { plan } = planWithQueryResults(snapshotOf({ git: [configMapA], live: [edited] }));
     const [step] = plan.objects.flatMap((each) => each.step ?? []);
     if (step === undefined) throw new Error("nothing to revert");
     return step;

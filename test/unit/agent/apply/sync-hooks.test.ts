@@ -14,8 +14,8 @@ import { configMapManifest, withMetadata } from "../../../support/manifests/kube
 
 const PRE_SYNC = argoHook("PreSync");
 const MIGRATE = hookJob("migrate", PRE_SYNC);
-const ON_INSTALL = hookJob("setup", helmHook("pre-install"));
-const ON_UPGRADE = hookJob("migrate", helmHook("pre-upgrade"));
+const INSTALL_HOOK = hookJob("setup", helmHook("pre-install"));
+const UPGRADE_HOOK = hookJob("migrate", helmHook("pre-upgrade"));
 const PAUSED = { spec: { suspend: true } };
 const RESUMED = { spec: { suspend: false } };
 const EXPECT_OUT_OF_SYNC = { inSync: false };
@@ -118,7 +118,7 @@ test.each(["migrate", "renamed"])(
   },
 );
 
-test("a hook that is deleted while it runs counts as failed", async () => {
+test("a hook that is deleted while it runs is not started again, and holds the rollout", async () => {
   const stack = new FakeHookStack();
   stack.commit(hookJob("migrate", PRE_SYNC, PAUSED), app(1));
   await stack.passes(2);
@@ -137,19 +137,19 @@ test("an unrelated Job with the name of a hook is not deleted", async () => {
 test("install hooks run on the install only, and upgrade hooks on upgrades only", async () => {
   const stack = new FakeHookStack();
   const deleteAfterSuccess = helmHook("pre-install", "before-hook-creation,hook-succeeded");
-  stack.commit(ON_INSTALL, ON_UPGRADE, secret("a", deleteAfterSuccess), app(1));
+  stack.commit(INSTALL_HOOK, UPGRADE_HOOK, secret("a", deleteAfterSuccess), app(1));
   expect(await stack.sync()).toEqual(["+secrets/login", "+jobs/setup", "+configmaps/app"]);
   stack.restart();
   expect(await stack.sync()).toEqual([]);
-  stack.commit(ON_INSTALL, ON_UPGRADE, secret("b", deleteAfterSuccess), app(2));
+  stack.commit(INSTALL_HOOK, UPGRADE_HOOK, secret("b", deleteAfterSuccess), app(2));
   expect(await stack.sync()).toEqual(RERUN_WRITES.slice(1));
 });
 
 test("taking over a Helm release is an upgrade", async () => {
   const stack = new FakeHookStack();
   stack.create(withMetadata(app(1), { annotations: { "meta.helm.sh/release-name": "shop" } }));
-  stack.create(ON_UPGRADE);
-  stack.commit(ON_INSTALL, ON_UPGRADE, app(2));
+  stack.create(UPGRADE_HOOK);
+  stack.commit(INSTALL_HOOK, UPGRADE_HOOK, app(2));
   expect(await stack.sync()).toEqual(RERUN_WRITES);
 });
 

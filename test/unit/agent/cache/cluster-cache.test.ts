@@ -35,7 +35,7 @@ function objectOf(kind: string, name: string, app: string) {
 }
 
 /** What the cache holds for each object key. `members` are the objects with the stack's label. */
-function entries({ observations, rollouts, members, sources }: ObservedState) {
+function entriesByKey({ observations, rollouts, members, sources }: ObservedState) {
   const keys = [
     ...observations.keys(),
     ...rollouts.keys(),
@@ -55,14 +55,17 @@ test("an incrementally updated cache equals a new one, and reports each changed 
   await fc.assert(
     fc.asyncProperty(fc.array(CHANGE, { minLength: 20, maxLength: 30 }), async (changes) => {
       const { cluster, reconciler } = openFakeStack({ config: ["secrets: { watch: all }"] });
-      const git = new Map([["a", objectOf("Deployment.apps", "a", "a")]]);
-      let desired = desiredOf([...git.values()]);
-      let before = entries(await reconciler.cache.observe(desired, OPTIONS));
+      const manifestsInGit = new Map([["a", objectOf("Deployment.apps", "a", "a")]]);
+      let desired = desiredOf([...manifestsInGit.values()]);
+      let before = entriesByKey(await reconciler.cache.observe(desired, OPTIONS));
       for (const { verb, kind, name, app } of changes) {
         const object = objectOf(kind, name, app);
         if (verb === "remove") cluster.remove(objectKey(object.id));
         if (verb === "commit") {
-          desired = { ...desiredOf([...git.set(name, object).values()]), graph: desired.graph };
+          desired = {
+            ...desiredOf([...manifestsInGit.set(name, object).values()]),
+            graph: desired.graph,
+          };
         }
         if (verb === "put") {
           const labels = {
@@ -79,11 +82,11 @@ test("an incrementally updated cache equals a new one, and reports each changed 
         }
         const observed = await reconciler.cache.observe(desired, OPTIONS);
         const freshCache = new ClusterCache(reconciler.setup, reconciler.state, new WorkQueue());
-        const [previousEntries, after] = [before, entries(observed)];
-        expect(after).toEqual(entries(await freshCache.observe(desired, OPTIONS)));
+        const after = entriesByKey(observed);
+        expect(after).toEqual(entriesByKey(await freshCache.observe(desired, OPTIONS)));
         freshCache.watches.set([]);
-        const changed = [...previousEntries.keys(), ...after.keys()].filter(
-          (key) => !isDeepStrictEqual(previousEntries.get(key), after.get(key)),
+        const changed = [...before.keys(), ...after.keys()].filter(
+          (key) => !isDeepStrictEqual(before.get(key), after.get(key)),
         );
         expect(observed.changedKeys).toEqual(new Set(changed));
         before = after;

@@ -35,6 +35,7 @@ interface Row {
   readonly writtenVersion?: string;
   /** Whether a GET found no `a`. */
   readonly isAbsent?: boolean;
+  /** The watch that selects by the stack's label. */
   readonly watch?: Watch;
   /** A watch by name, in addition to the one by label. */
   readonly watchByName?: Watch;

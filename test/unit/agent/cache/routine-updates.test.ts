@@ -43,30 +43,36 @@ async function runReadyStack(otherFiles: Record<string, string> = {}) {
   await writeStatus({});
   await fake.clock.advance(10_000);
   const passesBefore = running.passCount();
-  return { ...fake, running, live, writeStatus, passes: () => running.passCount() - passesBefore };
+  return {
+    ...fake,
+    running,
+    live,
+    writeStatus,
+    newPassCount: () => running.passCount() - passesBefore,
+  };
 }
 
 test("status updates that leave an object healthy share one later pass", async () => {
-  const { clock, live, passes, reconciler, writeStatus } = await runReadyStack();
+  const { clock, live, newPassCount, reconciler, writeStatus } = await runReadyStack();
   for (let count = 1; count <= 10; count += 1) await writeStatus({ collisionCount: count });
-  expect(passes()).toBe(0);
+  expect(newPassCount()).toBe(0);
   await clock.advance(4_000);
-  expect(passes()).toBe(1);
+  expect(newPassCount()).toBe(1);
   expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
 });
 
-test("an earlier pass sees the updates that were waiting", async () => {
-  const { clock, live, passes, running, reconciler, writeStatus } = await runReadyStack();
+test("a scheduled pass handles the delayed status updates, and no further pass follows", async () => {
+  const { clock, live, newPassCount, running, reconciler, writeStatus } = await runReadyStack();
   await writeStatus({ collisionCount: 1 });
   running.fireSchedule();
   await clock.advance(100);
   expect(reconciler.cache.rollouts?.get(WEB)?.object).toEqual(live());
-  const passCount = passes();
+  const passCount = newPassCount();
   await clock.advance(10_000);
-  expect(passes()).toBe(passCount);
+  expect(newPassCount()).toBe(passCount);
 });
 
-test("a status update that ends or restores health is reported at once", async () => {
+test("a status update that makes an object unhealthy, or healthy again, is reported at once", async () => {
   const { reconciler, writeStatus } = await runReadyStack();
   await writeStatus({ collisionCount: 1 });
   await writeStatus({ replicas: 1 });

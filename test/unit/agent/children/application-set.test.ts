@@ -12,11 +12,12 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { runPreviewedParent } from "../../../support/agent/previewed-parent.ts";
 
-const SET = "clusters/prod/set.yaml";
+const SET_FILE = "clusters/prod/set.yaml";
 
+/** The ApplicationSet `apps` runs as the child stack `apps-set`, whose children are its Applications. */
 async function runWithApplicationSet(spec: JsonObject = {}) {
   const files = {
-    [SET]: applicationSet(spec),
+    [SET_FILE]: applicationSet(spec),
     "clusters/prod/own.yaml": configMapText("own", "1"),
     "apps/a/a.yaml": configMapText("a", "1"),
     "apps/b/b.yaml": configMapText("b", "1"),
@@ -61,26 +62,26 @@ describe("an ApplicationSet", () => {
       expect(agent.has("ConfigMap/shop/b")).toBe(true);
       await agent.push({ "apps/b/b.yaml": null });
       expect(agent.has("ConfigMap/shop/b")).toBe(isKept);
-      await agent.push({ [SET]: null });
+      await agent.push({ [SET_FILE]: null });
       expect(agent.has("ConfigMap/shop/a")).toBe(isKept);
     },
   );
 
-  const EMPTIED = `${SET}: ApplicationSet apps no longer yields any Application, so none is removed`;
+  const NO_APPLICATIONS_ERROR = `${SET_FILE}: ApplicationSet apps no longer yields any Application, so none is removed`;
 
   describe.each(["push", "restart"] as const)("after a %s", (step) => {
     test.each([
       [
         "a broken template",
-        { [SET]: applicationSet({ template: templateFor("{{typo}}", "{{path}}") }) },
-        `${SET}: ApplicationSet apps: it yields an Application with the invalid name "{{typo}}"`,
+        { [SET_FILE]: applicationSet({ template: templateFor("{{typo}}", "{{path}}") }) },
+        `${SET_FILE}: ApplicationSet apps: it yields an Application with the invalid name "{{typo}}"`,
       ],
       [
         "a generator that matches nothing",
-        { [SET]: applicationSet({ generators: [folders("aps/*")] }) },
-        EMPTIED,
+        { [SET_FILE]: applicationSet({ generators: [folders("aps/*")] }) },
+        NO_APPLICATIONS_ERROR,
       ],
-      ["no folder left", { "apps/a/a.yaml": null, "apps/b/b.yaml": null }, EMPTIED],
+      ["no folder left", { "apps/a/a.yaml": null, "apps/b/b.yaml": null }, NO_APPLICATIONS_ERROR],
     ])(
       "with %s has one error, deletes nothing, and still reverts drift",
       async (_, changes, error) => {
@@ -97,18 +98,21 @@ describe("an ApplicationSet", () => {
     );
   });
 
-  test("that generates no Application any more can still be removed, which prunes its earlier ones", async () => {
+  test("that no longer generates any Application can be removed, which prunes its earlier Applications", async () => {
     const agent = await runWithApplicationSet();
-    await agent.push({ [SET]: applicationSet({ generators: [list()] }) });
+    await agent.push({ [SET_FILE]: applicationSet({ generators: [list()] }) });
     expect(agent.has("ConfigMap/shop/a")).toBe(true);
-    await agent.push({ [SET]: null });
+    await agent.push({ [SET_FILE]: null });
     expect(agent.has("ConfigMap/shop/a")).toBe(false);
   });
 
   test("shows a new folder's Application in a preview", async () => {
     const agent = await runPreviewedParent({});
     await agent.reconfigure({ children: { from: ["argocd"] } });
-    await agent.advanceBase({ [SET]: applicationSet(), "apps/a/a.yaml": configMapText("a", "1") });
+    await agent.advanceBase({
+      [SET_FILE]: applicationSet(),
+      "apps/a/a.yaml": configMapText("a", "1"),
+    });
     expect(await agent.preview({ "apps/c/c.yaml": configMapText("new-one", "1") })).toContain(
       "new-one",
     );
@@ -119,13 +123,16 @@ describe("an ApplicationSet", () => {
     [{ jqPathExpressions: ['.metadata.labels["tier"]'] }, true],
     [{ jsonPointers: ["/metadata/labels", "/spec/source/targetRevision"] }, false],
     [{ jqPathExpressions: [".metadata.labels, .spec"] }, false],
-  ])("with ignoreApplicationDifferences %j starts its Applications: %s", async (rule, runs) => {
-    const agent = await runWithApplicationSet({ ignoreApplicationDifferences: [rule] });
-    expect(agent.has("ConfigMap/shop/a")).toBe(runs);
-    expect(JSON.stringify(agent.statusOf(runs ? "prod" : "apps-set"))).toContain(
-      "ignoreApplicationDifferences",
-    );
-  });
+  ])(
+    "with ignoreApplicationDifferences %j starts its Applications: %s",
+    async (rule, isStarted) => {
+      const agent = await runWithApplicationSet({ ignoreApplicationDifferences: [rule] });
+      expect(agent.has("ConfigMap/shop/a")).toBe(isStarted);
+      expect(JSON.stringify(agent.statusOf(isStarted ? "prod" : "apps-set"))).toContain(
+        "ignoreApplicationDifferences",
+      );
+    },
+  );
 
   test("that has never generated an Application is in sync", async () => {
     const agent = await runWithApplicationSet({ generators: [folders("later/*")] });
@@ -139,8 +146,10 @@ describe("an ApplicationSet", () => {
     const template = templateFor("{{path.basename}}", "{{path}}", { typo: 1 });
     const text = stringify(parse(applicationSet({ template })));
     const line = text.split("\n").findIndex((each) => each.includes("typo")) + 1;
-    await agent.push({ [SET]: text });
-    expect(agent.errorsOf("a")).toEqual([expect.stringMatching(`^${SET}:${line}:.*spec.typo`)]);
+    await agent.push({ [SET_FILE]: text });
+    expect(agent.errorsOf("a")).toEqual([
+      expect.stringMatching(`^${SET_FILE}:${line}:.*spec.typo`),
+    ]);
   });
 
   test.each<[string, JsonObject, string, string]>([
@@ -176,7 +185,7 @@ describe("an ApplicationSet", () => {
     ],
   ])("reports %s in its own file", async (_, spec, stack, message) => {
     const agent = await runWithApplicationSet(spec);
-    expect(agent.errorsOf(stack)).toEqual([expect.stringMatching(`^${SET}.*${message}`)]);
+    expect(agent.errorsOf(stack)).toEqual([expect.stringMatching(`^${SET_FILE}.*${message}`)]);
     expect(agent.has("ConfigMap/shop/a")).toBe(false);
   });
 });

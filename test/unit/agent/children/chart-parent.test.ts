@@ -7,19 +7,21 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
-const VALUES = "clusters/prod/values.yaml";
+const VALUES_FILE = "clusters/prod/values.yaml";
 
-/** Stands for Helm with a chart that renders a Stack document for each name in its values file. */
+/** A fake Helm whose chart renders a Stack document for each name in its values file. */
 const RENDERER: Renderer = {
   markers: ["Chart.yaml"],
   async prepare(_, { entries, source }) {
-    const { oid = "" } = (await entries()).find(({ path }) => path === VALUES) ?? {};
+    const { oid = "" } = (await entries()).find(({ path }) => path === VALUES_FILE) ?? {};
     const names = Buffer.from(await source.readBytes(oid)).toString();
     return {
       key: names,
       chartKey: names,
       async run() {
-        if (names === "[") throw new RenderError({ where: VALUES, what: "bad", expected: "YAML" });
+        if (names === "[") {
+          throw new RenderError({ where: VALUES_FILE, what: "bad", expected: "YAML" });
+        }
         return names.split(" ").map((name) => ({
           path: "clusters/prod/templates/stacks.yaml",
           text: stackDocument(name, { source: { path: name } }),
@@ -31,12 +33,12 @@ const RENDERER: Renderer = {
   },
 };
 
-async function runChart() {
+async function runChartParent() {
   const manager = runFakeManager();
   manager.hooks.renderers = [RENDERER, ...PLAIN_RENDERERS];
   const files = {
     "clusters/prod/Chart.yaml": "name: apps",
-    [VALUES]: "db web",
+    [VALUES_FILE]: "db web",
     "db/a.yaml": configMapText("db", "1"),
     "web/a.yaml": configMapText("web", "1"),
     "cache/a.yaml": configMapText("cache", "1"),
@@ -48,8 +50,8 @@ describe("a parent whose chart renders only Stack documents", () => {
   test.each(["push", "restart"] as const)(
     "adds and removes children after a %s, and then runs no more passes",
     async (step) => {
-      const agent = await runChart();
-      await agent[step]({ [VALUES]: "db cache" });
+      const agent = await runChartParent();
+      await agent[step]({ [VALUES_FILE]: "db cache" });
       const ids = ["db", "web", "cache"].map((name) => `ConfigMap/shop/${name}`);
       expect(ids.map(agent.has)).toEqual([true, false, true]);
       expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
@@ -60,15 +62,15 @@ describe("a parent whose chart renders only Stack documents", () => {
   );
 
   test("restarts no child for a commit that leaves its document alone", async () => {
-    const agent = await runChart();
-    await agent.push({ [VALUES]: "db web cache", "db/a.yaml": configMapText("db", "2") });
+    const agent = await runChartParent();
+    await agent.push({ [VALUES_FILE]: "db web cache", "db/a.yaml": configMapText("db", "2") });
     expect(agent.events).toEqual(["start cache"]);
     expect(live(agent, "ConfigMap/shop/db")["data"]).toEqual({ x: "2" });
   });
 
   test("keeps its children running while it fails to render, even after a restart", async () => {
-    const agent = await runChart();
-    await agent.push({ [VALUES]: "[" });
+    const agent = await runChartParent();
+    await agent.push({ [VALUES_FILE]: "[" });
     await agent.restart();
     agent.cluster.remove("ConfigMap/shop/db");
     await agent.clock.advance(10_000);

@@ -12,12 +12,12 @@ function liveValue({ cluster }: Agent, id: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x");
 }
 
-const APPS = {
+const FOLDER_CHILD_FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
   "apps/b/b.yaml": configMapText("b", "1"),
 };
 
-const DB = {
+const DB_CHILD_FILES = {
   "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" } }),
   "db/db.yaml": configMapText("db", "1"),
 };
@@ -25,8 +25,8 @@ const DB = {
 describe("a parent stack", () => {
   test("runs a child for each folder and each Stack document, and applies neither to the cluster itself", async () => {
     const agent = await runParent({
-      ...APPS,
-      ...DB,
+      ...FOLDER_CHILD_FILES,
+      ...DB_CHILD_FILES,
       "apps/README.md": "",
       "apps/.git-hooks/x": "",
     });
@@ -40,7 +40,7 @@ describe("a parent stack", () => {
   });
 
   test("causes no pass and no request in a child that a commit does not touch", async () => {
-    const agent = await runParent({ ...APPS, ...DB });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, ...DB_CHILD_FILES });
     const commit = await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
     expect(liveValue(agent, "a/a")).toBe("2");
     expect(new Set(agent.passes)).toEqual(new Set(["prod", "a"]));
@@ -48,16 +48,20 @@ describe("a parent stack", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, revision: commit });
   });
 
-  test("gives a scheduled pass only to the children that are not in sync", async () => {
-    const observed = stackDocument("db", { source: { path: "db" }, mode: "observe" });
-    const agent = await runParent({ ...APPS, ...DB, "clusters/prod/db.yaml": observed });
+  test("runs a scheduled pass only in itself and in the children that are not in sync", async () => {
+    const observeModeDocument = stackDocument("db", { source: { path: "db" }, mode: "observe" });
+    const agent = await runParent({
+      ...FOLDER_CHILD_FILES,
+      ...DB_CHILD_FILES,
+      "clusters/prod/db.yaml": observeModeDocument,
+    });
     for (const tick of agent.schedules) tick();
     await agent.clock.advance(1_000);
     expect(new Set(agent.passes)).toEqual(new Set(["prod", "db"]));
   });
 
   test("reports its own last fetch and pass times as those of an idle child", async () => {
-    const agent = await runParent(APPS);
+    const agent = await runParent(FOLDER_CHILD_FILES);
     const beforeMs = agent.clock.now();
     await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
     const health = agent.manager.health.find(({ name }) => name === "b");
@@ -66,7 +70,7 @@ describe("a parent stack", () => {
   });
 
   test("is the only stack whose fetch fails if it starts during an outage", async () => {
-    const agent = await runParent(APPS);
+    const agent = await runParent(FOLDER_CHILD_FILES);
     agent.repository("prod").onRequest = (line) => {
       if (line === "tip") throw new SourceError("unreachable", "down");
     };
@@ -89,15 +93,15 @@ describe("a parent stack", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 2 } });
   });
 
-  test("forwards a commit to a grandchild, and gives the stack between them no pass for an unrelated commit", async () => {
+  test("forwards a commit to a grandchild, and runs no pass in the grandchild's parent for an unrelated commit", async () => {
     const agent = await runParent({
-      ...APPS,
+      ...FOLDER_CHILD_FILES,
       "clusters/prod/team.yaml": stackDocument("team", {
         source: { path: "team" },
         children: { from: ["lockstep"] },
       }),
-      "team/db.yaml": DB["clusters/prod/db.yaml"],
-      "db/db.yaml": DB["db/db.yaml"],
+      "team/db.yaml": DB_CHILD_FILES["clusters/prod/db.yaml"],
+      "db/db.yaml": DB_CHILD_FILES["db/db.yaml"],
     });
     await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
     expect(agent.passes).not.toContain("team");
@@ -107,7 +111,7 @@ describe("a parent stack", () => {
   });
 
   test("never applies a child's new commit with the declaration from an earlier commit", async () => {
-    const agent = await runParent(DB);
+    const agent = await runParent(DB_CHILD_FILES);
     await agent.push({
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, mode: "observe" }),
       "db/db.yaml": configMapText("db", "2"),
@@ -119,8 +123,8 @@ describe("a parent stack", () => {
     });
   });
 
-  test("holds the children that its invalid commit touches, until it is fixed", async () => {
-    const agent = await runParent(APPS);
+  test("holds the children that a commit changes while its own files in that commit are invalid", async () => {
+    const agent = await runParent(FOLDER_CHILD_FILES);
     await agent.push({
       "clusters/prod/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [",
       "apps/a/a.yaml": configMapText("a", "2"),
@@ -139,8 +143,8 @@ describe("a parent stack", () => {
   test("in observe mode lets none of its descendants write", async () => {
     const agent = await runParent(
       {
-        ...APPS,
-        ...DB,
+        ...FOLDER_CHILD_FILES,
+        ...DB_CHILD_FILES,
         "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, mode: "enforce" }),
       },
       { mode: "observe", modes: [{ kind: "ConfigMap", mode: "enforce" }] },
@@ -158,8 +162,8 @@ describe("a parent stack", () => {
     ["enforce", "enforce", ["1", "2"]],
   ])(
     "in mode %s limits the effect of the mode annotation %s on a child's object",
-    async (mode, annotated, values) => {
-      const annotations = `{ lockstep.dev/mode: ${annotated} }`;
+    async (mode, annotatedMode, values) => {
+      const annotations = `{ lockstep.dev/mode: ${annotatedMode} }`;
       const spec = { source: { path: "db" }, ...(mode === "enforce" && { mode: "observe" }) };
       const agent = await runParent(
         {
@@ -168,14 +172,14 @@ describe("a parent stack", () => {
         },
         { mode },
       );
-      const first = liveValue(agent, "shop/db");
+      const valueAfterFirstCommit = liveValue(agent, "shop/db");
       await agent.push({ "db/db.yaml": configMapText("db", "2", annotations) });
-      expect([first, liveValue(agent, "shop/db")]).toEqual(values);
+      expect([valueAfterFirstCommit, liveValue(agent, "shop/db")]).toEqual(values);
     },
   );
 
   test("is out of sync during a child's slow revert", async () => {
-    const agent = await runParent(DB);
+    const agent = await runParent(DB_CHILD_FILES);
     agent.cluster.onRequest = async (line) => {
       if (!line.includes("shop/db")) return;
       await new Promise<void>((resolve) => void agent.clock.after(20_000, resolve));
@@ -188,7 +192,7 @@ describe("a parent stack", () => {
   });
 
   test("is in sync again after a child has restarted with nothing to apply", async () => {
-    const agent = await runParent(DB);
+    const agent = await runParent(DB_CHILD_FILES);
     agent.hooks.onOpen = async () =>
       new Promise<void>((resolve) => void agent.clock.after(5_000, resolve));
     const spec = { source: { path: "db" }, gates: { progressDeadline: "7m" } };
@@ -202,7 +206,7 @@ describe("a parent stack", () => {
       await new Promise<void>((resolve) => void agent.clock.after(3_000, resolve));
       throw new SourceError("unreachable", "no token");
     };
-    await agent.push(DB);
+    await agent.push(DB_CHILD_FILES);
     const { children } = agent.statusOf("prod") ?? {};
     await agent.clock.advance(5_000);
     expect(children?.notInSync).toEqual([{ name: "db", isProgressing: false }]);
@@ -212,7 +216,7 @@ describe("a parent stack", () => {
     ["keeps the folder's namespace", { dependsOn: ["b"] }, "a/a"],
     ["may set another namespace", { namespace: "x", createNamespace: true }, "x/a"],
   ])("lets a Stack document configure a folder's child; the document %s", async (_, spec, id) => {
-    const agent = await runParent(APPS);
+    const agent = await runParent(FOLDER_CHILD_FILES);
     await agent.push({
       "clusters/prod/a.yaml": stackDocument("a", { source: { path: "apps/a" }, ...spec }),
     });
@@ -222,18 +226,20 @@ describe("a parent stack", () => {
 
   test("does not create a namespace that a folder's Stack document names", async () => {
     const document = stackDocument("a", { source: { path: "apps/a" }, namespace: "x" });
-    const agent = await runParent({ ...APPS, "clusters/prod/a.yaml": document });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, "clusters/prod/a.yaml": document });
     expect([agent.has("Namespace/b"), agent.has("Namespace/x")]).toEqual([true, false]);
   });
 });
 
 describe("a child with an invalid declaration", () => {
-  const BROKEN = { "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) };
+  const MISSPELLED_DECLARATION = {
+    "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }),
+  };
 
   test("applies no new commit but still reverts drift, while its siblings proceed", async () => {
-    const agent = await runParent({ ...APPS, ...DB });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, ...DB_CHILD_FILES });
     await agent.push({
-      ...BROKEN,
+      ...MISSPELLED_DECLARATION,
       "db/db.yaml": configMapText("db", "2"),
       "apps/a/a.yaml": configMapText("a", "2"),
     });
@@ -247,25 +253,31 @@ describe("a child with an invalid declaration", () => {
   });
 
   test("applies nothing if it never had a valid declaration", async () => {
-    const agent = await runParent({ ...DB, ...BROKEN });
+    const agent = await runParent({ ...DB_CHILD_FILES, ...MISSPELLED_DECLARATION });
     expect(agent.statusOf("db")).toMatchObject({ inSync: false, objects: [] });
-    await agent.push(DB);
+    await agent.push(DB_CHILD_FILES);
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 });
 
-function withDependencies(db: readonly string[], web: readonly string[]) {
+function withDependencies(dbDependsOn: readonly string[], webDependsOn: readonly string[]) {
   return {
-    ...DB,
+    ...DB_CHILD_FILES,
     "clusters/prod/own.yaml": configMapText("own", "1"),
-    "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" }, dependsOn: db }),
-    "clusters/prod/web.yaml": stackDocument("web", { source: { path: "web" }, dependsOn: web }),
+    "clusters/prod/db.yaml": stackDocument("db", {
+      source: { path: "db" },
+      dependsOn: dbDependsOn,
+    }),
+    "clusters/prod/web.yaml": stackDocument("web", {
+      source: { path: "web" },
+      dependsOn: webDependsOn,
+    }),
     "web/web.yaml": configMapText("web", "1"),
   };
 }
 
 describe("dependsOn of a child", () => {
-  test("orders siblings, and waits only for the parent's own objects", async () => {
+  test("orders siblings; naming the parent waits for the parent's own objects, not for its children", async () => {
     const agent = await runParent(withDependencies(["web"], ["prod"]));
     expect(agent.statusOf("prod")?.inSync).toBe(true);
     await agent.push({
@@ -284,10 +296,10 @@ describe("dependsOn of a child", () => {
 
   test.each([
     ["an unknown stack", ["cache"], [], "TargetNotFound"],
-    ["a cycle", ["web"], ["db"], "Cycle"],
-    ["itself", ["db"], [], "Cycle"],
-  ])("holds the child if it has %s", async (_, db, web, reason) => {
-    const agent = await runParent(withDependencies(db, web));
+    ["a stack that depends on the child", ["web"], ["db"], "Cycle"],
+    ["the child itself", ["db"], [], "Cycle"],
+  ])("holds the child if it names %s", async (_, dbDependsOn, webDependsOn, reason) => {
+    const agent = await runParent(withDependencies(dbDependsOn, webDependsOn));
     expect(liveValue(agent, "shop/db")).toBeUndefined();
     expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([{ reason }]);
     expect(agent.statusOf("prod")?.children?.progressing).toBe(0);

@@ -5,7 +5,7 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 const NAMES = Array.from({ length: 30 }, (_, index) => `app${index}`);
 
-function appsAt(value: string, names = NAMES): Record<string, string> {
+function appFilesWithValue(value: string, names = NAMES): Record<string, string> {
   return Object.fromEntries(
     names.map((name) => [`apps/${name}/x.yaml`, configMapText("x", value)]),
   );
@@ -23,6 +23,7 @@ async function restart(agent: Agent, changes: Record<string, string>): Promise<r
   return agent.cluster.requests;
 }
 
+/** The name of the child, once for each write of a child's state ConfigMap. */
 function stateWrites(requests: readonly string[]): readonly string[] {
   return requests.flatMap(
     (line) => /^apply ConfigMap\/agents\/lockstep-(app\d+)/.exec(line)?.[1] ?? [],
@@ -30,14 +31,14 @@ function stateWrites(requests: readonly string[]): readonly string[] {
 }
 
 test("after a restart, children share the reads of their state ConfigMaps, and an unchanged child writes nothing", async () => {
-  const agent = await runParent(appsAt("1"));
-  const requests = await restart(agent, appsAt("2", ["app7"]));
+  const agent = await runParent(appFilesWithValue("1"));
+  const requests = await restart(agent, appFilesWithValue("2", ["app7"]));
   expect(stateWrites(requests)).toEqual(["app7", "app7"]);
   expect(requests.filter((line) => !/app7|lockstep-prod/.test(line)).length).toBeLessThan(15);
 });
 
 test("each child reads its own state ConfigMap if listing ConfigMaps is forbidden", async () => {
-  const agent = await runParent(appsAt("1"));
+  const agent = await runParent(appFilesWithValue("1"));
   agent.cluster.onRequest = (line) => {
     if (line === "list ConfigMap") throw new ClusterError("forbidden", "no");
   };
@@ -49,27 +50,27 @@ test("each child reads its own state ConfigMap if listing ConfigMaps is forbidde
 });
 
 test("a new child writes its state ConfigMap twice, and records no Event", async () => {
-  const agent = await runParent(appsAt("1", ["app0"]));
-  await agent.push(appsAt("1", ["app1"]));
+  const agent = await runParent(appFilesWithValue("1", ["app0"]));
+  await agent.push(appFilesWithValue("1", ["app1"]));
   expect(stateWrites(agent.cluster.requests)).toEqual(["app1", "app1"]);
   expect(agent.cluster.events).toEqual([]);
 });
 
-test("eight children at a time take a new commit, and slow ones do not hold the others", async () => {
+test("eight children at a time start on a new commit, and slow ones do not hold the others", async () => {
   const names = NAMES.slice(0, 10);
-  const agent = await runParent(appsAt("1", names));
-  const waiting = new Set<string>();
+  const agent = await runParent(appFilesWithValue("1", names));
+  const dryRunsStarted = new Set<string>();
   agent.cluster.onRequest = async (line) => {
     if (!/^(?:dry-run|apply) ConfigMap\/app/.test(line)) return;
-    if (line.startsWith("dry-run")) waiting.add(line);
+    if (line.startsWith("dry-run")) dryRunsStarted.add(line);
     await new Promise<void>((resolve) => agent.clock.after(2_900, resolve));
   };
-  agent.commit(appsAt("2", names));
+  agent.commit(appFilesWithValue("2", names));
   await agent.clock.advance(1_000);
-  expect(waiting.size).toBe(8);
+  expect(dryRunsStarted.size).toBe(8);
   expect(agent.statusOf("prod")?.inSync).toBe(false);
   await agent.clock.advance(4_500);
-  expect(waiting.size).toBe(10);
+  expect(dryRunsStarted.size).toBe(10);
   agent.cluster.onRequest = () => undefined;
   await agent.clock.advance(10_000);
   expect(agent.statusOf("prod")?.inSync).toBe(true);

@@ -5,7 +5,7 @@ import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-const NAMESPACE = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}";
+const NAMESPACE_MANIFEST = "{apiVersion: v1, kind: Namespace, metadata: {name: a}}";
 
 const FILES = {
   "apps/a/a.yaml": configMapText("a", "1"),
@@ -18,7 +18,10 @@ test.each([
 ])(
   "a parent's orphaned Namespace is kept, not moved, if a child needs it only for createNamespace (allowKinds: %j)",
   async (allowKinds, reason) => {
-    const agent = await runParent({ "clusters/prod/a.yaml": NAMESPACE }, { prune: { allowKinds } });
+    const agent = await runParent(
+      { "clusters/prod/a.yaml": NAMESPACE_MANIFEST },
+      { prune: { allowKinds } },
+    );
     await agent.push(FILES);
     await agent.push({ "clusters/prod/a.yaml": null });
     expect(agent.statusOf("prod")).toMatchObject({
@@ -30,15 +33,15 @@ test.each([
 );
 
 test("a Namespace moves from a child to its parent, although the child keeps using it", async () => {
-  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
-  await agent.push({ "apps/a/namespace.yaml": null, "clusters/prod/a.yaml": NAMESPACE });
+  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE_MANIFEST });
+  await agent.push({ "apps/a/namespace.yaml": null, "clusters/prod/a.yaml": NAMESPACE_MANIFEST });
   const live = agent.cluster.objects.get(keyFrom("Namespace/a")) ?? {};
   expect(labelOf(live, CONTROL_KEYS.stack)).toBe("prod");
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
 test("a child whose Namespace leaves Git sends no requests while it is idle", async () => {
-  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE });
+  const agent = await runParent({ ...FILES, "apps/a/namespace.yaml": NAMESPACE_MANIFEST });
   await agent.push({ "apps/a/namespace.yaml": null });
   agent.cluster.requests.length = 0;
   agent.stackOf("a")?.queue.requestPass();

@@ -11,8 +11,8 @@ const DB_CHILD_FILES = {
 const FOLDER_CHILD_FILES = { "apps/a/a.yaml": configMapText("a", "1") };
 
 test.each([
-  ["a document", DB_CHILD_FILES, "/apps/*"],
-  ["a folder", { "clusters/prod/apps/a/a.yaml": configMapText("a", "1") }, "apps/*"],
+  ["the Stack document", DB_CHILD_FILES, "/apps/*"],
+  ["the folder", { "clusters/prod/apps/a/a.yaml": configMapText("a", "1") }, "apps/*"],
 ])("a parent whose path still has %s of a child prunes its last object", async (_, files, glob) => {
   const agent = await runParent(
     { ...files, [OWN_MANIFEST_PATH]: configMapText("own", "1") },
@@ -24,7 +24,7 @@ test.each([
 });
 
 test.each([
-  ["its documents are gone too", DB_CHILD_FILES],
+  ["its Stack documents are gone too", DB_CHILD_FILES],
   ["its children are folders elsewhere", FOLDER_CHILD_FILES],
 ])("a parent whose path is empty needs a prune confirmation if %s", async (_, files) => {
   const agent = await runParent({ ...files, [OWN_MANIFEST_PATH]: configMapText("own", "1") });

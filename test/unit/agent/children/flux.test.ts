@@ -17,7 +17,7 @@ function yaml(...objects: readonly JsonObject[]): string {
 }
 
 /** `prod` declares `apps` and a source, `apps` declares `team`, and `team` declares `web`. */
-const REPOSITORY = {
+const FILES = {
   "clusters/prod/sync.yaml": yaml(kustomization("flux-system", { path: "./clusters/prod" })),
   "clusters/prod/origin.yaml": yaml(fluxObject("GitRepository", "origin", ORIGIN)),
   "clusters/prod/apps.yaml": yaml(kustomization("apps")),
@@ -41,7 +41,7 @@ function errorsOf(agent: Agent): readonly string[] {
 }
 
 test("runs Kustomizations three levels deep, and applies none of them", async () => {
-  const agent = await runParent(REPOSITORY, SETTINGS);
+  const agent = await runParent(FILES, SETTINGS);
   expect(agent.configOf("web")?.parent?.lineage).toEqual(["prod", "apps", "team"]);
   expect(OBJECT_IDS.filter((id) => agent.has(id))).toEqual(OBJECT_IDS);
   expect([...agent.cluster.objects.keys()].filter((key) => key.includes("fluxcd"))).toEqual([]);
@@ -53,7 +53,7 @@ test.each<[JsonObject, boolean]>([
   [{ prune: false }, true],
   [{ deletionPolicy: "Orphan" }, true],
 ])("removing a Kustomization with %j keeps its objects: %s", async (spec, isKept) => {
-  const files = { ...REPOSITORY, "team/web.yaml": yaml(kustomization("web", spec)) };
+  const files = { ...FILES, "team/web.yaml": yaml(kustomization("web", spec)) };
   const agent = await runParent(files, SETTINGS);
   await agent.push({ "team/web.yaml": null });
   expect(agent.configOf("web")).toBeUndefined();
@@ -72,7 +72,7 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
     /^team\/web.yaml:1:1: .* refers to GitRepository flux-system\/origin, which no stack declares/,
   ],
   [
-    "a signature check",
+    "a source that requires a signature check",
     {
       "clusters/prod/origin.yaml": yaml(
         fluxObject("GitRepository", "origin", { verify: { mode: "HEAD" }, ...ORIGIN }),
@@ -85,8 +85,8 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
     { "team/set.yaml": yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] })) },
     /^team\/set.yaml:6:1: spec of ResourceSet flux-system\/more is not supported/,
   ],
-])("%s is one error, and deletes nothing", async (_, changes, error) => {
-  const agent = await runParent(REPOSITORY, SETTINGS);
+])("%s causes one error, and deletes nothing", async (_, changes, error) => {
+  const agent = await runParent(FILES, SETTINGS);
   await agent.push(changes);
   expect(errorsOf(agent)).toEqual([expect.stringMatching(error)]);
   expect(agent.statusOf("prod")?.inSync).toBe(false);
@@ -96,7 +96,7 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
 });
 
 test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {
-  const agent = await runParent(REPOSITORY, SETTINGS);
+  const agent = await runParent(FILES, SETTINGS);
   await agent.push({
     "team/web.yaml": yaml(
       kustomization("web", { dependsOn: [{ name: "db" }] }),
@@ -111,7 +111,7 @@ test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {
 });
 
 test("deletes nothing of a child that moves to a new Kustomization, which is slow to start", async () => {
-  const agent = await runParent(REPOSITORY, SETTINGS);
+  const agent = await runParent(FILES, SETTINGS);
   agent.hooks.onOpen = async (name) => {
     if (name !== "docs") return;
     await new Promise<void>((resolve) => void agent.clock.after(30_000, resolve));
@@ -119,7 +119,7 @@ test("deletes nothing of a child that moves to a new Kustomization, which is slo
   await agent.push({
     "apps/docs.yaml": yaml(kustomization("docs")),
     "team/web.yaml": null,
-    "docs/web.yaml": REPOSITORY["team/web.yaml"],
+    "docs/web.yaml": FILES["team/web.yaml"],
   });
   await agent.clock.advance(40_000);
   expect(agent.configOf("web")?.parent?.name).toBe("docs");
@@ -127,17 +127,17 @@ test("deletes nothing of a child that moves to a new Kustomization, which is slo
 });
 
 test("skips a ResourceSet without an error if children.accept lists it", async () => {
-  const set = yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] }));
+  const resourceSet = yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] }));
   const children = { ...SETTINGS.children, accept: ["ResourceSet.spec"] };
-  const agent = await runParent({ ...REPOSITORY, "team/set.yaml": set }, { children });
+  const agent = await runParent({ ...FILES, "team/set.yaml": resourceSet }, { children });
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
 
 /**
  * The errors of a kustomize build that reads `sources` from `base/<index>.yaml` and outputs
- * `built`.
+ * `builtObject`.
  */
-async function errorsOfBuild(sources: readonly JsonObject[], built: JsonObject) {
+async function errorsOfBuild(sources: readonly JsonObject[], builtObject: JsonObject) {
   const files = Object.fromEntries(
     sources.map((each, index) => [`base/${index}.yaml`, yaml(each)]),
   );
@@ -146,7 +146,7 @@ async function errorsOfBuild(sources: readonly JsonObject[], built: JsonObject) 
     prepare: async ({ path }) => ({
       key: "build",
       accessedPaths: new Set([...Object.keys(files), "base/missing.yaml"]),
-      run: async () => [{ path, text: yaml(built), isBuilt: true }],
+      run: async () => [{ path, text: yaml(builtObject), isBuilt: true }],
     }),
   };
   const manager = runFakeManager();
@@ -156,7 +156,7 @@ async function errorsOfBuild(sources: readonly JsonObject[], built: JsonObject) 
 }
 
 describe("an unknown field in the output of a build", () => {
-  const built = kustomization("shop/a-web", { colour: "red" });
+  const builtObject = kustomization("shop/a-web", { colour: "red" });
   const patch = fluxObject("Kustomization", "a-web", { colour: "red" });
 
   test.each<[string, readonly JsonObject[], string]>([
@@ -177,7 +177,7 @@ describe("an unknown field in the output of a build", () => {
       "clusters/prod/kustomization.yaml (",
     ],
   ])("is reported at %s", async (_, sources, where) => {
-    const errors = await errorsOfBuild(sources, built);
+    const errors = await errorsOfBuild(sources, builtObject);
     expect(errors.map((each) => each.slice(0, where.length))).toEqual([where]);
   });
 });
@@ -197,7 +197,7 @@ describe("a missing source in the output of a build", () => {
 });
 
 test("names the rule that excludes a Kustomization's whole folder", async () => {
-  const agent = await runParent({ ...REPOSITORY, ".sourceignore": "# apps\n/web\n" }, SETTINGS);
+  const agent = await runParent({ ...FILES, ".sourceignore": "# apps\n/web\n" }, SETTINGS);
   expect(errorsOf(agent)).toEqual([
     expect.stringMatching(/^web: all of its files are excluded.* at .sourceignore:2$/),
   ]);

@@ -9,15 +9,15 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
-const MISSPELLED = child("db", { sorce: {} });
-const UNPARSABLE = {
+const MISSPELLED_DECLARATION = child("db", { sorce: {} });
+const UNPARSABLE_DECLARATION = {
   "clusters/prod/db.yaml": "apiVersion: lockstep.dev/v1\nkind: Stack\nmetadata: { name: db\n",
 };
 const NEW_VALUE = { "db/a.yaml": configMapText("db", "2") };
 const INVALID_FILE = "apiVersion: v1\nkind: Secret\ndata: [";
 
-/** Deletes the child's ConfigMap. @returns the value that it is created with again. */
-async function valueAfterDrift(agent: Agent, id = "ConfigMap/shop/db") {
+/** Deletes the child's ConfigMap. @returns its restored value, or `undefined` if it stays deleted. */
+async function deleteAndReadRestoredValue(agent: Agent, id = "ConfigMap/shop/db") {
   agent.cluster.remove(id);
   await agent.clock.advance(10_000);
   return textAt(live(agent, id), "data", "x");
@@ -43,7 +43,7 @@ async function runWithInputs(spec: JsonObject, placeholder: string): Promise<Age
   return runParent(files, {}, manager);
 }
 
-const INPUTS: readonly [string, JsonObject, string][] = [
+const INPUT_CASES: readonly [string, JsonObject, string][] = [
   ["Helm values", { helm: { values: { x: "mine" } } }, "VALUE"],
   // biome-ignore lint/suspicious/noTemplateCurlyInString: a variable of the manifest
   ["variables", { substitute: { vars: { X: "mine" } } }, "${X:=default}"],
@@ -51,40 +51,40 @@ const INPUTS: readonly [string, JsonObject, string][] = [
 
 describe("after a restart, a child with an invalid declaration", () => {
   test.each([
-    ["a misspelled key", MISSPELLED],
-    ["a syntax error", UNPARSABLE],
+    ["a misspelled key", MISSPELLED_DECLARATION],
+    ["a syntax error", UNPARSABLE_DECLARATION],
   ])("still enforces its last revision with its last valid settings: %s", async (_, broken) => {
     const spec = { namespace: "x", createNamespace: true };
     const agent = await runParent(child("db", spec));
     await agent.push({ ...broken, ...NEW_VALUE });
     await agent.restart();
     await agent.restart();
-    expect(await valueAfterDrift(agent, "ConfigMap/x/db")).toBe("1");
+    expect(await deleteAndReadRestoredValue(agent, "ConfigMap/x/db")).toBe("1");
     expect(agent.statusOf("db")).toMatchObject({ inSync: false, problems: [{}] });
     await agent.push({ ...child("db", spec), ...NEW_VALUE });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
-    expect(await valueAfterDrift(agent, "ConfigMap/x/db")).toBe("2");
+    expect(await deleteAndReadRestoredValue(agent, "ConfigMap/x/db")).toBe("2");
   });
 
-  test.each(INPUTS)("takes its %s from its inputs Secret", async (_, spec, placeholder) => {
+  test.each(INPUT_CASES)("takes its %s from its inputs Secret", async (_, spec, placeholder) => {
     const agent = await runWithInputs(spec, placeholder);
-    await agent.restart(MISSPELLED);
-    expect(await valueAfterDrift(agent)).toBe("mine");
+    await agent.restart(MISSPELLED_DECLARATION);
+    expect(await deleteAndReadRestoredValue(agent)).toBe("mine");
     expect(JSON.stringify(live(agent, "ConfigMap/agents/lockstep-db"))).not.toContain("mine");
   });
 
-  test.each(INPUTS)("writes nothing if its %s are lost", async (_, spec, placeholder) => {
+  test.each(INPUT_CASES)("writes nothing if its %s are lost", async (_, spec, placeholder) => {
     const agent = await runWithInputs(spec, placeholder);
     await agent.uninstall();
     agent.cluster.remove("Secret/agents/lockstep-db-inputs");
-    await agent.restart(MISSPELLED);
-    expect(await valueAfterDrift(agent)).toBeUndefined();
+    await agent.restart(MISSPELLED_DECLARATION);
+    expect(await deleteAndReadRestoredValue(agent)).toBeUndefined();
   });
 
   test("still runs its own children", async () => {
     const agent = await runParent({ ...child("team", PARENT), ...child("db", {}, "team") });
     await agent.restart({ ...child("team", { sorce: {} }), ...NEW_VALUE });
-    expect(await valueAfterDrift(agent)).toBe("1");
+    expect(await deleteAndReadRestoredValue(agent)).toBe("1");
     expect(agent.deletes()).toEqual([]);
   });
 
@@ -92,7 +92,7 @@ describe("after a restart, a child with an invalid declaration", () => {
     const agent = await runParent(child("db", { allow: { namespaces: ["shop"] } }));
     await agent.uninstall();
     await agent.install({ prod: { ...agent.prod, allow: { namespaces: ["other"] } } });
-    expect(await valueAfterDrift(agent)).toBeUndefined();
+    expect(await deleteAndReadRestoredValue(agent)).toBeUndefined();
   });
 });
 
@@ -103,8 +103,8 @@ test.each(["push", "restart"] as const)(
     const agent = await runParent({}, { children });
     agent.repository("other").commit({ "a.yaml": configMapText("db", "1") });
     await agent.push(child("db", { source: { url: "https://git.example/team/other" } }));
-    await agent[step](MISSPELLED);
-    expect(await valueAfterDrift(agent)).toBe("1");
+    await agent[step](MISSPELLED_DECLARATION);
+    expect(await deleteAndReadRestoredValue(agent)).toBe("1");
     expect(agent.statusOf("db")).toMatchObject({ inSync: false, problems: [{}] });
   },
 );
@@ -113,23 +113,23 @@ describe("an invalid commit that changes a child's settings applies nothing", ()
   test.each<[string, JsonObject, JsonObject]>([
     ["a new namespace", {}, { namespace: "x", createNamespace: true }],
     ["a new path", {}, { source: { path: "next" } }],
-    ["a stronger mode", { mode: "observe" }, {}],
+    ["enforce mode instead of observe", { mode: "observe" }, {}],
   ])("if it sets %s, even after a restart", async (_, before, after) => {
     const agent = await runParent({
       ...child("db", before),
       "next/a.yaml": configMapText("next", "1"),
     });
-    function ids(): readonly string[] {
+    function appliedKeys(): readonly string[] {
       return [...agent.cluster.objects.keys()].filter((key) => !key.includes("/agents/"));
     }
-    const expected = ids();
+    const expected = appliedKeys();
     await agent.push({
       ...child("db", after),
       "db/b.yaml": INVALID_FILE,
       "next/b.yaml": INVALID_FILE,
     });
     await agent.restart();
-    expect(ids()).toEqual(expected);
+    expect(appliedKeys()).toEqual(expected);
     await agent.push({ "db/b.yaml": null, "next/b.yaml": null });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });

@@ -11,8 +11,8 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { kustomization } from "../../../support/stack/flux-objects.ts";
 
 const FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
-const ELSEWHERE = { destination: { name: "edge", namespace: "shop" } };
-const KUBECONFIG = { kubeConfig: { secretRef: { name: "edge" } } };
+const OTHER_CLUSTER_DESTINATION = { destination: { name: "edge", namespace: "shop" } };
+const OTHER_CLUSTER_KUBECONFIG = { kubeConfig: { secretRef: { name: "edge" } } };
 const APPLICATION_PATH = "clusters/prod/web.yaml";
 const FILES = {
   "clusters/prod/own.yaml": configMapText("own", "1"),
@@ -20,12 +20,12 @@ const FILES = {
   "inner/b.yaml": configMapText("b", "1"),
 };
 
-function setWith(spec: JsonObject): string {
+function applicationSetWith(spec: JsonObject): string {
   const template = templateFor("{{name}}", "web", spec);
   return applicationSet({ generators: [{ list: { elements: [{ name: "web" }] } }], template });
 }
 
-function webWith(paths: readonly string[], syncPolicy: JsonObject): string {
+function applicationWithSources(paths: readonly string[], syncPolicy: JsonObject): string {
   const sources = paths.map((path) => ({ ...REPOSITORY, path }));
   return application("web", { sources, syncPolicy }, FINALIZER);
 }
@@ -38,21 +38,27 @@ describe.each(["push", "restart"] as const)("after a %s", (step) => {
       "an Application",
       "argocd",
       application("web", {}, FINALIZER),
-      application("web", ELSEWHERE, FINALIZER),
+      application("web", OTHER_CLUSTER_DESTINATION, FINALIZER),
       inner,
     ],
-    ["a generated Application", "argocd", setWith({}), setWith(ELSEWHERE), inner],
+    [
+      "a generated Application",
+      "argocd",
+      applicationSetWith({}),
+      applicationSetWith(OTHER_CLUSTER_DESTINATION),
+      inner,
+    ],
     [
       "a Kustomization",
       "flux",
       JSON.stringify(kustomization("web")),
-      JSON.stringify(kustomization("web", KUBECONFIG)),
+      JSON.stringify(kustomization("web", OTHER_CLUSTER_KUBECONFIG)),
       JSON.stringify(kustomization("inner")),
     ],
   ])(
     "%s that moves to another cluster is released with its children",
-    async (...[, tool, before, after, child]) => {
-      const files = { ...FILES, [APPLICATION_PATH]: before, "web/inner.yaml": child };
+    async (...[, tool, before, after, childDeclaration]) => {
+      const files = { ...FILES, [APPLICATION_PATH]: before, "web/inner.yaml": childDeclaration };
       const agent = await runArgoParent(files, { children: { from: [tool] } });
       await agent[step]({ [APPLICATION_PATH]: after });
       await agent.clock.advance(120_000);
@@ -66,26 +72,35 @@ describe.each(["push", "restart"] as const)("after a %s", (step) => {
 test.each([
   [AUTOMATED, false],
   [{ automated: {} }, true],
-])("an Application with %j that loses a source keeps its objects: %s", async (policy, isKept) => {
-  const agent = await runArgoParent({
-    ...FILES,
-    [APPLICATION_PATH]: webWith(["web", "inner"], policy),
-  });
-  await agent.push({ [APPLICATION_PATH]: webWith(["web"], policy) });
-  await agent.clock.advance(120_000);
-  expect([agent.has("ConfigMap/shop/b"), agent.configOf("web-inner")]).toEqual([isKept, undefined]);
-});
+])(
+  "an Application with the syncPolicy %j keeps the objects of a removed source: %s",
+  async (policy, isKept) => {
+    const agent = await runArgoParent({
+      ...FILES,
+      [APPLICATION_PATH]: applicationWithSources(["web", "inner"], policy),
+    });
+    await agent.push({ [APPLICATION_PATH]: applicationWithSources(["web"], policy) });
+    await agent.clock.advance(120_000);
+    expect([agent.has("ConfigMap/shop/b"), agent.configOf("web-inner")]).toEqual([
+      isKept,
+      undefined,
+    ]);
+  },
+);
 
 test.each([
   [FINALIZER, false],
   [{}, true],
-])("a removed manual Application with %j keeps its objects: %s", async (metadata, isKept) => {
-  const agent = await runArgoParent({
-    ...FILES,
-    [APPLICATION_PATH]: application("web", {}, metadata),
-  });
-  await agent.push({ [APPLICATION_PATH]: application("web", { syncPolicy: {} }, metadata) });
-  await agent.push({ [APPLICATION_PATH]: null });
-  await agent.clock.advance(120_000);
-  expect([agent.has("ConfigMap/shop/a"), agent.configOf("web")]).toEqual([isKept, undefined]);
-});
+])(
+  "a removed Application without automated sync, with the metadata %j, keeps its objects: %s",
+  async (metadata, isKept) => {
+    const agent = await runArgoParent({
+      ...FILES,
+      [APPLICATION_PATH]: application("web", {}, metadata),
+    });
+    await agent.push({ [APPLICATION_PATH]: application("web", { syncPolicy: {} }, metadata) });
+    await agent.push({ [APPLICATION_PATH]: null });
+    await agent.clock.advance(120_000);
+    expect([agent.has("ConfigMap/shop/a"), agent.configOf("web")]).toEqual([isKept, undefined]);
+  },
+);

@@ -3,7 +3,7 @@ import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { child, live } from "../../../support/agent/child-removal.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 
-const JOB = "Job.batch/shop/migrate";
+const JOB_ID = "Job.batch/shop/migrate";
 
 function job(ttlSecondsAfterFinished = 60): string {
   const spec = { ttlSecondsAfterFinished, template: {} };
@@ -16,14 +16,14 @@ function job(ttlSecondsAfterFinished = 60): string {
 }
 
 /** Runs the child `db`, whose Job has completed and is deleted. */
-async function runWithEndedJob() {
+async function runWithDeletedJob() {
   const agent = await runParent({ ...child("db"), ...child("web"), "db/job.yaml": job() });
-  const created = live(agent, JOB);
+  const created = live(agent, JOB_ID);
   const status = { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] };
   const metadata = { ...objectAt(created, "metadata"), resourceVersion: "1000000" };
   agent.cluster.put({ ...created, metadata, status });
   await agent.clock.advance(10_000);
-  agent.cluster.remove(JOB);
+  agent.cluster.remove(JOB_ID);
   await agent.clock.advance(10_000);
   return agent;
 }
@@ -40,27 +40,27 @@ const MOVE_CASES = [
 describe("a Job that its TTL has deleted", () => {
   describe.each(["push", "restart"] as const)("does not run again after a %s", (step) => {
     test.each(MOVE_CASES)("in which %s", async (_, changes) => {
-      const agent = await runWithEndedJob();
+      const agent = await runWithDeletedJob();
       await agent[step](changes);
       await agent.restart();
-      expect([agent.has(JOB), agent.statusOf("prod")?.inSync]).toEqual([false, true]);
+      expect([agent.has(JOB_ID), agent.statusOf("prod")?.inSync]).toEqual([false, true]);
     });
   });
 
   test("runs again if it changes as it moves", async () => {
-    const agent = await runWithEndedJob();
+    const agent = await runWithDeletedJob();
     await agent.push({ "db/job.yaml": null, "web/job.yaml": job(61) });
-    expect(agent.has(JOB)).toBe(true);
+    expect(agent.has(JOB_ID)).toBe(true);
   });
 
   test.each([
     ["its own stack", "db", 0],
     ["another stack, an hour later", "web", 3_600_000],
   ])("runs again if it is removed, and added to %s", async (_, folder, delayMs) => {
-    const agent = await runWithEndedJob();
+    const agent = await runWithDeletedJob();
     await agent.push({ "db/job.yaml": null });
     await agent.clock.advance(delayMs);
     await agent.push({ [`${folder}/job.yaml`]: job() });
-    expect(agent.has(JOB)).toBe(true);
+    expect(agent.has(JOB_ID)).toBe(true);
   });
 });

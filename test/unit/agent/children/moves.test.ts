@@ -32,13 +32,13 @@ const FILES = {
   "clusters/prod/own.yaml": configMapText("own", "1"),
 };
 
-const FOLDERS: Files = { prod: "clusters/prod", infra: "infra", a: "apps/a", b: "apps/b" };
+const FOLDER_BY_STACK: Files = { prod: "clusters/prod", infra: "infra", a: "apps/a", b: "apps/b" };
 
 /** Runs `prod` and the configured stack `infra`, which reads the same repository. */
-async function runProdAndInfra(files: Files, selected?: readonly string[]): Promise<Agent> {
+async function runProdAndInfra(files: Files, selectedStacks?: readonly string[]): Promise<Agent> {
   const agent = await runParent({ ...FILES, ...files });
   const infra = { source: { ...agent.prod.source, path: "infra" } };
-  await agent.install({ prod: agent.prod, infra }, selected);
+  await agent.install({ prod: agent.prod, infra }, selectedStacks);
   expect(["prod", "infra"].map((name) => agent.statusOf(name)?.inSync)).toEqual([true, true]);
   return agent;
 }
@@ -68,24 +68,27 @@ const DESTINATIONS: readonly (readonly [string, string, Files])[] = [
   ],
 ];
 
-const DB = { ...declareChild("db", { namespace: "db" }), "db/moved.yaml": MOVED_CONFIG_MAP };
+const DB_CHILD_FILES = {
+  ...declareChild("db", { namespace: "db" }),
+  "db/moved.yaml": MOVED_CONFIG_MAP,
+};
 
-/** Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB` repairs each. */
+/** Broken versions of the child `db`. Deleting `db/x.yaml` and committing `DB_CHILD_FILES` repairs each. */
 const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
   [
     "an invalid file",
-    { ...DB, "db/x.yaml": INVALID_MANIFEST },
+    { ...DB_CHILD_FILES, "db/x.yaml": INVALID_MANIFEST },
     "db, whose newest commit is invalid",
   ],
   [
     "a misspelled key",
-    { ...DB, "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) },
+    { ...DB_CHILD_FILES, "clusters/prod/db.yaml": stackDocument("db", { sorce: { path: "db" } }) },
     "db, whose declaration is invalid",
   ],
   [
     "a misspelled kind",
     {
-      ...DB,
+      ...DB_CHILD_FILES,
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "db" } }).replace(
         "Stack",
         "Stak",
@@ -95,13 +98,16 @@ const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
   ],
   [
     "an invalid name",
-    { ...DB, "clusters/prod/db.yaml": stackDocument("a.b", { source: { path: "db" } }) },
+    {
+      ...DB_CHILD_FILES,
+      "clusters/prod/db.yaml": stackDocument("a.b", { source: { path: "db" } }),
+    },
     "prod, which declares a child that is rejected",
   ],
   [
     "a declaration that does not parse",
     {
-      ...DB,
+      ...DB_CHILD_FILES,
       "clusters/prod/db.yaml":
         "apiVersion: lockstep.dev/v1\nkind: Stack\nspec: {source: {path: db}",
     },
@@ -109,13 +115,13 @@ const BROKEN_CHILDREN: readonly (readonly [string, Files, string])[] = [
   ],
   [
     "a file that does not parse",
-    { ...DB, "db/db.yaml": configMapText("db", "1"), "db/moved.yaml": "name: [moved" },
+    { ...DB_CHILD_FILES, "db/db.yaml": configMapText("db", "1"), "db/moved.yaml": "name: [moved" },
     "db, which has a file that does not parse",
   ],
 ];
 
 describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) => {
-  const path = `${FOLDERS[from]}/moved.yaml`;
+  const path = `${FOLDER_BY_STACK[from]}/moved.yaml`;
 
   test.each(DESTINATIONS.filter(([, to]) => to !== from))(
     "is taken over by %s",
@@ -140,15 +146,15 @@ describe.each(["prod", "infra", "a"])("an object that leaves stack %s", (from) =
       expect(agent.statusOf(from)?.orphans).toMatchObject([
         { action: "hold", reason: expect.stringContaining(expected) },
       ]);
-      await agent.push({ ...DB, "db/x.yaml": null });
+      await agent.push({ ...DB_CHILD_FILES, "db/x.yaml": null });
       expect(deletesOf(agent)).toEqual([]);
       expect(ownerOf(agent)).toBe("db");
     },
   );
 });
 
-describe("a parent that this process does not run", () => {
-  const GONE = { "infra/gone.yaml": configMapText("gone", "1") };
+describe("if this process runs only `infra`, and not the parent `prod`,", () => {
+  const ORPHAN_FILES = { "infra/gone.yaml": configMapText("gone", "1") };
 
   test.each([
     ...DESTINATIONS.filter(([, to]) => to !== "infra").map(
@@ -157,20 +163,20 @@ describe("a parent that this process does not run", () => {
     ...BROKEN_CHILDREN.slice(0, 3).map(
       ([title, files]) => [`a child with ${title}`, files] as const,
     ),
-  ])("keeps an object that moves to %s", async (_, files) => {
+  ])("an object is not pruned if it moves to %s", async (_, files) => {
     const agent = await runProdAndInfra({ "infra/moved.yaml": MOVED_CONFIG_MAP }, ["infra"]);
     await agent.push({ "infra/moved.yaml": null, ...files });
     expect(deletesOf(agent)).toEqual([]);
     expect(agent.statusOf("infra")?.orphans[0]?.reason).toMatch(/moving to stack/);
   });
 
-  test("does not hold the prune of an object that moves nowhere", async () => {
-    const agent = await runProdAndInfra(GONE, ["infra"]);
+  test("an object that moves nowhere is pruned", async () => {
+    const agent = await runProdAndInfra(ORPHAN_FILES, ["infra"]);
     await agent.push({ "infra/gone.yaml": null });
     expect(ownerOf(agent, "shop/gone")).toBeUndefined();
   });
 
-  test("lets another stack take over an object that leaves its child", async () => {
+  test("`infra` takes over an object that leaves a child of `prod`", async () => {
     const agent = await runProdAndInfra({ "apps/a/moved.yaml": MOVED_CONFIG_MAP }, ["infra"]);
     await agent.push({ "apps/a/moved.yaml": null, "infra/moved.yaml": MOVED_CONFIG_MAP });
     expect(ownerOf(agent)).toBe("infra");
@@ -178,30 +184,38 @@ describe("a parent that this process does not run", () => {
 });
 
 describe("a broken child", () => {
-  const GONE = { "apps/a/gone.yaml": configMapText("gone", "1") };
-  const REMOVED = { "apps/a/gone.yaml": null };
+  const ORPHAN_FILES = { "apps/a/gone.yaml": configMapText("gone", "1") };
+  const ORPHAN_REMOVAL = { "apps/a/gone.yaml": null };
 
   test.each(BROKEN_CHILDREN)(
     "with %s does not hold the prune of an unrelated object",
     async (_, files) => {
-      const agent = await runProdAndInfra({ ...GONE });
-      await agent.push({ ...files, ...REMOVED });
+      const agent = await runProdAndInfra({ ...ORPHAN_FILES });
+      await agent.push({ ...files, ...ORPHAN_REMOVAL });
       expect(ownerOf(agent, "a/gone")).toBeUndefined();
     },
   );
 
   test.each<[string, Files]>([
-    ["is in its namespace", declareChild("db", { namespace: "a" })],
-    ["is in a namespace that it names", { "db/y.tpl": "namespace: a" }],
-    ["is named in its files", { "db/y.tpl": "url: http://gone.a.svc" }],
+    ["is in the broken child's namespace", declareChild("db", { namespace: "a" })],
+    ["is in a namespace that the broken child's files name", { "db/y.tpl": "namespace: a" }],
+    ["is named in the broken child's files", { "db/y.tpl": "url: http://gone.a.svc" }],
     [
-      "is named in a base of its kustomization",
+      "is named in a base of the broken child's kustomization",
       { "db/x/kustomization.yaml": "resources: [../../base]", "base/y.tpl": "name: gone" },
     ],
-    ["may move to a child of its own", declareChild("db", { namespace: "db", ...PARENT_SPEC })],
-  ])("holds an orphan that %s", async (_, files) => {
-    const agent = await runProdAndInfra(GONE);
-    await agent.push({ ...DB, ...REMOVED, "db/x.yaml": INVALID_MANIFEST, ...files });
+    [
+      "may move to a child of the broken child",
+      declareChild("db", { namespace: "db", ...PARENT_SPEC }),
+    ],
+  ])("holds the prune of another stack's orphan that %s", async (_, files) => {
+    const agent = await runProdAndInfra(ORPHAN_FILES);
+    await agent.push({
+      ...DB_CHILD_FILES,
+      ...ORPHAN_REMOVAL,
+      "db/x.yaml": INVALID_MANIFEST,
+      ...files,
+    });
     expect(agent.statusOf("a")?.orphans[0]?.reason).toMatch(/moving to stack db, whose/);
   });
 
@@ -213,13 +227,13 @@ describe("a broken child", () => {
       allow: { repositories: [source.url] },
     };
     const agent = await runParent(
-      { ...FILES, ...GONE, "apps/b/gone.yaml": GONE["apps/a/gone.yaml"] },
+      { ...FILES, ...ORPHAN_FILES, "apps/b/gone.yaml": ORPHAN_FILES["apps/a/gone.yaml"] },
       { children },
     );
     agent.repository("db").error = new SourceError("unreachable", "no route");
     await agent.push({
       ...declareChild("db", { namespace: "b", source }),
-      ...REMOVED,
+      ...ORPHAN_REMOVAL,
       "apps/b/gone.yaml": null,
     });
     expect(ownerOf(agent, "a/gone")).toBeUndefined();
@@ -240,10 +254,10 @@ test("a broken configured stack holds every prune, and says why", async () => {
 test.each(["infra", "a"])(
   "stack %s prunes a moved object if the destination stack drops it before the takeover",
   async (from) => {
-    const path = `${FOLDERS[from]}/moved.yaml`;
+    const path = `${FOLDER_BY_STACK[from]}/moved.yaml`;
     const agent = await runProdAndInfra({ [path]: MOVED_CONFIG_MAP });
     const db = {
-      ...DB,
+      ...DB_CHILD_FILES,
       ...declareChild("db", { mode: "observe" }),
       "db/db.yaml": configMapText("db", "1"),
     };

@@ -8,24 +8,26 @@ import { suiteSize } from "../../../support/runner/soak.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
-/** `a` and `b` are folders, `db` and `team` are documents, and `web` is a child of `team`. */
+/** `a` and `b` are folders, `db` and `team` are Stack documents, and `web` is a child of `team`. */
 const STACKS = ["prod", "a", "b", "db", "team", "web"] as const;
-type Name = (typeof STACKS)[number];
+type StackName = (typeof STACKS)[number];
 
 const STEP_COUNT = 14;
 
 /** The content of one commit. */
 interface CommitModel {
-  readonly objects: ReadonlyMap<string, { readonly stack: Name; readonly value: string }>;
-  /** Part of the folder names of `db` and `web`, so changing it moves their files. */
-  readonly layout: number;
-  readonly broken?: { readonly stack: Name; readonly part: "file" | "declaration" } | undefined;
+  readonly objects: ReadonlyMap<string, { readonly stack: StackName; readonly value: string }>;
+  /** The end of the folder names of `db` and `web`, so changing it moves their files. */
+  readonly folderSuffix: number;
+  readonly broken?:
+    | { readonly stack: StackName; readonly part: "file" | "declaration" }
+    | undefined;
 }
 
-function folderOf(stack: Name, { layout }: CommitModel): string {
+function folderOf(stack: StackName, { folderSuffix }: CommitModel): string {
   if (stack === "prod") return "clusters/prod";
   if (stack === "a" || stack === "b") return `apps/${stack}`;
-  return stack === "team" ? stack : `${stack}-${layout}`;
+  return stack === "team" ? stack : `${stack}-${folderSuffix}`;
 }
 
 /** A child is declared while it has objects. `team` is also declared while its child `web` is. */
@@ -68,13 +70,13 @@ function randomChange(git: CommitModel, random: Random, step: number): CommitMod
     () => ({ ...git, objects: objects.set(name, { stack, ...objects.get(name), value }) }),
     () => ({ ...git, objects: new Map([...objects].filter(([each]) => each !== name)) }),
     () => ({ ...git, objects: withoutChild(git.objects, random.pick(["a", "b", "db", "web"])) }),
-    () => ({ ...git, layout: step }),
+    () => ({ ...git, folderSuffix: step }),
     () => ({ ...git, broken: { stack, part: random.pick(["file", "declaration"]) } }),
     () => ({ ...git, broken: undefined }),
   ])();
 }
 
-function withoutChild(objects: CommitModel["objects"], child: Name): CommitModel["objects"] {
+function withoutChild(objects: CommitModel["objects"], child: StackName): CommitModel["objects"] {
   return new Map([...objects].filter(([, { stack }]) => stack !== child));
 }
 
@@ -90,24 +92,25 @@ function valuesOf({ objects }: CommitModel): Record<string, string> {
 }
 
 /**
- * Checks that each object's live value only moves forward through the commits. A deleted object has
- * no value.
+ * Returns a check that each object's live value only moves forward through the commits. A deleted
+ * object has no value.
  */
-function followHistory(
+function createHistoryCheck(
   agent: Agent,
   history: readonly CommitModel[],
   errors: string[],
 ): () => void {
-  const positions = new Map<string, number>();
+  const commitIndexByObject = new Map<string, number>();
   return () => {
     const live = liveValues(agent);
-    for (const name of new Set([...positions.keys(), ...Object.keys(live)])) {
-      const from = positions.get(name) ?? 0;
-      const found = history.findIndex(
+    for (const name of new Set([...commitIndexByObject.keys(), ...Object.keys(live)])) {
+      const from = commitIndexByObject.get(name) ?? 0;
+      const commitIndex = history.findIndex(
         ({ objects }, index) => index >= from && objects.get(name)?.value === live[name],
       );
-      if (found === -1) errors.push(`${name} is ${live[name]}, which no commit from ${from} says`);
-      else positions.set(name, found);
+      if (commitIndex === -1) {
+        errors.push(`${name} is ${live[name]}, which no commit from ${from} says`);
+      } else commitIndexByObject.set(name, commitIndex);
     }
   };
 }
@@ -117,7 +120,7 @@ const SEEDS = Array.from({ length: suiteSize({ sample: 4, soak: 150 }) }, (_, in
 test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i", async (seed) => {
   const random = seededRandom(seed);
   let git: CommitModel = {
-    layout: 0,
+    folderSuffix: 0,
     objects: new Map([
       ["prod-first", { stack: "prod", value: "0" }],
       ["a-first", { stack: "a", value: "0" }],
@@ -131,9 +134,9 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
   const source = agent.repository("prod");
   const history = [git];
   const errors: string[] = [];
-  const check = followHistory(agent, history, errors);
-  async function delay(): Promise<void> {
-    check();
+  const checkHistory = createHistoryCheck(agent, history, errors);
+  async function checkAndMaybeDelay(): Promise<void> {
+    checkHistory();
     if (random.chance(0.1)) await pause(clock, random.int(200));
   }
   function commit(next: CommitModel): void {
@@ -142,8 +145,8 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
     history.push(git);
     agent.commit({ ...Object.fromEntries(removed), ...filesOf(git) });
   }
-  cluster.onRequest = delay;
-  source.onRequest = delay;
+  cluster.onRequest = checkAndMaybeDelay;
+  source.onRequest = checkAndMaybeDelay;
 
   for (let step = 1; step <= STEP_COUNT; step += 1) {
     // Committing an earlier tree gives its earlier commit id, which simulates a force-push.
@@ -157,15 +160,15 @@ test.each(SEEDS)("random commits, restarts and failovers lose no object: seed %i
     for (let ticks = random.pick([1, 4, 20]); ticks > 0; ticks -= 1) {
       await clock.advance(random.int(300));
       const status = agent.statusOf("prod");
-      const isClaimed = status?.inSync === true && status.tip === source.tip;
-      if (isClaimed && !dequal(liveValues(agent), valuesOf(git))) {
+      const reportsInSync = status?.inSync === true && status.tip === source.tip;
+      if (reportsInSync && !dequal(liveValues(agent), valuesOf(git))) {
         errors.push(`in sync too early in step ${step}`);
       }
     }
   }
   commit({ ...git, broken: undefined });
-  cluster.onRequest = check;
-  source.onRequest = check;
+  cluster.onRequest = checkHistory;
+  source.onRequest = checkHistory;
   await clock.advance(45_000);
   expect([...new Set(errors)]).toEqual([]);
   expect(liveValues(agent)).toEqual(valuesOf(git));

@@ -56,7 +56,7 @@ describe("the state ConfigMap of a child", () => {
     expect(JSON.stringify(stateOf(agent, "db"))).not.toContain("hunter2");
   });
 
-  test("forbids pruning if the child never had a valid declaration", async () => {
+  test("records that pruning is disabled if the child never had a valid declaration", async () => {
     const agent = await runParent({ "clusters/prod/db.yaml": stackDocument("db", { sorce: {} }) });
     const config = recordedConfig(agent, "db");
     expect([config?.prune.isEnabled, config?.parent.invalid]).toEqual([false, undefined]);

@@ -33,7 +33,7 @@ const CHART_RENDERER: Renderer = {
 
 const PASSWORD_SECRET_TEXT =
   "{ apiVersion: v1, kind: Secret, metadata: { name: db }, data: { password: RANDOM } }";
-const SECRET = "Secret/shop/db";
+const SECRET_ID = "Secret/shop/db";
 const STATE_OBJECT_IDS = ["ConfigMap/agents/lockstep-db", "Secret/agents/lockstep-db-inputs"];
 
 function manifest(apiVersion: string, kind: string, spec: JsonObject): string {
@@ -62,11 +62,14 @@ function runWithCreationTimes(): FakeManager {
 }
 
 /** Runs the child `db`, whose chart has a generated password and the given manifest. */
-async function runChart(data: string, files: Readonly<Record<string, string>> = child("db")) {
+async function runChartChild(
+  dataManifest: string,
+  files: Readonly<Record<string, string>> = child("db"),
+) {
   const manager = runWithCreationTimes();
   manager.hooks.renderers = [CHART_RENDERER];
   return runParent(
-    { ...files, "db/secret.yaml": PASSWORD_SECRET_TEXT, "db/data.yaml": data },
+    { ...files, "db/secret.yaml": PASSWORD_SECRET_TEXT, "db/data.yaml": dataManifest },
     {},
     manager,
   );
@@ -77,8 +80,8 @@ describe("removing a child", () => {
     ["a StatefulSet", manifest("apps/v1", "StatefulSet", {})],
     ["an operator's database", manifest("postgresql.cnpg.io/v1", "Cluster", {})],
     ["a database whose operator keeps the claims", manifest("k8s.mariadb.com/v1", "MariaDB", {})],
-  ])("whose chart renders %s needs a confirmation", async (_, data) => {
-    const agent = await runChart(data);
+  ])("whose chart renders %s needs a confirmation", async (_, dataManifest) => {
+    const agent = await runChartChild(dataManifest);
     await agent.push(WITHOUT_DB);
     expect(agent.deletes()).toEqual([]);
     expect(agent.statusOf("db")?.orphans[0]?.reason).toMatch(
@@ -89,13 +92,13 @@ describe("removing a child", () => {
   });
 
   test("is not confirmed by the prune confirmation of an earlier commit", async () => {
-    const agent = await runChart(CLAIM);
-    const earlier = await agent.push(
+    const agent = await runChartChild(CLAIM);
+    const earlierCommit = await agent.push(
       { "db/a.yaml": configMapText("db", "2") },
       CONFIRM_PRUNE_COMMIT_MESSAGE,
     );
-    await agent.editState("db", { confirmedPrune: earlier });
-    await agent.editState("prod", { confirmedPrune: earlier });
+    await agent.editState("db", { confirmedPrune: earlierCommit });
+    await agent.editState("prod", { confirmedPrune: earlierCommit });
     await agent.push(WITHOUT_DB);
     await agent.restart();
     expect(agent.deletes()).toEqual([]);
@@ -103,7 +106,7 @@ describe("removing a child", () => {
   });
 
   test("is not confirmed by a trailer that names a different parent", async () => {
-    const agent = await runChart(CLAIM, { ...child("db"), ...child("team", PARENT) });
+    const agent = await runChartChild(CLAIM, { ...child("db"), ...child("team", PARENT) });
     await agent.push(WITHOUT_DB, "Remove it\n\nLockstep-Confirm-Prune: team");
     expect(agent.deletes()).toEqual([]);
   });
@@ -115,73 +118,78 @@ describe("the generated password of a removed child", () => {
     ["the claims of a StatefulSet", statefulSet("Retain")],
   ])(
     "is kept together with %s, and is reused when the child is declared again",
-    async (_, data) => {
-      const agent = await runChart(data);
-      const password = live(agent, SECRET)["data"];
+    async (_, dataManifest) => {
+      const agent = await runChartChild(dataManifest);
+      const password = live(agent, SECRET_ID)["data"];
       expect(STATE_OBJECT_IDS.filter(agent.has)).toEqual(STATE_OBJECT_IDS);
       await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
       expect([...STATE_OBJECT_IDS, "ConfigMap/shop/db"].filter(agent.has)).toEqual([]);
       await agent.restart(child("db"));
-      expect(live(agent, SECRET)["data"]).toEqual(password);
-      expect(labelOf(live(agent, SECRET), "lockstep.dev/stack")).toBe("db");
+      expect(live(agent, SECRET_ID)["data"]).toEqual(password);
+      expect(labelOf(live(agent, SECRET_ID), "lockstep.dev/stack")).toBe("db");
     },
   );
 
   test.each([
     ["path", { ...child("db", { source: { path: "x" } }), "x/x.yaml": configMapText("x", "1") }],
     ["namespace", child("db", { namespace: "other", createNamespace: true })],
-  ])("stays with the claims if a new %s replaced the child before", async (_, changes) => {
-    const agent = await runChart(statefulSet("Retain"));
-    const password = live(agent, SECRET)["data"];
+  ])("is kept with the claims if the child's %s changed before the removal", async (_, changes) => {
+    const agent = await runChartChild(statefulSet("Retain"));
+    const password = live(agent, SECRET_ID)["data"];
     await agent.push(changes, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
     await agent.restart(WITHOUT_DB);
     await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(STATE_OBJECT_IDS.filter(agent.has)).toEqual([]);
     await agent.push(child("db"));
-    expect(live(agent, SECRET)["data"]).toEqual(password);
+    expect(live(agent, SECRET_ID)["data"]).toEqual(password);
   });
 
   test("is pruned as usual after the removal was reverted", async () => {
-    const agent = await runChart(statefulSet("Retain"));
+    const agent = await runChartChild(statefulSet("Retain"));
     await agent.push(WITHOUT_DB);
     await agent.push(child("db"), "Revert");
     await agent.push({ "db/secret.yaml": null });
-    expect(agent.deletes()).toEqual([SECRET]);
+    expect(agent.deletes()).toEqual([SECRET_ID]);
   });
 
   test("stays if the agent stops right after it has deleted the StatefulSet", async () => {
-    const agent = await runChart(statefulSet("Retain"));
+    const agent = await runChartChild(statefulSet("Retain"));
     agent.cluster.onRequest = (line) => {
       const isWrite = /^(?:apply|delete|patch) /.test(line);
       if (isWrite && !agent.has("StatefulSet.apps/shop/db")) {
         throw new ClusterError("unreachable", "down");
       }
-      if (line === `delete ${SECRET}`) throw new ClusterError("unreachable", "down");
+      if (line === `delete ${SECRET_ID}`) throw new ClusterError("unreachable", "down");
     };
     await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
     expect(agent.has("StatefulSet.apps/shop/db")).toBe(false);
     await agent.uninstall();
     agent.cluster.onRequest = () => undefined;
     await agent.install({ prod: agent.prod });
-    expect([SECRET, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([SECRET]);
+    expect([SECRET_ID, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([SECRET_ID]);
   });
 
   test.each([
-    ["it has no data", configMapText("b", "1")],
-    ["its StatefulSet has no claims", manifest("apps/v1", "StatefulSet", {})],
-    ["its data is deleted too", statefulSet("Delete")],
-  ])("is deleted if %s", async (_, data) => {
-    const agent = await runChart(data);
+    ["the child has no data", configMapText("b", "1")],
+    ["the child's StatefulSet has no claims", manifest("apps/v1", "StatefulSet", {})],
+    ["the child's data is deleted too", statefulSet("Delete")],
+  ])("is deleted if %s", async (_, dataManifest) => {
+    const agent = await runChartChild(dataManifest);
     await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    expect([SECRET, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([]);
+    expect([SECRET_ID, ...STATE_OBJECT_IDS].filter(agent.has)).toEqual([]);
   });
 
   test("is not left in the inputs Secret, where a later parent of the same name could read it", async () => {
-    const agent = await runChart(CLAIM, { ...child("team", PARENT), ...child("db", {}, "team") });
+    const agent = await runChartChild(CLAIM, {
+      ...child("team", PARENT),
+      ...child("db", {}, "team"),
+    });
     await agent.push({ "clusters/prod/team.yaml": null }, CONFIRM_PRUNE_COMMIT_MESSAGE);
-    const left = [...agent.cluster.objects.keys()].filter((key) => key.includes("/agents/"));
-    expect(left.filter((key) => !key.includes("lockstep-prod"))).toEqual([]);
+    const remainingKeys = [...agent.cluster.objects.keys()].filter((key) =>
+      key.includes("/agents/"),
+    );
+    expect(remainingKeys.filter((key) => !key.includes("lockstep-prod"))).toEqual([]);
   });
 });
 

@@ -75,15 +75,15 @@ describe("after a failover", () => {
       if (line === "tip") await new Promise<void>((done) => void leader.clock.after(3_000, done));
     };
     for (const poll of standby.schedules) poll();
-    const holds = new Set<string | undefined>();
+    const holdReasons = new Set<string | undefined>();
     for (let step = 0; step < 70; step += 1) {
       await standby.clock.advance(1_000);
       const { setup, source: tracker } = standby.stackOf("db") ?? {};
       if (setup === undefined || tracker?.desired?.revision !== leader.firstCommit) continue;
-      holds.add(standby.registry.children.findRemovalHold(setup.config));
+      holdReasons.add(standby.registry.children.findRemovalHold(setup.config));
     }
-    expect(holds).toContain("waits for its parent's newest commit");
-    expect(holds).not.toContain(undefined);
+    expect(holdReasons).toContain("waits for its parent's newest commit");
+    expect(holdReasons).not.toContain(undefined);
     expect(leader.deletes()).toEqual([]);
     expect(standby.statusOf("db")?.orphans[0]?.reason).toContain("holds data");
   });
@@ -111,19 +111,19 @@ describe("after a failover", () => {
 describe("the removal of a child", () => {
   test.each([
     ["has an invalid declaration", child("db", { sorce: {} })],
-    ["is only observed", child("db", { mode: "observe" })],
-    ["is switched off", child("db", { mode: "off" })],
+    ["is in observe mode", child("db", { mode: "observe" })],
+    ["is in mode off", child("db", { mode: "off" })],
     ["depends on a stack that does not exist", child("db", { dependsOn: ["nothing"] })],
     [
       "has an invalid file",
       { ...child("db"), "db/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [" },
     ],
     ["has an object of an unknown kind", { ...child("db"), "db/x.yaml": SERVICE_MONITOR_TEXT }],
-  ])("completes for a child that %s", async (_, files) => {
-    for (const start of [child("db"), {}]) {
+  ])("completes if the child %s", async (_, files) => {
+    for (const initialFiles of [child("db"), {}]) {
       const manager = runFakeManager();
       manager.cluster.unservedKinds.add("ServiceMonitor.monitoring.coreos.com");
-      const agent = await runParent(start, {}, manager);
+      const agent = await runParent(initialFiles, {}, manager);
       await agent.push(files);
       await agent.push(WITHOUT_DB);
       await agent.clock.advance(40_000);
@@ -133,7 +133,7 @@ describe("the removal of a child", () => {
   });
 
   test.each([
-    ["a sibling that is switched off", child("x", { mode: "off" })],
+    ["a sibling in mode off", child("x", { mode: "off" })],
     ["a sibling that waits for a missing stack", child("x", { dependsOn: ["nothing"] })],
     ["an unknown kind in the parent", { "clusters/prod/m.yaml": SERVICE_MONITOR_TEXT }],
     [
@@ -222,10 +222,12 @@ describe("the removal of a child", () => {
 });
 
 describe("a removed child keeps its objects and its state ConfigMap", () => {
-  const KEPT = { "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }") };
+  const PRUNE_DISABLED_FILES = {
+    "db/a.yaml": configMapText("db", "1", "{ lockstep.dev/prune: disabled }"),
+  };
 
   test("while it is suspended", async () => {
-    const agent = await runParent({ ...child("db"), ...KEPT });
+    const agent = await runParent({ ...child("db"), ...PRUNE_DISABLED_FILES });
     await agent.editState("db", { suspendedSince: "2026-01-01T00:00:00Z" });
     await agent.push(WITHOUT_DB);
     expect(ownerOf(agent)).toBe("db");
@@ -235,7 +237,7 @@ describe("a removed child keeps its objects and its state ConfigMap", () => {
 
   test("while the newest commit, which may declare it, is invalid", async () => {
     const team = child("team", { ...PARENT, allow: { namespaces: ["shop"] } });
-    const agent = await runParent({ ...team, ...child("db", {}, "team"), ...KEPT });
+    const agent = await runParent({ ...team, ...child("db", {}, "team"), ...PRUNE_DISABLED_FILES });
     await agent.editState("prod", { suspendedSince: "2026-01-01T00:00:00Z" });
     await agent.push({ "clusters/prod/team.yaml": null });
     await agent.push({ ...team, "clusters/prod/x.yaml": "apiVersion: v1\nkind: Secret\ndata: [" });
@@ -271,7 +273,7 @@ describe("a removed child keeps its objects and its state ConfigMap", () => {
     expect(DB_OBJECT_IDS.filter(agent.has)).toEqual(["ConfigMap/agents/lockstep-db"]);
   });
 
-  test("while the commit that says whether its objects may be pruned is unreadable", async () => {
+  test("while its last commit, which holds the modes of its objects, cannot be read", async () => {
     const agent = await runParent(child("db"));
     const source = agent.repository("prod");
     source.onRequest = (line) => {

@@ -13,11 +13,11 @@ import {
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
-const APP = { "apps/a/a.yaml": configMapText("a", "1") };
+const FOLDER_CHILD_FILES = { "apps/a/a.yaml": configMapText("a", "1") };
 
 describe("a child that is no longer declared", () => {
   test("has its objects deleted, then its state ConfigMap, but not its namespace", async () => {
-    const agent = await runParent({ ...APP, ...child("db") });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
     await agent.push({ "apps/a/a.yaml": null });
     expect(agent.deletes()).toEqual(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"]);
     expect([agent.has("Namespace/a"), agent.has("ConfigMap/agents/lockstep-a")]).toEqual([
@@ -28,13 +28,13 @@ describe("a child that is no longer declared", () => {
   });
 
   test("is found and removed after a restart", async () => {
-    const agent = await runParent({ ...APP, ...child("db") });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
     await agent.restart(WITHOUT_DB);
     expect(["ConfigMap/shop/db", "ConfigMap/agents/lockstep-db"].filter(agent.has)).toEqual([]);
     expect(agent.has("ConfigMap/a/a")).toBe(true);
   });
 
-  test("keeps its parent out of sync, and resumes when it is declared again", async () => {
+  test("keeps its parent out of sync until it is pruned, and syncs again if it is declared again", async () => {
     const agent = await runParent(child("db"));
     agent.cluster.onRequest = (line) => {
       if (line.startsWith("delete ")) throw new ClusterError("forbidden", "no");
@@ -105,10 +105,10 @@ describe("a child that is no longer declared", () => {
   });
 
   test.each([
-    ["a keep annotation", {}, "{ lockstep.dev/prune: disabled }"],
+    ["an annotation that disables pruning", {}, "{ lockstep.dev/prune: disabled }"],
     ["a mode annotation", {}, "{ lockstep.dev/mode: create-only }"],
     ["prune.enabled: false", { prune: { enabled: false } }, "{}"],
-  ])("releases an object with %s", async (_, spec, annotations) => {
+  ])("releases an object instead of deleting it, given %s", async (_, spec, annotations) => {
     const agent = await runParent({
       ...child("db", spec),
       "db/a.yaml": configMapText("db", "1", annotations),
@@ -119,7 +119,7 @@ describe("a child that is no longer declared", () => {
     expect(agent.has("ConfigMap/agents/lockstep-db")).toBe(false);
   });
 
-  test("deletes nothing while its parent observes", async () => {
+  test("deletes nothing while its parent is in observe mode", async () => {
     const agent = await runParent(child("db"));
     await agent.install({ prod: { ...agent.prod, mode: "observe" } });
     await agent.push(WITHOUT_DB);
@@ -140,7 +140,7 @@ describe("a child that is no longer declared", () => {
   });
 
   test("stays when `children` or the parent leaves the configuration", async () => {
-    const agent = await runParent(APP);
+    const agent = await runParent(FOLDER_CHILD_FILES);
     await agent.install({ prod: { source: agent.prod.source } });
     await agent.uninstall();
     expect(["ConfigMap/a/a", "ConfigMap/agents/lockstep-a"].every(agent.has)).toBe(true);
@@ -163,7 +163,7 @@ describe("an unreadable declaration", () => {
     ["a syntax error", SYNTAX_ERROR],
     ["a misspelled group", stackDocument("db", {}).replace("lockstep.dev", "lockstep.dv")],
     ["an invalid name", stackDocument("DB", {})],
-    ["a file that is no manifest", "{{ template"],
+    ["a file that is not a manifest", "{{ template"],
   ])("with %s does not count as removed, even after a restart", async (_, text) => {
     const agent = await runParent(child("db"));
     agent.cluster.unservedKinds.add("Stack.lockstep.dv");
@@ -175,7 +175,7 @@ describe("an unreadable declaration", () => {
   });
 
   test("does not hold its siblings, and is reported on the parent", async () => {
-    const agent = await runParent(APP);
+    const agent = await runParent(FOLDER_CHILD_FILES);
     await agent.push({
       "clusters/prod/db.yaml": `${SYNTAX_ERROR}spec: { dependsOn: [a] }`,
       "apps/a/a.yaml": configMapText("a", "2"),
@@ -184,20 +184,26 @@ describe("an unreadable declaration", () => {
     expect(agent.statusOf("prod")?.children?.rejected[0]?.where).toContain("clusters/prod/db.yaml");
   });
 
-  const UNREAD = [
+  const BROKEN_DECLARATIONS = [
     ["a syntax error", { "clusters/prod/x.yaml": SYNTAX_ERROR.replace("db", "x") }],
     ["an invalid name", { "apps/_x/x.yaml": configMapText("x", "1") }],
     ["a name in use", { "clusters/prod/x.yaml": stackDocument("prod", {}) }],
   ] as const;
 
-  test.each(UNREAD)("with %s does not hold the removal of another child", async (_, files) => {
-    const agent = await runParent({ "apps/web/w.yaml": configMapText("web", "1") });
-    await agent.push({ ...files, "apps/web/w.yaml": null });
-    expect(agent.deletes()).toEqual(["ConfigMap/web/web", "ConfigMap/agents/lockstep-web"]);
-  });
+  test.each(BROKEN_DECLARATIONS)(
+    "with %s does not hold the removal of another child",
+    async (_, files) => {
+      const agent = await runParent({ "apps/web/w.yaml": configMapText("web", "1") });
+      await agent.push({ ...files, "apps/web/w.yaml": null });
+      expect(agent.deletes()).toEqual(["ConfigMap/web/web", "ConfigMap/agents/lockstep-web"]);
+    },
+  );
 
   test.each([
-    ["that is cut off", { "clusters/prod/db.yaml": SYNTAX_ERROR.replace("db", "x") }],
+    [
+      "that is cut off and names another stack",
+      { "clusters/prod/db.yaml": SYNTAX_ERROR.replace("db", "x") },
+    ],
     ["in a new file", { ...WITHOUT_DB, "clusters/prod/x.yaml": SYNTAX_ERROR }],
   ])("%s does not make the child count as removed", async (_, changes) => {
     const agent = await runParent(child("db"));
@@ -205,7 +211,7 @@ describe("an unreadable declaration", () => {
     expect(agent.configOf("db")?.parent).toMatchObject({ invalid: { hasLastGood: true } });
   });
 
-  test("that mentions a folder does not change the namespace of the child that a Stack document declares for it", async () => {
+  test("that mentions a folder's name does not change the namespace of that folder's validly declared child", async () => {
     const agent = await runParent({
       "clusters/prod/db.yaml": stackDocument("db", { source: { path: "apps/db" } }),
       "apps/db/a.yaml": configMapText("db", "1"),
@@ -295,13 +301,13 @@ describe("the prune limit of a parent", () => {
   const paths = Array.from({ length: 4 }, (_, index) => `apps/a${index}/a.yaml`);
   const LIMIT = { prune: { limit: { objects: 3 } } };
 
-  function apps(text: string | null, count = paths.length) {
+  function appFiles(text: string | null, count = paths.length) {
     return Object.fromEntries(paths.slice(0, count).map((path) => [path, text]));
   }
 
   test("allows the removal of children up to the limit", async () => {
-    const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
-    await agent.push(apps(null, 3));
+    const agent = await runParent(appFiles(configMapText("a", "1")), LIMIT);
+    await agent.push(appFiles(null, 3));
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
   });
 
@@ -311,7 +317,7 @@ describe("the prune limit of a parent", () => {
   ])(
     "counts the orphans of all %s together, even if one child is slow to start or plan",
     async (_, text) => {
-      const agent = await runParent(apps(configMapText("a", "1")), LIMIT);
+      const agent = await runParent(appFiles(configMapText("a", "1")), LIMIT);
       async function delay(name: string): Promise<void> {
         if (name.includes("a3")) {
           await new Promise<void>((resolve) => void agent.clock.after(1_000, resolve));
@@ -320,7 +326,7 @@ describe("the prune limit of a parent", () => {
       agent.hooks.onOpen = delay;
       agent.cluster.onRequest = async (line) =>
         line.startsWith("read ") ? delay(line) : undefined;
-      await agent.push(apps(text));
+      await agent.push(appFiles(text));
       expect(agent.deletes()).toEqual([]);
       expect(agent.statusOf("a0")?.orphans[0]?.reason).toMatch(/4 objects of \d.*Prune: prod"/);
       await agent.push({}, CONFIRM_PRUNE_COMMIT_MESSAGE);
@@ -329,21 +335,21 @@ describe("the prune limit of a parent", () => {
   );
 
   test("is lifted for one child by a trailer with its name, and for all by a confirmation in the parent's state", async () => {
-    const agent = await runParent(apps(configMapText("a", "1")), {
+    const agent = await runParent(appFiles(configMapText("a", "1")), {
       prune: { limit: { objects: 1 } },
     });
-    const commit = await agent.push(apps(null), "Remove them\n\nLockstep-Confirm-Prune: a1");
+    const commit = await agent.push(appFiles(null), "Remove them\n\nLockstep-Confirm-Prune: a1");
     expect(agent.deletes()).toEqual(["ConfigMap/a1/a", "ConfigMap/agents/lockstep-a1"]);
     await agent.editState("prod", { confirmedPrune: commit });
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 0 } });
   });
 
   test("always requires a confirmation to remove a child with data, as when its folder is renamed", async () => {
-    const agent = await runParent({ ...APP, "apps/a/claim.yaml": CLAIM });
+    const agent = await runParent({ ...FOLDER_CHILD_FILES, "apps/a/claim.yaml": CLAIM });
     await agent.push({
       "apps/a/a.yaml": null,
       "apps/a/claim.yaml": null,
-      "apps/b/a.yaml": APP["apps/a/a.yaml"],
+      "apps/b/a.yaml": FOLDER_CHILD_FILES["apps/a/a.yaml"],
     });
     expect(agent.deletes()).toEqual([]);
     expect(agent.statusOf("a")?.orphans[0]?.reason).toContain(
@@ -364,8 +370,8 @@ describe("a renamed child", () => {
     const agent = await runParent({ ...child("db"), "db/job.yaml": JSON.stringify(job) });
     const created = live(agent, "Job.batch/shop/migrate");
     const status = { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] };
-    const version = { ...objectAt(created, "metadata"), resourceVersion: "1000000" };
-    agent.cluster.put({ ...created, metadata: version, status });
+    const newMetadata = { ...objectAt(created, "metadata"), resourceVersion: "1000000" };
+    agent.cluster.put({ ...created, metadata: newMetadata, status });
     await agent.clock.advance(10_000);
     await agent.push({ "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
     expect(agent.deletes()).toEqual(["ConfigMap/agents/lockstep-db"]);
@@ -394,7 +400,7 @@ describe("a renamed child", () => {
   });
 });
 
-async function withFormerStack(settings: JsonObject = {}) {
+async function declareChildWithNameOfFormerStack(settings: JsonObject = {}) {
   const agent = await runParent({});
   agent
     .repository("db")
@@ -407,13 +413,13 @@ async function withFormerStack(settings: JsonObject = {}) {
 
 describe("the name of a child", () => {
   test("is rejected if a formerly configured stack had it", async () => {
-    const agent = await withFormerStack();
+    const agent = await declareChildWithNameOfFormerStack();
     expect(agent.cluster.writes().filter((line) => !line.endsWith("lockstep-prod"))).toEqual([]);
     expect(agent.statusOf("prod")?.children?.rejected[0]?.what).toContain("the name db is in use");
   });
 
   test("may be that of a formerly configured stack if children.allow.stacks lists it", async () => {
-    const agent = await withFormerStack({
+    const agent = await declareChildWithNameOfFormerStack({
       children: { from: ["lockstep"], allow: { stacks: ["db"] } },
     });
     expect(agent.deletes()).toEqual(["ConfigMap/shop/b"]);
@@ -438,7 +444,7 @@ describe("the name of a child", () => {
     expect(agent.statusOf("prod")?.inSync).toBe(false);
   });
 
-  test("passes to a configured stack of that name, whose objects survive the removal of the declaration", async () => {
+  test("is taken over by a configured stack of that name, whose objects survive when the child's declaration is removed", async () => {
     const agent = await runParent(child("db"));
     agent.repository("db").commit({ "a.yaml": configMapText("db", "2") });
     await agent.install({ prod: agent.prod, db: {} });

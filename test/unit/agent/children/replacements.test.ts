@@ -9,23 +9,27 @@ function folderFiles(name: string, objects: readonly string[] | null) {
 }
 
 /** Replaces the folder `old` with `new`, while the server refuses the writes that match. */
-async function renameFolder(before: readonly string[], after: readonly string[], refused: RegExp) {
-  const agent = await runParent(folderFiles("old", before));
+async function renameFolder(
+  oldObjectNames: readonly string[],
+  newObjectNames: readonly string[],
+  refusedRequests: RegExp,
+) {
+  const agent = await runParent(folderFiles("old", oldObjectNames));
   agent.cluster.onRequest = (line) => {
-    if (refused.test(line)) throw new ClusterError("forbidden", "no");
+    if (refusedRequests.test(line)) throw new ClusterError("forbidden", "no");
   };
-  await agent.push({ ...folderFiles("old", null), ...folderFiles("new", after) });
+  await agent.push({ ...folderFiles("old", null), ...folderFiles("new", newObjectNames) });
   return agent;
 }
 
 describe("a renamed folder", () => {
   test.each([
     ["the same names", ["a", "b"], ["a", "b"]],
-    ["the stack's name", ["old-a", "old-b"], ["new-a", "new-b"]],
+    ["the stack's name as a prefix", ["old-a", "old-b"], ["new-a", "new-b"]],
   ])(
     "whose objects have %s keeps the old objects until the new ones exist",
-    async (_, before, after) => {
-      const agent = await renameFolder(before, after, /ConfigMap\/new\//);
+    async (_, oldObjectNames, newObjectNames) => {
+      const agent = await renameFolder(oldObjectNames, newObjectNames, /ConfigMap\/new\//);
       expect(agent.deletes()).toEqual([]);
       expect(agent.statusOf("old")?.orphans[0]?.reason).toContain("waits for stack new");
       agent.cluster.onRequest = () => undefined;

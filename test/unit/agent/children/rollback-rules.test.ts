@@ -13,71 +13,69 @@ import {
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
-type Parent = Awaited<ReturnType<typeof runParent>>;
+type Agent = Awaited<ReturnType<typeof runParent>>;
 
-function stateOf(parent: Parent, stack: string) {
-  return readStoredState(live(parent, `ConfigMap/agents/lockstep-${stack}`));
+function stateOf(agent: Agent, stack: string) {
+  return readStoredState(live(agent, `ConfigMap/agents/lockstep-${stack}`));
 }
 
-async function rollBack(parent: Parent): Promise<void> {
-  const records = parseRollouts(stateOf(parent, "prod").rollouts);
-  const choice = chooseRollback({ stack: "prod", records, reason: "", nowMs: parent.clock.now() });
+async function rollBack(agent: Agent): Promise<void> {
+  const records = parseRollouts(stateOf(agent, "prod").rollouts);
+  const choice = chooseRollback({ stack: "prod", records, reason: "", nowMs: agent.clock.now() });
   assert(choice.kind === "chosen");
-  parent.cluster.requests.length = 0;
-  await parent.editState("prod", { rollback: JSON.stringify(choice.rollback) });
-  await parent.clock.advance(30_000);
+  agent.cluster.requests.length = 0;
+  await agent.editState("prod", { rollback: JSON.stringify(choice.rollback) });
+  await agent.clock.advance(30_000);
 }
 
 test("a rollback removes a new child, unless it has data or a child with data depends on it", async () => {
-  const parent = await runParent(child("web"));
-  await parent.push({
+  const agent = await runParent(child("web"));
+  await agent.push({
     ...child("operator"),
     ...child("db", { dependsOn: ["operator"] }),
     "db/claim.yaml": CLAIM,
     ...child("cache"),
   });
-  await rollBack(parent);
-  expect(parent.deletes()).toEqual(["ConfigMap/shop/cache", "ConfigMap/agents/lockstep-cache"]);
-  const claim = live(parent, "PersistentVolumeClaim/shop/data");
+  await rollBack(agent);
+  expect(agent.deletes()).toEqual(["ConfigMap/shop/cache", "ConfigMap/agents/lockstep-cache"]);
+  const claim = live(agent, "PersistentVolumeClaim/shop/data");
   expect(textAt(claim, "metadata", "labels", "lockstep.dev/stack")).toBe("db");
-  expect(readStatus(stateOf(parent, "prod").status)?.rollout).toBe("complete");
-  await parent.restart();
-  await parent.clock.advance(30_000);
-  expect(parent.deletes()).toEqual([]);
-  await parent.editState("prod", { rollback: "" });
-  await parent.clock.advance(30_000);
-  expect(parent.statusOf("db")).toMatchObject({ orphans: [], objects: [{}, {}] });
-  expect(parent.deletes()).toEqual([]);
+  expect(readStatus(stateOf(agent, "prod").status)?.rollout).toBe("complete");
+  await agent.restart();
+  await agent.clock.advance(30_000);
+  expect(agent.deletes()).toEqual([]);
+  await agent.editState("prod", { rollback: "" });
+  await agent.clock.advance(30_000);
+  expect(agent.statusOf("db")).toMatchObject({ orphans: [], objects: [{}, {}] });
+  expect(agent.deletes()).toEqual([]);
 });
 
 test("a trailer in the commit that a rollback returns to confirms no prune", async () => {
-  const parent = await runParent(child("web"));
-  await parent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRM_PRUNE_COMMIT_MESSAGE);
-  const names = Array.from({ length: 11 }, (_, at) => "abcdefghijk"[at] ?? "");
-  await parent.push(
+  const agent = await runParent(child("web"));
+  await agent.push({ "web/a.yaml": configMapText("web", "2") }, CONFIRM_PRUNE_COMMIT_MESSAGE);
+  const names = Array.from({ length: 11 }, (_, index) => "abcdefghijk"[index] ?? "");
+  await agent.push(
     Object.fromEntries(names.map((each) => [`web/x${each}.yaml`, configMapText(each, "1")])),
   );
-  await rollBack(parent);
-  expect(parent.deletes()).toEqual([]);
-  expect(readStatus(stateOf(parent, "web").status)?.orphans[0]?.reason).toContain(
-    "--confirm-prune",
-  );
+  await rollBack(agent);
+  expect(agent.deletes()).toEqual([]);
+  expect(readStatus(stateOf(agent, "web").status)?.orphans[0]?.reason).toContain("--confirm-prune");
 });
 
 test("a child is rolled back before the children that it depends on", async () => {
   const names = ["db", "api", "web"];
-  const parent = await runParent({
+  const agent = await runParent({
     ...child("db"),
     ...child("api", { dependsOn: ["db"] }),
     ...child("web", { dependsOn: ["api"] }),
   });
-  await parent.clock.advance(20_000);
-  await parent.push(
+  await agent.clock.advance(20_000);
+  await agent.push(
     Object.fromEntries(names.map((each) => [`${each}/a.yaml`, configMapText(each, "2")])),
   );
-  await parent.clock.advance(20_000);
-  await rollBack(parent);
-  const applied = parent.cluster.requests.flatMap(
+  await agent.clock.advance(20_000);
+  await rollBack(agent);
+  const applied = agent.cluster.requests.flatMap(
     (line) => /^apply ConfigMap\/shop\/(\w+)/.exec(line)?.[1] ?? [],
   );
   expect(applied).toEqual(["web", "api", "db"]);

@@ -30,8 +30,8 @@ async function runParentWithChildren() {
       ["a/a", "new/new", "shop/db"].map((id) =>
         textAt(agent.cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x"),
       ),
-    /** Writes the state from another process, as the command does. */
-    suspend: async (name: string, suspension?: { reason: string; until: string }) => {
+    /** Suspends a stack from another process, as `lockstep suspend` does. Without `suspension`, resumes it. */
+    setSuspension: async (name: string, suspension?: { reason: string; until: string }) => {
       const config = agent.configOf(name);
       if (config === undefined) throw new Error(`no stack ${name}`);
       const stacks = new ConfiguredStacks([config]);
@@ -49,13 +49,13 @@ const SUSPENSION = { reason: "freeze", until: "" };
 
 test("a suspended parent stops all its descendants, including new ones, until it is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("prod", SUSPENSION);
+  await agent.setSuspension("prod", SUSPENSION);
   expect(agent.statusOf("db")?.suspended?.reason).toBe("stack prod above it is suspended (freeze)");
   await agent.push(CHANGES);
   expect(agent.values()).toEqual(["1", undefined, "1"]);
   expect(agent.statusOf("new")).toMatchObject({ inSync: false, suspended: { until: "" } });
 
-  await agent.suspend("prod");
+  await agent.setSuspension("prod");
   await agent.clock.advance(10_000);
   expect(agent.values()).toEqual(["2", "2", "2"]);
   expect(agent.statusOf("db")?.suspended).toBeUndefined();
@@ -63,9 +63,9 @@ test("a suspended parent stops all its descendants, including new ones, until it
 
 test("a child with its own suspension stays suspended when its parent is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("team", SUSPENSION);
-  await agent.suspend("prod", SUSPENSION);
-  await agent.suspend("prod");
+  await agent.setSuspension("team", SUSPENSION);
+  await agent.setSuspension("prod", SUSPENSION);
+  await agent.setSuspension("prod");
   await agent.push(CHANGES);
   expect(agent.values()).toEqual(["2", "2", "1"]);
 });
@@ -73,7 +73,7 @@ test("a child with its own suspension stays suspended when its parent is resumed
 test("the children resume when the parent's suspension expires", async () => {
   const agent = await runParentWithChildren();
   const until = new Date(agent.clock.now() + 30_000).toISOString();
-  await agent.suspend("prod", { reason: "", until });
+  await agent.setSuspension("prod", { reason: "", until });
   await agent.push(CHANGES);
   expect(agent.values()).toEqual(["1", undefined, "1"]);
   await agent.clock.advance(30_000);
@@ -82,11 +82,11 @@ test("the children resume when the parent's suspension expires", async () => {
 
 test("a suspended child stays suspended after a rename, until its former name is resumed", async () => {
   const agent = await runParentWithChildren();
-  await agent.suspend("db", SUSPENSION);
+  await agent.setSuspension("db", SUSPENSION);
   await agent.push({ ...CHANGES, "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
   expect(agent.values()).toEqual(["2", "2", "1"]);
   expect(agent.statusOf("pg")?.suspended?.reason).toContain("stack db, which it replaces");
-  await agent.suspend("db");
+  await agent.setSuspension("db");
   await agent.clock.advance(10_000);
   expect(agent.values()).toEqual(["2", "2", "2"]);
   expect(agent.statusOf("prod")?.inSync).toBe(true);

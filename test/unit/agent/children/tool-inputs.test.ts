@@ -17,9 +17,9 @@ import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 import { findLeaks, needlesOf } from "../../../support/cli/leaks.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-const [SECRET, ROTATED] = ["k7Qw2mZx9pLr4vTn", "Hs8dYc3uJe6bNa1f"];
+const [SECRET, ROTATED_SECRET] = ["k7Qw2mZx9pLr4vTn", "Hs8dYc3uJe6bNa1f"];
 /** The forms of both secrets that must not appear in any output. */
-const NEEDLES = [...needlesOf("secret", SECRET), ...needlesOf("rotated", ROTATED)];
+const SECRET_FORMS = [...needlesOf("secret", SECRET), ...needlesOf("rotated", ROTATED_SECRET)];
 
 async function runWithInputs(
   files: Record<string, string>,
@@ -53,7 +53,7 @@ async function runWithInputs(
   };
 }
 
-const SECRET_USERS = {
+const FILES_USING_SECRET = {
   "clusters/prod/db.yaml": helmRelease("db", { values: { x: "a-${TOKEN}" } }),
   "clusters/prod/team.yaml": kustomization("team", {
     postBuild: { substitute: { PASS: "${TOKEN}" } },
@@ -63,34 +63,34 @@ const SECRET_USERS = {
 };
 
 test("a secret reaches children and grandchildren, but appears in no output, even after a rotation and a restart", async () => {
-  const agent = await runWithInputs(SECRET_USERS);
+  const agent = await runWithInputs(FILES_USING_SECRET);
   const names = ["db", "plain", "deep"];
   expect(names.map(agent.valueOf)).toEqual([`a-${SECRET}`, SECRET, `b-${SECRET.toUpperCase()}`]);
   expect(names.map(agent.digestOf)).toEqual(names.map(() => expect.stringMatching(/^secret-/)));
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 
   await agent.uninstall();
-  agent.cluster.put(dataObject("Secret", "vars", { TOKEN: ROTATED }));
+  agent.cluster.put(dataObject("Secret", "vars", { TOKEN: ROTATED_SECRET }));
   for (const name of names) {
     const live = agent.liveOf(name);
     agent.cluster.put({ ...live, data: { x: `edited ${textAt(live, "data", "x")}` } });
   }
   await agent.install({ prod: { ...agent.prod, mode: "observe" } });
   expect(agent.statusOf("shop-db-helm")?.inSync).toBe(false);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 
   await agent.install({ prod: agent.prod });
-  expect(agent.valueOf("db")).toBe(`a-${ROTATED}`);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(agent.valueOf("db")).toBe(`a-${ROTATED_SECRET}`);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 });
 
 test("a child that restarts with an invalid declaration still masks the secret of its stored inputs", async () => {
-  const agent = await runWithInputs(SECRET_USERS);
+  const agent = await runWithInputs(FILES_USING_SECRET);
   const digest = agent.digestOf("db");
   await agent.restart({ "clusters/prod/db.yaml": helmRelease("db", { bogus: 1 }) });
   await agent.put({ ...agent.liveOf("db"), data: { x: "edited" } });
   expect([agent.valueOf("db"), agent.digestOf("db")]).toEqual([`a-${SECRET}`, digest]);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 });
 
 test.each([
@@ -115,20 +115,20 @@ test.each([
       ),
     },
   ],
-])("%s is held if %s has a secret", async (stack, field, files) => {
+])("%s reports an error if %s contains a secret", async (stack, field, files) => {
   const agent = await runWithInputs(files);
   expect(agent.errorsOf(stack)).toEqual([`${field} contains a secret value`]);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 });
 
-test("a secret in commonMetadata makes the objects sensitive", async () => {
+test("a secret in commonMetadata gives the objects a `secret-` digest, and appears in no output", async () => {
   const commonMetadata = { annotations: { a: "${TOKEN}" } };
   const agent = await runWithInputs({
     "clusters/prod/team.yaml": kustomization("team", { commonMetadata }),
     "team/a.yaml": JSON.stringify(dataObject("ConfigMap", "a", { x: "x" })),
   });
   expect(agent.digestOf("a")).toMatch(/^secret-/);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 });
 
 const VALUES_FROM = { valuesFrom: [{ kind: "ConfigMap", name: "values" }] };
@@ -137,13 +137,13 @@ function valuesFile(x: string): string {
   return JSON.stringify(dataObject("ConfigMap", "values", { "values.yaml": `x: ${x}` }));
 }
 
-test("values from a Secret in the cluster are watched and masked, and stay while it is missing", async () => {
+test("values from a Secret in the cluster are watched and masked, and are kept when its key is removed", async () => {
   const valuesFrom = [{ kind: "Secret", name: "db", valuesKey: "password", targetPath: "x" }];
   const agent = await runWithInputs({ "clusters/prod/db.yaml": helmRelease("db", { valuesFrom }) });
   expect(agent.errorsOf("shop-db-helm")).toEqual(["this source of values does not exist"]);
-  await agent.put(dataObject("Secret", "db", { password: ROTATED }));
+  await agent.put(dataObject("Secret", "db", { password: ROTATED_SECRET }));
   expect([agent.valueOf("db"), agent.digestOf("db")]).toEqual([
-    ROTATED,
+    ROTATED_SECRET,
     expect.stringMatching(/^secret-/),
   ]);
 
@@ -151,11 +151,11 @@ test("values from a Secret in the cluster are watched and masked, and stay while
   await agent.restart();
   await agent.put({ ...agent.liveOf("db"), data: { x: "edited" } });
   expect(agent.errorsOf("shop-db-helm")).toEqual(["this source of values has no key password"]);
-  expect(agent.valueOf("db")).toBe(ROTATED);
-  expect(findLeaks(NEEDLES, outputsOf(agent))).toEqual([]);
+  expect(agent.valueOf("db")).toBe(ROTATED_SECRET);
+  expect(findLeaks(SECRET_FORMS, outputsOf(agent))).toEqual([]);
 });
 
-test("a commit that changes a chart and its values in Git is written once", async () => {
+test("a commit that changes a chart's version and its values in Git causes one write", async () => {
   const agent = await runWithInputs({
     "clusters/prod/db.yaml": helmRelease("db", VALUES_FROM),
     "clusters/prod/values.yaml": valuesFile("one"),
@@ -171,7 +171,7 @@ test("a commit that changes a chart and its values in Git is written once", asyn
   expect(agent.cluster.writes().filter((each) => each.endsWith("shop/db"))).toHaveLength(1);
 });
 
-test("an observed child reads values and variables from Git, although the cluster lacks them", async () => {
+test("a child in observe mode reads values and variables from Git, although the cluster lacks them", async () => {
   const postBuild = { substituteFrom: [{ kind: "ConfigMap", name: "settings" }] };
   const files = {
     "clusters/prod/settings.yaml": JSON.stringify(dataObject("ConfigMap", "settings", { A: "a" })),
@@ -184,7 +184,7 @@ test("an observed child reads values and variables from Git, although the cluste
   expect([manifest?.body["data"], agent.liveOf("values")]).toEqual([{ x: "a" }, undefined]);
 });
 
-test("a secret that is filled into values in Git stays masked", async () => {
+test("a secret that is substituted into values in Git stays masked", async () => {
   const agent = await runWithInputs({
     "clusters/prod/db.yaml": helmRelease("db", VALUES_FROM),
     "clusters/prod/values.yaml": valuesFile("${TOKEN}"),

@@ -24,7 +24,7 @@ function configMapIn(namespace, name, value = "1") {
   });
 }
 
-const REPOSITORY = {
+const FILES = {
   "clusters/prod/data.yaml": yaml({
     apiVersion: "v1",
     kind: "Namespace",
@@ -37,7 +37,7 @@ const REPOSITORY = {
   "db/a.yaml": configMapIn("data", "db"),
 };
 
-test("a child waits without an error for a source that a starting stack declares", async () => {
+test("a child waits without an error for a GitRepository whose declaring stack is still starting", async () => {
   const manager = runFakeManager();
   const start = new EventTarget();
   manager.hooks.onOpen = async (name) => (name === "sources" ? once(start, "go") : undefined);
@@ -55,7 +55,7 @@ test("a child waits without an error for a source that a starting stack declares
   expect(agent.statusOf("prod").inSync).toBe(true);
 });
 
-test("a missing source is reported once the other stacks have failed to provide it", async () => {
+test("a missing GitRepository is reported once the stack that might declare it has failed to load", async () => {
   const agent = await runParent(
     {
       "clusters/prod/all.yaml": yaml(kustomization("sources"), kustomization("web", FROM_ORIGIN)),
@@ -71,8 +71,8 @@ test("a missing source is reported once the other stacks have failed to provide 
 test.each([
   ["a broken file", { "db/a.yaml": `${configMapIn("data", "db")}  - x\n` }],
   ["an unknown field", { "clusters/prod/db.yaml": yaml(kustomization("db", { colour: "red" })) }],
-])("an application with %s holds no prune or removal elsewhere", async (_, changes) => {
-  const agent = await runParent(REPOSITORY, { ...SETTINGS, namespace: "data" });
+])("a child with %s holds no prune or removal in its siblings", async (_, changes) => {
+  const agent = await runParent(FILES, { ...SETTINGS, namespace: "data" });
   await agent.push(changes);
   await agent.push({ "web/b.yaml": null });
   expect(agent.has("ConfigMap/shop/second")).toBe(false);
@@ -81,21 +81,21 @@ test.each([
   expect(agent.has("ConfigMap/data/db")).toBe(true);
 });
 
-test("a child that moves into a broken application is not deleted", async () => {
-  const agent = await runParent(REPOSITORY, { ...SETTINGS, namespace: "data" });
+test("a child whose declaration moves into a sibling with a broken file is not deleted", async () => {
+  const agent = await runParent(FILES, { ...SETTINGS, namespace: "data" });
   await agent.push({
     "clusters/prod/web.yaml": null,
     "db/web.yaml": yaml(kustomization("web")),
     "db/a.yaml": `${configMapIn("data", "db")}  - x\n`,
   });
-  await agent.push({ "db/a.yaml": REPOSITORY["db/a.yaml"] });
+  await agent.push({ "db/a.yaml": FILES["db/a.yaml"] });
   expect(agent.deletes().filter((id) => id.includes("/shop/"))).toEqual([]);
   expect(agent.configOf("web").parent.name).toBe("db");
   expect(agent.statusOf("prod").inSync).toBe(true);
 });
 
 test("a parent that does not prune leaves its child's own pruning on, and never deletes the child's objects", async () => {
-  const { "clusters/prod/web.yaml": web, ...files } = REPOSITORY;
+  const { "clusters/prod/web.yaml": web, ...files } = FILES;
   const parent = yaml(kustomization("db", { prune: false }));
   const agent = await runParent(
     { ...files, "clusters/prod/db.yaml": parent, "db/web.yaml": web },
@@ -110,19 +110,19 @@ test("a parent that does not prune leaves its child's own pruning on, and never 
 
 test("a child gets no variables from its parent", async () => {
   const agent = await runParent(
-    { ...REPOSITORY, "web/a.yaml": configMapIn("shop", "first", "${TIER}") },
+    { ...FILES, "web/a.yaml": configMapIn("shop", "first", "${TIER}") },
     { ...SETTINGS, substitute: { vars: { TIER: "gold" } } },
   );
   expect(agent.cluster.objects.get("ConfigMap/shop/first").data).toEqual({ value: "${TIER}" });
 });
 
 test("a suspended Kustomization applies no commit until it is resumed", async () => {
-  const agent = await runParent(REPOSITORY, SETTINGS);
+  const agent = await runParent(FILES, SETTINGS);
   const suspended = yaml(kustomization("web", { suspend: true }));
   await agent.push({ "clusters/prod/web.yaml": suspended, "web/b.yaml": null });
   expect(agent.has("ConfigMap/shop/second")).toBe(true);
   expect(agent.statusOf("prod").children.warnings[0].what).toContain("suspended by spec.suspend");
-  await agent.push({ "clusters/prod/web.yaml": REPOSITORY["clusters/prod/web.yaml"] });
+  await agent.push({ "clusters/prod/web.yaml": FILES["clusters/prod/web.yaml"] });
   expect(agent.has("ConfigMap/shop/second")).toBe(false);
   expect(agent.statusOf("web").suspendedInGit).toBeUndefined();
 });
@@ -133,11 +133,11 @@ test.each([
 ])(
   "suspending Kustomization %s shows its stack and all descendants as suspended in Git",
   async (name, path, stacks) => {
-    const below = {
+    const grandchildFiles = {
       "web/deep.yaml": yaml(kustomization("deep")),
       "deep/a.yaml": configMapText("a", "1"),
     };
-    const agent = await runParent({ ...REPOSITORY, ...below }, SETTINGS);
+    const agent = await runParent({ ...FILES, ...grandchildFiles }, SETTINGS);
     await agent.push({
       [`clusters/prod/${name}.yaml`]: yaml(kustomization(name, { path, suspend: true })),
       "web/a.yaml": configMapIn("shop", "first", "2"),
@@ -153,16 +153,19 @@ test.each([
 test.each([
   [{ prune: false }, {}, "Kustomization flux-system/web does not set spec.prune: true"],
   [{}, { prune: { enabled: false } }, "prune.enabled"],
-])("with %j and the settings %j, an orphan is kept because of: %s", async (spec, keys, cause) => {
-  const files = { ...REPOSITORY, "clusters/prod/web.yaml": yaml(kustomization("web", spec)) };
-  const agent = await runParent(files, { ...SETTINGS, ...keys });
-  await agent.push({ "web/b.yaml": null });
-  expect(agent.statusOf("web").orphans).toMatchObject([{ reason: `pruning is off (${cause})` }]);
-});
+])(
+  "with %j and the settings %j, an orphan is kept because of: %s",
+  async (spec, extraSettings, cause) => {
+    const files = { ...FILES, "clusters/prod/web.yaml": yaml(kustomization("web", spec)) };
+    const agent = await runParent(files, { ...SETTINGS, ...extraSettings });
+    await agent.push({ "web/b.yaml": null });
+    expect(agent.statusOf("web").orphans).toMatchObject([{ reason: `pruning is off (${cause})` }]);
+  },
+);
 
 test("a Kustomization for another cluster gets a warning, and leaves the parent in sync", async () => {
   const remote = kustomization("db", { kubeConfig: { secretRef: { name: "edge" } } });
-  const agent = await runParent({ ...REPOSITORY, "clusters/prod/db.yaml": yaml(remote) }, SETTINGS);
+  const agent = await runParent({ ...FILES, "clusters/prod/db.yaml": yaml(remote) }, SETTINGS);
   expect(agent.has("ConfigMap/data/db")).toBe(false);
   expect(agent.statusOf("prod")).toMatchObject({
     inSync: true,
@@ -176,17 +179,17 @@ test.each([
   [{}, false],
   [{ substitute: { vars: { TIER: "gold" } } }, true],
 ])(
-  "a stack whose own Kustomization has variables runs its children with the settings %j: %s",
-  async (settings, runs) => {
-    const own = kustomization("flux-system", {
+  "a stack whose own Kustomization sets variables runs its children only if its settings have them too (%j: %s)",
+  async (settings, isRunning) => {
+    const selfKustomization = kustomization("flux-system", {
       path: "./clusters/prod",
       postBuild: { substitute: { TIER: "gold" } },
     });
-    const files = { ...REPOSITORY, "clusters/prod/sync.yaml": yaml(own) };
+    const files = { ...FILES, "clusters/prod/sync.yaml": yaml(selfKustomization) };
     const agent = await runParent(files, { ...SETTINGS, ...settings });
     expect([agent.has("ConfigMap/shop/first"), agent.statusOf("prod").inSync]).toEqual([
-      runs,
-      runs,
+      isRunning,
+      isRunning,
     ]);
   },
 );
@@ -194,10 +197,13 @@ test.each([
 test.each([[{ prune: false }], [{ suspend: true }]])(
   "with %j in the stack's own Kustomization, removing a child or an object deletes nothing",
   async (spec) => {
-    const own = kustomization("flux-system", { path: "./clusters/prod", ...spec });
-    const files = { ...REPOSITORY, "clusters/prod/own.yaml": configMapIn("shop", "own") };
+    const selfKustomization = kustomization("flux-system", { path: "./clusters/prod", ...spec });
+    const files = { ...FILES, "clusters/prod/own.yaml": configMapIn("shop", "own") };
     const agent = await runParent(files, SETTINGS);
-    await agent.push({ "clusters/prod/sync.yaml": yaml(own), "clusters/prod/own.yaml": null });
+    await agent.push({
+      "clusters/prod/sync.yaml": yaml(selfKustomization),
+      "clusters/prod/own.yaml": null,
+    });
     await agent.push({ "clusters/prod/web.yaml": null });
     expect([agent.has("ConfigMap/shop/first"), agent.has("ConfigMap/shop/own")]).toEqual([
       true,

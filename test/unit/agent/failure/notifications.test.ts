@@ -6,7 +6,8 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 
 const FILES = { "apps/web/a.yaml": configMapText("a", "1") };
-const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
+/** The fake cluster rejects a ConfigMap whose value is in `agent.rejected`, such as `bad` or `worse`. */
+const FAILING_CHANGE = { "apps/web/a.yaml": configMapText("a", "bad") };
 
 type Agent = Awaited<ReturnType<typeof runFailingParent>>;
 
@@ -18,7 +19,7 @@ function notificationsWithUrl({ notifications }: Agent) {
 
 test("without a rollback, one message links to the revert pull request", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, after: "30s" } });
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   await agent.restart();
   await agent.clock.advance(60_000);
   expect(notificationsWithUrl(agent)).toEqual([{ event: "revert-proposed" }]);
@@ -28,17 +29,17 @@ test("the rollback notification waits for the pull request's link, even if the e
   const onFailure = { pullRequest: true, rollback: true, after: "8s" };
   const agent = await runFailingParent(FILES, { onFailure });
   agent.forge.onRequest = async () => pause(agent.clock, 1_000, new AbortController().signal);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   expect(notificationsWithUrl(agent)).toEqual([
     { event: "rollback" },
     { event: "revert-proposed", repeats: ["rollback"] },
   ]);
 });
 
-test("the end of a rollback is notified if it is resumed after an unrelated commit, but not if a fix ends it", async () => {
+test("`resumed` is sent if a rollback is ended by hand after an unrelated commit, but not if a fix ends it", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait(BAD);
-  await agent.push({ "apps/web/a.yaml": `# A comment\n${BAD["apps/web/a.yaml"]}` });
+  await agent.pushAndWait(FAILING_CHANGE);
+  await agent.push({ "apps/web/a.yaml": `# A comment\n${FAILING_CHANGE["apps/web/a.yaml"]}` });
   await agent.editState("web", { rollback: "" });
   await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "worse") });
   await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "2") });
@@ -54,42 +55,42 @@ test.each([
   ["push a fix, or run lockstep rollback web", FILES, {}],
   ["push a fix; onFailure may roll it back first", FILES, { rollback: true }],
   ["push a fix", {}, { rollback: true }],
-])("the notification of a stall advises: %s", async (next, files, onFailure) => {
+])("the notification of a stall advises: %s", async (advice, files, onFailure) => {
   const agent = await runFailingParent(files, { onFailure });
-  await agent.push(BAD);
-  expect(agent.notifications.find(({ event }) => event === "stalled")?.next).toBe(next);
+  await agent.push(FAILING_CHANGE);
+  expect(agent.notifications.find(({ event }) => event === "stalled")?.next).toBe(advice);
 });
 
 function lastAdvice({ notifications }: Agent): string | undefined {
   return notifications.findLast(({ event }) => event === "stalled")?.next;
 }
 
-test("a stall promises no automatic rollback once a hook has started", async () => {
+test("a stall notification promises no automatic rollback once a hook has started", async () => {
   const agent = await runFailingParent(FILES, { gates: { progressDeadline: "20s" } });
   const hook = JSON.stringify(hookJob("migrate", helmHook("pre-upgrade")));
   await agent.pushAndWait({ "apps/web/hook.yaml": hook });
   expect(lastAdvice(agent)).toMatch(/lockstep rollback web; .*because a hook has started/);
 });
 
-test("a stall promises no second automatic rollback of the same change", async () => {
+test("a stall notification promises no second automatic rollback of the same change", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   await agent.editState("web", { rollback: "" });
   await agent.clock.advance(40_000);
   expect(lastAdvice(agent)).toMatch(/lockstep rollback web; .*already rolled back once/);
 });
 
-test("a stall that is delivered after the rollback has begun does not announce it", async () => {
+test("a stall notification that is sent after the rollback has begun advises only `lockstep status`", async () => {
   const onFailure = { pullRequest: true, rollback: true, after: "3s" };
   const agent = await runFailingParent(FILES, { onFailure });
   agent.forge.onRequest = async () => pause(agent.clock, 1_000, new AbortController().signal);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   expect(lastAdvice(agent)).toBe("lockstep status web");
 });
 
 test("the duration of a recovery includes the failed rollout", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   const recovery = agent.notifications.find(({ event }) => event === "recovered");
   expect(recovery?.summary).toMatch(/^recovered after 3\ds,/);
 });
@@ -110,7 +111,7 @@ test("a rollback names the Secrets that it restores to earlier values", async ()
     "apps/web/changed.yaml": secretText("changed", "new-password"),
     "apps/web/hashed.yaml": secretText("hashed-2", "new-token"),
     "apps/web/same.yaml": secretText("same", "same-password", "2"),
-    ...BAD,
+    ...FAILING_CHANGE,
   });
   await agent.restart();
   await agent.clock.advance(60_000);
@@ -131,34 +132,38 @@ test.each([
   "one `recovered` notification follows an automatic rollback that begins %s the `blocked` notification is due",
   async (_, after) => {
     const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after } });
-    await agent.push(BAD);
+    await agent.push(FAILING_CHANGE);
     await agent.clock.advance(1_000_000);
     await agent.restart();
     await agent.clock.advance(60_000);
-    const ends = agent.notifications.filter(
+    const recoveries = agent.notifications.filter(
       ({ event, stack }) => event === "recovered" && stack === "web",
     );
-    expect(ends).toMatchObject([{ summary: expect.stringContaining("is rolled back to commit") }]);
+    expect(recoveries).toMatchObject([
+      { summary: expect.stringContaining("is rolled back to commit") },
+    ]);
   },
 );
 
 test("a failure after `lockstep resume` names the commit that introduced the change", async () => {
   const agent = await runFailingParent(FILES);
-  const bad = (await agent.pushAndWait(BAD)).slice(0, 7);
-  await agent.push({ "apps/web/a.yaml": `# A comment\n${BAD["apps/web/a.yaml"]}` });
+  const failingCommit = (await agent.pushAndWait(FAILING_CHANGE)).slice(0, 7);
+  await agent.push({ "apps/web/a.yaml": `# A comment\n${FAILING_CHANGE["apps/web/a.yaml"]}` });
   await agent.editState("web", { rollback: "" });
   await agent.clock.advance(40_000);
   const stall = agent.notifications.findLast(({ event }) => event === "stalled");
-  expect(stall?.summary).toContain(`the change of ${bad}`);
-  expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(`the change of ${bad}`);
+  expect(stall?.summary).toContain(`the change of ${failingCommit}`);
+  expect(agent.stackOf("web")?.rollouts.records[0]?.cause).toContain(
+    `the change of ${failingCommit}`,
+  );
 });
 
 test("a parent's rollback is not notified as recovered until its children have rolled back too", async () => {
-  const own = "clusters/prod/own.yaml";
-  const files = { ...FILES, [own]: configMapText("own", "0") };
+  const ownManifestPath = "clusters/prod/own.yaml";
+  const files = { ...FILES, [ownManifestPath]: configMapText("own", "0") };
   const agent = await runFailingParent(files, { onFailure: { rollback: true, after: "15m" } });
   await agent.push({
-    [own]: configMapText("own", "bad"),
+    [ownManifestPath]: configMapText("own", "bad"),
     "apps/web/a.yaml": configMapText("a", "2"),
   });
   agent.rejected.add("1");
@@ -175,12 +180,12 @@ test("a parent's rollback is not notified as recovered until its children have r
   expect(listRecovered()).toHaveLength(1);
 });
 
-test("a new child that a rollback keeps is not described as being removed", async () => {
-  const own = "clusters/prod/own.yaml";
-  const agent = await runFailingParent({ ...FILES, [own]: configMapText("own", "0") });
+test("the warning for a new child says that a rollback removes it unless it holds data", async () => {
+  const ownManifestPath = "clusters/prod/own.yaml";
+  const agent = await runFailingParent({ ...FILES, [ownManifestPath]: configMapText("own", "0") });
   const claim = { apiVersion: "v1", kind: "PersistentVolumeClaim", metadata: { name: "files" } };
   await agent.pushAndWait({
-    [own]: configMapText("own", "bad"),
+    [ownManifestPath]: configMapText("own", "bad"),
     "apps/files/claim.yaml": JSON.stringify(claim),
   });
   await agent.clock.advance(40_000);

@@ -11,16 +11,20 @@ const FILES = {
   "apps/web/a.yaml": configMapText("a", "1"),
   "apps/db/a.yaml": configMapText("a", "1"),
 };
-const BAD = { "apps/web/a.yaml": configMapText("a", "bad") };
+/** The fake cluster rejects a ConfigMap whose value is in `agent.rejected`, such as `bad` or `worse`. */
+const FAILING_CHANGE = { "apps/web/a.yaml": configMapText("a", "bad") };
 
 test("only the failed child is rolled back, after onFailure.after, and one revert pull request opens", async () => {
   const agent = await runFailingParent(FILES);
-  const bad = await agent.push({ ...BAD, "apps/db/a.yaml": configMapText("a", "2") });
+  const failingCommit = await agent.push({
+    ...FAILING_CHANGE,
+    "apps/db/a.yaml": configMapText("a", "2"),
+  });
   expect(agent.statusOf("web")?.onFailure).toEqual({ actsAt: expect.any(String) });
   expect([agent.statusOf("web")?.rollback, agent.pulls()]).toEqual([undefined, []]);
 
   await agent.clock.advance(40_000);
-  const rollback = { to: agent.firstCommit, from: bad, automatic: true };
+  const rollback = { to: agent.firstCommit, from: failingCommit, automatic: true };
   expect(agent.statusOf("web")?.rollback).toMatchObject(rollback);
   expect(["prod", "db"].map((name) => agent.statusOf(name)?.rollback)).toEqual([
     undefined,
@@ -49,7 +53,7 @@ test("only the failed child is rolled back, after onFailure.after, and one rever
 
 test("a stall that ends before onFailure.after causes no rollback or pull request", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { pullRequest: true, rollback: true } });
-  await agent.push(BAD);
+  await agent.push(FAILING_CHANGE);
   agent.rejected.clear();
   await agent.restart();
   await agent.clock.advance(300_000);
@@ -58,7 +62,7 @@ test("a stall that ends before onFailure.after causes no rollback or pull reques
 
 test("two children that fail share one pull request", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait({ ...BAD, "apps/db/a.yaml": configMapText("a", "bad") });
+  await agent.pushAndWait({ ...FAILING_CHANGE, "apps/db/a.yaml": configMapText("a", "bad") });
   expect(agent.pulls()).toMatchObject([{ title: expect.stringMatching(/and 1 other stack/) }]);
   expect(Object.keys(agent.proposed()).toSorted()).toEqual(["apps/db/a.yaml", "apps/web/a.yaml"]);
 
@@ -70,7 +74,7 @@ test("two children that fail share one pull request", async () => {
 
 test("after `lockstep resume`, the same content is not rolled back again, but the next failure is", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   await agent.pushAndWait({ "apps/web/README.md": "unrelated" });
   await agent.editState("web", { rollback: "" });
   await agent.clock.advance(120_000);
@@ -80,28 +84,33 @@ test("after `lockstep resume`, the same content is not rolled back again, but th
     { state: "open", body: expect.stringMatching(/\*\*not rolled back\*\*/) },
   ]);
 
-  const worse = await agent.pushAndWait({ "apps/web/a.yaml": configMapText("a", "worse") });
-  expect(agent.statusOf("web")?.rollback).toMatchObject({ to: agent.firstCommit, from: worse });
+  const secondFailingCommit = await agent.pushAndWait({
+    "apps/web/a.yaml": configMapText("a", "worse"),
+  });
+  expect(agent.statusOf("web")?.rollback).toMatchObject({
+    to: agent.firstCommit,
+    from: secondFailingCommit,
+  });
   expect(agent.pulls()).toHaveLength(1);
 });
 
 test("a rollback that stalls does not start another rollback", async () => {
   const agent = await runFailingParent(FILES);
-  const good = await agent.push({ "apps/web/a.yaml": configMapText("a", "2") });
+  const goodCommit = await agent.push({ "apps/web/a.yaml": configMapText("a", "2") });
   await agent.push({
     "apps/web/a.yaml": configMapText("a", "3"),
     "apps/web/b.yaml": configMapText("b", "bad"),
   });
   agent.rejected.add("2");
   await agent.clock.advance(300_000);
-  expect(agent.statusOf("web")?.rollback?.to).toBe(good);
+  expect(agent.statusOf("web")?.rollback?.to).toBe(goodCommit);
   const triggers = agent.stackOf("web")?.rollouts.records.map(({ trigger }) => trigger);
   expect(triggers?.filter((each) => each === "rollback")).toHaveLength(1);
 });
 
 test("a closed pull request stays closed, and the next failed commit gets a new one", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   for (const branch of agent.forge.branches.values()) {
     branch.editPullRequest(1, { state: "closed" });
   }
@@ -117,7 +126,7 @@ test("a closed pull request stays closed, and the next failed commit gets a new 
 test("the rollback does not wait for the forge, and the pull request opens when the forge recovers", async () => {
   const agent = await runFailingParent(FILES);
   agent.forge.error = new ForgeError("unreachable", "down");
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   expect(agent.statusOf("web")?.rollback).toBeDefined();
   expect(agent.statusOf("prod")?.refusals).toMatchObject([{ service: "forge" }]);
   agent.forge.error = undefined;
@@ -129,7 +138,7 @@ const HOOK = configMapText("migrate", "1", '{ argocd.argoproj.io/hook: "PreSync"
 
 test("nothing is rolled back after a hook has started, and the pull request warns of it", async () => {
   const agent = await runFailingParent(FILES, { apply: { preflight: false } });
-  await agent.pushAndWait({ ...BAD, "apps/web/hook.yaml": HOOK });
+  await agent.pushAndWait({ ...FAILING_CHANGE, "apps/web/hook.yaml": HOOK });
   expect(agent.statusOf("web")?.rollback).toBeUndefined();
   expect(agent.statusOf("web")?.onFailure?.noRollback).toMatch(/a hook has started/);
   expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/Hooks have run/) }]);
@@ -137,19 +146,19 @@ test("nothing is rolled back after a hook has started, and the pull request warn
 
 test("a suspended stack is not rolled back", async () => {
   const agent = await runFailingParent(FILES);
-  await agent.push(BAD);
+  await agent.push(FAILING_CHANGE);
   await suspendStack(agent.stackOf("prod"), { reason: "freeze", until: "" });
   await agent.clock.advance(120_000);
   expect(agent.stackOf("web")?.state.current?.content.rollback ?? "").toBe("");
 });
 
-test("a declaration may turn the rollback off, and keeps the pull request", async () => {
+test("a declaration that turns the rollback off still gets the pull request", async () => {
   const spec = { source: { path: "apps/web" }, onFailure: { rollback: false } };
   const agent = await runFailingParent({
     ...FILES,
     "clusters/prod/web.yaml": stackDocument("web", spec),
   });
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   expect([agent.statusOf("web")?.rollback, agent.statusOf("prod")?.rollback]).toEqual([
     undefined,
     undefined,
@@ -181,7 +190,7 @@ test("a parent whose own object fails is rolled back, and its children start no 
 
 test("a restart does not reset the wait of onFailure.after", async () => {
   const agent = await runFailingParent(FILES, { onFailure: { rollback: true, after: "2m" } });
-  await agent.pushAndWait(BAD);
+  await agent.pushAndWait(FAILING_CHANGE);
   const before = agent.statusOf("web")?.onFailure;
   await agent.restart();
   expect(agent.statusOf("web")?.onFailure).toEqual({ actsAt: before?.actsAt ?? "unset" });

@@ -7,8 +7,10 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { dataObject, FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
 import { applyObject } from "../../../support/agent/server-side-apply.ts";
 
+// The fake cluster rejects a ConfigMap with the value `bad` or `2.0.0`.
 const FLUX_SETTINGS = { source: SOURCE_WITH_CHARTS, children: { from: ["flux"] } };
 
+/** A HelmRelease whose chart renders a ConfigMap with the chart's version as its value. */
 function releaseText(name: string, version: string): string {
   return stringify(JSON.parse(helmRelease(name, { values: { x: "{{version}}" } }, version)));
 }
@@ -31,9 +33,11 @@ test("the revert pull request restores changed, added and removed files, but non
 });
 
 test("the revert pull request restores the failed HelmRelease's version, and not that of another release", async () => {
-  const others = Array.from({ length: 30 }, (_, index) => `clusters/prod/c${index}.yaml`);
+  const otherPaths = Array.from({ length: 30 }, (_, index) => `clusters/prod/c${index}.yaml`);
   function configMaps(value: string): Record<string, string> {
-    return Object.fromEntries(others.map((path, at) => [path, configMapText(`c${at}`, value)]));
+    return Object.fromEntries(
+      otherPaths.map((path, index) => [path, configMapText(`c${index}`, value)]),
+    );
   }
   const agent = await runFailingParent(
     {
@@ -58,7 +62,7 @@ test("the revert pull request restores the failed HelmRelease's version, and not
 });
 
 function releasesText(...versions: readonly string[]): string {
-  return versions.map((version, at) => releaseText(`r${at}`, version)).join("---\n");
+  return versions.map((version, index) => releaseText(`r${index}`, version)).join("---\n");
 }
 
 test("the revert pull request restores only the failed releases in a file that declares several", async () => {
@@ -71,7 +75,9 @@ test("the revert pull request restores only the failed releases in a file that d
   expect(agent.proposed()).toEqual({ [path]: releasesText("1.0.0", "1.1.0", "1.0.0") });
 });
 
-const FROM_CONFIG_MAP = helmRelease("web", { valuesFrom: [{ kind: "ConfigMap", name: "values" }] });
+const RELEASE_WITH_VALUES_FROM = helmRelease("web", {
+  valuesFrom: [{ kind: "ConfigMap", name: "values" }],
+});
 
 function valuesConfigMap(x: string) {
   return dataObject("ConfigMap", "values", { "values.yaml": `x: "${x}"` });
@@ -82,7 +88,7 @@ test("the revert pull request restores the parent's ConfigMap from which a relea
   const agent = await runFailingParent(
     {
       ...FLUX_SOURCES,
-      "clusters/prod/web.yaml": FROM_CONFIG_MAP,
+      "clusters/prod/web.yaml": RELEASE_WITH_VALUES_FROM,
       [path]: stringify(valuesConfigMap("1")),
     },
     FLUX_SETTINGS,
@@ -93,10 +99,10 @@ test("the revert pull request restores the parent's ConfigMap from which a relea
 
 test("a failure from values in the cluster opens no pull request, and says why", async () => {
   const agent = await runFailingParent({ ...FLUX_SOURCES }, FLUX_SETTINGS);
-  const first = applyObject(undefined, valuesConfigMap("1"));
-  agent.cluster.put(first);
-  await agent.push({ "clusters/prod/web.yaml": FROM_CONFIG_MAP });
-  agent.cluster.put(applyObject(first, valuesConfigMap("bad")));
+  const validValues = applyObject(undefined, valuesConfigMap("1"));
+  agent.cluster.put(validValues);
+  await agent.push({ "clusters/prod/web.yaml": RELEASE_WITH_VALUES_FROM });
+  agent.cluster.put(applyObject(validValues, valuesConfigMap("bad")));
   await agent.clock.advance(60_000);
   expect(agent.statusOf("shop-web-helm")).toMatchObject({
     rollback: { automatic: true },

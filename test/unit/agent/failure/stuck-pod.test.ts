@@ -10,6 +10,7 @@ import { withStatus } from "../../../support/agent/server-side-apply.ts";
 import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
+// The pod of a `workload` whose tag ends in 9 never becomes ready.
 test.each(["web", "prod"])(
   "a rollback of %s is unfinished while a pod has the bad revision, and names the command that deletes the pod",
   async (name) => {
@@ -21,7 +22,7 @@ test.each(["web", "prod"])(
     const { clock, cluster } = agent;
     requestRollback(cluster, name, clock.now());
     await clock.advance(5_000);
-    // The controller sees the earlier template, but keeps the pod.
+    // The StatefulSet controller observes the restored template, but does not replace the unready pod.
     const live = agent.find("web/db");
     const status = { observedGeneration: generationOf(live) ?? 1, replicas: 1 };
     cluster.put(withStatus(live, { ...status, updateRevision: "db-1.0.0" }));
@@ -34,7 +35,7 @@ test.each(["web", "prod"])(
     const rollback = parseRollback(stateText(cluster, name, "rollback")) ?? assert.fail();
     const options = { signal: new AbortController().signal, onStatus: () => undefined };
     const {
-      status: last,
+      status: lastStatus,
       descendantStatuses,
       ...result
     } = await followRollback(stack, rollback, options);
@@ -42,7 +43,7 @@ test.each(["web", "prod"])(
     expect(result.outcome).toBe("failed");
     expect(
       renderOutcome(
-        { ...choice, ...result, stacks: [last, ...descendantStatuses] },
+        { ...choice, ...result, stacks: [lastStatus, ...descendantStatuses] },
         { nowMs: 0, palette: PLAIN },
       ),
     ).toContain("kubectl delete pod db-0 -n web");

@@ -43,13 +43,13 @@ test.each([
   expect(agent.proposed()).toEqual({ [path]: text("fix") });
   expect(agent.statusOf("prod")).toMatchObject({ children: { onHold: { hotfix: 1 } } });
 
-  const values = new Set<string | undefined>();
-  agent.cluster.onRequest = () => void values.add(agent.valueOf(id));
+  const observedValues = new Set<string | undefined>();
+  agent.cluster.onRequest = () => void observedValues.add(agent.valueOf(id));
   for (const branch of agent.forge.branches.values()) {
     branch.editPullRequest(1, { state: "merged" });
   }
   await agent.deploy({ [path]: text("fix") });
-  expect([...values]).toEqual(["fix"]);
+  expect([...observedValues]).toEqual(["fix"]);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
   expect(agent.notifications.filter(({ event }) => event.startsWith("hotfix"))).toMatchObject([
     { event: "hotfix" },

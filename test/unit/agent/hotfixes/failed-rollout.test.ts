@@ -7,42 +7,48 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
 import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
 
-const WEB = "apps/web/web.yaml";
-const SKIP = "lockstep.dev/skip-reconciliation";
+// The pod of a `workload` whose tag ends in 9 never becomes ready.
+const WEB_FILE = "apps/web/web.yaml";
+const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 const PULL_REQUEST_ONLY = { onFailure: { pullRequest: true } };
 
 /** The stack `later` depends on `web`. */
 async function runShop(settings = {}) {
-  const later = stackDocument("later", { source: { path: "later" }, dependsOn: ["web"] });
+  const dependentDocument = stackDocument("later", {
+    source: { path: "later" },
+    dependsOn: ["web"],
+  });
   const agent = await runWorkloadParent(
     {
-      [WEB]: workload("web", "1.0.0"),
+      [WEB_FILE]: workload("web", "1.0.0"),
       "apps/web/a.yaml": configMapText("a", "1"),
-      "clusters/prod/later.yaml": later,
+      "clusters/prod/later.yaml": dependentDocument,
       "later/b.yaml": configMapText("b", "1"),
     },
     { ...PULL_REQUEST_ONLY, ...settings },
   );
   expect(agent.statusOf("prod")?.inSync).toBe(true);
   agent.notifications.length = 0;
-  const later2 = { "later/b.yaml": configMapText("b", "2") };
+  const dependentChange = { "later/b.yaml": configMapText("b", "2") };
   function recordsOf(name: string) {
     return agent.stackOf(name)?.rollouts.records ?? [];
   }
   return {
     ...agent,
     recordsOf,
-    breakWeb: async () => agent.deploy({ [WEB]: workload("web", "1.0.9"), ...later2 }),
+    breakWeb: async () =>
+      agent.deploy({ [WEB_FILE]: workload("web", "1.0.9"), ...dependentChange }),
     /** Everything that changes when a rollout counts as successful. */
-    verdicts: () => ({
+    successSignals: () => ({
       outcomes: ["web", "prod"].map((name) => recordsOf(name)[0]?.outcome),
       lastGood: ["web", "prod"].map((name) => findLastGood(recordsOf(name))?.commit),
       commitStates: ["web", "prod"].map(
         (name) => describeCommits(agent.statusOf(name) ?? emptyStatus(name), 140)[0]?.state,
       ),
-      rolledOut: agent.notifications.filter(({ event }) => event === "rolled-out").length,
-      revert: agent.pulls().find(({ title }) => title.startsWith("Revert"))?.state,
-      dependent: agent.valueOf("shop/b"),
+      rolledOutNotifications: agent.notifications.filter(({ event }) => event === "rolled-out")
+        .length,
+      revertPullRequest: agent.pulls().find(({ title }) => title.startsWith("Revert"))?.state,
+      dependentValue: agent.valueOf("shop/b"),
     }),
   };
 }
@@ -54,41 +60,42 @@ describe("a failed rollout that is repaired by hand stays failed until Git has t
     [
       "under the skip label",
       {},
-      async (shop: Shop) => shop.edit("web/web", { metadata: { labels: { [SKIP]: "true" } } }),
+      async (shop: Shop) =>
+        shop.edit("web/web", { metadata: { labels: { [SKIP_LABEL]: "true" } } }),
     ],
     ["with selfHeal: false", { apply: { selfHeal: false } }, async () => undefined],
-  ])("%s", async (_, settings, protect) => {
+  ])("%s", async (_, settings, preventRevert) => {
     const shop = await runShop(settings);
     await shop.breakWeb();
     const failed = {
       outcomes: ["failed", "failed"],
       lastGood: [shop.firstCommit, shop.firstCommit],
       commitStates: ["failure", "failure"],
-      rolledOut: 0,
-      revert: "open",
-      dependent: "1",
+      rolledOutNotifications: 0,
+      revertPullRequest: "open",
+      dependentValue: "1",
     };
-    expect(shop.verdicts()).toEqual(failed);
-    await protect(shop);
+    expect(shop.successSignals()).toEqual(failed);
+    await preventRevert(shop);
     await shop.setTag("web/web", "1.0.0");
     expect(shop.tagOf("web/web")).toBe("1.0.0");
-    expect(shop.verdicts()).toEqual(failed);
+    expect(shop.successSignals()).toEqual(failed);
 
     await shop.restart();
     await shop.deploy({ "apps/web/a.yaml": configMapText("a", "2") });
     expect(shop.valueOf("web/a")).toBe("2");
-    expect(shop.verdicts()).toEqual(failed);
+    expect(shop.successSignals()).toEqual(failed);
     expect(shop.recordsOf("web")[0]?.cause).toMatch(/web\/web was changed by hand/);
 
-    const fix = await shop.deploy({ [WEB]: workload("web", "1.0.1") });
-    await shop.edit("web/web", { metadata: { labels: { [SKIP]: null } } });
-    expect(shop.verdicts()).toEqual({
+    const fixCommit = await shop.deploy({ [WEB_FILE]: workload("web", "1.0.1") });
+    await shop.edit("web/web", { metadata: { labels: { [SKIP_LABEL]: null } } });
+    expect(shop.successSignals()).toEqual({
       outcomes: ["succeeded", "succeeded"],
-      lastGood: [fix, fix],
+      lastGood: [fixCommit, fixCommit],
       commitStates: ["success", "success"],
-      rolledOut: 1,
-      revert: "closed",
-      dependent: "2",
+      rolledOutNotifications: 1,
+      revertPullRequest: "closed",
+      dependentValue: "2",
     });
   });
 });
@@ -96,7 +103,7 @@ describe("a failed rollout that is repaired by hand stays failed until Git has t
 test("a rollout that a hot-fix repairs before it stalls counts as failed, and is rolled back when the hot-fix expires", async () => {
   const shop = await runShop({ onFailure: { rollback: true } });
   await shop.hotfix("web/web", "3m");
-  await shop.push({ [WEB]: workload("web", "1.0.9") });
+  await shop.push({ [WEB_FILE]: workload("web", "1.0.9") });
   await shop.setTag("web/web", "1.0.0");
   expect(shop.recordsOf("web")[0]?.outcome).toBe("failed");
   await shop.wait(240_000);
@@ -107,13 +114,19 @@ test("a hot-fix edit from before a rollout does not keep that rollout from succe
   const shop = await runShop();
   await shop.hotfix("web/a");
   await shop.edit("web/a", { data: { x: "fix" } });
-  await shop.deploy({ [WEB]: workload("web", "1.0.1"), "later/b.yaml": configMapText("b", "2") });
-  expect(shop.verdicts()).toMatchObject({ outcomes: ["succeeded", "succeeded"], dependent: "2" });
+  await shop.deploy({
+    [WEB_FILE]: workload("web", "1.0.1"),
+    "later/b.yaml": configMapText("b", "2"),
+  });
+  expect(shop.successSignals()).toMatchObject({
+    outcomes: ["succeeded", "succeeded"],
+    dependentValue: "2",
+  });
 });
 
 test.each([
   ["a rollback", (shop: Shop) => requestRollback(shop.cluster, "web", shop.clock.now())],
-  ["a revert", (shop: Shop) => shop.commit({ [WEB]: workload("web", "1.0.0") })],
+  ["a revert", (shop: Shop) => shop.commit({ [WEB_FILE]: workload("web", "1.0.0") })],
 ])("%s succeeds although a hot-fix edit from the incident is still live", async (_, goBack) => {
   const shop = await runShop();
   await shop.breakWeb();

@@ -7,8 +7,8 @@ import { requestRollback } from "../../../support/agent/pins.ts";
 import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
 
 const PATH = "apps/web/a.yaml";
-/** The fake clock starts at 00:16:40. */
-const FREEZE = { windows: [{ kind: "deny", schedule: "18 0 * * *", duration: "10m" }] };
+/** Denies rollouts from 00:18 to 00:28. The fake clock starts at 00:16:40. */
+const DENY_WINDOW = { windows: [{ kind: "deny", schedule: "18 0 * * *", duration: "10m" }] };
 
 function manifest(x: string, w = "git"): string {
   return `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  x: ${x}\n  w: ${w}\n`;
@@ -21,6 +21,7 @@ function newestProposal({ forge }: Agent) {
   return { base: branchTip?.base, text: branchTip?.files.get(PATH), body: pulls?.[0]?.body };
 }
 
+/** `api` depends on `db` through this gate. A pod whose tag ends in 9 never becomes ready. */
 function gatedFiles(tag: string, gate: string): Record<string, string> {
   const after = { "lockstep.dev/after": `StatefulSet.apps/web/db${gate}` };
   return {
@@ -93,7 +94,7 @@ describe("while the stack is rolled back", () => {
 
 test("a merged hot-fix stays live until the deployment window opens", async () => {
   const path = "clusters/prod/a.yaml";
-  const agent = await runWorkloadParent({ [path]: manifest("old") }, FREEZE);
+  const agent = await runWorkloadParent({ [path]: manifest("old") }, DENY_WINDOW);
   await agent.wait(60_000);
   const tip = await agent.deploy({ [path]: manifest("new") });
   await agent.hotfix("shop/a", "2m");
@@ -116,9 +117,9 @@ test("a merged hot-fix stays live until the deployment window opens", async () =
 });
 
 test("a recreate waits for the end of the hot-fix", async () => {
-  const allowed = "{ lockstep.dev/recreate: allowed }";
+  const recreateAllowed = "{ lockstep.dev/recreate: allowed }";
   const agent = await runWorkloadParent(
-    { [PATH]: configMapText("a", "1", allowed) },
+    { [PATH]: configMapText("a", "1", recreateAllowed) },
     { onFailure: {} },
   );
   const { cluster } = agent;
@@ -131,7 +132,7 @@ test("a recreate waits for the end of the hot-fix", async () => {
   };
   await agent.hotfix("web/a");
   await agent.edit("web/a", { data: { z: "fix" } });
-  await agent.deploy({ [PATH]: configMapText("a", "2", allowed) });
+  await agent.deploy({ [PATH]: configMapText("a", "2", recreateAllowed) });
   expect([agent.deletes(), agent.find("web/a")["data"]]).toEqual([[], { x: "1", z: "fix" }]);
   await agent.hotfix("web/a", "end");
   expect([agent.deletes().length, agent.find("web/a")["data"]]).toEqual([1, { x: "2" }]);

@@ -61,15 +61,15 @@ async function openShop(config: readonly string[] = []) {
       running.fireSchedule();
       await wait();
     },
-    async restart(whileDown: () => Promise<void> | void = () => undefined, next = config) {
+    async restart(whileDown: () => Promise<void> | void = () => undefined, nextConfig = config) {
       await running.stop();
       await fake.reconciler.close();
       await whileDown();
-      fake = openFakeStack({ ...options, config: next, reuseFrom: fake });
+      fake = openFakeStack({ ...options, config: nextConfig, reuseFrom: fake });
       running = runFakeStack(fake);
       await wait();
     },
-    setState: (state: "merged" | "closed") =>
+    setPullRequestState: (state: "merged" | "closed") =>
       [...pulls.branches.values()].at(-1)?.editPullRequest(1, { state }),
   };
 }
@@ -167,7 +167,7 @@ describe("a hot-fix", () => {
     expect(shop.data()).toBeUndefined();
   });
 
-  test("holds the object if its last applied commit is gone", async () => {
+  test("keeps its edit if the last applied commit no longer exists", async () => {
     const shop = await openHotfixed();
     const { source } = shop.fake();
     await shop.restart(() => {
@@ -276,13 +276,13 @@ describe("a hot-fix request in the state ConfigMap", () => {
     });
     if (change.kind !== "started") throw new Error(change.kind);
     const options = { signal: new AbortController().signal, timeoutMs: 4_000 };
-    const early = waitForHotfix(reconciler, change.record, options);
+    const timedOutWait = waitForHotfix(reconciler, change.record, options);
     await shop.wait();
-    expect(await early).toBeUndefined();
-    const late = waitForHotfix(reconciler, change.record, options);
+    expect(await timedOutWait).toBeUndefined();
+    const confirmedWait = waitForHotfix(reconciler, change.record, options);
     cluster.catchUp();
     await shop.wait();
-    expect(await late).toMatchObject({ id: ID });
+    expect(await confirmedWait).toMatchObject({ id: ID });
   });
 });
 
@@ -305,7 +305,7 @@ describe("the pull request of a hot-fix", () => {
 
   test("reverts the edits when a user closes it, and they are not proposed again", async () => {
     const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
-    await shop.restart(() => shop.setState("closed"));
+    await shop.restart(() => shop.setPullRequestState("closed"));
     expect(shop.data()).toEqual({ x: "git", w: "git" });
     expect(shop.status().endedHotfixes).toMatchObject([
       { why: "closed", pullRequest: { number: 1 } },
@@ -331,7 +331,7 @@ describe("the pull request of a hot-fix", () => {
   test("that is merged while the agent is down keeps the fix past the expiry, until its commit is applied", async () => {
     const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
     await shop.restart(async () => {
-      shop.setState("merged");
+      shop.setPullRequestState("merged");
       await shop.wait(2 * HOUR_MS);
     });
     await shop.wait(DAY_MS);
@@ -343,7 +343,7 @@ describe("the pull request of a hot-fix", () => {
 
   test("that is merged and never applied keeps the fix for 7 days", async () => {
     const shop = await openHotfixed([PULL_REQUEST_CONFIG]);
-    shop.setState("merged");
+    shop.setPullRequestState("merged");
     await shop.wait(7 * DAY_MS - MINUTE_MS);
     expect(shop.data()).toMatchObject({ x: "fix" });
     await shop.wait(2 * MINUTE_MS);
@@ -372,7 +372,7 @@ describe("the pull request of a hot-fix", () => {
     const outputs = [branch?.pulls, [...(branch?.branchTip?.files ?? [])], content];
     expect(JSON.stringify(outputs)).not.toContain("hunter2");
 
-    shop.setState("merged");
+    shop.setPullRequestState("merged");
     await shop.commit(filesWith({ x: "fix", w: "git" }));
     await shop.wait(MINUTE_MS);
     expect(shop.data()).toHaveProperty("password");

@@ -8,13 +8,16 @@ import { FakeClock } from "../../../support/time/fake-clock.ts";
 /** A group of replicas that share in-memory Leases, which never expire. */
 function openGroup(stackCount: number) {
   const clock = new FakeClock();
-  const names = Array.from({ length: stackCount }, (_, index) => `stack-${index}`);
+  const leaseNames = Array.from({ length: stackCount }, (_, index) => `stack-${index}`);
   const heartbeats = new Map<string, Heartbeat>();
   const holders = new Map<string, string>();
-  const replicas: ReturnType<typeof add>[] = [];
+  const replicas: ReturnType<typeof addReplica>[] = [];
 
-  /** Adds a replica. `readable` is the number of stacks whose repository it can read. */
-  function add(
+  /**
+   * `readable` is the number of stacks whose repository the replica can read. With `isStuck`, it sends
+   * heartbeats but takes no Lease. With `isForbidden`, RBAC denies its heartbeats.
+   */
+  function addReplica(
     id: string,
     options: { group?: string; readable?: number; isStuck?: boolean; isForbidden?: boolean } = {},
   ) {
@@ -44,12 +47,12 @@ function openGroup(stackCount: number) {
       onPeerWebhook: () => events.push("webhook"),
     });
     const balancer = new StackBalancer(members, clock);
-    balancer.setLeases(names);
+    balancer.setLeases(leaseNames);
     async function tick(): Promise<void> {
       await members.sendHeartbeat();
       if (options.isStuck) return;
-      await Promise.all(names.map(async (name) => balancer.hold(lease, name)));
-      for (const name of names.filter((each) => balancer.dropIfSurplus(each))) {
+      await Promise.all(leaseNames.map(async (name) => balancer.hold(lease, name)));
+      for (const name of leaseNames.filter((each) => balancer.dropIfSurplus(each))) {
         holders.delete(name);
         events.push("hand-over");
       }
@@ -67,7 +70,7 @@ function openGroup(stackCount: number) {
     }
     return replicas.map(({ id }) => [...holders.values()].filter((each) => each === id).length);
   }
-  return { add, run, heartbeats };
+  return { addReplica, run, heartbeats };
 }
 
 test.each([
@@ -77,10 +80,10 @@ test.each([
 ])(
   "%i stacks are spread over three replicas as %j, and no stack moves twice",
   async (stackCount, shares) => {
-    const { add, run } = openGroup(stackCount);
-    const first = add("a");
+    const { addReplica, run } = openGroup(stackCount);
+    const first = addReplica("a");
     expect(await run(2)).toEqual([stackCount]);
-    const replicas = [first, add("b"), add("c")];
+    const replicas = [first, addReplica("b"), addReplica("c")];
     expect(await run(60)).toEqual(shares);
     expect(replicas.flatMap(({ events }) => events)).toHaveLength(stackCount - shares[0]);
   },
@@ -89,17 +92,17 @@ test.each([
 test.each([{ readable: 3 }, { group: "other" }])(
   "no stack is handed to a replica that reads fewer repositories or is in another group: %j",
   async (options) => {
-    const { add, run } = openGroup(4);
-    add("a");
-    add("b", options);
+    const { addReplica, run } = openGroup(4);
+    addReplica("a");
+    addReplica("b", options);
     expect(await run(60)).toEqual([4, 0]);
   },
 );
 
 test("stacks that no other replica takes are reacquired, and kept for five minutes", async () => {
-  const { add, run } = openGroup(4);
-  const { events } = add("a");
-  add("b", { isStuck: true });
+  const { addReplica, run } = openGroup(4);
+  const { events } = addReplica("a");
+  addReplica("b", { isStuck: true });
   expect(await run(8)).toEqual([2, 0]);
   expect(await run(12)).toEqual([4, 0]);
   await run(280);
@@ -107,8 +110,8 @@ test("stacks that no other replica takes are reacquired, and kept for five minut
 });
 
 test("a dead replica's heartbeat causes no hand-over, and is removed", async () => {
-  const { add, run, heartbeats } = openGroup(4);
-  const { events } = add("a");
+  const { addReplica, run, heartbeats } = openGroup(4);
+  const { events } = addReplica("a");
   await run(2);
   heartbeats.set("dead", { group: "shop", sequence: 7, readable: 4, webhooks: 0 });
   await run(12);
@@ -116,14 +119,14 @@ test("a dead replica's heartbeat causes no hand-over, and is removed", async () 
 });
 
 test("a replica that may not send heartbeats warns once and leads every stack", async () => {
-  const { add, run } = openGroup(4);
-  const { events } = add("a", { isForbidden: true });
+  const { addReplica, run } = openGroup(4);
+  const { events } = addReplica("a", { isForbidden: true });
   expect([await run(10), events]).toEqual([[4], ["warning"]]);
 });
 
 test("a webhook reaches the other replicas once", async () => {
-  const { add, run } = openGroup(1);
-  const [first, second] = [add("a"), add("b")];
+  const { addReplica, run } = openGroup(1);
+  const [first, second] = [addReplica("a"), addReplica("b")];
   first.members.relayWebhook();
   await run(10);
   expect([first.events, second.events]).toEqual([[], ["webhook"]]);

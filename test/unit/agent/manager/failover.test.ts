@@ -26,10 +26,10 @@ function openElection() {
       stack: { name: "shop" },
       onChange: () => undefined,
     });
-    const killed = new AbortController();
+    const killSwitch = new AbortController();
     await elector.acquire(lease);
-    void elector.runRenewLoop(async () => elector.tryAcquire(lease), killed.signal);
-    return { elector, kill: () => killed.abort() };
+    void elector.runRenewLoop(async () => elector.tryAcquire(lease), killSwitch.signal);
+    return { elector, kill: () => killSwitch.abort() };
   }
   async function timeUntil(isDone: () => boolean): Promise<number> {
     const startMs = clock.now();
@@ -40,7 +40,7 @@ function openElection() {
 }
 
 test.each([100, 1_500, 2_900, 3_900])(
-  "a standby that starts after %i ms takes over within the Lease's duration, and 5 s after the last write",
+  "a standby that starts after %i ms takes over within the Lease's duration, and at least 5 s after the leader stops leading",
   async (offsetMs) => {
     for (const killAtMs of [4_000, 20_000, 21_500, 23_900]) {
       const { clock, server, start, timeUntil } = openElection();

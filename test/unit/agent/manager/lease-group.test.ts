@@ -6,9 +6,9 @@ import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
-const GROUPS = ["lockstep.children.prod.0", "lockstep.children.prod.1"] as const;
+const CHILD_LEASE_NAMES = ["lockstep.children.prod.0", "lockstep.children.prod.1"] as const;
 
-function apps(count: number): Record<string, string> {
+function appFiles(count: number): Record<string, string> {
   return Object.fromEntries(
     Array.from({ length: count }, (_, index) => [
       `apps/app-${index}/a.yaml`,
@@ -20,8 +20,8 @@ function apps(count: number): Record<string, string> {
 /** The timers that an idle agent with this many children sets in two minutes. */
 async function countTimers(count: number): Promise<number> {
   const external = { allow: ["status.example"] };
-  const { clock, heldLeases, schedules } = await runParent(apps(count), { external });
-  expect([...heldLeases].toSorted()).toEqual(["lockstep-prod", ...GROUPS]);
+  const { clock, heldLeases, schedules } = await runParent(appFiles(count), { external });
+  expect([...heldLeases].toSorted()).toEqual(["lockstep-prod", ...CHILD_LEASE_NAMES]);
   expect(schedules.size).toBe(2);
   await clock.advance(60_000);
   let timerCount = 0;
@@ -35,19 +35,19 @@ async function countTimers(count: number): Promise<number> {
 }
 
 describe("children", () => {
-  test("share two Leases, and have no timer while they are idle", async () => {
+  test("share two Leases, and 12 idle children set no more timers than 4", async () => {
     expect(await countTimers(12)).toBe(await countTimers(4));
   });
 
   test("do not change the replica's heartbeat group", async () => {
     const agent = await runParent({});
-    await agent.push(apps(4));
+    await agent.push(appFiles(4));
     expect(agent.statusOf("prod")?.children).toMatchObject({ total: 4, inSync: 4 });
     expect([...new Set(agent.heartbeatGroups)]).toEqual([expect.any(String)]);
   });
 
   test("keep their Leases when a configuration change restarts them, and release them when the agent stops", async () => {
-    const agent = await runParent(apps(4));
+    const agent = await runParent(appFiles(4));
     agent.declare({ prod: { ...agent.prod, mode: "observe" } });
     await agent.clock.advance(10_000);
     expect(agent.events).toContain("start app-0");
@@ -57,16 +57,19 @@ describe("children", () => {
   });
 
   test("write nothing while another replica holds the Lease of their group, and catch up when it is free", async () => {
-    const agent = await runParent(apps(6));
-    agent.foreignLeases.add(GROUPS[0]);
+    const agent = await runParent(appFiles(6));
+    agent.foreignLeases.add(CHILD_LEASE_NAMES[0]);
     await agent.clock.advance(5_000);
     const standbys = agent.manager.health.filter(({ isLeader }) => !isLeader);
     expect(standbys.length).toBeGreaterThan(0);
     await agent.push(
-      Object.fromEntries(Object.keys(apps(6)).map((path) => [path, configMapText("a", "2")])),
+      Object.fromEntries(Object.keys(appFiles(6)).map((path) => [path, configMapText("a", "2")])),
     );
-    const behind = agent.manager.health.filter(({ isInSync }) => !isInSync);
-    expect(behind.map(({ name }) => name)).toEqual(["prod", ...standbys.map(({ name }) => name)]);
+    const outOfSync = agent.manager.health.filter(({ isInSync }) => !isInSync);
+    expect(outOfSync.map(({ name }) => name)).toEqual([
+      "prod",
+      ...standbys.map(({ name }) => name),
+    ]);
     agent.foreignLeases.clear();
     await agent.clock.advance(10_000);
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { inSync: 6 } });
@@ -74,19 +77,19 @@ describe("children", () => {
 
   test("do not delay readiness", async () => {
     const agent = runFakeManager();
-    const opening = new Trigger();
-    agent.hooks.onOpen = async (name) => (name === "prod" ? undefined : opening.wait());
-    agent.repository("prod").commit(apps(2));
+    const childStart = new Trigger();
+    agent.hooks.onOpen = async (name) => (name === "prod" ? undefined : childStart.wait());
+    agent.repository("prod").commit(appFiles(2));
     await agent.install({ prod: { children: { folders: ["apps/*"] } } });
     expect([agent.manager.health.length, agent.manager.isReady]).toEqual([3, true]);
-    opening.fire();
+    childStart.fire();
   });
 });
 
 test("a configured stack that becomes a child waits while another replica holds its old Lease", async () => {
   const agent = runFakeManager();
   const source = { url: "https://git.example/team/prod", path: "apps/app-0" };
-  agent.repository("prod").commit(apps(1));
+  agent.repository("prod").commit(appFiles(1));
   await agent.install({ "app-0": { source, namespace: "app-0" } });
   const leaseKey = keyFrom("Lease.coordination.k8s.io/agents/lockstep-app-0");
   const renewTime = new Date(agent.clock.now()).toISOString();
@@ -106,11 +109,11 @@ test("a configured stack that becomes a child waits while another replica holds 
   expect(agent.statusOf("app-0")).toMatchObject({ inSync: true, parent: "prod" });
 });
 
-test("the children of a one-off command release their Lease when the last has finished", async () => {
+test("the children of a one-off command release their shared Lease when the last of them has finished", async () => {
   const { clock, heldLeases, lease } = runFakeManager();
   const open = shareLeases(lease, clock);
   const [first, second] = [open(), open()];
-  const [name] = GROUPS;
+  const [name] = CHILD_LEASE_NAMES;
   expect(await Promise.all([first.hold(name), second.hold(name)])).toMatchObject([
     { kind: "held", isAcquired: true },
     { kind: "held", isAcquired: true },

@@ -4,7 +4,7 @@ import { runParent } from "../../../support/agent/child-stacks.ts";
 import { type FakeManager, runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
-/** The newest rollout that the page has of each stack. */
+/** The newest rollout that the status page shows for each stack. */
 function newestRollouts({ manager }: FakeManager): readonly string[] {
   return manager.view.read().stacks.map(({ rollouts, status }) => {
     const [newest] = parseRollouts(rollouts);
@@ -12,7 +12,7 @@ function newestRollouts({ manager }: FakeManager): readonly string[] {
   });
 }
 
-test("the pages of the leader and of a standby follow the rollouts of a parent and its child", async () => {
+test("the status pages of the leader and of a standby follow the rollouts of a parent and its child", async () => {
   const leader = await runParent({ "apps/db/a.yaml": configMapText("a", "1") });
   const standby = runFakeManager(leader.world);
   for (const name of leader.heldLeases) standby.foreignLeases.add(name);

@@ -42,8 +42,8 @@ function step(name: string, why: PassStep["why"], kind: PassStep["kind"] = "writ
 }
 
 /**
- * Formats a record as `revision state [steps] counts +idlePasses`. The counts are of objects
- * applied/reverted/rejected/held.
+ * Formats a record as `revision state [steps] counts +quietPasses`. The counts are of objects
+ * applied/reverted/rejected/held. `quietPasses` counts the later passes that changed nothing.
  */
 function formatPassRecord({ revision, inSync, steps, counts, quietPasses }: PassRecord): string {
   const stepList = steps

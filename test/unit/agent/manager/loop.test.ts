@@ -10,9 +10,9 @@ import { yaml } from "../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 
-const A = "ConfigMap/shop/a";
+const CONFIG_MAP_A = "ConfigMap/shop/a";
 
-function valueOf({ cluster }: FakeStack, id = A): unknown {
+function valueOf({ cluster }: FakeStack, id = CONFIG_MAP_A): unknown {
   return cluster.objects.get(keyFrom(id))?.["data"];
 }
 
@@ -34,7 +34,7 @@ describe("runStack", () => {
     expect([running.passCount(), fake.cluster.requests.length]).toEqual(before);
   });
 
-  test("a scheduled tick sends no API requests for a converged stack", async () => {
+  test("a scheduled pass sends no API requests for a converged stack", async () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     const running = run(fake);
@@ -50,7 +50,7 @@ describe("runStack", () => {
     fake.source.commit(twoConfigMaps("1"));
     run(fake);
     await fake.clock.advance(10_000);
-    const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
+    const live = fake.cluster.objects.get(keyFrom(CONFIG_MAP_A)) ?? {};
     fake.cluster.put(editObject(live, "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
     await fake.clock.advance(1_000);
     expect(valueOf(fake)).toEqual({ x: "1" });
@@ -64,7 +64,7 @@ describe("runStack", () => {
     run(fake);
     await fake.clock.advance(10_000);
     function writesOfA(): number {
-      return fake.cluster.writes().filter((line) => line.endsWith(A)).length;
+      return fake.cluster.writes().filter((line) => line.endsWith(CONFIG_MAP_A)).length;
     }
     /**
      * Edits the ConfigMap ten times a second for twenty seconds, and returns the number of reverts.
@@ -72,7 +72,7 @@ describe("runStack", () => {
     async function fight(): Promise<number> {
       const before = writesOfA();
       for (let round = 0; round < 200; round += 1) {
-        const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
+        const live = fake.cluster.objects.get(keyFrom(CONFIG_MAP_A)) ?? {};
         fake.cluster.put(editObject(live, "rival", { data: { x: `r${round}` } }));
         await fake.clock.advance(100);
       }
@@ -85,10 +85,10 @@ describe("runStack", () => {
   });
 
   test.each([
-    { what: "before each dry run", request: `dry-run ${A}` },
-    { what: "before each write", request: `apply ${A}` },
+    { what: "before each dry run", request: `dry-run ${CONFIG_MAP_A}` },
+    { what: "before each write", request: `apply ${CONFIG_MAP_A}` },
   ])(
-    "another client that writes $what keeps the stack contested and out of sync until it stops",
+    "another client that writes $what keeps the object `Contested` and the stack out of sync until it stops",
     async ({ request }) => {
       const fake = openFakeStack();
       fake.source.commit({ "a.yaml": configMapText("a", "1") });
@@ -97,7 +97,7 @@ describe("runStack", () => {
       let round = 0;
       function editAsRival(): void {
         round += 1;
-        const live = fake.cluster.objects.get(keyFrom(A)) ?? {};
+        const live = fake.cluster.objects.get(keyFrom(CONFIG_MAP_A)) ?? {};
         fake.cluster.put(editObject(live, "rival", { data: { x: `r${round}` } }));
       }
       fake.cluster.onRequest = (line) => {
@@ -125,7 +125,7 @@ describe("runStack", () => {
     const fake = openFakeStack();
     fake.source.commit(twoConfigMaps("1"));
     fake.cluster.onRequest = async (line) => {
-      if (line !== `apply ${A}` || valueOf(fake) !== undefined) return;
+      if (line !== `apply ${CONFIG_MAP_A}` || valueOf(fake) !== undefined) return;
       fake.source.commit(twoConfigMaps("2"));
       await settle();
     };
@@ -137,13 +137,13 @@ describe("runStack", () => {
     expect(writesOfB).toHaveLength(1);
   });
 
-  test("a commit that arrives during the initial lists is applied without a tick", async () => {
-    const before = openFakeStack();
-    before.source.commit(twoConfigMaps("1"));
-    const first = run(before);
-    await before.clock.advance(10_000);
-    await first.stop();
-    const fake = openFakeStack({ reuseFrom: before });
+  test("a commit that arrives during the initial lists is applied without waiting for the schedule", async () => {
+    const previousAgent = openFakeStack();
+    previousAgent.source.commit(twoConfigMaps("1"));
+    const previousRun = run(previousAgent);
+    await previousAgent.clock.advance(10_000);
+    await previousRun.stop();
+    const fake = openFakeStack({ reuseFrom: previousAgent });
     fake.cluster.isListing = true;
     run(fake);
     await fake.clock.advance(1_000);
@@ -158,7 +158,9 @@ describe("runStack", () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     fake.cluster.onRequest = (line) => {
-      if (line === `apply ${A}`) throw new ClusterError("conflict", "somebody else was first");
+      if (line === `apply ${CONFIG_MAP_A}`) {
+        throw new ClusterError("conflict", "somebody else was first");
+      }
     };
     const running = run(fake);
     await fake.clock.advance(1_000);
@@ -170,12 +172,12 @@ describe("runStack", () => {
     expect(perMinute).toBeLessThan(8);
   });
 
-  test("a rejected write is retried after its backoff, without a tick", async () => {
+  test("a rejected write is retried after its backoff, without waiting for the schedule", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     let remainingRejections = 2;
     fake.cluster.onRequest = (line) => {
-      if (line !== `apply ${A}` || remainingRejections === 0) return;
+      if (line !== `apply ${CONFIG_MAP_A}` || remainingRejections === 0) return;
       remainingRejections -= 1;
       throw new ClusterError("throttled", "later");
     };
@@ -249,27 +251,27 @@ describe("runStack and the Lease", () => {
   });
 
   test("after a restart, no older revision is applied while the tip is being fetched", async () => {
-    const before = openFakeStack();
-    before.source.commit(twoConfigMaps("1"));
-    const first = run(before);
-    await before.clock.advance(10_000);
-    await first.stop();
-    before.cluster.put(
+    const previousAgent = openFakeStack();
+    previousAgent.source.commit(twoConfigMaps("1"));
+    const previousRun = run(previousAgent);
+    await previousAgent.clock.advance(10_000);
+    await previousRun.stop();
+    previousAgent.cluster.put(
       editObject(
-        before.cluster.objects.get(keyFrom(A)) ?? {},
+        previousAgent.cluster.objects.get(keyFrom(CONFIG_MAP_A)) ?? {},
         "kubectl-edit",
         yaml("data: {x: '9'}"),
       ),
     );
-    before.source.commit(twoConfigMaps("2"));
+    previousAgent.source.commit(twoConfigMaps("2"));
     const trigger = new Trigger();
     // "tip" is the request for the newest commit of the branch.
-    before.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
-    const fake = openFakeStack({ reuseFrom: before });
+    previousAgent.source.onRequest = async (line) => (line === "tip" ? trigger.wait() : undefined);
+    const fake = openFakeStack({ reuseFrom: previousAgent });
     run(fake, fakeLease({ now: { kind: "held", renewBeforeMs: Number.MAX_SAFE_INTEGER } }));
     await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "9" });
-    before.source.onRequest = () => undefined;
+    previousAgent.source.onRequest = () => undefined;
     trigger.fire();
     await fake.clock.advance(10_000);
     expect(valueOf(fake)).toEqual({ x: "2" });

@@ -12,8 +12,8 @@ function files(names: string, value = "1"): Record<string, string> {
   );
 }
 
-/** A manager whose repositories have these ConfigMaps. */
-function openWith(repositories: Record<string, string>): FakeManager {
+/** Runs a manager. Each value lists the ConfigMaps of a repository, separated by spaces. */
+function runWithRepositories(repositories: Record<string, string>): FakeManager {
   const fake = runFakeManager();
   for (const [name, names] of Object.entries(repositories)) {
     fake.repository(name).commit(files(names));
@@ -68,7 +68,7 @@ const CHANGED_SETTINGS = { schedule: "*/5 * * * *" };
 
 describe("a change of the configured stacks", () => {
   test("starts and stops only those that differ, and causes no pass in the others", async () => {
-    const fake = openWith({ a: "a", b: "b", c: "c", d: "d" });
+    const fake = runWithRepositories({ a: "a", b: "b", c: "c", d: "d" });
     await fake.install({ a: {}, b: {}, c: {} });
     fake.declare({ d: {}, b: CHANGED_SETTINGS, a: {} });
     await fake.clock.advance(10_000);
@@ -88,7 +88,7 @@ describe("a change of the configured stacks", () => {
   });
 
   test("a removed stack deletes nothing, gets no webhooks, and resumes when it is added again", async () => {
-    const fake = openWith({ a: "a", b: "b" });
+    const fake = runWithRepositories({ a: "a", b: "b" });
     await fake.install({ a: {}, b: {} });
     fake.declare({ a: {} });
     fake.repository("b").commit(files("b2"));
@@ -113,7 +113,7 @@ describe("a change of the configured stacks", () => {
       ["release lockstep-a", "stopped a", "start b"],
     ],
   ])("a stack that is %s starts only after its last write has ended", async (_, edits, events) => {
-    const fake = openWith({ a: "x" });
+    const fake = runWithRepositories({ a: "x" });
     await fake.install({ a: {} });
     const write = delayApply(fake, "x");
     fake.repository("a").commit(files("x", "2"));
@@ -129,7 +129,7 @@ describe("a change of the configured stacks", () => {
   });
 
   test("a stack that is changed and then removed releases its Lease", async () => {
-    const fake = openWith({ a: "a", b: "b" });
+    const fake = runWithRepositories({ a: "a", b: "b" });
     await fake.install({ a: {}, b: {} });
     fake.declare({ a: {}, b: CHANGED_SETTINGS });
     fake.declare({ a: {} });
@@ -137,20 +137,20 @@ describe("a change of the configured stacks", () => {
     expect([...fake.heldLeases]).toEqual(["lockstep-a"]);
   });
 
-  test("heartbeats are sent only while there are several stacks, and name the current set", async () => {
-    const fake = openWith({ a: "a", b: "b", c: "c" });
+  test("heartbeats are sent only while there are several stacks, and their group changes with the set of stacks", async () => {
+    const fake = runWithRepositories({ a: "a", b: "b", c: "c" });
     for (const stacks of [{ a: {} }, { a: {}, b: {} }, { a: {}, c: {} }, { a: {} }]) {
       await fake.install(stacks);
     }
-    const text = expect.any(String);
-    expect([...new Set(fake.heartbeatGroups)]).toEqual([text, text, undefined]);
+    const anyGroup = expect.any(String);
+    expect([...new Set(fake.heartbeatGroups)]).toEqual([anyGroup, anyGroup, undefined]);
     expect(fake.heartbeatGroups.indexOf(undefined)).toBe(fake.heartbeatGroups.length - 1);
   });
 });
 
 describe("during start-up", () => {
-  test("an edit replaces a stack that is still being opened", async () => {
-    const fake = openWith({ old: "x", new: "z" });
+  test("a configuration edit replaces a stack that is still being opened", async () => {
+    const fake = runWithRepositories({ old: "x", new: "z" });
     const start = delayStart(fake, "a");
     await fake.install({ a: { repository: "old" } });
     fake.declare({ a: { repository: "new" } });
@@ -160,8 +160,8 @@ describe("during start-up", () => {
     expect([ownerOf(fake, "x"), ownerOf(fake, "z")]).toEqual([undefined, "a"]);
   });
 
-  test("an edit does not wait for a repository that hangs", async () => {
-    const fake = openWith({ new: "z" });
+  test("a configuration edit does not wait for a repository that hangs", async () => {
+    const fake = runWithRepositories({ new: "z" });
     fake.repository("old").onRequest = async () => new Trigger().wait();
     await fake.install({ a: { repository: "old" } });
     await fake.install({ a: { repository: "new" } });
@@ -169,7 +169,7 @@ describe("during start-up", () => {
   });
 
   test("a stop ends the run without a write", async () => {
-    const fake = openWith({ a: "a" });
+    const fake = runWithRepositories({ a: "a" });
     const start = delayStart(fake, "a");
     await fake.install({ a: {} });
     const stopped = fake.stop();
@@ -183,7 +183,7 @@ describe("during start-up", () => {
 
 describe("a stack that cannot start", () => {
   test("shows its error, does not hold other stacks, and is tried again", async () => {
-    const fake = openWith({ a: "a x", b: "b" });
+    const fake = runWithRepositories({ a: "a x", b: "b" });
     failStart(fake, "b");
     await fake.install({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
@@ -200,16 +200,16 @@ describe("a stack that cannot start", () => {
     expect(ownerOf(fake, "b")).toBe("b");
   });
 
-  test("gives up the Lease that it inherited", async () => {
-    const fake = openWith({ a: "a" });
+  test("releases the Lease that it held before its settings changed", async () => {
+    const fake = runWithRepositories({ a: "a" });
     await fake.install({ a: {} });
     failStart(fake, "a");
     await fake.install({ a: CHANGED_SETTINGS });
     expect([...fake.heldLeases]).toEqual([]);
   });
 
-  test("an unreadable repository delays readiness at the start, but does not end it", async () => {
-    const fake = openWith({ a: "a" });
+  test("an unreadable repository delays readiness at the start, but does not make a ready agent unready", async () => {
+    const fake = runWithRepositories({ a: "a" });
     fake.repository("b").error = new SourceError("unreachable", "down");
     const readiness = [];
     for (const stacks of [{ a: {}, b: {} }, { a: {} }, { a: {}, b: {} }]) {
@@ -220,7 +220,7 @@ describe("a stack that cannot start", () => {
   });
 
   test("an internal error stops all stacks, and is thrown", async () => {
-    const fake = openWith({ a: "a" });
+    const fake = runWithRepositories({ a: "a" });
     await fake.install({ a: {} });
     fake.hooks.onOpen = () => {
       throw new TypeError("bug");
@@ -241,15 +241,15 @@ async function settleMove(fake: FakeManager): Promise<object> {
 const MOVED_OUTCOME = { deletes: [], owner: "b", inSync: [true, true] };
 
 describe("an object that moves to another stack is not deleted", () => {
-  test("if one edit narrows its stack and adds the other", async () => {
-    const fake = openWith({ a: "a x", narrow: "a", b: "x" });
+  test("if one configuration edit drops it from its stack and adds the other stack", async () => {
+    const fake = runWithRepositories({ a: "a x", narrow: "a", b: "x" });
     await fake.install({ a: {} });
     fake.declare({ a: { repository: "narrow" }, b: {} });
     expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
   test("if its stack keeps running, and the new one is slow to start", async () => {
-    const fake = openWith({ a: "a x", b: "x" });
+    const fake = runWithRepositories({ a: "a x", b: "x" });
     await fake.install({ a: {} });
     const start = delayStart(fake, "b");
     fake.declare({ a: {}, b: {} });
@@ -260,7 +260,7 @@ describe("an object that moves to another stack is not deleted", () => {
   });
 
   test("if the other stack still runs with its previous settings", async () => {
-    const fake = openWith({ a: "a x", narrow: "a", b: "b", wide: "b x" });
+    const fake = runWithRepositories({ a: "a x", narrow: "a", b: "b", wide: "b x" });
     await fake.install({ a: {}, b: {} });
     const write = delayApply(fake, "b");
     fake.repository("b").commit(files("b", "2"));
@@ -271,16 +271,16 @@ describe("an object that moves to another stack is not deleted", () => {
     expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
-  test("if the edit is noticed only after the prune was planned", async () => {
-    const fake = openWith({ a: "a x", b: "x" });
+  test("if the configuration edit is noticed only after the prune was planned", async () => {
+    const fake = runWithRepositories({ a: "a x", b: "x" });
     await fake.install({ a: {} });
     fake.hooks.onRefresh = () => fake.declare({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
     expect(await settleMove(fake)).toEqual(MOVED_OUTCOME);
   });
 
-  test("if the other stack runs elsewhere and its repository changes", async () => {
-    const fake = openWith({ a: "a x z", b: "b", wide: "b x" });
+  test("if the other stack runs in another process and its repository changes", async () => {
+    const fake = runWithRepositories({ a: "a x z", b: "b", wide: "b x" });
     await fake.install({ a: {}, b: {} }, ["a"]);
     fake.repository("a").commit(files("a x"));
     await fake.clock.advance(10_000);
@@ -294,7 +294,7 @@ describe("an object that moves to another stack is not deleted", () => {
 
 describe("a stack that keeps running", () => {
   test("prunes once the broken stack that held its prune is removed", async () => {
-    const fake = openWith({ a: "a x" });
+    const fake = runWithRepositories({ a: "a x" });
     fake.repository("b").commit({ "broken.yaml": "kind: [" });
     await fake.install({ a: {}, b: {} });
     fake.repository("a").commit(files("a"));
@@ -306,7 +306,7 @@ describe("a stack that keeps running", () => {
   });
 
   test("may not manage another stack's state ConfigMap while that stack is configured", async () => {
-    const fake = openWith({ a: "lockstep-b", b: "b" });
+    const fake = runWithRepositories({ a: "lockstep-b", b: "b" });
     const a = { namespace: "agents" };
     const problems = [];
     for (const stacks of [{ a }, { a, b: {} }, { a }]) {
@@ -320,7 +320,7 @@ describe("a stack that keeps running", () => {
     ["restarts", { b: CHANGED_SETTINGS }, "b"],
     ["gains a dependency", { b: { dependsOn: ["c"] }, c: {} }, "c"],
   ])("waits while its dependency %s", async (_, stacks, slowStack) => {
-    const fake = openWith({ a: "a", b: "b", c: "c" });
+    const fake = runWithRepositories({ a: "a", b: "b", c: "c" });
     const a = { dependsOn: ["b"] };
     await fake.install({ a, b: {} });
     const start = delayStart(fake, slowStack);
@@ -334,7 +334,7 @@ describe("a stack that keeps running", () => {
   });
 
   test("promotes only while the stacks that now share its branch are healthy", async () => {
-    const fake = openWith({ a: "a" });
+    const fake = runWithRepositories({ a: "a" });
     const pushed: string[] = [];
     fake.hooks.promotion = {
       contains: async () => false,

@@ -7,7 +7,7 @@ import { runFakeStack as run } from "../../../support/agent/run-fake-stack.ts";
 const HELD_BY_OTHER: LeaseState = { kind: "not-held", holder: "other", expiresAtMs: 0 };
 
 describe("Lease ownership", () => {
-  test("logs another holder once and a takeover once, but not a failed renewal as a change", async () => {
+  test("logs each new holder once and its own takeover once, but does not log an unreachable API server as a change", async () => {
     const fake = openFakeStack();
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     const leaseState: { now: LeaseState | undefined } = { now: HELD_BY_OTHER };

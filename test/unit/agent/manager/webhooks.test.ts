@@ -4,9 +4,9 @@ import { configMapText, type FakeStack, openFakeStack } from "../../../support/a
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { settle } from "../../../support/time/fake-clock.ts";
 
-const URL = "https://git.example/team/stack";
+const REPOSITORY_URL = "https://git.example/team/stack";
 
-const PULL_REQUEST = [
+const PULL_REQUEST_CONFIG = [
   "reports:",
   "  pullRequest:",
   "    { forge: gitea, api: https://git.example/api/v1, repository: team/stack, tokenFile: /token }",
@@ -28,7 +28,7 @@ async function openRouted(
 
 describe("a webhook", () => {
   test.each([
-    ["the stack's repository", [URL], 1],
+    ["the stack's repository", [REPOSITORY_URL], 1],
     ["its SSH URL among others", ["https://x.example/y", "git@git.example:team/stack.git"], 1],
     ["another repository", ["https://git.example/team/other"], 0],
     ["no repository", [], 1],
@@ -52,7 +52,7 @@ describe("a webhook", () => {
   test("that is repeated causes four fetches a second, and a final one", async () => {
     const { router, source, clock } = await openRouted();
     for (let count = 0; count < 200; count += 1) {
-      router.trigger([URL]);
+      router.trigger([REPOSITORY_URL]);
       await clock.advance(5);
     }
     await clock.advance(10_000);
@@ -66,9 +66,9 @@ describe("a webhook", () => {
       new Promise((resolve) => {
         resolvers.push(resolve);
       });
-    router.trigger([URL]);
+    router.trigger([REPOSITORY_URL]);
     await clock.advance(1_000);
-    router.trigger([URL]);
+    router.trigger([REPOSITORY_URL]);
     await clock.advance(1_000);
     expect(source.requests).toEqual(["tip"]);
     resolvers[0]?.();
@@ -78,7 +78,7 @@ describe("a webhook", () => {
   });
 
   test("reads the forge at once, and then at most every ten seconds", async () => {
-    const { router, clock, forge } = await openRouted(PULL_REQUEST);
+    const { router, clock, forge } = await openRouted(PULL_REQUEST_CONFIG);
     const readTimesMs: number[] = [];
     const startMs = clock.now();
     forge.onRequest = (name) => {
@@ -86,7 +86,7 @@ describe("a webhook", () => {
       if (name === "find") readTimesMs.push(clock.now() - startMs);
     };
     for (let count = 0; count < 50; count += 1) {
-      router.trigger([URL]);
+      router.trigger([REPOSITORY_URL]);
       await clock.advance(200);
     }
     await clock.advance(60_000);

@@ -5,14 +5,14 @@ import { configMapText, type FakeStack, openFakeStack } from "../../../support/a
 
 /** Syncs a stack, and reopens it as after a restart. */
 async function syncAndReopen(): Promise<FakeStack> {
-  const before = openFakeStack();
-  before.source.commit({ "a.yaml": configMapText("a", "1") });
+  const previousAgent = openFakeStack();
+  previousAgent.source.commit({ "a.yaml": configMapText("a", "1") });
   for (const _ of [1, 2]) {
-    await before.clock.advance(10_000);
-    await before.reconciler.source.fetch();
-    await before.reconciler.pass();
+    await previousAgent.clock.advance(10_000);
+    await previousAgent.reconciler.source.fetch();
+    await previousAgent.reconciler.pass();
   }
-  return openFakeStack({ reuseFrom: before });
+  return openFakeStack({ reuseFrom: previousAgent });
 }
 
 test("a preview plans the active revision", async () => {

@@ -85,8 +85,12 @@ test("a one-shot sync that times out while an agent holds the Lease returns that
   const agent = openFakeStack();
   const { source, clock } = agent;
   const annotations = { "lockstep.dev/after": "ConfigMap/missing" };
-  const held = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a", annotations } };
-  const revision = source.commit({ "a.yaml": JSON.stringify(held) });
+  const heldManifest = {
+    apiVersion: "v1",
+    kind: "ConfigMap",
+    metadata: { name: "a", annotations },
+  };
+  const revision = source.commit({ "a.yaml": JSON.stringify(heldManifest) });
   runFakeStack(agent);
   const status = await sync(openFakeStack({ reuseFrom: agent }), () => ({
     kind: "not-held",

@@ -13,15 +13,15 @@ async function openSynced(...config: string[]) {
   await fake.clock.advance(5_000);
   const abortController = new AbortController();
   onTestFinished(() => abortController.abort());
-  const progress: boolean[] = [];
+  const isRolledOutReports: boolean[] = [];
   async function wait(commit: string): Promise<void> {
     await waitForCommit(fake.reconciler.setup, {
       commit,
       signal: abortController.signal,
-      onProgress: ({ isRolledOut }) => progress.push(isRolledOut),
+      onProgress: ({ isRolledOut }) => isRolledOutReports.push(isRolledOut),
     });
   }
-  return { ...fake, progress, wait };
+  return { ...fake, isRolledOutReports, wait };
 }
 
 test.each([
@@ -32,11 +32,11 @@ test.each([
 ] as const)(
   "a commit whose relation to the active revision is %s counts as rolled out: %s",
   async (relation, isRolledOut) => {
-    const { source, clock, progress, wait } = await openSynced();
+    const { source, clock, isRolledOutReports, wait } = await openSynced();
     source.relation = relation;
     void wait("a".repeat(40));
     await clock.advance(3_000);
-    expect(progress.at(-1)).toBe(isRolledOut);
+    expect(isRolledOutReports.at(-1)).toBe(isRolledOut);
   },
 );
 
@@ -45,24 +45,24 @@ test.each([
   ["observe", false],
   ["off", false],
 ])("in mode %s a commit counts as rolled out: %s", async (mode, isRolledOut) => {
-  const { source, clock, progress, wait } = await openSynced(`mode: ${mode}`);
+  const { source, clock, isRolledOutReports, wait } = await openSynced(`mode: ${mode}`);
   void wait(source.tip);
   await clock.advance(3_000);
-  expect(progress.at(-1)).toBe(isRolledOut);
+  expect(isRolledOutReports.at(-1)).toBe(isRolledOut);
 });
 
 test("the wait for a commit that was rolled back ends without success", async () => {
-  const { source, clock, cluster, progress, wait } = await openSynced();
-  const bad = source.commit({ "a.yaml": configMapText("a", "2") });
+  const { source, clock, cluster, isRolledOutReports, wait } = await openSynced();
+  const rolledBackCommit = source.commit({ "a.yaml": configMapText("a", "2") });
   await clock.advance(5_000);
   requestRollback(cluster, "shop", clock.now());
   await clock.advance(5_000);
-  await wait(bad);
-  expect(progress.at(-1)).toBe(false);
+  await wait(rolledBackCommit);
+  expect(isRolledOutReports.at(-1)).toBe(false);
 });
 
 test("an outage is retried, and rejected credentials are not", async () => {
-  const { cluster, source, clock, progress, wait } = await openSynced();
+  const { cluster, source, clock, isRolledOutReports, wait } = await openSynced();
   cluster.onRequest = async () => Promise.reject(new ClusterError("unauthorized", "no"));
   await expect(wait(source.tip)).rejects.toMatchObject({ code: "unauthorized" });
   cluster.onRequest = async () => Promise.reject(new ClusterError("unreachable", "down"));
@@ -70,7 +70,7 @@ test("an outage is retried, and rejected credentials are not", async () => {
   await clock.advance(3_000);
   cluster.onRequest = () => undefined;
   await clock.advance(2_000);
-  expect(progress).toEqual([true]);
+  expect(isRolledOutReports).toEqual([true]);
 });
 
 test.each(["wait", "wait --commit 3f2a9c4", "wait --commit main"])("%s is rejected", (line) => {

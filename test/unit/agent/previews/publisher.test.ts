@@ -17,9 +17,9 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 
 const FILES = { "a.yaml": configMapText("a", "old") };
 
-async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {}) {
+async function openPreviewFixture(stackOptions: Parameters<typeof openFakeStack>[0] = {}) {
   const registry = new StackRegistry();
-  const fake = openFakeStack({ ...stack, registry });
+  const fake = openFakeStack({ ...stackOptions, registry });
   onTestFinished(async () => fake.reconciler.close());
   setLeader(fake.reconciler, true);
   async function sync(files: Record<string, string>): Promise<string> {
@@ -27,7 +27,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     await fake.reconciler.source.fetch();
     await fake.reconciler.pass();
     await fake.reconciler.pass();
-    if (mergeBase === "" || stack.renderers !== undefined) mergeBase = commit;
+    if (mergeBase === "" || stackOptions.renderers !== undefined) mergeBase = commit;
     return commit;
   }
   let mergeBase = "";
@@ -51,7 +51,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     localStacks: registry,
     reportBranch: fake.reportBranch,
     openSource: () => fake.source,
-    openRenderers: () => stack.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
+    openRenderers: () => stackOptions.renderers ?? [plainRenderer({ sops: SOPS_PLACEHOLDERS })],
   };
   function openPublisher(): PreviewPublisher {
     return new PreviewPublisher(fake.reconciler, {
@@ -65,7 +65,7 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
     forge,
     comments,
     sync,
-    propose(files: Record<string, string>) {
+    openPullRequest(files: Record<string, string>) {
       const { tip } = fake.source;
       pulls.push({
         number: pulls.length + 1,
@@ -88,8 +88,8 @@ async function openPreviewFixture(stack: Parameters<typeof openFakeStack>[0] = {
 test("50 unchanged pull requests are not rendered again, even after a restart or an unrelated commit", async () => {
   const shop = await openPreviewFixture();
   for (let index = 0; index < 25; index += 1) {
-    shop.propose({ "a.yaml": configMapText("a", `new-${index}`) });
-    shop.propose({ "README.md": String(index) });
+    shop.openPullRequest({ "a.yaml": configMapText("a", `new-${index}`) });
+    shop.openPullRequest({ "README.md": String(index) });
   }
   await shop.publish();
   expect(shop.fake.warnings).toEqual([]);
@@ -128,7 +128,7 @@ const CHART_RENDERER = {
 
 test("a preview renders a chart as its next revision", async () => {
   const shop = await openPreviewFixture({ renderers: [CHART_RENDERER] });
-  shop.propose({ "a.yaml": configMapText("a", "revision-REVISION") });
+  shop.openPullRequest({ "a.yaml": configMapText("a", "revision-REVISION") });
   await shop.publish();
   expect(shop.comments.get(1)).toContain("+   revision-2");
   expect(shop.comments.get(1)).not.toContain("lookup");
@@ -147,7 +147,7 @@ test.each(["new-LOOKUP", "new-LOOKUP-REQUIRED"])(
     });
     await shop.sync({ "a.yaml": configMapText("a", "old-LOOKUP") });
     expect(JSON.stringify(shop.fake.reconciler.source.desired)).toContain("old-private");
-    shop.propose({ "a.yaml": configMapText("a", value) });
+    shop.openPullRequest({ "a.yaml": configMapText("a", value) });
     await shop.publish();
     expect(shop.comments.get(1)).toMatch(/\+ {3}new-/);
     expect(shop.comments.get(1)).toContain("`lookup`, which finds nothing in a preview");
@@ -157,7 +157,7 @@ test.each(["new-LOOKUP", "new-LOOKUP-REQUIRED"])(
 
 test("an error in one pull request does not affect the others, and is retried after a minute", async () => {
   const shop = await openPreviewFixture();
-  for (const value of ["1", "2"]) shop.propose({ "a.yaml": configMapText("a", value) });
+  for (const value of ["1", "2"]) shop.openPullRequest({ "a.yaml": configMapText("a", value) });
   const { comment } = shop.forge;
   shop.forge.comment = async () => {
     shop.forge.comment = comment;
@@ -174,7 +174,7 @@ test("an error in one pull request does not affect the others, and is retried af
 
 test("a forge that hangs does not block reconciliation", async () => {
   const shop = await openPreviewFixture();
-  shop.propose({ "a.yaml": configMapText("a", "new") });
+  shop.openPullRequest({ "a.yaml": configMapText("a", "new") });
   await new Promise((resolve) => {
     shop.forge.comment = async () => new Promise(resolve);
     void shop.publish();
@@ -185,7 +185,7 @@ test("a forge that hangs does not block reconciliation", async () => {
 
 test("only the leader posts", async () => {
   const shop = await openPreviewFixture();
-  shop.propose({ "a.yaml": configMapText("a", "new") });
+  shop.openPullRequest({ "a.yaml": configMapText("a", "new") });
   setLeader(shop.fake.reconciler, false);
   await shop.publish();
   expect(shop.comments.size).toBe(0);
@@ -196,8 +196,8 @@ test("a pull request is not blamed for the errors of its base, and one that fixe
   const broken = { "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" };
   const base = await shop.sync(broken);
   shop.forge.previews.compare = async () => ({ mergeBase: base });
-  shop.propose({ ...broken, "README.md": "unrelated" });
-  shop.propose({ "a.yaml": configMapText("a", "fixed") });
+  shop.openPullRequest({ ...broken, "README.md": "unrelated" });
+  shop.openPullRequest({ "a.yaml": configMapText("a", "fixed") });
   await shop.publish();
   expect([...shop.comments]).toEqual([[2, expect.stringContaining("-   old\n+   fixed")]]);
 });
@@ -205,7 +205,7 @@ test("a pull request is not blamed for the errors of its base, and one that fixe
 test("an encrypted value appears as a mask", async () => {
   const shop = await openPreviewFixture();
   const value = "ENC[AES256_GCM,data:abcd,iv:aaaaaaaaaaaaaaaaaaaa,tag:a,type:str]";
-  shop.propose({ "a.yaml": `${configMapText("a", value)}sops:\n  mac: ${value}\n` });
+  shop.openPullRequest({ "a.yaml": `${configMapText("a", value)}sops:\n  mac: ${value}\n` });
   await shop.publish();
   expect(shop.comments.get(1)).toContain("data.x:\n-   old\n+   (secret)\n");
 });
@@ -229,7 +229,7 @@ test("a secret that was pasted into a live object appears in no preview, plan, b
   const live = cluster.objects.get("ConfigMap/shop/a");
   cluster.put(editObject(live, "kubectl-edit", { data: { y: "is hidden" } }));
   const changed = { ...files, "a.yaml": configMapText("a", "new") };
-  shop.propose(changed);
+  shop.openPullRequest(changed);
   await shop.publish();
   // Masking a value that is visible in Git would reveal that it is also a secret.
   expect(shop.comments.get(1)).toContain("-   word in Git\n+   new\n  data.y:\n-   is (secret)\n");
@@ -269,7 +269,7 @@ test("a cycle and the prune limit are each reported once", async () => {
   );
   const base = await shop.sync({ ...FILES, "spare.yaml": spareManifests.join("---\n") });
   shop.forge.previews.compare = async () => ({ mergeBase: base });
-  shop.propose({
+  shop.openPullRequest({
     "hen.yaml": configMapText("hen", "x", "{ lockstep.dev/after: ConfigMap/egg }"),
     "egg.yaml": configMapText("egg", "x", "{ lockstep.dev/after: ConfigMap/hen }"),
   });

@@ -8,17 +8,18 @@ const folder = await mkdtemp(join(tmpdir(), "lockstep-pins-"));
 afterAll(async () => rm(folder, { recursive: true, force: true }));
 const file = join(folder, "kubeconfig");
 const SOURCE = { kind: "kubeconfig", files: [file], context: undefined } as const;
-const DEV = "https://127.0.0.1:1";
-const PROD = "https://127.0.0.1:2";
+const DEV_SERVER = "https://127.0.0.1:1";
+const PROD_SERVER = "https://127.0.0.1:2";
 
-function kubeconfig({ current = "dev", dev = DEV, user = "token: old" } = {}): string {
+function kubeconfig({ current = "dev", devServer = DEV_SERVER, user = "token: old" } = {}): string {
   return `current-context: ${current}
-clusters: [{name: dev, cluster: {server: "${dev}"}}, {name: prod, cluster: {server: "${PROD}"}}]
+clusters: [{name: dev, cluster: {server: "${devServer}"}}, {name: prod, cluster: {server: "${PROD_SERVER}"}}]
 contexts: [{name: dev, context: {cluster: dev, user: u}}, {name: prod, context: {cluster: prod, user: u}}]
 users: [{name: u, user: {${user}}}]
 `;
 }
 
+/** `ClusterPins` remembers the context and server of its first load. It is unrelated to revision pins. */
 async function startOnDev(): Promise<ClusterPins> {
   const pins = new ClusterPins();
   await writeFile(file, kubeconfig());
@@ -30,24 +31,24 @@ test("a changed current context is ignored, but a new token is used", async () =
   const pins = await startOnDev();
   await writeFile(file, kubeconfig({ current: "prod", user: "token: new" }));
   expect(await pins.load(SOURCE)).toMatchObject({
-    server: DEV,
+    server: DEV_SERVER,
     headers: { authorization: "Bearer new" },
   });
 });
 
 test("a changed server is rejected until the kubeconfig is restored", async () => {
   const pins = await startOnDev();
-  await writeFile(file, kubeconfig({ dev: PROD }));
+  await writeFile(file, kubeconfig({ devServer: PROD_SERVER }));
   await expect(pins.load(SOURCE)).rejects.toThrow(
-    `now points to ${PROD}, but Lockstep started on ${DEV}`,
+    `now points to ${PROD_SERVER}, but Lockstep started on ${DEV_SERVER}`,
   );
   await writeFile(file, kubeconfig());
-  expect(await pins.load(SOURCE)).toMatchObject({ server: DEV });
+  expect(await pins.load(SOURCE)).toMatchObject({ server: DEV_SERVER });
 });
 
 test("a context named in the configuration is used", async () => {
   const pins = await startOnDev();
-  expect(await pins.load({ ...SOURCE, context: "prod" })).toMatchObject({ server: PROD });
+  expect(await pins.load({ ...SOURCE, context: "prod" })).toMatchObject({ server: PROD_SERVER });
 });
 
 test("a kubeconfig and its token file may be UTF-16", async () => {

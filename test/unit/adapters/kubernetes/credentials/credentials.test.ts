@@ -9,7 +9,7 @@ import {
 } from "../../../../../src/adapters/kubernetes/credentials/credentials.ts";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 
-const CLUSTER = `
+const KUBECONFIG_WITHOUT_USERS = `
 clusters:
   - name: c
     cluster: { server: "https://api.example:6443/base/", insecure-skip-tls-verify: true, tls-server-name: other, proxy-url: "http://proxy:3128" }
@@ -37,7 +37,7 @@ describe("loadCredentials", () => {
     await writeFile(join(folder, "token"), "from-file\n");
     const credentials = await loadFrom(
       folder,
-      `${CLUSTER}users:\n  - { name: u, user: ${withBraces(user)} }\n`,
+      `${KUBECONFIG_WITHOUT_USERS}users:\n  - { name: u, user: ${withBraces(user)} }\n`,
     );
     expect(credentials).toEqual({
       context: "x",
@@ -49,7 +49,10 @@ describe("loadCredentials", () => {
   });
 
   test("plain http, as kubectl proxy serves it, needs no credentials", async () => {
-    const text = CLUSTER.replace(/server: "[^"]*"/, 'server: "http://127.0.0.1:8001"');
+    const text = KUBECONFIG_WITHOUT_USERS.replace(
+      /server: "[^"]*"/,
+      'server: "http://127.0.0.1:8001"',
+    );
     const credentials = await loadFrom(
       await temporaryFolder(),
       `${text}users: [{ name: u, user: {} }]\n`,
@@ -60,7 +63,7 @@ describe("loadCredentials", () => {
   test("several files are merged, and the first current context wins", async () => {
     const folder = await temporaryFolder();
     const [first, second] = [join(folder, "first"), join(folder, "second")];
-    await writeFile(first, CLUSTER);
+    await writeFile(first, KUBECONFIG_WITHOUT_USERS);
     await writeFile(
       second,
       "users:\n  - { name: u, user: { token: t } }\ncurrent-context: other\n",
@@ -77,7 +80,7 @@ describe("loadCredentials", () => {
     {
       what: "an unknown context",
       context: "y",
-      text: CLUSTER,
+      text: KUBECONFIG_WITHOUT_USERS,
       message: 'context "y" does not exist or has no cluster (available contexts: x)',
     },
     {
@@ -101,7 +104,7 @@ describe("loadCredentials", () => {
     {
       what: "an invalid server URL",
       context: undefined,
-      text: CLUSTER.replace(/server: "[^"]*"/, 'server: "nowhere"'),
+      text: KUBECONFIG_WITHOUT_USERS.replace(/server: "[^"]*"/, 'server: "nowhere"'),
       message: 'invalid API server URL ("nowhere")',
     },
   ])("reports $what", async ({ context, text, message }) => {
@@ -131,7 +134,7 @@ describe("loadCredentials", () => {
   });
 
   test("reports a missing token file as such, not as a missing kubeconfig", async () => {
-    const text = `${CLUSTER}users:\n  - { name: u, user: { tokenFile: nowhere } }\n`;
+    const text = `${KUBECONFIG_WITHOUT_USERS}users:\n  - { name: u, user: { tokenFile: nowhere } }\n`;
     await expect(loadFrom(await temporaryFolder(), text)).rejects.toThrow(
       /^token file .*nowhere: there is no such file; correct users\[\]\.user\.tokenFile/,
     );
@@ -141,12 +144,17 @@ describe("loadCredentials", () => {
     const folder = await temporaryFolder();
     const log = join(folder, "calls");
     const plugin = join(folder, "plugin.sh");
-    const status =
+    const execCredential =
       '{"apiVersion":"client.authentication.k8s.io/v1","kind":"ExecCredential","status":{"token":"t"}}';
-    await writeFile(plugin, `#!/bin/sh\necho call >> ${log}\necho '${status}'\n`, { mode: 0o755 });
+    await writeFile(plugin, `#!/bin/sh\necho call >> ${log}\necho '${execCredential}'\n`, {
+      mode: 0o755,
+    });
     const path = join(folder, "kubeconfig");
     const exec = `{ apiVersion: client.authentication.k8s.io/v1, command: ${plugin} }`;
-    await writeFile(path, `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]\n`);
+    await writeFile(
+      path,
+      `${KUBECONFIG_WITHOUT_USERS}users: [{ name: u, user: { exec: ${exec} } }]\n`,
+    );
     const cache = new CredentialCache(async () =>
       loadCredentials({ kind: "kubeconfig", files: [path], context: undefined }),
     );
@@ -160,9 +168,9 @@ describe("loadCredentials", () => {
     expect(await readFile(log, "utf8")).toBe("call\ncall\n");
   });
 
-  test("reports a plugin that fails", async () => {
+  test("reports an exec plugin that does not exist", async () => {
     const exec = "{ apiVersion: client.authentication.k8s.io/v1, command: /no/such/plugin }";
-    const text = `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]\n`;
+    const text = `${KUBECONFIG_WITHOUT_USERS}users: [{ name: u, user: { exec: ${exec} } }]\n`;
     const load = loadFrom(await temporaryFolder(), text);
     await expect(load).rejects.toThrow("cannot obtain credentials: spawn /no/such/plugin ENOENT");
   });
@@ -174,12 +182,12 @@ test("the first definition wins, and missing files, empty files and unused conte
   await writeFile(files[1], "");
   await writeFile(
     files[2],
-    CLUSTER.replace("http://proxy:3128", "").replace(
+    KUBECONFIG_WITHOUT_USERS.replace("http://proxy:3128", "").replace(
       "contexts:",
       "contexts:\n  - { name: unused, context: {} }",
     ),
   );
-  await writeFile(files[3], CLUSTER.replace("api.example", "other.example"));
+  await writeFile(files[3], KUBECONFIG_WITHOUT_USERS.replace("api.example", "other.example"));
   expect(await loadCredentials({ kind: "kubeconfig", files, context: undefined })).toMatchObject({
     server: "https://api.example:6443/base",
     proxyUrl: undefined,
@@ -194,7 +202,7 @@ test.each([
   const path = join(await temporaryFolder(), "kubeconfig");
   await writeFile(
     path,
-    CLUSTER.replace("http://proxy:3128", "").replace("api.example", "192.0.2.1"),
+    KUBECONFIG_WITHOUT_USERS.replace("http://proxy:3128", "").replace("api.example", "192.0.2.1"),
   );
   const host = { env, stderr: process.stderr };
   expect(
@@ -205,19 +213,19 @@ test.each([
 test("an OIDC auth provider supplies its unexpired token", async () => {
   // A JWT with an empty header (`e30` is `{}`) and a distant expiry.
   const token = `e30.${Buffer.from('{"exp":99999999999}').toString("base64url")}.x`;
-  const text = `${CLUSTER}users: [{ name: u, user: { auth-provider: { name: oidc, config: { id-token: ${token} } } } }]`;
+  const text = `${KUBECONFIG_WITHOUT_USERS}users: [{ name: u, user: { auth-provider: { name: oidc, config: { id-token: ${token} } } } }]`;
   expect((await loadFrom(await temporaryFolder(), text)).headers).toEqual({
     authorization: `Bearer ${token}`,
   });
 }, 30_000);
 
-async function withPlugin(script: string, timeoutMs = 10_000) {
+async function setUpExecPlugin(script: string, timeoutMs = 10_000) {
   const folder = await temporaryFolder();
   await writeFile(join(folder, "plugin"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const path = join(folder, "kubeconfig");
   const exec =
     "{ apiVersion: client.authentication.k8s.io/v1, command: ./plugin, interactiveMode: Never, provideClusterInfo: true }";
-  await writeFile(path, `${CLUSTER}users: [{ name: u, user: { exec: ${exec} } }]`);
+  await writeFile(path, `${KUBECONFIG_WITHOUT_USERS}users: [{ name: u, user: { exec: ${exec} } }]`);
   const cache = new CredentialCache(async (signal) =>
     loadCredentials(
       { kind: "kubeconfig", files: [path], context: undefined },
@@ -231,7 +239,7 @@ describe("an exec plugin beside the kubeconfig", () => {
   test("gets KUBERNETES_EXEC_INFO, and its token is kept until it expires", async () => {
     vi.setSystemTime("2030-01-01T00:00:00Z");
     onTestFinished(() => void vi.useRealTimers());
-    const { folder, cache } = await withPlugin(
+    const { folder, cache } = await setUpExecPlugin(
       `echo "$KUBERNETES_EXEC_INFO" > "$0.info"; echo '{"status":{"token":"t","expirationTimestamp":"2030-01-01T01:00:00Z"}}'`,
     );
     const first = await cache.get();
@@ -251,12 +259,12 @@ describe("an exec plugin beside the kubeconfig", () => {
     ["echo {}", /neither a token nor a certificate/],
     [`exec node -p '"y".repeat(2e6)'`, /printed more than 1 MiB/],
   ])("reports a failure when it runs `%s`", async (script, message) => {
-    await expect((await withPlugin(script)).cache.get()).rejects.toThrow(message);
+    await expect((await setUpExecPlugin(script)).cache.get()).rejects.toThrow(message);
   });
 
   test("is stopped at its time limit", async () => {
     await expect(
-      (await withPlugin("exec node -e 'setTimeout(() => {}, 60000)'", 100)).cache.get(),
+      (await setUpExecPlugin("exec node -e 'setTimeout(() => {}, 60000)'", 100)).cache.get(),
     ).rejects.toThrow("did not finish within 0.1s");
   });
 });

@@ -62,8 +62,8 @@ test("a group that is removed between two requests has no kinds", async () => {
   expect([kinds.map(({ kind }) => kind), unavailableGroups]).toEqual([["Pod", "Deployment"], []]);
 });
 
-function group(name: string, version: object): object {
-  return { metadata: { name }, versions: [{ version: "v1", ...version }] };
+function group(name: string, versionFields: object): object {
+  return { metadata: { name }, versions: [{ version: "v1", ...versionFields }] };
 }
 
 test("a stale group without resources is reported as unavailable", async () => {

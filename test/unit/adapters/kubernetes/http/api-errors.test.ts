@@ -7,7 +7,7 @@ const MODIFIED =
 
 describe("translateApiError", () => {
   test.each([
-    // Concurrent writes.
+    // Conflicts with concurrent writes.
     {
       fixture: "stale-resource-version",
       expectedCode: "conflict",

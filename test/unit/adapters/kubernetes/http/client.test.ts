@@ -22,7 +22,6 @@ describe("ApiClient", () => {
       sendJson(response, { status: 401, body: {} }),
     );
     expect((await api.client.send(GET)).status).toBe(401);
-    // `loads` counts how often the credentials were loaded.
     expect([api.requests.length, api.credentialLoadCount()]).toEqual([2, 2]);
   });
 
@@ -107,7 +106,7 @@ describe("ApiClient", () => {
     expect(api.requests).toHaveLength(4);
   });
 
-  test("requests that hang in every slot do not block the next one", async () => {
+  test("hanging requests that fill the concurrency limit do not block the next request", async () => {
     const api = await startScriptedApi((request, response) => {
       if (request.method === "GET") sendJson(response, { body: {} });
     });

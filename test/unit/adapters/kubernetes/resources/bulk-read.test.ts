@@ -5,8 +5,8 @@ function refOf(kind: string, namespace: string, name: string) {
   return { id: { group: "", kind, namespace, name }, apiVersion: "v1" };
 }
 
-test("objects in a missing namespace are found by a list, and only those that it returns are read", async () => {
-  const existing = new Set(["old", "a", "left-over"]);
+test("a namespace that does not exist is listed once, and only the listed objects are read", async () => {
+  const existingNames = new Set(["old", "a", "left-over"]);
   const requests: string[] = [];
   const refs = [
     ...["a", "b"].map((name) => refOf("ConfigMap", "old", name)),
@@ -17,11 +17,11 @@ test("objects in a missing namespace are found by a list, and only those that it
     concurrency: 1,
     async read({ id: { name } }) {
       requests.push(name);
-      return existing.has(name) ? { kind: "present", object: {} } : { kind: "absent" };
+      return existingNames.has(name) ? { kind: "present", object: {} } : { kind: "absent" };
     },
     async listNames({ id }) {
       requests.push(`list ${id.namespace}`);
-      return existing;
+      return existingNames;
     },
   });
   expect(requests.toSorted()).toEqual(["a", "b", "left-over", "list new", "new", "old"]);

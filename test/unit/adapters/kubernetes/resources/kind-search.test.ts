@@ -23,7 +23,7 @@ function makeKinds(length: number) {
 }
 
 /** Searches a server on which listing the kinds `K0`, `K1`, … returns these responses. */
-async function kindsOf(responses: readonly JsonResponse[]): Promise<KindSearchResult> {
+async function searchKinds(responses: readonly JsonResponse[]): Promise<KindSearchResult> {
   const api = await startScriptedApi((request, response) => {
     const index = Number(/k(\d+)\?/.exec(request.url ?? "")?.[1]);
     sendJson(response, responses[index] ?? { status: 404, body: {} });
@@ -43,7 +43,7 @@ test("404 and 405 mean that a kind has no objects, and 403 that it is forbidden"
     ...[403, 404, 405].map((status) => ({ status, body: {} })),
     NON_EMPTY_LIST,
   ];
-  expect(await kindsOf(responses)).toEqual({
+  expect(await searchKinds(responses)).toEqual({
     kinds: ["K0", "K5"],
     forbiddenKinds: ["K2"],
     unavailableKinds: ["*.sea.example"],
@@ -55,7 +55,7 @@ test.each([429, 500, 503])(
   async (status) => {
     const headers = { "retry-after": "0" };
     const errorResponse = { status, body: { message: "not now" }, headers };
-    expect(await kindsOf([NON_EMPTY_LIST, errorResponse, EMPTY_LIST])).toEqual({
+    expect(await searchKinds([NON_EMPTY_LIST, errorResponse, EMPTY_LIST])).toEqual({
       kinds: ["K0"],
       forbiddenKinds: [],
       unavailableKinds: ["*.sea.example", "K1"],
@@ -66,11 +66,11 @@ test.each([429, 500, 503])(
 test.each([400, 401])("status %i fails the whole search", async (status) => {
   const headers = { "retry-after": "0" };
   await expect(
-    kindsOf([NON_EMPTY_LIST, { status, body: { message: "not now" }, headers }]),
+    searchKinds([NON_EMPTY_LIST, { status, body: { message: "not now" }, headers }]),
   ).rejects.toThrow(/list of K1/);
 });
 
-test("ten concurrent searches share two lists of an empty kind, and each gets its own result", async () => {
+test("ten concurrent searches list an empty kind only twice in total, and each gets its own result", async () => {
   const paths: string[] = [];
   const api = await startScriptedApi((request, response) => {
     const url = decodeURIComponent(request.url ?? "");

@@ -48,10 +48,10 @@ test("shareEqualParts changes the value of neither argument", () => {
   );
   fc.assert(
     fc.property(json, json, (a, b) => {
-      const [fresh, similar] = [`{"x":${a}}`, `{"x":${b}}`];
-      const other = JSON.parse(similar);
-      expect(JSON.stringify(shareEqualParts(JSON.parse(fresh), other))).toBe(fresh);
-      expect(JSON.stringify(other)).toBe(similar);
+      const [newJson, cachedJson] = [`{"x":${a}}`, `{"x":${b}}`];
+      const cachedObject = JSON.parse(cachedJson);
+      expect(JSON.stringify(shareEqualParts(JSON.parse(newJson), cachedObject))).toBe(newJson);
+      expect(JSON.stringify(cachedObject)).toBe(cachedJson);
     }),
     { numRuns: 1_000 },
   );

@@ -21,11 +21,11 @@ test.each([
   { stream: "half a line", text: '{"a":1', values: [] },
   { stream: "two lines at once", text: '{"a":1}\n{"a":2}\n', values: [{ a: 1 }, { a: 2 }] },
   { stream: "empty lines and carriage returns", text: '\n{"a":1}\r\n\n', values: [{ a: 1 }] },
-])("parses the stream $stream", ({ text, values }) => {
+])("parses a stream with $stream", ({ text, values }) => {
   expect(new JsonLines().push(Buffer.from(text))).toEqual(values);
 });
 
-test("rejects an unterminated line at 16 MiB", () => {
+test("rejects an unterminated line of more than 16 MiB", () => {
   const lines = new JsonLines();
   const mebibyte = Buffer.alloc(1024 * 1024, "x");
   for (let n = 0; n < 16; n += 1) lines.push(mebibyte);

@@ -6,7 +6,7 @@ import { parseKind, parseObjectId } from "../../../../../src/core/model/object/o
 
 const CRD = "CustomResourceDefinition.apiextensions.k8s.io";
 const KIBANA = "Kibana.kibana.k8s.elastic.co";
-const LOGS = ["Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs"];
+const ELASTICSEARCH = ["Elasticsearch.elasticsearch.k8s.elastic.co/shop/logs"];
 const KINDS =
   "ConfigMap Secret Pod PersistentVolumeClaim Namespace Deployment.apps ReplicaSet.apps Pod.* " +
   `${CRD} ${KIBANA}`;
@@ -119,14 +119,18 @@ test.each([
     "delete old/secrets/db",
     "delete old/secrets/",
   ],
-  [{ inGit: LOGS }, "get shop/kibanas/", "delete shop/kibanas/"],
-  [{ inGit: LOGS }, "watch /kibanas/?", "patch shop/kibanas/"],
+  [{ inGit: ELASTICSEARCH }, "get shop/kibanas/", "delete shop/kibanas/"],
+  [{ inGit: ELASTICSEARCH }, "watch /kibanas/?", "patch shop/kibanas/"],
   [
-    { inGit: LOGS, settings: { allow: { namespaces: ["shop", "ui"] } } },
+    { inGit: ELASTICSEARCH, settings: { allow: { namespaces: ["shop", "ui"] } } },
     "list ui/kibanas/?",
     "list /kibanas/",
   ],
-  [{ orphans: LOGS }, "list /customresourcedefinitions/", "get /customresourcedefinitions/"],
+  [
+    { orphans: ELASTICSEARCH },
+    "list /customresourcedefinitions/",
+    "get /customresourcedefinitions/",
+  ],
   [{ recordedKinds: [KIBANA] }, "list /customresourcedefinitions/", "list shop/kibanas/"],
   [
     {

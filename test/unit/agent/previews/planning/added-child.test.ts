@@ -3,17 +3,17 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-const SPARE_SPEC = { source: { path: "spare" } };
-const ADDED_CHILD = { "team/new.yaml": stackDocument("new", SPARE_SPEC) };
-const WITH_SPARE = { ...FILES, "spare/a.yaml": configMapText("spare", "first") };
+const NEW_PATH_SPEC = { source: { path: "spare" } };
+const ADDED_CHILD = { "team/new.yaml": stackDocument("new", NEW_PATH_SPEC) };
+const FILES_WITH_NEW_PATH = { ...FILES, "spare/a.yaml": configMapText("spare", "first") };
 
 test.each([
   ["an added child", ADDED_CHILD],
-  ["a child with a new path", { "team/deep.yaml": stackDocument("deep", SPARE_SPEC) }],
+  ["a child with a new path", { "team/deep.yaml": stackDocument("deep", NEW_PATH_SPEC) }],
 ])(
   "the preview of %s is updated when its own files change on the base branch, but not for other files",
   async (_, changes) => {
-    const agent = await runPreviewedParent(WITH_SPARE);
+    const agent = await runPreviewedParent(FILES_WITH_NEW_PATH);
     expect(await agent.preview(changes)).toContain("first");
     await agent.push({ "spare/a.yaml": configMapText("spare", "second") });
     await agent.publish();
@@ -32,19 +32,27 @@ test.each([
 test.each([
   ["adds the missing folder", FILES, { "spare/a.yaml": configMapText("spare", "1") }, "success"],
   [
-    "breaks its file",
-    WITH_SPARE,
+    "breaks the child's file",
+    FILES_WITH_NEW_PATH,
     { "spare/a.yaml": "apiVersion: v1\nkind: ConfigMap\n" },
     "failure",
   ],
-  ["takes its name", WITH_SPARE, { "apps/new/a.yaml": configMapText("a", "1") }, "failure"],
-])("the status of an added child changes when the base %s", async (_, files, changes, state) => {
-  const agent = await runPreviewedParent(files);
-  await agent.preview(ADDED_CHILD);
-  await agent.push(changes);
-  await agent.publish();
-  expect(agent.statuses.map((each) => each.startsWith(state))).toEqual([false, true]);
-});
+  [
+    "uses the child's name",
+    FILES_WITH_NEW_PATH,
+    { "apps/new/a.yaml": configMapText("a", "1") },
+    "failure",
+  ],
+])(
+  "the commit status of a pull request that adds a child changes when the base branch %s",
+  async (_, files, changes, state) => {
+    const agent = await runPreviewedParent(files);
+    await agent.preview(ADDED_CHILD);
+    await agent.push(changes);
+    await agent.publish();
+    expect(agent.statuses.map((each) => each.startsWith(state))).toEqual([false, true]);
+  },
+);
 
 test("a refused declaration is previewed again once the administrator allows it", async () => {
   const agent = await runPreviewedParent();

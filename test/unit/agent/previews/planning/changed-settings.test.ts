@@ -4,7 +4,8 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-function deepWith(settings: object): Record<string, string> {
+/** Redeclares `deep`, a grandchild of `prod` in the shared fixture. */
+function declareDeepWith(settings: object): Record<string, string> {
   return { "team/deep.yaml": stackDocument("deep", { source: { path: "deep" }, ...settings }) };
 }
 
@@ -16,9 +17,13 @@ function childDependingOn(name: string, dependsOn: string[]): Record<string, str
 }
 
 test.each([
-  ["an unknown name", deepWith({ dependsOn: ["typo"] }), "names typo, but no stack has this name"],
+  [
+    "an unknown name",
+    declareDeepWith({ dependsOn: ["typo"] }),
+    "names typo, but no stack has this name",
+  ],
   ["an unknown name in a new child", childDependingOn("new", ["typo"]), "names typo"],
-  ["a cycle", deepWith({ dependsOn: ["last"] }), "of stack deep forms a cycle"],
+  ["a cycle", declareDeepWith({ dependsOn: ["last"] }), "of stack deep forms a cycle"],
 ])("%s in dependsOn fails the preview", async (_, changes, message) => {
   const agent = await runPreviewedParent({ ...FILES, ...childDependingOn("last", ["deep"]) });
   expect(await agent.preview(changes)).toContain(message);
@@ -28,16 +33,16 @@ test.each([
 test("dependsOn may name a child that the pull request adds", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({
-    ...deepWith({ dependsOn: ["a", "new"] }),
+    ...declareDeepWith({ dependsOn: ["a", "new"] }),
     ...childDependingOn("new", []),
   });
   expect(comment).toContain("`dependsOn` from none to `a, new`");
   expect(agent.statuses).toEqual([expect.stringMatching(/^success/)]);
 });
 
-test("an error in dependsOn fails the preview of each pull request whose change it holds", async () => {
+test("an error in a child's dependsOn on the base branch is shown in a pull request that changes the child", async () => {
   const agent = await runPreviewedParent();
-  await agent.advanceBase(deepWith({ dependsOn: ["typo"] }));
+  await agent.advanceBase(declareDeepWith({ dependsOn: ["typo"] }));
   expect(await agent.preview({ "deep/deep.yaml": configMapText("deep", "new") })).toContain(
     "names typo",
   );
@@ -45,7 +50,7 @@ test("an error in dependsOn fails the preview of each pull request whose change 
 
 test("a new namespace gets a warning", async () => {
   const agent = await runPreviewedParent();
-  expect(await agent.preview(deepWith({ namespace: "a" }))).toContain(
+  expect(await agent.preview(declareDeepWith({ namespace: "a" }))).toContain(
     "**Its namespace changes** from `shop` to `a`.",
   );
 });
@@ -65,7 +70,7 @@ test("the preview shows a chart's new version, and says that helm.values changed
 
 test("a cycle that the base branch completes fails an open pull request", async () => {
   const agent = await runPreviewedParent({ ...FILES, ...childDependingOn("last", ["a"]) });
-  await agent.preview(deepWith({ dependsOn: ["last"] }));
+  await agent.preview(declareDeepWith({ dependsOn: ["last"] }));
   await agent.push(childDependingOn("last", ["deep"]));
   await agent.publish();
   expect(agent.statuses.map((each) => each.split(" ")[0])).toEqual(["success", "failure"]);

@@ -4,6 +4,7 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
+// In `FILES`, `prod` has the children `a`, `b` and `team`, and `team` has the child `deep`.
 test("one comment and one status cover changed, added and removed children at any depth", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({
@@ -99,7 +100,7 @@ test("a parent whose file cannot be read removes no child", async () => {
   expect(await agent.preview({ "team/deep.yaml": "apiVersion: [" })).not.toContain("removed");
 });
 
-test("a source of variables that only the pull request names is not printed", async () => {
+test("the values of a ConfigMap of variables that only the pull request names are not shown", async () => {
   const agent = await runPreviewedParent();
   const metadata = { name: "foreign", namespace: "shop" };
   agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { A: "private" } });

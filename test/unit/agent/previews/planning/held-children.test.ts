@@ -4,7 +4,8 @@ import { stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { FILES, runPreviewedParent } from "../../../../support/agent/previewed-parent.ts";
 
-const INVALID = "apiVersion: v1\nkind: ConfigMap\n";
+const INVALID_MANIFEST = "apiVersion: v1\nkind: ConfigMap\n";
+// In `FILES`, `prod` has the children `a`, `b` and `team`, and `team` has the child `deep`.
 const CHANGES = {
   "deep/deep.yaml": configMapText("deep", "new"),
   "apps/a/a.yaml": configMapText("a", "new"),
@@ -12,7 +13,7 @@ const CHANGES = {
 };
 
 test.each([
-  ["an invalid file", { "team/bad.yaml": INVALID }],
+  ["an invalid file", { "team/bad.yaml": INVALID_MANIFEST }],
   ["an invalid declaration", { "clusters/prod/team.yaml": stackDocument("team", { bogus: 1 }) }],
 ])(
   "a parent with %s holds its children and every removal, but no other change",
@@ -39,13 +40,16 @@ test.each([
 
 test("the removal of a child fails the preview while another child depends on it", async () => {
   const files = { ...child("db"), ...child("api", { dependsOn: ["db"] }) };
-  const [alone, both] = [await runPreviewedParent(files), await runPreviewedParent(files)];
-  const comment = await alone.preview({ "clusters/prod/db.yaml": null });
+  const [removingDb, removingBoth] = [
+    await runPreviewedParent(files),
+    await runPreviewedParent(files),
+  ];
+  const comment = await removingDb.preview({ "clusters/prod/db.yaml": null });
   expect(comment).toMatch(
     /clusters\/prod\/api.yaml.*stack api depends on stack db, which is removed/,
   );
-  await both.preview({ "clusters/prod/db.yaml": null, "clusters/prod/api.yaml": null });
-  expect([...alone.statuses, ...both.statuses]).toEqual([
+  await removingBoth.preview({ "clusters/prod/db.yaml": null, "clusters/prod/api.yaml": null });
+  expect([...removingDb.statuses, ...removingBoth.statuses]).toEqual([
     "failure 1 stack removed: 1 error, 1 to prune",
     "success 2 stacks removed: 2 to prune",
   ]);
@@ -53,7 +57,7 @@ test("the removal of a child fails the preview while another child depends on it
 
 test("the repair of a file is listed, although no object changes", async () => {
   const agent = await runPreviewedParent();
-  await agent.advanceBase({ "apps/a/bad.yaml": INVALID });
+  await agent.advanceBase({ "apps/a/bad.yaml": INVALID_MANIFEST });
   expect(await agent.preview({ "apps/a/bad.yaml": null })).toContain("It becomes valid again.");
 });
 
@@ -96,7 +100,12 @@ test("the repair of a child that has lost a permission renders no files of other
 });
 
 test("the preview says that a removed StatefulSet leaves its claims", async () => {
-  const set = { apiVersion: "apps/v1", kind: "StatefulSet", metadata: { name: "db" }, spec: {} };
-  const agent = await runPreviewedParent({ ...FILES, "deep/db.yaml": JSON.stringify(set) });
+  const statefulSet = {
+    apiVersion: "apps/v1",
+    kind: "StatefulSet",
+    metadata: { name: "db" },
+    spec: {},
+  };
+  const agent = await runPreviewedParent({ ...FILES, "deep/db.yaml": JSON.stringify(statefulSet) });
   expect(await agent.preview({ "deep/db.yaml": null })).toContain("Its claims, if any, stay");
 });

@@ -8,11 +8,12 @@ import { helmHook, hookJob } from "../../../../support/manifests/hook-manifests.
 import { configMapManifest } from "../../../../support/manifests/kube-manifests.ts";
 import { kustomization } from "../../../../support/stack/flux-objects.ts";
 
+// In `FILES`, `prod` has the children `a`, `b` and `team`, and `team` has the child `deep`.
 const DEEP_SPEC = { source: { path: "deep" } };
 const SECRET = "apiVersion: v1\nkind: Secret\nmetadata: { name: db }\ndata: { password: YQ== }\n";
 const CLAIM = "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: { name: data }\nspec: {}\n";
 const WITH_SECRET = { ...FILES, "deep/secret.yaml": SECRET };
-const MIDDLE = stackDocument("middle", {
+const MIDDLE_DECLARATION = stackDocument("middle", {
   source: { path: "middle" },
   children: { from: ["lockstep"] },
 });
@@ -21,7 +22,11 @@ test.each([
   ["one level", FILES, "team/deep.yaml"],
   [
     "two levels",
-    { ...FILES, "team/deep.yaml": MIDDLE, "middle/deep.yaml": stackDocument("deep", DEEP_SPEC) },
+    {
+      ...FILES,
+      "team/deep.yaml": MIDDLE_DECLARATION,
+      "middle/deep.yaml": stackDocument("deep", DEEP_SPEC),
+    },
     "middle/deep.yaml",
   ],
 ])(
@@ -42,7 +47,7 @@ test.each([
   },
 );
 
-test("a child is still reported when its declaration becomes unreadable", async () => {
+test("the preview names a child whose declaration becomes unreadable", async () => {
   const agent = await runPreviewedParent();
   const comment = await agent.preview({ "team/deep.yaml": stackDocument("Deep!", DEEP_SPEC) });
   expect(comment).toContain("the declaration of stack deep is missing or cannot be read");
@@ -55,7 +60,7 @@ test("renaming a child is shown as a take-over of its objects, without diffs", a
   expect(comment).not.toMatch(/```diff|Not compared/);
 });
 
-test("a renamed chart with the same release is taken over", async () => {
+test("a renamed child with the same Helm release name takes over its objects", async () => {
   const spec = { helm: { chart: CHART, releaseName: "db" } };
   const agent = await runPreviewedParent({ "clusters/prod/db.yaml": stackDocument("db", spec) });
   const comment = await agent.preview({ "clusters/prod/db.yaml": stackDocument("pg", spec) });

@@ -24,7 +24,7 @@ function declareInOtherRepository(path: string, spec: object = {}): Record<strin
 }
 
 const PARENT_SPEC = { children: { from: ["lockstep"] } };
-const FROM_FILE = { chart: CHART, valuesFiles: ["prod.yaml"] };
+const HELM_WITH_VALUES_FILE = { chart: CHART, valuesFiles: ["prod.yaml"] };
 const DECLARED_IN_OWN_REPOSITORY = {
   [DECLARATION_PATH]: stackDocument("far", { source: { path: "home" } }),
   "home/x.yaml": configMapText("far", "public"),
@@ -35,13 +35,15 @@ test.each([
   [
     "has a values file",
     {},
-    declareInOtherRepository("values", { helm: FROM_FILE }),
+    declareInOtherRepository("values", { helm: HELM_WITH_VALUES_FILE }),
     /far` \| create/,
   ],
   [
     "gets inline values",
-    declareInOtherRepository("values", { helm: FROM_FILE }),
-    declareInOtherRepository("values", { helm: { ...FROM_FILE, values: { x: "private-inline" } } }),
+    declareInOtherRepository("values", { helm: HELM_WITH_VALUES_FILE }),
+    declareInOtherRepository("values", {
+      helm: { ...HELM_WITH_VALUES_FILE, values: { x: "private-inline" } },
+    }),
     /far` \| change/,
   ],
   [
@@ -71,9 +73,12 @@ test.each([
   ["has an invalid file", {}, declareInOtherRepository("invalid"), /withheld/],
   ["has an invalid declaration", {}, declareInOtherRepository("refused", PARENT_SPEC), /withheld/],
   ["has a rejected declaration", {}, declareInOtherRepository("misnamed", PARENT_SPEC), /withheld/],
-])("a child from another repository that %s shows no values", async (_, files, changes, shown) => {
-  const agent = await runPreviewedParent(files, OTHER_FILES);
-  const comment = await agent.preview(changes);
-  expect(comment).toMatch(shown);
-  expect(comment + agent.statuses.join()).not.toMatch(/private/i);
-});
+])(
+  "a child from another repository that %s shows no values",
+  async (_, files, changes, expectedText) => {
+    const agent = await runPreviewedParent(files, OTHER_FILES);
+    const comment = await agent.preview(changes);
+    expect(comment).toMatch(expectedText);
+    expect(comment + agent.statuses.join()).not.toMatch(/private/i);
+  },
+);

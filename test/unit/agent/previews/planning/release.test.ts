@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { PreviewRelease } from "../../../../../src/agent/previews/planning/release.ts";
 
+// `counter` is the number at the end of a chart's version (`1.2.3+2`); see `helm.versionCounter`.
 test("a preview renders every revision with the version counter of the live release", async () => {
   const release = new PreviewRelease({ revision: 4, key: "live", counter: 2 }, (text) => text);
   expect(

@@ -17,7 +17,7 @@ function valuesFile(x: string): string {
   return JSON.stringify(dataObject("ConfigMap", "values", { "values.yaml": `x: ${x}` }));
 }
 
-function readerOf(kind: string, name: string): JsonObject {
+function valuesFromSpec(kind: string, name: string): JsonObject {
   return { valuesFrom: [{ kind, name, valuesKey: "TOKEN", targetPath: "x" }] };
 }
 
@@ -28,7 +28,7 @@ async function preview(changes: Record<string, string>, secret = SECRET) {
   const files = {
     ...FLUX_SOURCES,
     "clusters/prod/db.yaml": helmRelease("db", { values: { x: "a-${TOKEN}" } }),
-    "clusters/prod/api.yaml": helmRelease("api", readerOf("Secret", "vars")),
+    "clusters/prod/api.yaml": helmRelease("api", valuesFromSpec("Secret", "vars")),
     "clusters/prod/web.yaml": helmRelease("web", {
       valuesFrom: [{ kind: "ConfigMap", name: "values" }],
     }),
@@ -48,18 +48,21 @@ test("an edit of values in Git previews only the release that reads them", async
 
 test.each([
   ["db", { values: { x: "a-${TOKEN}", y: 1 } }],
-  ["api", { ...readerOf("Secret", "vars"), values: { y: 1 } }],
-])("a new value of %s does not make its secret look changed", async (name, spec) => {
-  const { comment } = await preview({ [`clusters/prod/${name}.yaml`]: helmRelease(name, spec) });
-  expect(comment).toContain("Its settings change: `helm.values`.");
-  expect(comment).not.toContain("to change");
-});
+  ["api", { ...valuesFromSpec("Secret", "vars"), values: { y: 1 } }],
+])(
+  "a new Helm value of the release %s does not make its secret value look changed",
+  async (name, spec) => {
+    const { comment } = await preview({ [`clusters/prod/${name}.yaml`]: helmRelease(name, spec) });
+    expect(comment).toContain("Its settings change: `helm.values`.");
+    expect(comment).not.toContain("to change");
+  },
+);
 
 test.each([
   ["a variable", { values: { x: "b-${TOKEN^^}" } }],
-  ["a Secret", readerOf("Secret", "vars")],
-  ["a ConfigMap that only the pull request names", readerOf("ConfigMap", "private")],
-])("the comment and its fingerprint do not depend on %s", async (_, spec) => {
+  ["a Secret", valuesFromSpec("Secret", "vars")],
+  ["a ConfigMap that only the pull request names", valuesFromSpec("ConfigMap", "private")],
+])("the comment and its fingerprint do not depend on a secret value from %s", async (_, spec) => {
   const changes = { "clusters/prod/db.yaml": helmRelease("db", spec) };
   const { comment } = await preview(changes);
   expect(comment).toContain("shop-db-helm");

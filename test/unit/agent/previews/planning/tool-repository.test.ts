@@ -10,8 +10,8 @@ import {
 } from "../../../../support/agent/tool-repository.ts";
 import { fluxObject, kustomization } from "../../../../support/stack/flux-objects.ts";
 
-const VERSION = { x: "{{version}}" };
-const WEB_HELM = { valuesObject: VERSION };
+const VERSION_VALUES = { x: "{{version}}" };
+const WEB_HELM = { valuesObject: VERSION_VALUES };
 
 function ociRepositoryText(tag: string): string {
   const spec = { url: "oci://registry.example/charts/cache", ref: { tag } };
@@ -30,7 +30,10 @@ const FILES = {
   "apps/own.yaml": configMapText("own", "1"),
   "apps/db.yaml": yamlOf(helmRelease("db", { values: { x: "{{repository}}" } })),
   "apps/cache.yaml": yamlOf(
-    helmRelease("cache", { chartRef: { kind: "OCIRepository", name: "cache" }, values: VERSION }),
+    helmRelease("cache", {
+      chartRef: { kind: "OCIRepository", name: "cache" },
+      values: VERSION_VALUES,
+    }),
   ),
   "apps/mail.yaml": yamlOf(
     helmRelease("mail", {
@@ -48,7 +51,7 @@ const FILES = {
   "api.yaml": "x: old\n",
 };
 
-const BROKEN = {
+const BROKEN_CHILD_FILES = {
   "clusters/prod/broken.yaml": yamlOf(
     kustomization("missing"),
     kustomization("unknown", { colour: "red" }),
@@ -63,7 +66,11 @@ const BROKEN = {
 
 async function preview(changes: Record<string, string | null>, mode = "observe") {
   const children = { from: ["flux", "argocd"] };
-  const agent = await runPreviewedParent({ ...FILES, ...BROKEN }, {}, { settings: { children } });
+  const agent = await runPreviewedParent(
+    { ...FILES, ...BROKEN_CHILD_FILES },
+    {},
+    { settings: { children } },
+  );
   await agent.clock.advance(10_000);
   await agent.reconfigure({ mode });
   // The parent stores a summary of its children with a delay.
@@ -75,7 +82,7 @@ async function preview(changes: Record<string, string | null>, mode = "observe")
   return { comment, statuses: agent.statuses, charts: [...new Set(charts)] };
 }
 
-describe("beside broken applications, a preview", () => {
+describe("in a repository with other, broken children, a preview", () => {
   test.each([
     [
       "an OCIRepository's tag",
@@ -109,7 +116,7 @@ describe("beside broken applications, a preview", () => {
     expect(statuses).toEqual([expect.stringMatching(/^success /)]);
   });
 
-  test("lists an added and a removed application", async () => {
+  test("lists an added and a removed child", async () => {
     const { comment, statuses, charts } = await preview(
       {
         "apps/queue.yaml": yamlOf(helmRelease("queue")),
@@ -124,8 +131,10 @@ describe("beside broken applications, a preview", () => {
   });
 
   test("fails for a field that is not supported, with its file and line", async () => {
-    const verified = `${ociRepositoryText("1.0.0")}  verify:\n    provider: cosign\n`;
-    const { comment, statuses, charts } = await preview({ "sources/cache.yaml": verified });
+    const withSignatureCheck = `${ociRepositoryText("1.0.0")}  verify:\n    provider: cosign\n`;
+    const { comment, statuses, charts } = await preview({
+      "sources/cache.yaml": withSignatureCheck,
+    });
     expect(comment).toMatch(/sources\/cache.yaml:10\b.*spec.verify/);
     expect([charts, statuses]).toEqual([[], [expect.stringMatching(/^failure /)]]);
   });
