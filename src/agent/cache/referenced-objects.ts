@@ -27,7 +27,7 @@ export class ReferencedObjects {
   readonly #setup: StackSetup;
   readonly #watches: Watches;
   readonly #watchedObjects = new Map<ObjectKey, JsonObject>();
-  /** The read results that the planner sees: fresh, reused from an earlier GET, or a watched absence. */
+  /** What the planner sees: a fresh GET, an earlier GET, or "absent" if a watch shows no such object. */
   readonly #reads = new Map<ObjectKey, ConfigSourceRead>();
   /** Results of GETs for objects that no watch covers, without their data. */
   readonly #earlierGetResults = new Map<ObjectKey, ConfigSourceRead>();

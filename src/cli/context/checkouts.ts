@@ -77,7 +77,7 @@ export async function checkOutOffline(
     assumedApiVersions: apiVersions,
     findScopes: async () => () => undefined,
   });
-  return reportMissingFolder(stack, async () =>
+  return withSourceErrorsAsProblems(stack, async () =>
     withTip(source, async (tip) => checkOut(tip, options)),
   );
 }
@@ -87,7 +87,7 @@ export async function checkOutOffline(
  * For a child declared by Flux or Argo CD, any failed download is reported that way too, because such a
  * repository depends on many servers.
  */
-async function reportMissingFolder(
+async function withSourceErrorsAsProblems(
   { parent }: StackConfig,
   run: () => Promise<CheckOutResult>,
 ): Promise<CheckOutResult> {
@@ -127,7 +127,7 @@ export async function checkOutForCluster(
   const cluster = new ScopedCluster(inspector.cluster, new AccessPolicy(config, stack), []);
   return withTip(options.source, async (tip) =>
     checkOutAllRevisions(stack, cluster, async (release) =>
-      reportMissingFolder(stack, async () => checkOut(tip, { ...options, release })),
+      withSourceErrorsAsProblems(stack, async () => checkOut(tip, { ...options, release })),
     ),
   );
 }

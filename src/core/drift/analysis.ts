@@ -22,9 +22,9 @@ export interface DriftInput {
   /** The last applied desired object, or `unknown` if its commit is unavailable. */
   readonly desired: JsonObject | "unknown";
   /**
-   * The desired object of the active revision, used only if the last applied one is unknown. A
-   * field that it omits was probably missing from the last applied one too. If both are unknown, nothing is classed as
-   * an addition.
+   * The desired object of the active revision, which stands in for an unknown `desired` to decide which
+   * live fields someone added. This is a guess: a field that it omits was probably omitted before too. Without
+   * either object, no field is reported as added.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
@@ -33,7 +33,8 @@ export interface DriftInput {
   /** Unmanaged paths, which are neither reported as drift nor transferred. */
   readonly unmanaged: readonly UnmanagedPath[];
   /**
-   * The current desired object including its unmanaged paths. Ignored paths are compared with it.
+   * The current desired object including its unmanaged paths. For those that an `ignore` rule covers, the
+   * live value is compared with this object, so that a difference is shown without being reverted.
    */
   readonly fullDesired?: JsonObject;
   /**

@@ -99,15 +99,15 @@ function pathsErrors(http: JsonObject, fieldPath: string): readonly FieldError[]
   ]);
 }
 
-function pathErrors(rule: JsonObject, fieldPath: string): readonly FieldError[] {
-  const path = textAt(rule, "path") ?? "";
-  const type = textAt(rule, "pathType");
+function pathErrors(httpPath: JsonObject, fieldPath: string): readonly FieldError[] {
+  const path = textAt(httpPath, "path") ?? "";
+  const type = textAt(httpPath, "pathType");
   const notAbsoluteError = invalid(`${fieldPath}.path`, path, "must be an absolute path");
   if (type === undefined) return [required(`${fieldPath}.pathType`, "pathType must be specified")];
   if (type === "ImplementationSpecific") {
     return path === "" || path.startsWith("/") ? [] : [notAbsoluteError];
   }
-  if (!PATH_TYPES.includes(type)) return enumErrors(rule, `${fieldPath}.pathType`, PATH_TYPES);
+  if (!PATH_TYPES.includes(type)) return enumErrors(httpPath, `${fieldPath}.pathType`, PATH_TYPES);
   if (!path.startsWith("/")) return [notAbsoluteError];
   return [
     ...INVALID_PATH_SEQUENCES.filter((each) => path.includes(each)).map((each) =>

@@ -10,7 +10,7 @@ test.each([
   ["other", "/app/values.yaml", true],
   ["other", "values.yaml", false],
 ])(
-  "a stack at %s with helm.chart and the values file %s also reads app/values.yaml: %s",
+  "another stack at %s uses a published chart with the values file %s; app/values.yaml counts as shared: %s",
   async (path, file, isShared) => {
     const { config } = openFakeStack().reconciler.setup;
     const chart = { repository: "https://charts.example", name: "web", version: "1.0.0" };
@@ -27,15 +27,18 @@ test.each([
 test.each([
   [".", false],
   ["apps/web", true],
-])("a parent at %s also builds the chart of its child at apps/web: %s", async (path, isShared) => {
-  const { config } = openFakeStack().reconciler.setup;
-  const parent = { ...config, source: { ...config.source, path } };
-  const child = {
-    ...config,
-    name: "web",
-    source: { ...config.source, path: "apps/web" },
-    parent: { name: config.name, lineage: [config.name], file: "apps/web", sharesCommit: true },
-  };
-  const files = await SharedFiles.read([], new FakeSource(), [parent], child);
-  expect(files.isBuildShared("apps/web/Chart.yaml")).toBe(isShared);
-});
+])(
+  "a parent skips its child's folder apps/web unless its own path is in it (parent at %s, shared: %s)",
+  async (path, isShared) => {
+    const { config } = openFakeStack().reconciler.setup;
+    const parent = { ...config, source: { ...config.source, path } };
+    const child = {
+      ...config,
+      name: "web",
+      source: { ...config.source, path: "apps/web" },
+      parent: { name: config.name, lineage: [config.name], file: "apps/web", sharesCommit: true },
+    };
+    const files = await SharedFiles.read([], new FakeSource(), [parent], child);
+    expect(files.isBuildShared("apps/web/Chart.yaml")).toBe(isShared);
+  },
+);

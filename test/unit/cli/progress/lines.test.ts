@@ -154,7 +154,7 @@ describe("at the start", () => {
   });
 });
 
-describe("each change prints one line", () => {
+describe("the lines printed when the status changes", () => {
   const settled = stackStatus({ objects: [objectStatus(DB)] });
   const withOpenDrift = stackStatus({
     objects: [objectStatus(DB)],
@@ -192,7 +192,7 @@ describe("each change prints one line", () => {
       ],
     },
     {
-      title: "a validation error and an API error, once each",
+      title: "a new API error is printed, and an earlier validation error is not repeated",
       from: stackStatus({ inSync: false, problems: [problem] }),
       to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
       expected: [

@@ -47,9 +47,9 @@ const PASSWORD_KEY = /pass|pwd|secret|token/i;
  * its password, and replaces the others. The password is found by testing the strings of the chart's
  * inputs and output against the rendered hash.
  *
- * @returns The fields, and `inputHashes`: the annotation `hashInputs` for each object with a hash whose
- * password was not found. It is a hash of all inputs, which shows later whether the password may have
- * changed.
+ * @returns `texts` with the chosen hashes filled in. Where a password was not found, `inputHashes` has the
+ * value for the object's annotation `lockstep.dev/hash-inputs`. That is a hash of all the chart's inputs,
+ * which shows later whether the password may have changed.
  */
 export async function keepHashes(
   texts: readonly GeneratedText[],
@@ -141,8 +141,9 @@ async function chooseHash(
 
 /**
  * Chooses a hash whose password was not found, because the template computes it. The live hash is kept
- * while the chart's inputs are unchanged. After a change, the rendered hash is used. But if the live value
- * of a generated string is kept, the rendered hash may be of the discarded value, so the object is held.
+ * while the chart's inputs are unchanged. After a change, the rendered hash is used. However, if any of the
+ * chart's random values was replaced with its live value, the rendered hash may have been computed from a
+ * value that is never applied. The object is then held.
  */
 async function chooseByInputs(
   { generatedText, hash, live }: HashField,
@@ -250,7 +251,7 @@ function overlap(a: string, b: string): boolean {
   return a.includes(b) || b.includes(a);
 }
 
-/** Reads bytes as UTF-8. Other bytes are returned as they are. */
+/** Decodes a string with one character per byte as UTF-8. Returns it unchanged if it is not valid UTF-8. */
 function decodeUtf8(bytes: string): string {
   try {
     return decodeURIComponent(

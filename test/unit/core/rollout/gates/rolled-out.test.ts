@@ -147,7 +147,11 @@ describe("assessRolledOut by versions", () => {
       esWithVersions("1.30.1+k3s2", "1.30.1+k3s1"),
       "RollingOut: it runs 1.30.1+k3s1",
     ],
-    ["a build that only the status names", esWithVersions("1.30.1", "1.30.1+k3s1"), "ok"],
+    [
+      "a build suffix in the running version is ignored if the spec has none",
+      esWithVersions("1.30.1", "1.30.1+k3s1"),
+      "ok",
+    ],
     ["pods of a bare ReplicaSet are not replaced", bareReplicaSet(), "VersionBehind: 8.19.2"],
   ])("%s", (_name, rollout, expected) => {
     expect(formatRolledOut(endpointOf(rollout))).toBe(expected);
