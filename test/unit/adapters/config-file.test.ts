@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -67,9 +67,15 @@ test("retries a failed reload on each poll", async () => {
 });
 
 test("retries a missing file, and loads it once it exists", async () => {
-  const reloads = watch("d", [false, false]);
-  await eventually("the missing file is retried", () => reloads.calls() >= 2);
-  await writeFile(join(folder, "d"), "1");
-  await eventually("the file is reloaded", () => reloads.calls() >= 3);
-  expect(reloads.maxConcurrentCalls()).toBe(1);
+  const path = join(folder, "d");
+  const texts: (string | undefined)[] = [];
+  async function reload(): Promise<boolean> {
+    texts.push(await readFile(path, "utf8").catch(() => undefined));
+    return texts.at(-1) !== undefined;
+  }
+  onTestFinished(watchConfigFile(path, reload, POLL_MS));
+  await eventually("the missing file is retried", () => texts.length >= 2);
+  await writeFile(path, "1");
+  await eventually("the file is loaded", () => texts.includes("1"));
+  expect(texts.slice(0, 2)).toEqual([undefined, undefined]);
 });
