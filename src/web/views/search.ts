@@ -183,6 +183,6 @@ function explainObject(status: StackStatus, object: ObjectStatus): string {
   if (cause !== undefined) return explainCause(cause);
   const [blocker] = blockers;
   return blocker === undefined
-    ? describeVersion(object)
+    ? describeVersion(object, status.rollback !== undefined)
     : explainHeld(blocker, nameObjects(status));
 }

@@ -47,8 +47,10 @@ test("across a gap in the history, rollouts are not compared, and none is marked
 test("during a rollback, an object's declared version is shown as the one that it is going back to", () => {
   const version = { declared: "1.4.0", running: ["1.5.0"] };
   const objects = [objectStatus("Deployment.apps/shop/db", { version })];
-  const lines = pageLines(renderPage(incidentPage({ objects, rollback: ROLLBACK })));
-  expect(lines.join("\n")).toContain("runs 1.5.0, going back to 1.4.0");
+  const page = incidentPage({ objects, rollback: ROLLBACK });
+  for (const view of [renderPage(page), renderPage(page, { kind: "search", query: "db" })]) {
+    expect(pageLines(view).join("\n")).toContain("runs 1.5.0, going back to 1.4.0");
+  }
 });
 
 test("older rollouts are collapsed, but never the last good one", () => {
