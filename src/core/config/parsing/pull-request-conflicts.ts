@@ -56,15 +56,8 @@ function hasPreviews(stack: Json): boolean {
 function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "previews"];
   const { enabled: _, commitStatus: __, ...keys } = objectAt(stack, "previews") ?? {};
-  if (hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) {
-    return [
-      conflictAt(
-        path,
-        "needs a source that follows a branch",
-        "no tag, semver or commit in source",
-      ),
-    ];
-  }
+  const sourceConflicts = findNonBranchSourceConflicts(stack, path);
+  if (sourceConflicts.length > 0) return sourceConflicts;
   if (objectAt(stack, "reports", "pullRequest") !== undefined) {
     return Object.keys(keys).map((key) =>
       conflictAt(
@@ -83,15 +76,8 @@ function findPreviewConflicts(stack: Json, index: number): readonly Conflict[] {
 /** Checks `onFailure.pullRequest` in a stack whose forge settings must all come from the source. */
 function findOnFailureConflicts(stack: Json, index: number): readonly Conflict[] {
   const path = ["stacks", index, "onFailure", "pullRequest"];
-  if (hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) {
-    return [
-      conflictAt(
-        path,
-        "needs a source that follows a branch",
-        "no tag, semver, commit or artifact in source",
-      ),
-    ];
-  }
+  const sourceConflicts = findNonBranchSourceConflicts(stack, path);
+  if (sourceConflicts.length > 0) return sourceConflicts;
   const urlConflicts = findSourceUrlConflicts(stack, path);
   if (!isRemoteUrl(textAt(stack, "source", "url") ?? "")) return urlConflicts;
   const appConflicts = findGitHubAppConflicts(stack, index);
@@ -104,6 +90,12 @@ function findOnFailureConflicts(stack: Json, index: number): readonly Conflict[]
       "forge, and tokenFile or tokenEnv, in reports.pullRequest",
     ),
   ];
+}
+
+function findNonBranchSourceConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
+  if (!hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) return [];
+  const expected = "no tag, semver, commit, revision or artifact in source";
+  return [conflictAt(path, "needs a source that follows a branch", expected)];
 }
 
 function forgeAddressOf(stack: Json): ForgeAddress {

@@ -12,7 +12,8 @@ function parse(stack: object) {
     }),
     "a.yaml",
   );
-  return parsed.ok ? parsed.value.config.stacks[0] : parsed.problems.map(({ what }) => what).join();
+  if (parsed.ok) return parsed.value.config.stacks[0];
+  return parsed.problems.map(({ what, expected }) => `${what}; expected ${expected}`).join();
 }
 
 test("previews infer their forge, and do not turn on drift pull requests", () => {
@@ -31,6 +32,7 @@ test.each([
   [{ source: { url: source.url } }, "previews has no token"],
   [{ source: { ...source, url: "https://git.example/a/b" } }, "previews.forge is missing"],
   [{ source: { ...source, tag: "v1" } }, "previews needs a source that follows a branch"],
+  [{ source: { ...source, tag: "v1" } }, "no tag, semver, commit, revision or artifact in source"],
   [
     { previews: { enabled: true, forge: "gitea" }, reports: { pullRequest: {} } },
     "previews.forge cannot be combined",
