@@ -18,6 +18,9 @@ import { ifAny } from "./keys.ts";
 import { shortenReleaseName } from "./names.ts";
 import { HELM_RELEASE_SPEC, type HelmReleaseSpec, readSpec } from "./specs.ts";
 
+/** The largest value that `onFailure.after` accepts. */
+const AFTER_SECONDS_MAX = 24 * 3600;
+
 const CRD_POLICIES = { Skip: "skip", Create: "create", CreateReplace: "replace" } as const;
 
 export function mapHelmRelease(object: ToolObject, context: MappingContext): Mapping {
@@ -31,6 +34,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
   const timeoutSeconds = Math.max(
     ...[install, upgrade].map((each) => secondsOf(each.timeout ?? timeout)),
   );
+  const afterSeconds = Math.min(secondsOf(upgrade.timeout ?? timeout), AFTER_SECONDS_MAX);
   const keys = withoutUnset({
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
@@ -41,7 +45,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     gates: { progressDeadline: toProgressDeadline(timeoutSeconds) },
     // Flux treats an upgrade as failed only after its timeout, so roll back no earlier.
     onFailure: rollsBack(upgrade)
-      ? { rollback: true, after: toProgressDeadline(secondsOf(upgrade.timeout ?? timeout)) }
+      ? { rollback: true, after: toProgressDeadline(afterSeconds) }
       : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });

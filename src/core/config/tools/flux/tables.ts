@@ -92,7 +92,6 @@ function installOrUpgradeFields(path: string): FieldTable {
     [`${path}.disableTakeOwnership`]: unsupported("Lockstep adopts objects that exist"),
     [`${path}.disableWait`]: honoured("`helm.wait`"),
     [`${path}.disableWaitForJobs`]: { status: "warns", note: "Lockstep always waits for Jobs" },
-    [`${path}.timeout`]: honoured("`gates.progressDeadline`"),
     [`${path}.disableOpenAPIValidation`]: NO_EFFECT,
     [`${path}.serverSideApply`]: honoured("`helm.crds`"),
   };
@@ -120,6 +119,7 @@ const HELM_RELEASE: FieldTable = {
     note: "`apply.selfHeal`; if it is not set, drift is reverted",
   },
   ...installOrUpgradeFields("spec.install"),
+  "spec.install.timeout": honoured("`gates.progressDeadline`"),
   ...sameRuleFor("spec.install", "remediation strategy", NO_UNINSTALL),
   "spec.install.createNamespace": honoured("`createNamespace`"),
   // The controller no longer reads `skipCRDs`.
@@ -142,6 +142,10 @@ const HELM_RELEASE: FieldTable = {
   "spec.uninstall.deletionPropagation": { status: "honoured", note: "`orphan` deletes nothing" },
   ...sameRuleFor("spec.uninstall", "disableHooks disableWait keepHistory timeout", NO_EFFECT),
   ...installOrUpgradeFields("spec.upgrade"),
+  ...sameRuleFor("spec", "timeout upgrade.timeout", {
+    status: "honoured",
+    note: "`gates.progressDeadline`; with a rollback remediation, also `onFailure.after` (5m by default, at most 24h)",
+  }),
   "spec.upgrade.chartNameChangeStrategy": {
     status: "warns",
     note: "Lockstep always updates in place",

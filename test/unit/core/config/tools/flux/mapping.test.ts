@@ -447,6 +447,7 @@ describe("a HelmRelease", () => {
     [{ remediation: { retries: 0 } }, undefined],
     [{ remediation: { retries: 1 } }, "300s"],
     [{ remediation: { remediateLastFailure: true }, timeout: "10m" }, "600s"],
+    [{ remediation: { retries: 1 }, timeout: "48h" }, "86400s"],
     [{ remediation: { retries: 3, remediateLastFailure: false } }, undefined],
     [{ remediation: { retries: -1, remediateLastFailure: false } }, "300s"],
     [{ remediation: { retries: 3, strategy: "uninstall" } }, undefined],
