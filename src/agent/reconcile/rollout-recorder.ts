@@ -171,18 +171,14 @@ export class RolloutRecorder {
       return;
     }
     const progress = withChildProgress(
-      assessProgress(status, execution.results),
+      this.#withFirstFailure(assessProgress(status, execution.results), records),
       children.listRollouts(setup.config),
       records,
     );
     const currentRecords = await this.#findRecordsToEnd(records, snapshot, progress);
     if (currentRecords === undefined) return;
     if (progress.isDone) this.#rolledOutCommit = status.revision;
-    const next = endRollout(
-      currentRecords,
-      { ...this.#withFirstFailure(progress, currentRecords), now: this.#now },
-      this.#mask,
-    );
+    const next = endRollout(currentRecords, { ...progress, now: this.#now }, this.#mask);
     if (next !== records) this.#unstored = { base, text: this.#serialize(next) };
   }
 
@@ -191,8 +187,8 @@ export class RolloutRecorder {
    * unrelated to the failure.
    */
   #withFirstFailure(progress: Progress, records: Records): Progress {
-    if (progress.cause === undefined || declaresChildren(this.#parts.setup.config)) return progress;
-    const first = findFirstFailure(records);
+    if (progress.cause === undefined) return progress;
+    const first = findFirstFailure(records, declaresChildren(this.#parts.setup.config));
     if (first === undefined) return progress;
     const cause = `the change of ${shortCommit(first)} failed again: ${progress.cause}`;
     return { ...progress, cause };

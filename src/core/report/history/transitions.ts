@@ -121,14 +121,19 @@ function toMaskedLine(text: string, lengthMax: number, mask: Mask): string {
 
 /**
  * The commit that first failed with the newest rollout's content, if that is an earlier commit. Use it only
- * for a stack without children, because `content` does not cover them.
+ * for a failure of the stack's own objects, because `content` does not cover its children.
  */
-export function findFirstFailure([newest, ...earlier]: Records): string | undefined {
+export function findFirstFailure(
+  [newest, ...earlier]: Records,
+  hasChildren: boolean,
+): string | undefined {
   const lastGoodIndex = earlier.findIndex(
     (each) => each.outcome === "succeeded" && each.trigger !== "rollback",
   );
   const first = earlier
     .slice(0, lastGoodIndex === -1 ? undefined : lastGoodIndex)
     .findLast(({ outcome, content = null }) => outcome === "failed" && content === newest?.content);
-  return first?.commit === newest?.commit ? undefined : first?.commit;
+  if (first === undefined || first.commit === newest?.commit) return undefined;
+  const changedOwnObjects = earlier[earlier.indexOf(first) + 1]?.content !== first.content;
+  return hasChildren && !changedOwnObjects ? undefined : first.commit;
 }

@@ -102,7 +102,7 @@ export function findUnreportedFindings(
 }
 
 function mentionFirstFailedCommit({ status, rollouts }: AdviceInput): string {
-  const firstFailedCommit = status.children === undefined ? findFirstFailure(rollouts) : undefined;
+  const firstFailedCommit = findFirstFailure(rollouts, status.children !== undefined);
   return firstFailedCommit === undefined
     ? ""
     : `, which still has the change of ${shortCommit(firstFailedCommit)}`;
