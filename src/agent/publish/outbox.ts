@@ -1,3 +1,4 @@
+import { dequal } from "dequal";
 import { rootNameOf } from "../../core/config/children/tree.ts";
 import type { Notification } from "../../core/report/documents/notification.ts";
 import type { NotificationPort } from "../../ports/notification-port.ts";
@@ -43,7 +44,9 @@ export class Outbox {
   }
 
   add(notifications: readonly Notification[]): void {
-    const all = [...this.#unsent, ...notifications].slice(-PENDING_MAX);
+    // An unsent hot-fix message gets the link to a new pull request, so that needs no second message.
+    const added = notifications.filter((each) => !this.#unsent.some(isSameHotfixMessage(each)));
+    const all = [...this.#unsent, ...added].slice(-PENDING_MAX);
     // A pending failure notification will link to the same pull request, so mark `revert-proposed` as a
     // repetition of it.
     const lastFailure = all.findLast(({ event }) => FAILURE_EVENTS.has(event));
@@ -134,6 +137,12 @@ export class Outbox {
     const isExpected = pullRequest === true && event !== "blocked" && opensSoon;
     return { isExpected, url: revertPullRequest?.url };
   }
+}
+
+function isSameHotfixMessage(a: Notification): (b: Notification) => boolean {
+  return (b) =>
+    a.event === "hotfix" &&
+    dequal([a.event, a.object, a.summary, a.details], [b.event, b.object, b.summary, b.details]);
 }
 
 function keyOf({ time, event, summary, object }: Notification): string {

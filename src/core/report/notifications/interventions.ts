@@ -1,4 +1,5 @@
 import { shortCommit } from "../../model/base/text.ts";
+import type { HotfixStatus } from "../documents/incident-status.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus, SuspensionStatus } from "../documents/status-document.ts";
 import { explainWindow, warnOfSecrets } from "../messages/incidents.ts";
@@ -7,6 +8,8 @@ import type { Notified } from "./notified.ts";
 /** The states that people, or `onFailure`, put a stack in. */
 export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes">;
 
+type NotifiedHotfix = NonNullable<Notified["hotfixes"]>[number];
+
 /**
  * The current suspension, rollback and hot-fixes.
  * @param suspension The stack's own suspension. An inherited suspension is reported by the ancestor.
@@ -14,6 +17,7 @@ export type Interventions = Pick<Notified, "suspension" | "rollback" | "hotfixes
 export function listInterventions(
   { rollback, hotfixes = [], reconciling, tip }: StackStatus,
   suspension: SuspensionStatus | undefined,
+  notifiedHotfixes: Notified["hotfixes"] = [],
 ): Interventions {
   const hasOwnRollback = rollback !== undefined && rollback.inheritedFrom === undefined;
   return {
@@ -21,8 +25,28 @@ export function listInterventions(
     rollback: hasOwnRollback
       ? { since: rollback.since, tip: reconciling ? rollback.from : tip }
       : undefined,
-    hotfixes: hotfixes.length === 0 ? undefined : hotfixes.map(({ id, since }) => ({ id, since })),
+    hotfixes:
+      hotfixes.length === 0
+        ? undefined
+        : hotfixes.map((each) => toNotifiedHotfix(each, notifiedHotfixes.find(isSameHotfix(each)))),
   };
+}
+
+function toNotifiedHotfix(hotfix: HotfixStatus, before?: NotifiedHotfix): NotifiedHotfix {
+  // A merge postpones `until` only until the commit is applied, so that expiry is not announced.
+  const { id, since, until, reason } = hotfix.state === "merged" ? (before ?? hotfix) : hotfix;
+  const pullRequest = hotfix.pullRequest?.number ?? before?.pullRequest;
+  return { id, since, until, reason, pullRequest };
+}
+
+/** Whether a hot-fix is new, or has another expiry, reason or pull request than was announced. */
+function needsAnnouncement(hotfix: HotfixStatus, before: NotifiedHotfix | undefined): boolean {
+  if (before === undefined) return true;
+  const current = toNotifiedHotfix(hotfix, before);
+  // The first pull request is not a change, because the first message waits for its link.
+  return (["until", "reason", "pullRequest"] as const).some(
+    (key) => before[key] !== undefined && before[key] !== current[key],
+  );
 }
 
 export function findSuspensionChange(
@@ -103,8 +127,8 @@ export function findHotfixChanges(
         url: pullRequest?.url,
       };
     });
-  const started = hotfixes
-    .filter((each) => !before.some(isSameHotfix(each)))
+  const startedOrChanged = hotfixes
+    .filter((each) => needsAnnouncement(each, before.find(isSameHotfix(each))))
     .map(
       ({ id, reason, until }): Change => ({
         event: "hotfix",
@@ -114,7 +138,7 @@ export function findHotfixChanges(
         next: `get its edits into Git before then, or they are reverted; lockstep status ${name} links to its pull request, if it has one`,
       }),
     );
-  return [...ended, ...started];
+  return [...ended, ...startedOrChanged];
 }
 
 function isSameHotfix(a: Record<"id" | "since", string>): (b: typeof a) => boolean {

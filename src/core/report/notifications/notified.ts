@@ -46,7 +46,16 @@ const notifiedSchema = z.object({
   /** The URL of the last revert pull request. */
   revert: z.string().optional(),
   hotfixes: z
-    .array(z.object({ id: z.string(), since: z.string() }))
+    .array(
+      z.object({
+        id: z.string(),
+        since: z.string(),
+        until: z.string().optional(),
+        reason: z.string().optional(),
+        /** The number of the hot-fix's latest pull request, kept after that pull request has ended. */
+        pullRequest: z.int().optional(),
+      }),
+    )
     .readonly()
     .optional(),
   /** The notifications that no receiver has accepted yet, oldest first. */

@@ -90,16 +90,19 @@ export class StateChanges {
   next(view: StackView, drift: readonly DriftStatus[] | undefined): readonly Change[] {
     const { status, suspension, nowMs } = view;
     const before = this.#notified;
-    const interventions = listInterventions(status, suspension);
+    const interventions = listInterventions(status, suspension, before.hotfixes);
     const hasCompletePlan = drift !== undefined;
     this.#notified = {
       ...before,
       ...(hasCompletePlan ? interventions : { suspension: interventions.suspension }),
     };
+    const rollbackChange = hasCompletePlan ? findRollbackChange(before.rollback, status) : [];
     const changes = [
       ...findSuspensionChange(before.suspension, suspension, { status, nowMs }),
+      // Causes come first: the end of a rollback can cause a stall, and a stall can start a rollback.
+      ...rollbackChange.filter(({ event }) => event === "resumed"),
       ...this.#reportFindings(view, drift),
-      ...(hasCompletePlan ? findRollbackChange(before.rollback, status) : []),
+      ...rollbackChange.filter(({ event }) => event !== "resumed"),
       ...(hasCompletePlan ? findHotfixChanges(before.hotfixes, status) : []),
       ...this.nextOutage(view),
       ...this.#reportRevertPullRequest(view),

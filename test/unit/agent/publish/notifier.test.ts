@@ -354,7 +354,7 @@ test("invalidating the cached state does not report a suspended stack as resumed
   expect(await agent.sentWithin(10_000)).toMatchObject([{ event: "suspended" }]);
 });
 
-test("a hot-fix's message waits for the link to its pull request", async () => {
+test("a hot-fix's message waits for the link to its pull request, and is then sent once", async () => {
   const agent = await runAgent();
   const stack = agent.stackOf("prod");
   const hotfixes = [{ id: "web" }];
@@ -370,7 +370,7 @@ test("a hot-fix's message waits for the link to its pull request", async () => {
   ]);
   expect(await agent.sentWithin(5_000)).toEqual([]);
   hotfixes[0].pullRequest = { url: "https://git.example/1" };
-  outbox.add([]);
+  outbox.add([{ time, event: "hotfix", object: "web" }]);
   expect(await agent.sentWithin(0)).toMatchObject([
     { event: "hotfix", url: "https://git.example/1" },
     { event: "drift" },

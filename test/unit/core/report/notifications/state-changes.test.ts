@@ -22,6 +22,11 @@ const EDIT = {
 };
 const ROLLBACK = { tip: "b", rollback: { to: "a", from: "b", since: "1", reason: "" } };
 const HOTFIX = { id: "db", since: "1", until: "2030-01-31T12:00:00Z", reason: "INC-43" };
+const LATER = "2031-01-31T12:00:00Z";
+
+function withHotfix(fields) {
+  return { hotfixes: [{ ...HOTFIX, ...fields }] };
+}
 
 function object(id: string, phase: string, ...targets: readonly string[]) {
   const blockers = targets.map((to) => ({ to, reason: "NotReady", have: "", want: "" }));
@@ -128,11 +133,38 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
       "a hot-fix is reported when it starts and ends, but not its edits",
       [
         { hotfixes: [HOTFIX], drift: [{ ...EDIT, action: "hotfix" }] },
-        { hotfixes: [{ ...HOTFIX, until: "2031-01-31T12:00:00Z" }] },
+        { hotfixes: [{ ...HOTFIX, edits: 2 }] },
         { drift: [{ ...EDIT, rule: "hot-fix" }] },
         {},
       ],
       ["hotfix", "", "hotfix-ended", ""],
+    ],
+    [
+      "a hot-fix is reported again for a new expiry or reason",
+      [{}, { until: LATER }, { until: LATER }, { until: LATER, reason: "INC-44" }].map(withHotfix),
+      ["hotfix", "hotfix", "", "hotfix"],
+    ],
+    [
+      "a hot-fix that continues after a merge is reported again for its second pull request",
+      [
+        {},
+        { pullRequest: { number: 1 } },
+        { pullRequest: { number: 1 }, state: "merged", until: LATER },
+        {},
+        { pullRequest: { number: 2 } },
+        { pullRequest: { number: 2 } },
+      ].map(withHotfix),
+      ["hotfix", "", "", "", "hotfix", ""],
+    ],
+    [
+      "the end of a rollback is reported before the stall that follows it",
+      [ROLLBACK, { ...STALLED, tip: "b" }],
+      ["rollback", "resumed stalled"],
+    ],
+    [
+      "the start of a rollback is reported after the stall that caused it",
+      [{ ...STALLED, ...ROLLBACK }],
+      ["stalled rollback"],
     ],
   ])("%s", (_, statuses, expected) => {
     expect(eventsOf(changesOfEach(statuses, { restarts }))).toEqual(expected);
@@ -192,6 +224,26 @@ test.each([
       url: "https://git.example/1",
     },
   ]);
+});
+
+test("a hot-fix that was stored without its expiry is not announced again", () => {
+  const changes = open();
+  changes.restore({ hotfixes: [{ id: HOTFIX.id, since: HOTFIX.since }] });
+  expect(changes.next(viewOf(withHotfix({})), [])).toEqual([]);
+});
+
+test.each([
+  ["changed the parent's objects", "old", ", which still has the change of first"],
+  ["changed only a child", "new", ""],
+])("a parent's stall, if the commit that failed first %s", (_, goodContent, mention) => {
+  const rollouts = [
+    { commit: "a", outcome: "failed", content: "new" },
+    { commit: "good", outcome: "succeeded", content: goodContent, trigger: "rollback" },
+    { commit: "first", outcome: "failed", content: "new" },
+    { commit: "good", outcome: "succeeded", content: goodContent },
+  ];
+  const view = { ...viewOf({ ...STALLED, children: { rejected: [] } }), rollouts };
+  expect(open().next(view, [])[0].summary).toBe(`1 object stalled at commit a${mention}`);
 });
 
 test.each(["{", "[]", '{"outbox":[{"event":"nope"}]}'])(
