@@ -3,7 +3,7 @@ import { findIneffectiveKeys } from "../../../../src/core/manifests/parsing/norm
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 
 const DEPENDENCY_ID = "Deployment.apps/shop/db";
-const WATCHED = { "lockstep.dev/watched-by": "lockstep" };
+const WATCH_LABEL = { "lockstep.dev/watched-by": "lockstep" };
 
 function warningsOf(body: JsonObject): readonly string[] {
   const found = findIneffectiveKeys({ apiVersion: "apps/v1", kind: "Deployment", ...body });
@@ -27,9 +27,9 @@ describe("findIneffectiveKeys", () => {
         annotations: { "lockstep.dev/version": "1", "lockstep.dev/after": DEPENDENCY_ID },
       },
     };
-    expect(warningsOf({ metadata: { annotations, labels: WATCHED }, spec: { template } })).toEqual(
-      [],
-    );
+    expect(
+      warningsOf({ metadata: { annotations, labels: WATCH_LABEL }, spec: { template } }),
+    ).toEqual([]);
   });
 
   test.each<[string, JsonObject, string]>([
@@ -50,7 +50,7 @@ describe("findIneffectiveKeys", () => {
     ],
     [
       "a label that is written as an annotation",
-      { metadata: { annotations: WATCHED } },
+      { metadata: { annotations: WATCH_LABEL } },
       'metadata.annotations: annotation "lockstep.dev/watched-by" has no effect here; it is expected as label',
     ],
     [
@@ -67,18 +67,20 @@ describe("findIneffectiveKeys", () => {
     expect(warningsOf(body)).toEqual([expected]);
   });
 
-  test("does not warn about a copy of a key that has its effect, as commonAnnotations makes", () => {
+  test("does not warn about a misplaced copy of a correctly placed key, as commonAnnotations creates", () => {
     const metadata = {
       annotations: { "lockstep.dev/prune": "disabled", "lockstep.dev/version": "1" },
-      labels: WATCHED,
+      labels: WATCH_LABEL,
     };
     expect(warningsOf({ metadata, spec: { template: { metadata } } })).toEqual([]);
-    const other = { annotations: { "lockstep.dev/prune": "other" } };
-    expect(warningsOf({ metadata: other, spec: { template: { metadata } } })).toHaveLength(2);
+    const metadataWithOtherValue = { annotations: { "lockstep.dev/prune": "other" } };
+    expect(
+      warningsOf({ metadata: metadataWithOtherValue, spec: { template: { metadata } } }),
+    ).toHaveLength(2);
   });
 
   test("does not check a Pod, or the template of a kind that is not a workload", () => {
-    const template = { metadata: { labels: WATCHED } };
+    const template = { metadata: { labels: WATCH_LABEL } };
     const sealed = { apiVersion: "bitnami.com/v1alpha1", kind: "SealedSecret", spec: { template } };
     expect(warningsOf(sealed)).toEqual([]);
     const metadata = { annotations: { "lockstep.dev/version": "1" } };

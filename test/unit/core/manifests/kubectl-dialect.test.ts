@@ -3,8 +3,8 @@ import { parseFileAsync } from "../../../../src/agent/source/render/parsing.ts";
 import { decodeManifest } from "../../../../src/core/manifests/files/text-encoding.ts";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
 
-const HEAD = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
-const YAML = `${HEAD}data: {a: b}\n`;
+const CONFIG_MAP_HEADER = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n";
+const YAML = `${CONFIG_MAP_HEADER}data: {a: b}\n`;
 const OBJECT = { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "a" }, data: { a: "b" } };
 const JSON_TEXT = JSON.stringify(OBJECT);
 const DATA = { a: "b" };
@@ -30,23 +30,27 @@ describe("input that kubectl accepts is parsed", () => {
     ["UTF-16BE", Buffer.from(`\uFEFF${YAML}`, "utf16le").swap16(), [DATA]],
     ["a byte order mark after ---", `\uFEFF${YAML}---\r\n\uFEFF${YAML}`, [DATA, DATA]],
     ["a byte order mark before ---", `${YAML}\uFEFF---\n${YAML}`, [DATA, DATA]],
-    ["a byte order mark in a value", `${HEAD}data: "\uFEFFa"`, ["\uFEFFa"]],
+    ["a byte order mark in a value", `${CONFIG_MAP_HEADER}data: "\uFEFFa"`, ["\uFEFFa"]],
     [
       "a quote that is not indented",
-      `${HEAD}data:\n  a: '[\n    {"name": "a"}\n  ]'\n  b: c`,
+      `${CONFIG_MAP_HEADER}data:\n  a: '[\n    {"name": "a"}\n  ]'\n  b: c`,
       [{ a: '[ {"name": "a"} ]', b: "c" }],
     ],
     [
       "brackets that are not indented",
-      `${HEAD}data:\n  - a: [\n    "--one",\n"--two"\n]\n    b: c\n  - d`,
+      `${CONFIG_MAP_HEADER}data:\n  - a: [\n    "--one",\n"--two"\n]\n    b: c\n  - d`,
       [[{ a: ["--one", "--two"], b: "c" }, "d"]],
     ],
-    ["a dash in brackets", `${HEAD}data: [-, cat, -]`, [["-", "cat", "-"]]],
-    ["a comment without a space", `${HEAD}data: "b"# why`, ["b"]],
-    ["an escaped apostrophe", HEAD + String.raw`data: ["it\'s", "a\\'b"]`, [["it's", "a\\'b"]]],
+    ["a dash in brackets", `${CONFIG_MAP_HEADER}data: [-, cat, -]`, [["-", "cat", "-"]]],
+    ["a comment without a space", `${CONFIG_MAP_HEADER}data: "b"# why`, ["b"]],
+    [
+      "an escaped apostrophe",
+      CONFIG_MAP_HEADER + String.raw`data: ["it\'s", "a\\'b"]`,
+      [["it's", "a\\'b"]],
+    ],
     [
       "the same characters in a block scalar",
-      `${HEAD}data: |\n  "it\\'s" [-]\n`,
+      `${CONFIG_MAP_HEADER}data: |\n  "it\\'s" [-]\n`,
       ['"it\\\'s" [-]\n'],
     ],
     ["JSON objects on separate lines", `${JSON_TEXT}\n${JSON_TEXT}\n`, [DATA, DATA]],
@@ -58,17 +62,17 @@ describe("input that kubectl accepts is parsed", () => {
     ["JSON objects separated by ---", `${JSON_TEXT}\n---\n${JSON_TEXT}`, [DATA, DATA]],
     [
       "an int64 bound of a schema",
-      `${HEAD}data: {openAPIV3Schema: {maximum: 9223372036854775807}}`,
+      `${CONFIG_MAP_HEADER}data: {openAPIV3Schema: {maximum: 9223372036854775807}}`,
       [{ openAPIV3Schema: { maximum: 2 ** 63 } }],
     ],
     [
       "the same key and value twice",
-      `${HEAD}data: {a: b, a: b}`,
+      `${CONFIG_MAP_HEADER}data: {a: b, a: b}`,
       [DATA, 'f:4:14 data: key "a" is written twice'],
     ],
     [
       "two merge keys",
-      `${HEAD}p: &p {a: b}\nq: &q {c: d}\ndata:\n  <<: *p\n  <<: *q`,
+      `${CONFIG_MAP_HEADER}p: &p {a: b}\nq: &q {c: d}\ndata:\n  <<: *p\n  <<: *q`,
       [{ a: "b", c: "d" }],
     ],
   ])("%s", (_, content, expected) => {
@@ -86,20 +90,28 @@ describe("one error names the line and the cause", () => {
     ["Latin-1", Buffer.from(`${YAML}# grüß`, "latin1"), /^f:5:1 .*not valid UTF-8/],
     [
       "a key with two values, after many repeats",
-      `${HEAD}data:\n${"  a: b\n".repeat(200)}  a: c`,
+      `${CONFIG_MAP_HEADER}data:\n${"  a: b\n".repeat(200)}  a: c`,
       /^f:205:3 .*twice/,
     ],
     [
       "an int64 outside a schema",
-      `${HEAD}data: {maximum: 9223372036854775807}`,
+      `${CONFIG_MAP_HEADER}data: {maximum: 9223372036854775807}`,
       /^f:4:17 .*lose digits/,
     ],
-    ["an unclosed quote", `${HEAD}data:\n  a: "b\n  c: d\n  e: "f"\n`, /opens on line 5$/],
-    ["an unclosed bracket", `${HEAD}data:\n  a: [b\n  c: d\n  e: f\n`, /opens on line 5$/],
+    [
+      "an unclosed quote",
+      `${CONFIG_MAP_HEADER}data:\n  a: "b\n  c: d\n  e: "f"\n`,
+      /opens on line 5$/,
+    ],
+    [
+      "an unclosed bracket",
+      `${CONFIG_MAP_HEADER}data:\n  a: [b\n  c: d\n  e: f\n`,
+      /opens on line 5$/,
+    ],
     ["a truncated JSON stream", `${JSON_TEXT}\n${JSON_TEXT.slice(0, -1)}`, /^f:2:/],
     [
       "aliases of a long string",
-      `${HEAD}data:\n  a: &a ${"x".repeat(600_000)}\n${aliases}`,
+      `${CONFIG_MAP_HEADER}data:\n  a: &a ${"x".repeat(600_000)}\n${aliases}`,
       /^f:12:7 too many aliases/,
     ],
   ])("%s", (_, content, expected) => {
@@ -108,12 +120,12 @@ describe("one error names the line and the cause", () => {
 });
 
 test("a 20 MB bundle is read, and other work runs meanwhile", async () => {
-  const text = `---\n${HEAD}data: {a: ${"x".repeat(100_000)}}\n`.repeat(200);
-  let hasRun = false;
+  const text = `---\n${CONFIG_MAP_HEADER}data: {a: ${"x".repeat(100_000)}}\n`.repeat(200);
+  let hasOtherWorkRun = false;
   setImmediate(() => {
-    hasRun = true;
+    hasOtherWorkRun = true;
   });
   const parsed = await parseFileAsync({ path: "bundle.yaml", text });
   expect(parsed.ok ? parsed.value.manifests.length : parsed.problems).toBe(200);
-  expect(hasRun).toBe(true);
+  expect(hasOtherWorkRun).toBe(true);
 });

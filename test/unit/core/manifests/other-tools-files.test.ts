@@ -27,10 +27,13 @@ test.each([
   ["# nothing yet", undefined],
   ["kustomize: {images: []}", undefined],
   ["targetRevision: main", undefined],
-])("the override file %j is rejected with advice to use: %s", (text, destination) => {
-  expect(checkOverrideFile(".argocd-source.yaml", text).map(({ expected }) => expected)).toEqual(
-    [destination]
-      .filter((each) => each !== undefined)
-      .map((each): unknown => expect.stringContaining(each)),
-  );
-});
+])(
+  "for the Argo CD override file %j, the error, if any, advises using: %s",
+  (text, destination) => {
+    expect(checkOverrideFile(".argocd-source.yaml", text).map(({ expected }) => expected)).toEqual(
+      [destination]
+        .filter((each) => each !== undefined)
+        .map((each): unknown => expect.stringContaining(each)),
+    );
+  },
+);

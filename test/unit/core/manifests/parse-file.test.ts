@@ -20,7 +20,7 @@ function parseAndFormat(text: string): readonly string[] {
   ];
 }
 
-function bodyOf(text: string): string {
+function formatBodies(text: string): string {
   const parsed = parseFile({ path: "f.yaml", text });
   return JSON.stringify(parsed.ok ? parsed.value.manifests.map(({ body }) => body) : parsed);
 }
@@ -101,10 +101,10 @@ describe("parseFile, objects", () => {
 });
 
 /** How a skipped file is reported: `f.yaml`, or the location and cause of its syntax error. */
-function skipReport(text: string): readonly string[] {
+function formatSkippedFile(text: string): readonly string[] {
   const parsed = parseFile({ path: "f.yaml", text });
   if (!parsed.ok) return parsed.problems.map(({ where, what }) => `problem ${where} ${what}`);
-  // `fault` is why the file could not be read, if so.
+  // `fault` is set if the file could not be read, and says why.
   const reported = parsed.value.skippedInputs.map(({ where, fault }) =>
     `${where} ${fault ?? ""}`.trim(),
   );
@@ -126,7 +126,7 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ["two documents", "a: 1\n---\nb: 2\n"],
     ["a long file of invalid YAML", `${"# comment\n".repeat(30_000)}a: [\n`],
   ])("%s", (_, text) => {
-    expect(skipReport(text)).toEqual(["f.yaml"]);
+    expect(formatSkippedFile(text)).toEqual(["f.yaml"]);
   });
 
   test.each([
@@ -149,12 +149,12 @@ describe("parseFile skips and reports files without Kubernetes objects", () => {
     ["a control character", "a: b\u0007\n", "f.yaml:1:5 control characters are not allowed"],
     ["a directive", "%TAG ! x\n---\na: 1\n", "f.yaml:1:1 unsupported YAML directive"],
   ])("%s without object keys is skipped with its syntax error", (_, text, expected) => {
-    const [reported = "", ...others] = skipReport(text);
+    const [reported = "", ...others] = formatSkippedFile(text);
     expect([reported.slice(0, expected.length), ...others]).toEqual([expected]);
   });
 
   test("a file with an object is not skipped", () => {
-    expect(skipReport(`${CONFIG_MAP}---\n# nothing\n`)).toEqual(["ConfigMap/a at 1:1"]);
+    expect(formatSkippedFile(`${CONFIG_MAP}---\n# nothing\n`)).toEqual(["ConfigMap/a at 1:1"]);
   });
 
   test("a non-object document among objects gives a warning", () => {
@@ -181,7 +181,9 @@ describe("parseFile normalises objects", () => {
       "warning f.yaml:5:3 metadata.creationTimestamp is set by the server and is ignored",
       "warning f.yaml:6:3 metadata.uid is set by the server and is ignored",
     ]);
-    expect(bodyOf(text)).toBe('[{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}]');
+    expect(formatBodies(text)).toBe(
+      '[{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"a"}}]',
+    );
   });
 
   test("a number in stringData is an error that does not quote the value", () => {

@@ -7,10 +7,10 @@ function parseAndFormat(text: string): string {
 }
 
 /**
- * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Each row is `type
- * value`, then its spellings.
+ * How kubectl 1.32 reads each scalar (`kubectl annotate --local -o json`). Each row has the
+ * result, as `<type> <value>`, followed by the YAML spellings that give it.
  */
-const KUBECTL_RESULTS: readonly (readonly [means: string, ...texts: readonly string[]])[] = [
+const KUBECTL_RESULTS: readonly (readonly [expected: string, ...texts: readonly string[]])[] = [
   ["null", "", "~", "null", "Null", "NULL"],
   // The type `text` is a string.
   ["text nULL", "nULL"],

@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
 
 /**
- * Formats each document as JSON or as `<line>:<column> <error>`. `|` separates documents, and `&`
- * errors.
+ * Formats each document as JSON or as `<line>:<column> <error>`. Documents are joined by `|`,
+ * and the errors of one document by `&`.
  */
 function parseAndFormat(text: string): string {
   return [...parseYaml(text)]
@@ -17,7 +17,7 @@ function parseAndFormat(text: string): string {
     .join(" | ");
 }
 
-function aliases(count: number): string {
+function documentWithAliases(count: number): string {
   return `a: &x 1\nb: [${"*x, ".repeat(count)}]`;
 }
 
@@ -121,11 +121,11 @@ describe("parseYaml, errors", () => {
   });
 
   test("1,000 aliases are accepted, and more give a single error", () => {
-    expect(parseAndFormat(aliases(1_000))).not.toContain("aliases");
-    expect(parseAndFormat(aliases(1_005))).toBe("2:4005 too many aliases");
+    expect(parseAndFormat(documentWithAliases(1_000))).not.toContain("aliases");
+    expect(parseAndFormat(documentWithAliases(1_005))).toBe("2:4005 too many aliases");
   });
 
-  test("a few aliases that expand to millions of values are rejected", () => {
+  test("nested aliases that expand to millions of values are rejected", () => {
     const levels = Array.from({ length: 9 }, (_, level) =>
       level === 0
         ? "a0: &a0 x"

@@ -3,7 +3,8 @@ import { isTextNeeded, selectFiles } from "../../../../src/core/manifests/files/
 import { folderOf, type TreeEntry } from "../../../../src/core/manifests/files/source-tree.ts";
 
 /**
- * Builds a tree from lines: `path`, `path -> target`, `path @` for a submodule, or `path: text`.
+ * Builds a tree with one entry for each line: `path` or `path: text` for a file, `path -> target`
+ * for a symlink, and `path @` for a submodule.
  */
 function treeOf(lines: readonly string[]): {
   readonly entries: readonly TreeEntry[];
@@ -37,13 +38,13 @@ function selectAndFormat(
   options: { readonly path?: string; readonly reportsPath?: string } = {},
 ): string {
   const { entries, texts } = treeOf(lines);
-  const needed = new Set(entries.filter(isTextNeeded).map(({ path }) => path));
+  const pathsWithText = new Set(entries.filter(isTextNeeded).map(({ path }) => path));
   const selected = selectFiles(entries, {
     markers: ["kustomization.yaml", "kustomization.yml", "Kustomization", "Chart.yaml"],
     path: ".",
     reportsPath: "drift-reports",
     ...options,
-    textOf: (path) => (needed.has(path) ? texts.get(path) : undefined),
+    textOf: (path) => (pathsWithText.has(path) ? texts.get(path) : undefined),
   });
   if (selected.problems.length > 0) {
     return selected.problems.map(({ where, what }) => `${where}: ${what}`).join(" | ");
@@ -58,7 +59,7 @@ function selectAndFormat(
   ].join(" | ");
 }
 
-const UNREFERENCED = "the kustomization in a parent folder does not refer to this one";
+const UNREFERENCED_REASON = "the kustomization in a parent folder does not refer to this one";
 
 describe("selectFiles, plain files", () => {
   test.each([
@@ -126,7 +127,7 @@ describe("selectFiles, .lockstepignore", () => {
       "b.yaml",
     ],
     [
-      "a deeper file wins",
+      "a deeper ignore file wins",
       [".lockstepignore: *.json", "a/.lockstepignore: !x.json", "a/x.json", "b/x.json"],
       "a/x.json",
     ],
@@ -136,7 +137,7 @@ describe("selectFiles, .lockstepignore", () => {
       "b.yaml",
     ],
     [
-      "a deeper file applies only to its folder",
+      "a deeper ignore file applies only to its folder",
       ["a/.lockstepignore: /x.yaml", "a/x.yaml", "a/b/x.yaml", "x.yaml"],
       "a/b/x.yaml | x.yaml",
     ],
@@ -220,7 +221,7 @@ describe("selectFiles, kustomizations", () => {
     [
       "an unreferenced subfolder is reported",
       ["kustomization.yaml: {resources: [x.yaml]}", "a/kustomization.yaml: {}"],
-      `build . | unread a: ${UNREFERENCED}`,
+      `build . | unread a: ${UNREFERENCED_REASON}`,
     ],
     [
       "a base of an unused kustomization is still built",
@@ -229,7 +230,7 @@ describe("selectFiles, kustomizations", () => {
         "a/off/kustomization.yaml: {resources: [../../b]}",
         "b/kustomization.yaml: {}",
       ],
-      `build a | build b | unread a/off: ${UNREFERENCED}`,
+      `build a | build b | unread a/off: ${UNREFERENCED_REASON}`,
     ],
     [
       "overlays below their base are built",

@@ -12,7 +12,7 @@ const OPTIONS = {
   scopeOf: () => undefined,
   ownObjects: new Set([]),
 };
-const MAIN = configMapManifest("env", {});
+const NON_HOOK_CONFIG_MAP = configMapManifest("env", {});
 
 function parse(path: string, ...items: readonly JsonObject[]): readonly ParsedManifest[] {
   const parsed = parseFile({
@@ -28,7 +28,10 @@ function sameNameHook(data: JsonObject): JsonObject {
 }
 
 it.each([
-  ["two non-hook objects beside a hook", [MAIN, MAIN, sameNameHook({})]],
+  [
+    "two non-hook objects beside a hook",
+    [NON_HOOK_CONFIG_MAP, NON_HOOK_CONFIG_MAP, sameNameHook({})],
+  ],
   ["two PreSync hooks", [hookJob("a", argoHook("PreSync")), hookJob("a", argoHook("PreSync"))]],
 ])("rejects %s with one name", (_, items) => {
   expect(JSON.stringify(assembleManifests(parse("all.json", ...items), OPTIONS))).toContain(
@@ -47,7 +50,7 @@ it("a non-hook Job keeps its name, and a hook Job of that name is renamed", () =
 
 it("an edit of a hook is not reassembled incrementally if another file has an object of the same name", () => {
   const before = parse("hook.json", sameNameHook({}));
-  const base = assembleManifests([...before, ...parse("main.json", MAIN)], OPTIONS);
+  const base = assembleManifests([...before, ...parse("main.json", NON_HOOK_CONFIG_MAP)], OPTIONS);
   assert(base.ok);
   const after = parse("hook.json", sameNameHook({ a: "b" }));
   expect(reassemble(base.value, { before, after }, OPTIONS)).toBeUndefined();

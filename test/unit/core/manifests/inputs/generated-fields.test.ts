@@ -9,9 +9,13 @@ import { withRenderingInfo } from "../../../../../src/core/manifests/inputs/rend
 import { parseFile } from "../../../../../src/core/manifests/parsing/file.ts";
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 
-function valueToApply(first: Json, second: Json, live: Json) {
-  const fields = findGeneratedFields({ x: first }, { x: second });
-  const { body, conflicts } = keepLiveValues({ body: { x: first }, fields, live: [{ x: live }] });
+function valueToApply(firstRender: Json, secondRender: Json, live: Json) {
+  const fields = findGeneratedFields({ x: firstRender }, { x: secondRender });
+  const { body, conflicts } = keepLiveValues({
+    body: { x: firstRender },
+    fields,
+    live: [{ x: live }],
+  });
   return conflicts.length > 0 ? "conflict" : body["x"];
 }
 
@@ -78,8 +82,8 @@ test.each<[string, Json, Json, Json, Json]>([
     [{ name: "k", value: "OLD" }],
   ],
   ["keys in random order", "a,b,c", "c,a,b", "a,b", "a,b,c"],
-])("%s", (...[, first, second, live, result]) => {
-  expect(valueToApply(first, second, live)).toEqual(result);
+])("the value to apply for %s", (...[, firstRender, secondRender, live, result]) => {
+  expect(valueToApply(firstRender, secondRender, live)).toEqual(result);
 });
 
 test.each(["hex", "base64", "latin1"] as const)(

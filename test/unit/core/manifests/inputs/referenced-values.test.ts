@@ -15,7 +15,7 @@ function merge(values: JsonObject, ...texts: readonly Omit<ReferencedText, "wher
 
 test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
   [
-    "later texts win, and inline values last",
+    "later texts override earlier ones, and inline values override both",
     { a: { z: 3 } },
     [{ text: "a: {x: 1, w: 1, z: 1}" }, { text: "a: {w: 2, z: 2}" }],
     { a: { x: 1, w: 2, z: 3 } },
@@ -28,13 +28,13 @@ test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
   ],
   ["an empty text has no values", { a: 1 }, [{ text: "# none" }], { a: 1 }],
   [
-    "a target path beats a nested inline value",
+    "a target path overrides a nested inline value",
     { a: { b: "inline" } },
     [{ text: "set", targetPath: "a.b" }],
     { a: { b: "set" } },
   ],
   [
-    "a top-level inline value beats a target path",
+    "a top-level inline value overrides a target path",
     { a: "inline" },
     [{ text: "set", targetPath: "a" }],
     { a: "inline" },
@@ -56,13 +56,13 @@ test.each<[string, JsonObject, Omit<ReferencedText, "where">[], JsonObject]>([
     { a: "012", b: "1\n" },
   ],
   [
-    "braces and commas are syntax",
+    "braces make a list, and a comma starts another assignment",
     {},
     [{ text: String.raw`{x,y\,z},b=null`, targetPath: "a" }],
     { a: ["x", "y,z"], b: null },
   ],
   [
-    "a literal text has no syntax",
+    "a literal text is not parsed",
     {},
     [{ text: String.raw`"{a,b}\"`, targetPath: "a", literal: true }],
     { a: String.raw`"{a,b}\"` },

@@ -72,11 +72,11 @@ test.each([
 function objectWith(type: string, path: string, value: Json): JsonObject {
   const [apiVersion = "", kind = ""] = type.split(" ");
   const [first = "", ...rest] = path.split(".");
-  const member = rest.reduceRight<Json>(
+  const nestedValue = rest.reduceRight<Json>(
     (inner, key) => (key === "0" ? [inner] : { [key]: inner }),
     value,
   );
-  return { apiVersion, kind, [first]: member };
+  return { apiVersion, kind, [first]: nestedValue };
 }
 
 test.each([
@@ -139,22 +139,25 @@ test.each([
   ["v1 ConfigMap", "data.version", "${VERSION}", undefined],
   ["v1 ConfigMap", "data.settings", "a: 1\nb: ${UNSET:=2}", undefined],
   ["v1 Pod", "spec.volumes.0.secret.defaultMode", "${UNSET:=0440}", undefined],
-])("in %s, %s set to %j gives the warning: %s", (...[type, path, template, cause]) => {
-  const variables = {
-    values: { VERSION: "1.10", PEM: "ample" },
-    secretNames: [],
-    multilineNames: ["PEM"],
-  };
-  const texts = substitute(objectWith(type, path, template), variables).warnings.map(
-    ({ what }) => what,
-  );
-  expect(texts).toEqual(
-    [cause]
-      .filter((each) => each !== undefined)
-      .map((each): unknown => expect.stringContaining(each)),
-  );
-  expect(texts.filter((text) => !text.includes(path) || text.includes("ample"))).toEqual([]);
-});
+])(
+  "in %s, the warning for %s set to %j, if any, contains: %s",
+  (...[type, path, template, cause]) => {
+    const variables = {
+      values: { VERSION: "1.10", PEM: "ample" },
+      secretNames: [],
+      multilineNames: ["PEM"],
+    };
+    const texts = substitute(objectWith(type, path, template), variables).warnings.map(
+      ({ what }) => what,
+    );
+    expect(texts).toEqual(
+      [cause]
+        .filter((each) => each !== undefined)
+        .map((each): unknown => expect.stringContaining(each)),
+    );
+    expect(texts.filter((text) => !text.includes(path) || text.includes("ample"))).toEqual([]);
+  },
+);
 
 test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field) => {
   const object = {
@@ -164,7 +167,7 @@ test.each(["labels", "annotations"])("Flux's opt-out is respected in %s", (field
   expect(substitute(object, VARIABLES)).toMatchObject({ value: object, errors: [] });
 });
 
-const SECRET = {
+const SECRET_FILE = {
   path: "a.yaml",
   text: "# ${COMMENT}\napiVersion: v1\nkind: Secret\nmetadata:\n  name: s${N}\nstringData:\n  k: ${TOKEN}\n",
 };
@@ -175,17 +178,19 @@ test("names and stringData are filled in before they are checked and encoded", (
     body: { data: { k: btoa("hunter2") } },
     rendering: { isSensitive: true },
   };
-  expect(parseFile(SECRET, VARIABLES)).toMatchObject({ value: { manifests: [manifest] } });
+  expect(parseFile(SECRET_FILE, VARIABLES)).toMatchObject({ value: { manifests: [manifest] } });
 });
 
 test("an unset variable is reported with its line, unless the cluster may have it", () => {
   const variables = { values: { N: "1" }, secretNames: [] };
-  expect(JSON.stringify(parseFile(SECRET, variables))).toMatch(
+  expect(JSON.stringify(parseFile(SECRET_FILE, variables))).toMatch(
     /a\.yaml:7:\d+","what":"variable TOKEN is not set/,
   );
-  expect(parseFile(SECRET, { ...variables, isIncomplete: true }).ok).toBe(true);
+  expect(parseFile(SECRET_FILE, { ...variables, isIncomplete: true }).ok).toBe(true);
 });
 
+// Columns: title, value in Git, live value, whether Flux manages the object, and the variables that
+// Flux filled in and that Lockstep would turn back into expressions.
 test.each([
   ["filled in by Flux", "${A}", "1", true, ["A"]],
   ["unescaped by Flux", "$${A}", "${A}", true, ["A"]],

@@ -9,8 +9,11 @@ test.each([
   ["{a,b{c,d*}}e", "bdxe", "be"],
   [String.raw`a\*,`, "a*,", "ab,"],
   [`${"*a".repeat(100)}b`, `${"a".repeat(200)}b`, "a".repeat(200)],
-])("%s matches %s, but not %s", (pattern, matching, other) => {
-  expect([matchesGlob(pattern, matching), matchesGlob(pattern, other)]).toEqual([true, false]);
+])("%s matches %s, but not %s", (pattern, matching, nonMatching) => {
+  expect([matchesGlob(pattern, matching), matchesGlob(pattern, nonMatching)]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 test("only ** matches the separator", () => {

@@ -12,7 +12,8 @@ function makeItems(length: number) {
 }
 
 test("a memoized scan equals a plain one after any replacements, insertions and removals", () => {
-  // An edit is the start, removed count and added count of a splice. A slice has 256 items.
+  // An edit is a splice: its start, and the numbers of removed and added items. `memoizeScan`
+  // caches its results in slices of 256 items.
   const edit = fc.tuple(fc.nat(800), fc.constantFrom(0, 1, 256, 800), fc.constantFrom(0, 1, 256));
   fc.assert(
     fc.property(fc.array(edit), (edits) => {
@@ -43,7 +44,7 @@ function extend(subject: object, extra: number) {
   return { ...subject, extra };
 }
 
-test("Memos keeps results apart by function, arguments and owner", () => {
+test("Memos keeps results apart by function, arguments and Memos instance", () => {
   const [memos, subject] = [new Memos(), { value: 1 }];
   const first = memos.call(extend, subject, 1);
   expect(memos.call(Object.keys, subject)).toEqual(["value"]);

@@ -2,7 +2,11 @@ import { expect, test } from "vitest";
 import { Slots } from "../../../../../src/core/model/base/slots.ts";
 import { FakeClock } from "../../../../support/time/fake-clock.ts";
 
-function startWork(count: number) {
+/**
+ * Submits tasks that run until the test fails them. There are two slots, and one task that has run
+ * for a second may continue without its slot.
+ */
+function submitTasks(count: number) {
   const clock = new FakeClock();
   const slots = new Slots({ count: 2, slowMs: 1_000, slowMax: 1 }, (...timer) =>
     clock.after(...timer),
@@ -17,7 +21,7 @@ function startWork(count: number) {
 }
 
 test("work starts in order of arrival when a slot is free, even after a failure", async () => {
-  const { clock, started, results } = startWork(4);
+  const { clock, started, results } = submitTasks(4);
   await clock.advance(1);
   expect(started.map(({ index }) => index)).toEqual([0, 1]);
   started[1].fail(new Error("no"));
@@ -26,7 +30,7 @@ test("work starts in order of arrival when a slot is free, even after a failure"
 });
 
 test("slow work frees its slot for the next task, up to a limit on the total", async () => {
-  const { clock, started } = startWork(5);
+  const { clock, started } = submitTasks(5);
   await clock.advance(999);
   expect(started).toHaveLength(2);
   await clock.advance(10_000);

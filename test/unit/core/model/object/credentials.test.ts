@@ -5,8 +5,8 @@ import { holdsCredential, maskValue } from "../../../../../src/core/model/object
 import type { Json } from "../../../../../src/core/model/object/json.ts";
 import { redactPath } from "../../../../../src/core/report/documents/redaction.ts";
 
-const CONTAINER = "/spec/template/spec/containers/[name=web]";
-const FILE = "/data/app.conf";
+const CONTAINER_PATH = "/spec/template/spec/containers/[name=web]";
+const CONFIG_FILE_PATH = "/data/app.conf";
 const SECRET = "hunter2";
 
 test.each(
@@ -34,29 +34,35 @@ test.each<[string, Json]>([
   ["/spec/tokens", [SECRET]],
   ["/spec/auth", { password: { value: SECRET } }],
   ["/spec/object", { kind: "Secret", stringData: { a: SECRET } }],
-  [`${CONTAINER}/env/[name=DB_PASSWORD]/value`, SECRET],
-  [`${CONTAINER}/env/[name=DB_PASSWORD]`, { name: "DB_PASSWORD", value: SECRET }],
-  [CONTAINER, { name: "web", env: [{ name: "TOKEN", value: SECRET }] }],
-  [`${CONTAINER}/livenessProbe/httpGet/httpHeaders`, [{ name: "X-Auth-Token", value: SECRET }]],
-  [`${CONTAINER}/args`, [`--password=${SECRET}`]],
-  [`${CONTAINER}/args`, ["--db-password", SECRET]],
-  [`${CONTAINER}/command`, ["sh", "-c", `run --token ${SECRET} && PGPASSWORD='a ${SECRET}' psql`]],
-  [`${CONTAINER}/env/[name=JAVA_OPTS]/value`, `-Xmx1g -Ddb.password=${SECRET}`],
+  [`${CONTAINER_PATH}/env/[name=DB_PASSWORD]/value`, SECRET],
+  [`${CONTAINER_PATH}/env/[name=DB_PASSWORD]`, { name: "DB_PASSWORD", value: SECRET }],
+  [CONTAINER_PATH, { name: "web", env: [{ name: "TOKEN", value: SECRET }] }],
+  [
+    `${CONTAINER_PATH}/livenessProbe/httpGet/httpHeaders`,
+    [{ name: "X-Auth-Token", value: SECRET }],
+  ],
+  [`${CONTAINER_PATH}/args`, [`--password=${SECRET}`]],
+  [`${CONTAINER_PATH}/args`, ["--db-password", SECRET]],
+  [
+    `${CONTAINER_PATH}/command`,
+    ["sh", "-c", `run --token ${SECRET} && PGPASSWORD='a ${SECRET}' psql`],
+  ],
+  [`${CONTAINER_PATH}/env/[name=JAVA_OPTS]/value`, `-Xmx1g -Ddb.password=${SECRET}`],
   ["/data/db", `Server=db;User Id=app;Password=${SECRET};`],
   ["/data/db", `app:${SECRET}@tcp(db:3306)/shop`],
   ["/data/db", `redis://:${SECRET}@cache`],
-  [FILE, `[db]\nhost = db\npassword = two words ${SECRET}\n`],
-  [FILE, `export API_KEY="${SECRET}"\r\nA=b\r\n`],
-  [FILE, `# password: ${SECRET}\n`],
-  [FILE, `db:\n  password: |\n    ${SECRET}==\n    ${SECRET}\n`],
-  [FILE, `tokens:\n- ${SECRET}\n`],
-  [FILE, `env:\n- name: DB_PASSWORD\n  value: ${SECRET}\n`],
-  [FILE, `db: { user: a, password: ${SECRET} }\n`],
-  [FILE, `port 6379\nrequirepass ${SECRET}\n`],
-  [FILE, `<db><password>${SECRET}</password></db>`],
-  [FILE, `<property name="db.password" value="${SECRET}"/>`],
-  [FILE, `define('DB_PASSWORD', '${SECRET}');`],
-  [FILE, `{"auths":{"registry.example":{"auth":"${SECRET}"}}}`],
+  [CONFIG_FILE_PATH, `[db]\nhost = db\npassword = two words ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `export API_KEY="${SECRET}"\r\nA=b\r\n`],
+  [CONFIG_FILE_PATH, `# password: ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `db:\n  password: |\n    ${SECRET}==\n    ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `tokens:\n- ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `env:\n- name: DB_PASSWORD\n  value: ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `db: { user: a, password: ${SECRET} }\n`],
+  [CONFIG_FILE_PATH, `port 6379\nrequirepass ${SECRET}\n`],
+  [CONFIG_FILE_PATH, `<db><password>${SECRET}</password></db>`],
+  [CONFIG_FILE_PATH, `<property name="db.password" value="${SECRET}"/>`],
+  [CONFIG_FILE_PATH, `define('DB_PASSWORD', '${SECRET}');`],
+  [CONFIG_FILE_PATH, `{"auths":{"registry.example":{"auth":"${SECRET}"}}}`],
   ["/metadata/annotations/copy", JSON.stringify({ env: [{ name: "TOKEN", value: SECRET }] })],
   ["/metadata/annotations/copy", `{"env":[{"name":"TOKEN","value":"${SECRET}… (cut, 2000 bytes)`],
 ])("the credential at %s in %j is masked, and masking again changes nothing", (path, value) => {
@@ -66,9 +72,15 @@ test.each<[string, Json]>([
 });
 
 test.each<[string, Json]>([
-  [`${CONTAINER}/env/[name=DB_PASSWORD]/valueFrom/secretKeyRef/key`, "password"],
-  [CONTAINER, { env: [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }] }],
-  [`${CONTAINER}/args`, ["--password=$(DB_PASSWORD)", "--token-file=/run/token", "--auth", "--v"]],
+  [`${CONTAINER_PATH}/env/[name=DB_PASSWORD]/valueFrom/secretKeyRef/key`, "password"],
+  [
+    CONTAINER_PATH,
+    { env: [{ name: "TOKEN", valueFrom: { secretKeyRef: { name: "a", key: "b" } } }] },
+  ],
+  [
+    `${CONTAINER_PATH}/args`,
+    ["--password=$(DB_PASSWORD)", "--token-file=/run/token", "--auth", "--v"],
+  ],
   ["/spec/template/spec/containers/[name=secret]/image", "secret:1.2"],
   ["/spec/template/spec/automountServiceAccountToken", false],
   ["/spec/template/spec/imagePullSecrets", [{ name: "registry" }]],
@@ -83,15 +95,18 @@ test.each<[string, Json]>([
   ["/spec/auth", { enabled: true, database: "shop" }],
   ["/spec/secrets", ["etcd-client"]],
   ["/data/motd", "Forgot your password? The key is under the mat."],
-  [FILE, "env:\n- name: TOKEN\n  valueFrom:\n    secretKeyRef:\n      name: a\n      key: b\n"],
-  [FILE, '{ "secretName": "db" }'],
+  [
+    CONFIG_FILE_PATH,
+    "env:\n- name: TOKEN\n  valueFrom:\n    secretKeyRef:\n      name: a\n      key: b\n",
+  ],
+  [CONFIG_FILE_PATH, '{ "secretName": "db" }'],
 ])("%s with %j holds no credential", (path, value) => {
   expect(maskValue(path, value)).toEqual(value);
   expect(holdsCredential(path, value)).toBe(false);
 });
 
 test("masking a configuration file keeps its other lines", () => {
-  expect(maskValue(FILE, `db:\n  password: ${SECRET}\n  host: db\nlevel: info\n`)).toBe(
+  expect(maskValue(CONFIG_FILE_PATH, `db:\n  password: ${SECRET}\n  host: db\nlevel: info\n`)).toBe(
     "db:\n  password: (secret)\n  host: db\nlevel: info\n",
   );
 });
@@ -121,6 +136,6 @@ test.each(["password=(secret)", "key ", "token", "<key ", '"key":"', " "])(
   "a megabyte of %j does not hide a credential after it",
   (fragment) => {
     const text = `${fragment.repeat(1_000_000 / fragment.length)}\npassword: ${SECRET}`;
-    expect(JSON.stringify(maskValue(FILE, text)).includes(SECRET)).toBe(false);
+    expect(JSON.stringify(maskValue(CONFIG_FILE_PATH, text)).includes(SECRET)).toBe(false);
   },
 );
