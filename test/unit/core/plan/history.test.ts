@@ -28,7 +28,7 @@ function writeErrorOf(retry: WriteError["retry"]): WriteError {
   return { code: "code", message: "no", retry };
 }
 
-function rejectionAfter(
+function rejectionWithAttempts(
   attempts: number,
   desiredHash = "hash",
 ): NonNullable<ObjectHistory["refused"]> {
@@ -68,7 +68,8 @@ describe("the backoff of a rejected write", () => {
     "an error with retry $retry after $rejectionCount rejections waits $seconds s",
     ({ retry, rejectionCount, seconds }) => {
       const writeError = writeErrorOf(retry);
-      const previousRejection = rejectionCount === 0 ? undefined : rejectionAfter(rejectionCount);
+      const previousRejection =
+        rejectionCount === 0 ? undefined : rejectionWithAttempts(rejectionCount);
       expect(
         historyAfterStep({ kind: "refused", error: writeError }, { refused: previousRejection })
           ?.refused,
@@ -82,7 +83,7 @@ describe("the backoff of a rejected write", () => {
   );
 
   test("starts again when the desired object changes", () => {
-    const refused = rejectionAfter(5, "another");
+    const refused = rejectionWithAttempts(5, "another");
     const nextHistory = historyAfterStep(
       { kind: "refused", error: writeErrorOf("after-wait") },
       { refused },
@@ -114,7 +115,7 @@ describe("the backoff of a rejected dry run", () => {
   });
 
   test("doubles when a later dry run is rejected too", () => {
-    const before = { preflight: { ...preflight }, refused: rejectionAfter(1) };
+    const before = { preflight: { ...preflight }, refused: rejectionWithAttempts(1) };
     expect(rejectionAfterDryRun(before, preflight)).toMatchObject({
       attempts: 2,
       retryAtMs: NOW_MS + 60_000,
@@ -122,8 +123,8 @@ describe("the backoff of a rejected dry run", () => {
   });
 
   test("does not grow without a new dry run", () => {
-    const before = { preflight, refused: rejectionAfter(1) };
-    expect(rejectionAfterDryRun(before, preflight)).toEqual(rejectionAfter(1));
+    const before = { preflight, refused: rejectionWithAttempts(1) };
+    expect(rejectionAfterDryRun(before, preflight)).toEqual(rejectionWithAttempts(1));
   });
 
   test("is absent after a dry run that passed", () => {
@@ -135,7 +136,10 @@ describe("the history after a write", () => {
   const object = appliedAt(a, NEW_COMMIT);
 
   test("after a successful write, the owned values count as verified and the error is cleared", () => {
-    const before = { refused: rejectionAfter(3), progress: { fingerprint: "f", sinceMs: 1 } };
+    const before = {
+      refused: rejectionWithAttempts(3),
+      progress: { fingerprint: "f", sinceMs: 1 },
+    };
     expect(historyAfterStep({ kind: "written", object }, before)).toMatchObject({
       verified: { desiredHash: "hash" },
       uid: uidOf(object),
@@ -149,7 +153,7 @@ describe("the history after a write", () => {
     { result: { kind: "conflict" }, conflictCount: 3 },
     { result: { kind: "skipped" }, conflictCount: 2 },
   ])(
-    "after the result $result.kind, the observations are kept, and only a conflict is counted",
+    "after the result $result.kind, the uid and applied revision are kept, and only a conflict is counted",
     ({ result, conflictCount }) => {
       const before: Partial<ObjectHistory> = {
         uid: "u",
@@ -196,12 +200,12 @@ test("a rejected delete for a recreate backs off with its own error, not that of
 });
 
 describe("a rejection that a target's write may fix", () => {
-  const refused = { ...rejectionAfter(3), retryAtMs: FAR_FUTURE_MS };
-  const B = "ConfigMap/shop/b";
-  const history = historyOf({ [B]: { refused } });
+  const refused = { ...rejectionWithAttempts(3), retryAtMs: FAR_FUTURE_MS };
+  const DEPENDENT_ID = "ConfigMap/shop/b";
+  const history = historyOf({ [DEPENDENT_ID]: { refused } });
   const plan = planOf(
     objectPlan(ID, { step: writeStep(ID) }),
-    objectPlan(B, { nextHistory: { ...NO_HISTORY, refused } }),
+    objectPlan(DEPENDENT_ID, { nextHistory: { ...NO_HISTORY, refused } }),
   );
 
   test.each<{ readonly result: StepResult; readonly retryAtMs: number }>([
@@ -213,7 +217,7 @@ describe("a rejection that a target's write may fix", () => {
     ({ result, retryAtMs }) => {
       const snapshot = snapshotOf({ git: [a, b], history });
       const nextHistory = historyAfterPass(plan, resultsOf({ [ID]: result }), snapshot);
-      expect(nextHistory.get(keyFrom(B))?.refused).toEqual({ ...refused, retryAtMs });
+      expect(nextHistory.get(keyFrom(DEPENDENT_ID))?.refused).toEqual({ ...refused, retryAtMs });
     },
   );
 });

@@ -134,7 +134,7 @@ function editedObject(): JsonObject {
   return editObject(live, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
-/** A deep copy with empty memos. Functions cannot be cloned, so it is shared. */
+/** A deep copy with empty memos. `digest` and `otherStacks` hold functions, so they are not cloned. */
 function cloneSnapshot({ digest, otherStacks, ...snapshot }: Snapshot): Snapshot {
   return { ...structuredClone(snapshot), digest, otherStacks, memos: new Memos() };
 }
@@ -203,7 +203,7 @@ describe("in a larger stack", () => {
     expect(planWith(planner, next, new Set(observations.keys())).objects).toBe(plan.objects);
   });
 
-  test("the status of unchanged objects keeps its identity", () => {
+  test("the status of unchanged objects is the same JavaScript object in each pass", () => {
     const { planner, snapshot } = planOnce();
     const summarizer = new StatusSummarizer();
     let previous = emptyStatus("shop");
@@ -237,7 +237,7 @@ describe("an unreadable object", () => {
     ]);
   });
 
-  test("holds the prune of an orphan that its live version may still use", () => {
+  test("holds the prune of an orphan that it may still use", () => {
     const web = "Deployment.apps/shop/web";
     const { plan } = planWithQueryResults(
       snapshotOf({
@@ -249,7 +249,7 @@ describe("an unreadable object", () => {
     expect(plan.orphans.map(({ action }) => action)).toEqual(["hold"]);
   });
 
-  test("holds the downgrade of a target that only its live version names", () => {
+  test("holds the downgrade of a target that it refers to in the cluster but not in Git", () => {
     const es = "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es";
     const kb = "Kibana.kibana.k8s.elastic.co/shop/kb";
     const target = manifest(es, { spec: "version: 9.1.0" });

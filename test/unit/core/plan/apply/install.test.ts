@@ -35,8 +35,8 @@ const heldObject = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/othe
 const MISSING_TARGET = { "ConfigMap/shop/other": { kind: "absent" } } as const;
 const WITH_PREFLIGHT = { isPreflighted: true } as const;
 
-/** The drift check of the converged Namespace, which has no history yet. */
-const namespaceDryRun = ["ask dry-run Namespace/shop"];
+/** The drift check of the Namespace, which matches Git but has not been verified in an earlier pass. */
+const namespaceDriftCheck = ["ask dry-run Namespace/shop"];
 
 /** A snapshot with its expected queries and plan lines, in the format of `planLines`. */
 interface Row {
@@ -93,7 +93,11 @@ describe("objects that do not exist yet", () => {
         live: [liveNamespace],
         absent: ["ConfigMap/shop/a"],
       },
-      queries: [...namespaceDryRun, "ask rollout Namespace/shop", "ask preflight ConfigMap/shop/a"],
+      queries: [
+        ...namespaceDriftCheck,
+        "ask rollout Namespace/shop",
+        "ask preflight ConfigMap/shop/a",
+      ],
       lines: ["keep Namespace/shop [Ready]", "apply ConfigMap/shop/a create [Pending]"],
     },
     {

@@ -17,12 +17,12 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const ID = "Service/shop/x";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const PREFLIGHT = `ask preflight ${ID}`;
-const DRY_RUN = `ask dry-run ${ID}`;
+const DRIFT_CHECK = `ask dry-run ${ID}`;
 
 /** Plans a change of an immutable field, after another client has labelled the live object. */
 function planImmutableChange(
@@ -62,7 +62,7 @@ describe("an immutable change of an object that has drift", () => {
   });
 
   test("with the recreate annotation, it is recreated at once if the drift cannot be reverted", () => {
-    const rejections = { [PREFLIGHT]: "immutable", [DRY_RUN]: "immutable" };
+    const rejections = { [PREFLIGHT]: "immutable", [DRIFT_CHECK]: "immutable" };
     expect(stepPhaseAndError(planImmutableChange(RECREATE_ALLOWED, { rejections }))).toEqual([
       "recreate",
       "ApplyingChanges",
@@ -132,7 +132,7 @@ describe("an object that Lockstep deleted to recreate it", () => {
     expect(afterDeletion.plan.objects[0]?.step?.why).toBe("create");
   });
 
-  test("is reported as missing if it was another client that deleted it", () => {
+  test("is reported as missing if another client deleted it instead", () => {
     const initialHistory = historyOf({ [ID]: { appliedRevision: OLD_COMMIT, uid: "u" } });
     const { plan } = planWithQueryResults(
       snapshotOf({ ...change, live: [terminatingObject()], history: initialHistory }),
@@ -145,7 +145,7 @@ describe("an object that Lockstep deleted to recreate it", () => {
   });
 
   test("has no applied commit in its status, and its drift counts as reverted", () => {
-    const rejections = { [PREFLIGHT]: "immutable", [DRY_RUN]: "immutable" };
+    const rejections = { [PREFLIGHT]: "immutable", [DRIFT_CHECK]: "immutable" };
     const { plan } = planImmutableChange(RECREATE_ALLOWED, { rejections });
     const deleted: StepResult = { kind: "deleted" };
     const results = resultsOf({ [ID]: deleted });

@@ -25,12 +25,12 @@ import {
 // `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
-const RECREATE = { "lockstep.dev/recreate": "allowed" };
+const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";
 const IMMUTABLE_REJECTION = { [`ask preflight ${SERVICE}`]: "immutable" };
 
 function service(tag: string): ReturnType<typeof manifest> {
-  return manifest(SERVICE, { annotations: RECREATE, spec: `{tag: '${tag}'}` });
+  return manifest(SERVICE, { annotations: RECREATE_ALLOWED, spec: `{tag: '${tag}'}` });
 }
 
 describe("the dependent of an object that is recreated", () => {
@@ -110,7 +110,7 @@ describe("an object that cannot be recreated yet", () => {
     const target = manifest("Elasticsearch/shop/es", { spec: "version: 9.1.0" });
     const [old, downgraded] = ["9.0.0", "8.19.2"].map((version) =>
       manifest("Kibana/shop/kb", {
-        annotations: RECREATE,
+        annotations: RECREATE_ALLOWED,
         spec: `{version: ${version}, elasticsearchRef: {name: es}}`,
       }),
     );

@@ -17,12 +17,12 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const ID = "Job.batch/shop/migrate";
-const RECREATE = { "lockstep.dev/recreate": "allowed" };
-const before = manifest(ID, { annotations: RECREATE, spec: "{tag: '1'}" });
-const after = manifest(ID, { annotations: RECREATE, spec: "{tag: '2'}" });
+const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
+const before = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '1'}" });
+const after = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '2'}" });
 const PREFLIGHT = `ask preflight ${ID}`;
 
 /** Plans a change of the Job whose dry run fails on an immutable field. */
@@ -64,8 +64,9 @@ describe("a Job that may be recreated", () => {
     );
   });
 
-  test("is not deleted on the result of a dry-run create for drift detection", () => {
+  test("is not deleted if the only dry-run create was sent to detect drift", () => {
     const { snapshot } = planImmutableChange();
+    // Only the key prefix distinguishes the dry run of a replacement from one that detects drift.
     const [key = ""] = snapshot.dryRunCreates.keys();
     expect(key).toMatch(/^recreation\n/);
     const plan = planPass({
@@ -113,6 +114,7 @@ interface Row {
   readonly annotations?: Readonly<Record<string, string>>;
   /** Fields that only the live object has. */
   readonly live?: JsonObject;
+  /** The error code with which the dry run is rejected. */
   readonly code?: string;
   readonly neverRecreate?: readonly RecreateEntry[];
   /** The expected action, phase and error code, separated by spaces. */
@@ -122,9 +124,8 @@ interface Row {
 
 const RECREATE_HINT =
   'this Service field is immutable; set lockstep.dev/recreate: "allowed" in Git to delete';
-const NO_RECREATE_PREFIX = "Lockstep will not recreate it: ";
+const REFUSAL_PREFIX = "Lockstep will not recreate it: ";
 
-/** Defaults for a row. */
 const ROW_DEFAULTS = {
   id: "Service/shop/x",
   annotations: {},
@@ -155,7 +156,7 @@ describe("a change that the API server rejects", () => {
   test.each<Row>([
     {
       title: "leads to a recreate with the recreate annotation",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       expected: "recreate ApplyingChanges",
     },
     {
@@ -173,70 +174,70 @@ describe("a change that the API server rejects", () => {
     },
     {
       title: "is held despite the annotation if it is rejected as invalid",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       code: "invalid",
       expected: "hold Stalled invalid",
     },
     {
       title: "is held despite the annotation if it is rejected as forbidden",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       code: "forbidden",
       expected: "hold Stalled forbidden",
     },
     ...["PersistentVolumeClaim/shop/x", "PersistentVolume/x", "Namespace/x"].map((id) => ({
       title: `is held despite the annotation for ${id}`,
       id,
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}deleting a ${id.split("/")[0]} also deletes other objects or data`,
+      expectedMessage: `${REFUSAL_PREFIX}deleting a ${id.split("/")[0]} also deletes other objects or data`,
     })),
     {
       title: "is held despite the annotation for a CRD",
       id: "CustomResourceDefinition.apiextensions.k8s.io/things.example.com",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}deleting a CustomResourceDefinition also deletes other objects or data`,
+      expectedMessage: `${REFUSAL_PREFIX}deleting a CustomResourceDefinition also deletes other objects or data`,
     },
     {
       title: "is held despite the annotation for an object that Git protects",
-      annotations: { ...RECREATE, "lockstep.dev/prune": "disabled" },
+      annotations: { ...RECREATE_ALLOWED, "lockstep.dev/prune": "disabled" },
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
+      expectedMessage: `${REFUSAL_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "is held despite the annotation for an object with a live protection",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       live: { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } },
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
+      expectedMessage: `${REFUSAL_PREFIX}annotation lockstep.dev/prune protects it from deletion`,
     },
     {
       title: "is held despite the annotation for a StatefulSet that deletes its claims",
       id: "StatefulSet.apps/shop/x",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       extraSpec: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Delete}",
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}its PersistentVolumeClaims would be deleted too`,
+      expectedMessage: `${REFUSAL_PREFIX}its PersistentVolumeClaims would be deleted too`,
     },
     {
       title:
         "is held despite the annotation for an Elasticsearch that deletes its claims by default",
       id: "Elasticsearch/shop/x",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       expected: "hold Stalled immutable",
-      expectedMessage: `${NO_RECREATE_PREFIX}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
+      expectedMessage: `${REFUSAL_PREFIX}its PersistentVolumeClaims would be deleted too (spec.volumeClaimDeletePolicy is not DeleteOnScaledownOnly)`,
     },
     {
       title: "leads to a recreate for an Elasticsearch that keeps its claims",
       id: "Elasticsearch/shop/x",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       extraSpec: ", volumeClaimDeletePolicy: DeleteOnScaledownOnly",
       expected: "recreate ApplyingChanges",
     },
     {
       title: "leads to a recreate for a StatefulSet that keeps its claims",
       id: "StatefulSet.apps/shop/x",
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       extraSpec: ", persistentVolumeClaimRetentionPolicy: {whenDeleted: Retain}",
       expected: "recreate ApplyingChanges",
     },
@@ -247,7 +248,7 @@ describe("a change that the API server rejects", () => {
   });
 
   test("an immutable-field error on a create is reported as an invalid manifest", () => {
-    const next = manifest("Service/shop/x", { annotations: RECREATE, spec: "{tag: '2'}" });
+    const next = manifest("Service/shop/x", { annotations: RECREATE_ALLOWED, spec: "{tag: '2'}" });
     const snapshot = snapshotOf({
       git: [next],
       absent: ["Service/shop/x"],
@@ -299,7 +300,7 @@ describe("a change that the API server rejects", () => {
 
   test("a held recreate reports its blocker, and is dry-run only once", () => {
     const target = manifest("Deployment.apps/shop/db");
-    const annotations = { ...RECREATE, "lockstep.dev/after": "Deployment.apps/db@ready" };
+    const annotations = { ...RECREATE_ALLOWED, "lockstep.dev/after": "Deployment.apps/db@ready" };
     const held = manifest(ID, { annotations, spec: "{tag: '2'}" });
     const live = [appliedAt(before, OLD_COMMIT), appliedAt(target, NEW_COMMIT)];
     const rules = { isPreflighted: true };
@@ -351,7 +352,7 @@ test.each<[string, boolean, Partial<Row>]>([
       ...row,
       title: kind,
       id: `${kind}/shop/x`,
-      annotations: RECREATE,
+      annotations: RECREATE_ALLOWED,
       expected,
     }).summary,
   ).toBe(expected);

@@ -4,19 +4,21 @@ import { editObject } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW_COMMIT } from "../../../../support/plan/snapshot-builder.ts";
 
-const AFTER = { metadata: { annotations: { "lockstep.dev/after": "ConfigMap/db@exists" } } };
+const AFTER_ANNOTATION_PATCH = {
+  metadata: { annotations: { "lockstep.dev/after": "ConfigMap/db@exists" } },
+};
 const MANAGER_NAMES = { manager: "lockstep", renamedFrom: [] };
 
 test("an order annotation on a live object counts only if our Apply entry owns it", () => {
-  const ordered = appliedAt(
+  const annotatedByUs = appliedAt(
     manifest("ConfigMap/shop/web", { after: "ConfigMap/db@exists" }),
     NEW_COMMIT,
   );
-  expect(withoutForeignOrderAnnotations(ordered, MANAGER_NAMES)).toBe(ordered);
+  expect(withoutForeignOrderAnnotations(annotatedByUs, MANAGER_NAMES)).toBe(annotatedByUs);
   const plain = appliedAt(manifest("ConfigMap/shop/web"), NEW_COMMIT);
   expect(withoutForeignOrderAnnotations(plain, MANAGER_NAMES)).toBe(plain);
-  const foreign = editObject(plain, "kubectl", AFTER);
-  expect(withoutForeignOrderAnnotations(foreign, MANAGER_NAMES)).not.toHaveProperty([
+  const annotatedByKubectl = editObject(plain, "kubectl", AFTER_ANNOTATION_PATCH);
+  expect(withoutForeignOrderAnnotations(annotatedByKubectl, MANAGER_NAMES)).not.toHaveProperty([
     "metadata",
     "annotations",
     "lockstep.dev/after",

@@ -2,13 +2,14 @@ import { expect, test } from "vitest";
 import { findNarrowing } from "../../../../../src/core/plan/crds/narrowing.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
-function withField(schema: string) {
+/** A CRD whose only field, `a`, has this schema. To narrow a CRD is to remove or restrict a part of it. */
+function crdWithField(schema: string) {
   return yaml(
     `spec: {versions: [{name: v1, schema: {openAPIV3Schema: {properties: {a: {${schema}}}}}}]}`,
   );
 }
 
-const OPEN = "x-kubernetes-preserve-unknown-fields: true";
+const PRESERVES_UNKNOWN_FIELDS = "x-kubernetes-preserve-unknown-fields: true";
 
 test.each([
   ["properties: {b: {}}", "", "the field a.b"],
@@ -21,11 +22,11 @@ test.each([
   ["", "minimum: 0", "the minimum rule"],
   ["", "pattern: x", "the pattern rule"],
   ["nullable: true", "nullable: false", "the nullable rule"],
-  [OPEN, "", "the x-kubernetes-preserve-unknown-fields rule"],
+  [PRESERVES_UNKNOWN_FIELDS, "", "the x-kubernetes-preserve-unknown-fields rule"],
   ["", "x-kubernetes-validations: [{rule: x}]", "the x-kubernetes-validations rule"],
 ])("{%s} is narrowed by {%s}, and not the other way round", (wide, narrow, what) => {
-  expect(findNarrowing(withField(wide), withField(narrow))).toContain(what);
-  expect(findNarrowing(withField(narrow), withField(wide))).toBeUndefined();
+  expect(findNarrowing(crdWithField(wide), crdWithField(narrow))).toContain(what);
+  expect(findNarrowing(crdWithField(narrow), crdWithField(wide))).toBeUndefined();
 });
 
 test.each([
@@ -33,15 +34,15 @@ test.each([
   ["default: false", ""],
   ["pattern: x", "pattern: z"],
   ["x-kubernetes-list-type: set", "x-kubernetes-list-type: atomic"],
-  [OPEN, `${OPEN}, properties: {b: {type: string}}`],
+  [PRESERVES_UNKNOWN_FIELDS, `${PRESERVES_UNKNOWN_FIELDS}, properties: {b: {type: string}}`],
 ])("{%s} and {%s} narrow each other", (one, other) => {
-  expect(findNarrowing(withField(one), withField(other))).toBeDefined();
-  expect(findNarrowing(withField(other), withField(one))).toBeDefined();
+  expect(findNarrowing(crdWithField(one), crdWithField(other))).toBeDefined();
+  expect(findNarrowing(crdWithField(other), crdWithField(one))).toBeDefined();
 });
 
 test("descriptions, order and the empty values that the server drops do not count", () => {
-  const stored = withField("description: x, enum: [p, q]");
-  const written = withField("enum: [q, p], required: [], nullable: false, default: null");
+  const stored = crdWithField("description: x, enum: [p, q]");
+  const written = crdWithField("enum: [q, p], required: [], nullable: false, default: null");
   expect([findNarrowing(stored, written), findNarrowing(written, stored)]).toEqual([
     undefined,
     undefined,

@@ -29,8 +29,8 @@ function withManagedFields(
   return { ...object, metadata: { ...metadata, managedFields: change(ourEntry) } };
 }
 
-/** The object's data after the planned transfer and apply. */
-function dataAfter(
+/** The object's data after the planned patch of `managedFields` (the transfer) and the apply. */
+function dataAfterApply(
   object: JsonObject,
   queryResults: Parameters<typeof planWithQueryResults>[1] = {},
 ): unknown {
@@ -69,7 +69,7 @@ describe("a field that Git drops is removed", () => {
       ],
     },
   ])("$what", ({ entries }) => {
-    expect(dataAfter(withManagedFields(entries))).toEqual({ x: "1" });
+    expect(dataAfterApply(withManagedFields(entries))).toEqual({ x: "1" });
   });
 
   test("if its co-owner uses another API version in which the path has the same meaning", () => {
@@ -82,8 +82,11 @@ describe("a field that Git drops is removed", () => {
     expect(planWithQueryResults(snapshot, { atVersion }).queries).toContain(
       "ask at-version ConfigMap/shop/a",
     );
-    expect(dataAfter(object, { atVersion })).toEqual({ x: "1" });
-    expect(dataAfter(object, { atVersion: { kind: "not-served" } })).toEqual({ x: "1", y: "2" });
+    expect(dataAfterApply(object, { atVersion })).toEqual({ x: "1" });
+    expect(dataAfterApply(object, { atVersion: { kind: "not-served" } })).toEqual({
+      x: "1",
+      y: "2",
+    });
   });
 
   test("although the dry run is rejected while co-owners keep the field", () => {

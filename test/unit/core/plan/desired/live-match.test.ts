@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { matchesManifest } from "../../../../../src/core/plan/desired/live-match.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
-const LIVE = `
+const LIVE_DEPLOYMENT = `
 kind: Deployment
 metadata: { name: web, uid: u, labels: { app: web, extra: x }, annotations: { a: "1" } }
 spec: { replicas: 1, template: { spec: { containers: [{ name: web, image: web:1, ports: [] }] } } }
@@ -21,10 +21,10 @@ test.each([
   ["spec: { template: { spec: { containers: [{ name: web, image: web:2 }] } } }", false],
   ["spec: { template: { spec: { containers: [] } } }", false],
 ])("the manifest %j matches the live object: %s", (manifest, isMatch) => {
-  expect(matchesManifest(yaml(LIVE), yaml(manifest))).toBe(isMatch);
+  expect(matchesManifest(yaml(LIVE_DEPLOYMENT), yaml(manifest))).toBe(isMatch);
 });
 
-const STORED = `
+const NORMALIZED_POD = `
 apiVersion: v1
 kind: Pod
 spec: { priority: 5, containers: [{ name: web, resources: { requests: { cpu: 100m } }, env: [{ name: A }] }] }
@@ -42,5 +42,5 @@ test.each([
   ["priority: null", false],
   ["containers: []", false],
 ])("the spec { %s } matches what the API server stores: %s", (spec, isMatch) => {
-  expect(matchesManifest(yaml(STORED), yaml(`spec: { ${spec} }`), true)).toBe(isMatch);
+  expect(matchesManifest(yaml(NORMALIZED_POD), yaml(`spec: { ${spec} }`), true)).toBe(isMatch);
 });

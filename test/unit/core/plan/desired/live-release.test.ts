@@ -8,7 +8,7 @@ import {
 const KEY = "ConfigMap/shop/app";
 const ID = { group: "", kind: "ConfigMap", namespace: "shop", name: "app" };
 
-function object(fields: object, digest?: string) {
+function configMap(fields: object, digest?: string) {
   const annotations = digest === undefined ? {} : { "lockstep.dev/rendered": digest };
   return {
     apiVersion: "v1",
@@ -21,7 +21,7 @@ function object(fields: object, digest?: string) {
 function snapshotOf(rendered: object, observation: object, generated: object[] = []) {
   const manifest = {
     id: ID,
-    body: object(rendered),
+    body: configMap(rendered),
     digest: "new",
     rendering: { isInRelease: true, generated },
   };
@@ -41,14 +41,14 @@ test.each([
   [{ image: "web:2" }, {}, false],
   [{ annotations: { "lockstep.dev/restart": "on" } }, {}, true],
   [{ paused: false }, { paused: true }, false],
-])("whether %j is live as %j: %s", (spec, liveSpec, expected) => {
-  const live = { kind: "present", object: object({ spec: liveSpec }) };
+])("the rendered spec %j matches the live spec %j: %s", (spec, liveSpec, expected) => {
+  const live = { kind: "present", object: configMap({ spec: liveSpec }) };
   expect(isReleaseLive(snapshotOf({ spec }, live))).toBe(expected);
 });
 
 test("a generated value does not make a release differ, but a missing object does", () => {
   const generated = [{ path: ["data", "id"] }];
-  const live = { kind: "present", object: object({ data: { id: "old" } }) };
+  const live = { kind: "present", object: configMap({ data: { id: "old" } }) };
   expect(isReleaseLive(snapshotOf({ data: { id: "new" } }, live, generated))).toBe(true);
   expect(isReleaseLive(snapshotOf({}, { kind: "absent" }))).toBe(false);
 });
@@ -60,6 +60,8 @@ test("an unreadable object is not taken for a pending install", () => {
   expect(results).toEqual([true, false]);
 });
 
+// Helm's `lookup` returned the value `found`, and someone then changed the live value to `edited`.
+// `digest` is the live object's last applied digest, and the manifest's is `new`.
 test.each([
   { what: "a value that the chart keeps", rendered: "found", digest: "new", expected: "edited" },
   { what: "a value that the chart sets", rendered: "set", digest: "new", expected: "found" },
@@ -67,8 +69,8 @@ test.each([
 ])(
   "after an edit of $what, lookup returns the $expected value",
   ({ rendered, digest, expected }) => {
-    const live = { kind: "present", object: object({ data: { id: "edited" } }, digest) };
-    const lookup = { ...ID, apiVersion: "v1", objects: [object({ data: { id: "found" } })] };
+    const live = { kind: "present", object: configMap({ data: { id: "edited" } }, digest) };
+    const lookup = { ...ID, apiVersion: "v1", objects: [configMap({ data: { id: "found" } })] };
     const { objects } = withLiveEdits(lookup, snapshotOf({ data: { id: rendered } }, live));
     expect(objects[0].data).toEqual({ id: expected });
   },

@@ -34,8 +34,9 @@ const liveOwningPath = appliedAt(a, NEW_COMMIT);
 /** The object after Lockstep gave up its ownership of the path and another client changed it. */
 const editedByTool = editObject(appliedAt(a, OLD_COMMIT), "tool", yaml("data: {x: '9'}"));
 
+// An unmanaged path is a field that Lockstep leaves to others, here because of an ignore rule.
 describe("unmanaged paths", () => {
-  test("a create includes them", () => {
+  test("are included in a create", () => {
     const { plan, lines } = planWithQueryResults(
       snapshotOf({ git: [a], absent: ["ConfigMap/shop/a"], rules }),
     );
@@ -43,7 +44,7 @@ describe("unmanaged paths", () => {
     expect(valueAt(plan.objects[0]?.step?.desired, "data")).toEqual({ x: "1", y: "1" });
   });
 
-  test("Lockstep gives up its ownership of them in a step that changes no value", () => {
+  test("are given up in a step that changes their ownership and no value", () => {
     const { plan, lines } = planWithQueryResults(
       snapshotOf({ git: [a], live: [liveOwningPath], rules }),
     );
@@ -67,7 +68,7 @@ describe("unmanaged paths", () => {
     expect(plan.objects[0]?.drifts[0]?.drift.desired).toBe("2");
   });
 
-  test("a change of another path is applied without them", () => {
+  test("are omitted when a change of another path is applied", () => {
     const { plan } = planWithQueryResults(
       snapshotOf({ git: [withNewXAndY], before: [a], live: [editedByTool], rules }),
     );

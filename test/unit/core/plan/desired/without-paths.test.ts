@@ -23,8 +23,8 @@ spec:
  * Parses a path: `spec` is a field, `name=web` a list item by key, and `=b` a set item by value.
  */
 function parsePath(text: string): FieldPath {
-  return text.split("/").map((step): PathElement => {
-    const [name = "", value] = step.split("=");
+  return text.split("/").map((segment): PathElement => {
+    const [name = "", value] = segment.split("=");
     if (value === undefined) return { kind: "field", name };
     return name === "" ? { kind: "value", value } : { kind: "key", keys: new Map([[name, value]]) };
   });
@@ -41,7 +41,7 @@ test.each([
   ["spec/template/spec/args/=b", ["[a, b, a]", "[a, a]"]],
   ["spec/nothing/here", ["", ""]],
   [`${CONTAINERS}/name=none/image`, ["", ""]],
-])("removes %s and nothing else", (path, [before = "", after = ""]) => {
+])("removes %s, if it exists, and nothing else", (path, [before = "", after = ""]) => {
   const text = `
 kind: Deployment
 spec:

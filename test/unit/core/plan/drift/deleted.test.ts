@@ -57,7 +57,7 @@ describe("restoring deleted objects that depend on each other", () => {
     readonly lines: readonly string[];
   }>([
     {
-      title: "the first is restored, and the others only wait for the next pass",
+      title: "db is restored, and its dependents wait only for the next pass",
       snapshot: allDeleted,
       lines: [
         `apply ${DB} create: missing reverted [Pending]`,
@@ -66,8 +66,7 @@ describe("restoring deleted objects that depend on each other", () => {
       ],
     },
     {
-      title:
-        "once the first is observed, the next is restored without waiting for its target's pods",
+      title: "once db exists, api is restored without waiting for db's pods",
       snapshot: { ...allDeleted, live: [appliedAt(db, NEW_COMMIT)], absent: [API, WEB] },
       lines: [
         `keep ${DB} [ApplyingChanges]`,

@@ -18,10 +18,10 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. A
-// In plan lines, a blocker is
-// `<target> <reason> actual<required`. Drift is shown with its outcome, as in
-// `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
+// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check, and
+// `dry-run-create` finds the defaults that a new object would get.
+// In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome,
+// as in `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
 // first. `unsettled` means that the drift is unknown. `refused <code>` is a rejected write or dry
 // run.
 
@@ -42,42 +42,42 @@ interface Row {
   readonly lines: readonly string[];
 }
 
-const dryRun = ["ask dry-run ConfigMap/shop/a"];
-const dryRunAndCreate = [...dryRun, "ask dry-run-create ConfigMap/shop/a"];
+const driftCheck = ["ask dry-run ConfigMap/shop/a"];
+const driftCheckAndDryRunCreate = [...driftCheck, "ask dry-run-create ConfigMap/shop/a"];
 
 describe("drift of one object", () => {
   test.each<Row>([
     {
       title: "a matching object is kept, after one dry run",
       snapshot: { git: [a], live: [live] },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a changed value is reverted by the plain apply",
       snapshot: { git: [a], live: [editWithKubectl()] },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
-      title: "an added value is transferred first",
+      title: "an added value is reverted after its ownership is transferred to Lockstep",
       snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
-      queries: dryRunAndCreate,
+      queries: driftCheckAndDryRunCreate,
       lines: [
         "revert ConfigMap/shop/a with transfer: added /data/y by kubectl-edit reverted [Ready]",
       ],
     },
     {
-      title: "an added value that a new object also has is a default",
+      title: "an added value that a new object would also get is a default, not drift",
       snapshot: { git: [a], live: [editWithKubectl(live, "data: {y: '2'}")] },
       queryResults: { dryRunCreate: { kind: "created", object: yaml("data: {x: '1', y: '2'}") } },
-      queries: dryRunAndCreate,
+      queries: driftCheckAndDryRunCreate,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a removed value is restored, without attribution",
       snapshot: { git: [a], live: [editWithKubectl(live, "{data: {x: null, y: '2'}}")] },
-      queries: dryRunAndCreate,
+      queries: driftCheckAndDryRunCreate,
       lines: [
         "revert ConfigMap/shop/a with transfer: removed /data/x reverted + added /data/y by kubectl-edit reverted [Ready]",
       ],
@@ -89,7 +89,7 @@ describe("drift of one object", () => {
         live: [editWithKubectl(live, "metadata: {annotations: {lockstep.dev/revision: null}}")],
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: NEW_COMMIT } }),
       },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
@@ -99,7 +99,7 @@ describe("drift of one object", () => {
         live: [editWithKubectl()],
         rejections: { "ask dry-run ConfigMap/shop/a": "conflict" },
       },
-      queries: [...dryRun, "ask object ConfigMap/shop/a", ...dryRun],
+      queries: [...driftCheck, "ask object ConfigMap/shop/a", ...driftCheck],
       lines: ["keep ConfigMap/shop/a, unsettled [Ready]"],
     },
     {
@@ -107,7 +107,7 @@ describe("drift of one object", () => {
         "if the dry run is rejected, a field of ours that another manager owns counts as changed",
       snapshot: { git: [a], live: [editWithKubectl()] },
       queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
     {
@@ -117,7 +117,7 @@ describe("drift of one object", () => {
         before: [a],
         live: [editWithKubectl(liveAtOldCommit, "data: {x: '9', y: '2'}")],
       },
-      queries: dryRunAndCreate,
+      queries: driftCheckAndDryRunCreate,
       lines: [
         "apply ConfigMap/shop/a change with transfer: changed /data/x by kubectl-edit reverted + added /data/y by kubectl-edit reverted [ApplyingChanges]",
       ],
@@ -125,14 +125,14 @@ describe("drift of one object", () => {
     {
       title: "a commit that does not change the object writes nothing",
       snapshot: { git: [a], before: [a], live: [liveAtOldCommit] },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["keep ConfigMap/shop/a [Ready]"],
     },
     {
       title: "a rejected dry run of the last applied state is reported as the object's error",
       snapshot: { git: [a], live: [live] },
       queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["hold ConfigMap/shop/a: refused invalid [Stalled]"],
     },
     {
@@ -166,7 +166,7 @@ describe("drift of one object", () => {
     {
       title: "an addition that cannot be transferred is reported, and no write is planned",
       snapshot: { git: [a], live: [editObject(live, "ancient-changes", yaml("data: {y: '2'}"))] },
-      queries: dryRunAndCreate,
+      queries: driftCheckAndDryRunCreate,
       lines: ["keep ConfigMap/shop/a: added /data/y by ancient-changes observed [Ready]"],
     },
     {
@@ -229,6 +229,6 @@ describe("a converged stack", () => {
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const [, ...others] = converged.live ?? [];
     const edited = snapshotOf({ ...converged, live: [editWithKubectl(), ...others], history });
-    expect(planLines(planPass(edited))).toEqual(dryRun);
+    expect(planLines(planPass(edited))).toEqual(driftCheck);
   });
 });

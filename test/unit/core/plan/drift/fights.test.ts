@@ -29,9 +29,13 @@ const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const changedA = manifest(ID, { extraFields: "data: {x: '2'}" });
 const live = appliedAt(a, NEW_COMMIT);
 const editedByRival = editObject(live, "rival", yaml("data: {x: '9'}"));
-const editedByBoth = editObject(editedByRival, "person", yaml("metadata: {labels: {team: red}}"));
+const editedByRivalAndPerson = editObject(
+  editedByRival,
+  "person",
+  yaml("metadata: {labels: {team: red}}"),
+);
 
-/** A fight with five reverts of `/data/x`, the last one at minute 1. */
+/** A fight with five reverts of `/data/x`, the last one at minute 1. The edits were made by `k9s`. */
 const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
 const LAST_REVERT_MS = 60_000;
 
@@ -52,7 +56,7 @@ function rulesWith(overrides: Partial<FightRules>): { readonly fights: FightRule
   return { fights: { ...FIGHT_RULES, ...overrides } };
 }
 
-const CONTESTED = "changed /data/x by rival contested";
+const CONTESTED_DRIFT = "changed /data/x by rival contested";
 
 describe("a fight over a field", () => {
   test.each<{
@@ -65,25 +69,25 @@ describe("a fight over a field", () => {
     {
       title: "before the revert is due, nothing is written and the stack is requeued",
       nowMs: LAST_REVERT_MS + 59_000,
-      lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
+      lines: [`keep ${ID}: Contested + ${CONTESTED_DRIFT} [Ready]`],
       requeueAtMs: LAST_REVERT_MS + MINUTE_MS,
     },
     {
       title: "a due revert is applied, and the field stays contested",
       nowMs: LAST_REVERT_MS + MINUTE_MS,
-      lines: [`revert ${ID}: Contested + ${CONTESTED} [Ready]`],
+      lines: [`revert ${ID}: Contested + ${CONTESTED_DRIFT} [Ready]`],
       requeueAtMs: undefined,
     },
     {
       title:
-        "the warning stays until a window has passed without edits, even if the field matches Git",
+        "the warning stays until ten minutes have passed without edits, even if the field matches Git",
       nowMs: LAST_REVERT_MS + 9 * MINUTE_MS,
       overrides: { live: [live] },
       lines: [`keep ${ID}: Contested [Ready]`],
       requeueAtMs: LAST_REVERT_MS + 10 * MINUTE_MS,
     },
     {
-      title: "the fight ends after a window without edits",
+      title: "the fight ends after ten minutes without edits",
       nowMs: LAST_REVERT_MS + 10 * MINUTE_MS,
       overrides: { live: [live] },
       lines: [`keep ${ID} [Ready]`],
@@ -92,9 +96,9 @@ describe("a fight over a field", () => {
     {
       title: "drift of another field is reverted at once, together with the contested one",
       nowMs: LAST_REVERT_MS + 1_000,
-      overrides: { live: [editedByBoth] },
+      overrides: { live: [editedByRivalAndPerson] },
       lines: [
-        `revert ${ID} with transfer: Contested + ${CONTESTED} + added /metadata/labels/team by person reverted [Ready]`,
+        `revert ${ID} with transfer: Contested + ${CONTESTED_DRIFT} + added /metadata/labels/team by person reverted [Ready]`,
       ],
       requeueAtMs: undefined,
     },
@@ -107,7 +111,7 @@ describe("a fight over a field", () => {
         live: [editObject(appliedAt(a, OLD_COMMIT), "rival", yaml("data: {x: '9'}"))],
         history: historyOf({ [ID]: { fights, appliedRevision: OLD_COMMIT } }),
       },
-      lines: [`apply ${ID} change: Contested + ${CONTESTED} [ApplyingChanges]`],
+      lines: [`apply ${ID} change: Contested + ${CONTESTED_DRIFT} [ApplyingChanges]`],
       requeueAtMs: undefined,
     },
     {
@@ -119,7 +123,7 @@ describe("a fight over a field", () => {
           [ID]: { fights: withAllPathsDrifted(fights), appliedRevision: NEW_COMMIT },
         }),
       },
-      lines: [`keep ${ID}: Contested + ${CONTESTED} [Ready]`],
+      lines: [`keep ${ID}: Contested + ${CONTESTED_DRIFT} [Ready]`],
       requeueAtMs: undefined,
     },
     {
@@ -151,7 +155,7 @@ describe("which outcomes count as a revert", () => {
   test.each<{ readonly what: string; readonly result: StepResult; readonly count: number }>([
     { what: "a successful write counts", result: { kind: "written" }, count: 6 },
     {
-      what: "a transfer without its apply counts",
+      what: "an ownership transfer counts even if the apply after it conflicts",
       result: { kind: "conflict", isHalfDone: true },
       count: 6,
     },

@@ -23,7 +23,7 @@ function editWithKubectl(
 }
 
 describe("an object whose change is held is still protected from drift", () => {
-  const held = manifest("ConfigMap/shop/a", {
+  const heldManifest = manifest("ConfigMap/shop/a", {
     after: "ConfigMap/shop/none@exists",
     extraFields: "data: {x: '2'}",
   });
@@ -35,7 +35,7 @@ describe("an object whose change is held is still protected from drift", () => {
     const beta = { ...a, apiVersion: "v1beta1", body: { ...a.body, apiVersion: "v1beta1" } };
     const { queries, lines } = planWithQueryResults(
       snapshotOf({
-        git: [held],
+        git: [heldManifest],
         before: [beta],
         live: [editWithKubectl(liveAtOldCommit)],
         observations: missingTarget,
@@ -49,7 +49,7 @@ describe("an object whose change is held is still protected from drift", () => {
   });
 
   test("it is reported as Unprotected if its last applied commit is lost", () => {
-    const [whileHeld, whenNotHeld] = [held, a].map(
+    const [whileHeld, whenNotHeld] = [heldManifest, a].map(
       (each) =>
         planWithQueryResults(
           snapshotOf({
@@ -87,14 +87,14 @@ describe("an object whose change is held is still protected from drift", () => {
     },
   ])("$title", ({ object, line }) => {
     const { lines, plan } = planWithQueryResults(
-      snapshotOf({ git: [held], before: [a], live: [object], observations: missingTarget }),
+      snapshotOf({ git: [heldManifest], before: [a], live: [object], observations: missingTarget }),
     );
     expect(lines).toEqual([line]);
     const steps = plan.objects.flatMap(({ step }) => step ?? []);
     const plannedWrites = steps.map(({ desiredHash, revision }) => ({ desiredHash, revision }));
-    const reverts = line.startsWith("revert")
+    const expectedWrites = line.startsWith("revert")
       ? [{ desiredHash: hashOf(a), revision: OLD_COMMIT }]
       : [];
-    expect(plannedWrites).toEqual(reverts);
+    expect(plannedWrites).toEqual(expectedWrites);
   });
 });

@@ -50,12 +50,12 @@ function formatPlan(plan: ObjectPlan | undefined): string {
     step === undefined ? "no step" : `${step.why} ${JSON.stringify(step.desired["data"])}`;
   const requested = conditions.find(({ type }) => type === "RevertRequested");
   const notUnderstood = conditions.find(({ type }) => type === "NotUnderstood");
-  const reason = requested?.message ?? notUnderstood?.message ?? "no request";
+  const message = requested?.message ?? notUnderstood?.message ?? "no request";
   const actions = drifts.map(({ drift, action }) => `${drift.path} ${action}`);
   return [
     data,
     acknowledge === undefined ? "not acknowledged" : "acknowledged",
-    reason,
+    message,
     ...actions,
   ].join(" | ");
 }
@@ -204,7 +204,7 @@ describe("a revert request", () => {
     expect(planAndFormat(snapshot)).toBe(expected);
   });
 
-  test("an accepted request is still acknowledged after the revert has removed its manager", () => {
+  test("an accepted request is still acknowledged after the revert has removed the named manager's fields", () => {
     const rules = { mode: "observe" } as const;
     const first = planWithQueryResults(
       snapshotOf({ git: [original], live: [withRevertRequest(edited, "anna")], rules }),
@@ -220,7 +220,7 @@ describe("a revert request", () => {
     );
   });
 
-  test("after reverting one manager's changes, the others' are still detected", () => {
+  test("after reverting one manager's changes, the object does not count as matching Git", () => {
     const snapshot = {
       git: [original],
       live: [withRevertRequest(edited, "anna")],

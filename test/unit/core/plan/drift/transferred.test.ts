@@ -19,6 +19,7 @@ const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const edited = editObject(appliedAt(a, NEW_COMMIT), "kubectl-edit", yaml("data: {y: '2'}"));
 
+// `isHalfDone`: the patch of managedFields (the transfer) succeeded before the apply failed.
 const REJECTED_APPLY: StepResult = {
   kind: "refused",
   isHalfDone: true,

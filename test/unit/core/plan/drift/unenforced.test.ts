@@ -20,12 +20,12 @@ function settings(x: string, mode?: string): ReturnType<typeof manifest> {
   return manifest("ConfigMap/shop/a", { extraFields: `data: {x: '${x}'}`, annotations });
 }
 
-function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonObject {
+function withLabels(object: JsonObject, labels: JsonObject, until?: string): JsonObject {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   return editObject(object, "kubectl-label", { metadata: { labels, annotations } });
 }
 
-const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
+const SKIP_LABEL = { "lockstep.dev/skip-reconciliation": "true" };
 
 /**
  * An Elasticsearch and a Kibana that refers to it. `mode` is set on the Elasticsearch. `note`
@@ -74,13 +74,13 @@ describe("the dependent of an object that is not enforced", () => {
 
   test("names the manager that skipped a target that needs an upgrade", () => {
     const [es, kb] = running;
-    const live = [labelled(es ?? {}, SKIP), kb ?? {}];
+    const live = [withLabels(es ?? {}, SKIP_LABEL), kb ?? {}];
     expect(kibanaBlockers({ git: elasticPair("9.1.0"), before, live })).toEqual([
       "VersionBehind 8.19.2; no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ]);
   });
 
-  test("holds the target's downgrade, with a note, if it is only observed itself", () => {
+  test("holds the target's downgrade, with a note, if the dependent itself is in mode observe", () => {
     const git = [
       manifest("Elasticsearch/shop/es", { spec: "version: 8.19.2" }),
       manifest("Kibana/shop/kb", {
@@ -111,7 +111,7 @@ describe("the dependent of an object that is not enforced", () => {
     },
   );
 
-  test("proceeds once another client has made an observed target match Git", () => {
+  test("proceeds once another client has made a target in mode observe match Git", () => {
     const git = elasticPair("9.1.0", { mode: "observe" });
     const [es, kb] = running;
     const upgraded = editObject(es ?? {}, "kubectl-edit", { spec: { version: "9.1.0" } });
@@ -124,7 +124,7 @@ describe("the dependent of an object that is not enforced", () => {
     ]);
   });
 
-  test("waits for the pending change of an observed target, with a note", () => {
+  test("waits for the pending change of a target in mode observe, with a note", () => {
     expect(
       kibanaBlockers({
         git: elasticPair("8.19.2", { mode: "observe", note: "n" }),
@@ -145,7 +145,7 @@ function specUsingConfigMap(name: string): string {
 describe("orphans that are not enforced", () => {
   const other = manifest("ConfigMap/shop/b", { extraFields: "data: {x: '1'}" });
   const orphan = appliedAt(settings("1", "create-only"), OLD_COMMIT);
-  const kept = appliedAt(other, NEW_COMMIT);
+  const liveObjectInGit = appliedAt(other, NEW_COMMIT);
 
   test.each<{
     readonly title: string;
@@ -201,7 +201,7 @@ describe("orphans that are not enforced", () => {
     const unreachable = new Map([
       [`${keyFrom("ConfigMap/shop/a")}\n${OLD_COMMIT}`, "unreachable" as const],
     ]);
-    const baseSnapshot = snapshotOf({ git: [other], live: [orphan, kept], ...snapshot });
+    const baseSnapshot = snapshotOf({ git: [other], live: [orphan, liveObjectInGit], ...snapshot });
     const finalSnapshot =
       snapshot.before === "unreachable"
         ? { ...baseSnapshot, earlierManifests: unreachable }
@@ -209,20 +209,22 @@ describe("orphans that are not enforced", () => {
     expect(planWithQueryResults(finalSnapshot).lines.at(-1)).toBe(line);
   });
 
-  test("a prune does not wait for an observed change, but does wait for the live object's references", () => {
+  test("a prune waits for a pending change in mode observe only if the live object refers to the orphan", () => {
     const annotations = { "lockstep.dev/mode": "observe" };
     const oldKibana = manifest("Kibana/shop/u", {
       extraFields: "spec: {version: 9.1.0, secureSettings: []}",
     });
     const upgraded = manifest("Kibana/shop/u", { spec: "version: 9.2.0", annotations });
-    const unusedResult = planWithQueryResults(
+    const withUnrelatedChange = planWithQueryResults(
       snapshotOf({
         git: [upgraded],
         before: [oldKibana, settings("1")],
         live: [runningAt(oldKibana, OLD_COMMIT, "9.1.0"), appliedAt(settings("1"), OLD_COMMIT)],
       }),
     );
-    expect(unusedResult.lines.at(-1)).toBe("delete orphan ConfigMap/shop/a: removed from Git");
+    expect(withUnrelatedChange.lines.at(-1)).toBe(
+      "delete orphan ConfigMap/shop/a: removed from Git",
+    );
     const consumer = manifest("Deployment.apps/shop/user", {
       extraFields: specUsingConfigMap("a"),
     });
@@ -245,7 +247,7 @@ describe("orphans that are not enforced", () => {
   });
 
   test("a skipped orphan requeues the stack for the end of the skip, and is pruned then", () => {
-    const live = [labelled(orphan, SKIP, "1970-01-01T01:00:00Z"), kept];
+    const live = [withLabels(orphan, SKIP_LABEL, "1970-01-01T01:00:00Z"), liveObjectInGit];
     const snapshot = { git: [other], before: [settings("1")], live };
     const { plan } = planWithQueryResults(snapshotOf(snapshot));
     expect(plan.orphans).toMatchObject([{ action: "keep", requeueAtMs: 3_600_000 }]);

@@ -17,6 +17,7 @@ import {
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '1'}" });
 const live = editObject(appliedAt(a, NEW_COMMIT), "anna", yaml("data: {x: null}"));
 
+/** The plan when the watch, which is current as of this resourceVersion, saw ben remove `/data/x`. */
 function planWithEditAt(resourceVersion: string): ReturnType<typeof planWithQueryResults> {
   const writer = { manager: "ben", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   const watchedEdits: WatchedHistory = {

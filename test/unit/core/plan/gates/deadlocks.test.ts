@@ -24,7 +24,8 @@ import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 const CYCLE_IDS = [NEW_CONFIG_MAP, ES, KB];
 
 // A message lists a cycle as `A → B (gate, origin of the edge) → …`, where A waits for B.
-// `9.1 - 9.3` is a gate on a version range.
+// `9.1 - 9.3` is a gate on a version range. In the default snapshot, Elasticsearch's downgrade waits
+// for Kibana's, which waits for a new ConfigMap, which needs the downgraded Elasticsearch.
 describe("a deadlock is reported on each of its objects", () => {
   test.each<{
     readonly title: string;

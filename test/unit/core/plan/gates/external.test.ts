@@ -23,14 +23,17 @@ import {
 // `<target> <reason> actual<required`.
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
-const KEY = externalKey({ ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" }, kind: KIND });
+const EXTERNAL_TARGET_KEY = externalKey({
+  ref: { id: idFrom("Secret/shop/cloud"), apiVersion: "v1" },
+  kind: KIND,
+});
 const SECRET = yaml(
   `{apiVersion: v1, kind: Secret, metadata: {name: cloud, namespace: shop, uid: u, resourceVersion: "7"}}`,
 );
 // The result for a target that has not been queried yet, or whose Secret cannot be read.
 const UNPOLLED = { kind: "unpolled" } as const;
 const EXTERNAL_QUERY = "ask external Secret/shop/cloud";
-const APPLIED = "apply Kibana/shop/kb change [ApplyingChanges]";
+const APPLIED_LINE = "apply Kibana/shop/kb change [ApplyingChanges]";
 const UNAUTHORIZED_MESSAGE = EXTERNAL_ERRORS.unauthorized;
 
 function kibana(version: string): ReturnType<typeof manifest> {
@@ -55,7 +58,7 @@ function upgrade(
     git: [kibana("9.1.0")],
     before: [kibana("8.19.2")],
     live: [SECRET, runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")],
-    external: new Map(cached === undefined ? [] : [[KEY, externalStatus]]),
+    external: new Map(cached === undefined ? [] : [[EXTERNAL_TARGET_KEY, externalStatus]]),
     ...overrides,
   };
 }
@@ -84,7 +87,7 @@ describe("a target outside the cluster", () => {
       undefined,
       NEW_VERSION,
       true,
-      APPLIED,
+      APPLIED_LINE,
     ],
     [
       "without a cached result, an old version holds the upgrade",
@@ -112,7 +115,7 @@ describe("a target outside the cluster", () => {
       NEW_VERSION,
       NEW_VERSION,
       true,
-      APPLIED,
+      APPLIED_LINE,
     ],
     [
       "a cached new version does not count if a query returns an old one",
@@ -150,7 +153,9 @@ describe("a target outside the cluster", () => {
       metadata: { ...yaml(`{name: cloud, namespace: shop, resourceVersion: "8"}`) },
     };
     const live = [changed, runningAt(kibana("8.19.2"), OLD_COMMIT, "8.19.2")];
-    expect(planWithResult(upgrade(UNAUTHORIZED, { live }), NEW_VERSION).lines).toEqual([APPLIED]);
+    expect(planWithResult(upgrade(UNAUTHORIZED, { live }), NEW_VERSION).lines).toEqual([
+      APPLIED_LINE,
+    ]);
   });
 
   test.each<readonly [Observation, ExternalResult, string]>([
@@ -159,7 +164,7 @@ describe("a target outside the cluster", () => {
       NEW_VERSION,
       heldLine("TargetNotFound", "it is neither in the cluster nor in Git"),
     ],
-    [{ kind: "unreadable", reason: "forbidden" }, NEW_VERSION, APPLIED],
+    [{ kind: "unreadable", reason: "forbidden" }, NEW_VERSION, APPLIED_LINE],
     [{ kind: "unreadable", reason: "forbidden" }, { kind: "unpolled" }, "Unreadable"],
   ])(
     "with its Secret cached as %j and the query result %j, the plan line contains %j",
@@ -194,7 +199,7 @@ describe("a target outside the cluster", () => {
       UNAUTHORIZED,
     );
     expect(queries).not.toContain(EXTERNAL_QUERY);
-    expect(lines).toEqual([APPLIED]);
+    expect(lines).toEqual([APPLIED_LINE]);
   });
 
   test("is not queried for a revert that keeps the version", () => {
@@ -224,7 +229,9 @@ describe("a target outside the cluster", () => {
 
   test("opens the gate without another query if its result is fresh", () => {
     const fresh = { result: NEW_VERSION, secretVersion: "6", freshness: "fresh" } as const;
-    const snapshot = snapshotOf(upgrade(undefined, { external: new Map([[KEY, fresh]]) }));
+    const snapshot = snapshotOf(
+      upgrade(undefined, { external: new Map([[EXTERNAL_TARGET_KEY, fresh]]) }),
+    );
     expect(planLines(planPass(snapshot))).not.toContain(EXTERNAL_QUERY);
   });
 });

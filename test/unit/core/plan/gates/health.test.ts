@@ -32,7 +32,7 @@ function planWithStatus(
 }
 
 describe("configured health rules", () => {
-  const rule = {
+  const expressionRule = {
     ready: valueOf(checkExpression(`status.phase == "Up"`)),
     failed: valueOf(checkExpression(`status.phase == "Down"`)),
   };
@@ -45,7 +45,7 @@ describe("configured health rules", () => {
     {
       title: "the ready expression is false",
       status: { phase: "Busy" },
-      healthConfig: rule,
+      healthConfig: expressionRule,
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
         `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule's ready condition is not met: status.phase is "Busy"<ready [DelayingChanges]`,
@@ -54,7 +54,7 @@ describe("configured health rules", () => {
     {
       title: "the failed expression has just become true",
       status: { phase: "Down" },
-      healthConfig: rule,
+      healthConfig: expressionRule,
       lines: [
         "keep Thing.example.com/shop/t [ApplyingChanges]",
         `hold ConfigMap/shop/c: Thing.example.com/shop/t NotReady the health rule reports a failure: status.phase is "Down"<ready [DelayingChanges]`,
@@ -63,7 +63,7 @@ describe("configured health rules", () => {
     {
       title: "the ready expression is true",
       status: { phase: "Up" },
-      healthConfig: rule,
+      healthConfig: expressionRule,
       lines: ["keep Thing.example.com/shop/t [Ready]", "apply ConfigMap/shop/c create [Pending]"],
     },
     {
@@ -86,8 +86,8 @@ describe("configured health rules", () => {
   });
 
   test("a rule for another kind does not apply", () => {
-    const other = { ...rule, kind: "Thing.example.org" };
-    expect(planWithStatus({ phase: "Ready" }, other)).toContain(
+    const ruleForOtherKind = { ...expressionRule, kind: "Thing.example.org" };
+    expect(planWithStatus({ phase: "Ready" }, ruleForOtherKind)).toContain(
       "apply ConfigMap/shop/c create [Pending]",
     );
   });

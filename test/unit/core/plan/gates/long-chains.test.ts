@@ -8,8 +8,8 @@ import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder
 
 const ABSENT = { kind: "absent" } as const;
 
-/** The length of the chain, which far exceeds the number of query rounds in a pass. */
-const LENGTH = 50;
+/** Far exceeds the number of query rounds in a pass. */
+const CHAIN_LENGTH = 50;
 
 describe("a long chain of exists gates is planned in one pass", () => {
   test.each([{ isPreflighted: false }, { isPreflighted: true }])(
@@ -21,8 +21,8 @@ describe("a long chain of exists gates is planned in one pass", () => {
       );
       const { plan, queries } = planWithQueryResults(snapshotOf({ git, observations, rules }));
       expect(plan.queries).toEqual([]);
-      expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(LENGTH);
-      expect(queries.filter((each) => each.startsWith("ask object"))).toHaveLength(LENGTH);
+      expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(CHAIN_LENGTH);
+      expect(queries.filter((each) => each.startsWith("ask object"))).toHaveLength(CHAIN_LENGTH);
     },
   );
 
@@ -34,13 +34,13 @@ describe("a long chain of exists gates is planned in one pass", () => {
       const live = before.map((each) => appliedAt(each));
       const { plan } = planWithQueryResults(snapshotOf({ git, before, live, rules }));
       expect(plan.queries).toEqual([]);
-      expect(plan.objects.filter(({ step }) => step?.why === "change")).toHaveLength(LENGTH);
+      expect(plan.objects.filter(({ step }) => step?.why === "change")).toHaveLength(CHAIN_LENGTH);
     },
   );
 });
 
 function chain(text: string): readonly Manifest[] {
-  return Array.from({ length: LENGTH }, (_, index) =>
+  return Array.from({ length: CHAIN_LENGTH }, (_, index) =>
     manifest(`ConfigMap/shop/${nameAt(index)}`, {
       ...(index === 0 ? {} : { after: `ConfigMap/shop/${nameAt(index - 1)}@exists` }),
       extraFields: `data: {text: ${text}}`,

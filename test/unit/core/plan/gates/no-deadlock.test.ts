@@ -34,6 +34,8 @@ const BEAT = "Beat/shop/b";
 /** The spec of `BEAT`, with a version above Elasticsearch's in Git. */
 const BEAT_SPEC = "{version: 9.5.0, elasticsearchRef: {name: es}}";
 
+// Most rows alter a snapshot with this cycle: Elasticsearch's downgrade waits for Kibana's, which
+// waits for a new ConfigMap, which needs the downgraded Elasticsearch.
 describe("no deadlock is reported", () => {
   test.each<{
     readonly title: string;
@@ -155,8 +157,8 @@ describe("no deadlock is reported", () => {
       ),
     },
     {
-      // The second Elasticsearch waits for its Kibana's downgrade. Until then, the first Kibana
-      // need not wait for it.
+      // The second Kibana can be downgraded now. That may unblock the second Elasticsearch, on which
+      // the first Kibana depends.
       title: "while a cycle member's dependent is downgraded, which may unblock the others",
       snapshot: withSecondDowngrade("8.19.0"),
     },

@@ -23,7 +23,10 @@ const DOWNGRADE: SnapshotOptions = {
   live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
 };
 
-/** The plan for a downgrade of Elasticsearch, while the stack `billing` has these live objects. */
+/**
+ * Plans a downgrade of Elasticsearch while the stack `billing` has these live objects. Returns the
+ * queries about its Kibanas, followed by the plan lines.
+ */
 function planDowngrade(
   billingObjects: readonly JsonObject[],
   queryResults: QueryResults = {},
@@ -40,11 +43,11 @@ function planDowngrade(
 
 const newKibana = ownedByBilling(runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0"));
 const oldKibana = ownedByBilling(runningAt(kb("8.19.2"), OLD_COMMIT, "8.19.2"));
-const APPLIED = "apply Elasticsearch/shop/es change [ApplyingChanges]";
-const HELD =
+const APPLIED_LINE = "apply Elasticsearch/shop/es change [ApplyingChanges]";
+const HELD_LINE =
   "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]";
 
-const annotated = manifest("Kibana/shop/user", {
+const kibanaWithAfterAnnotation = manifest("Kibana/shop/user", {
   after: "Elasticsearch.elasticsearch.k8s.elastic.co/shop/es@lockstep",
   spec: "{version: 9.1.0}",
 });
@@ -60,11 +63,13 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     {
       title: "a dependent with a reference holds the downgrade",
       lines: planDowngrade([newKibana]),
-      expected: [HELD],
+      expected: [HELD_LINE],
     },
     {
       title: "a dependent with an applied annotation holds the downgrade",
-      lines: planDowngrade([ownedByBilling(runningAt(annotated, OLD_COMMIT, "9.1.0"))]),
+      lines: planDowngrade([
+        ownedByBilling(runningAt(kibanaWithAfterAnnotation, OLD_COMMIT, "9.1.0")),
+      ]),
       expected: [
         "hold Elasticsearch/shop/es: Kibana/shop/user VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
       ],
@@ -72,17 +77,17 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     {
       title: "a dependent whose cached version is low enough is read first",
       lines: planDowngrade([oldKibana], { freshReads: [oldKibana] }),
-      expected: ["ask rollout Kibana/shop/kb", APPLIED],
+      expected: ["ask rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
       title: "a dependent holds the downgrade if a fresh read shows a higher version",
       lines: planDowngrade([oldKibana], { freshReads: [newKibana] }),
-      expected: ["ask rollout Kibana/shop/kb", HELD],
+      expected: ["ask rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "without a dependent, the downgrade is applied",
       lines: planDowngrade([]),
-      expected: [APPLIED],
+      expected: [APPLIED_LINE],
     },
   ])("$title", ({ lines, expected }) => {
     expect(lines).toEqual(expected);
@@ -94,7 +99,7 @@ describe("a downgrade waits for live dependents in other stacks", () => {
       const otherStacks = [billingStack({ rollouts, referring: new Set(keys) })];
       return planWithQueryResults(snapshotOf({ ...DOWNGRADE, otherStacks })).lines;
     });
-    expect(lines).toEqual([HELD, APPLIED]);
+    expect(lines).toEqual([HELD_LINE, APPLIED_LINE]);
   });
 });
 

@@ -61,7 +61,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
       ],
     },
     {
-      title: "a dependent above its target in Git is never applied",
+      title: "a dependent whose version in Git is above its target's is held",
       snapshot: {
         git: [es("8.19.2"), kb("9.1.0")],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -128,7 +128,8 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a hand-made downgrade of a dependent is reverted only as high as its target runs",
+      title:
+        "a manual downgrade of a dependent is not reverted to a version above the one its target runs",
       snapshot: {
         git: [es("9.1.0"), kb("9.1.0")],
         before: [es("9.1.0"), kb("9.1.0")],
@@ -146,7 +147,7 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a hand-made upgrade of a target is not reverted below its live dependent",
+      title: "a manual upgrade of a target is not reverted below its live dependent",
       snapshot: {
         git: [es("8.19.2"), kb("8.19.2")],
         before: [es("8.19.2"), kb("8.19.2")],
@@ -193,7 +194,8 @@ describe("reverts and live edges also respect version skew", () => {
       ],
     },
     {
-      title: "a change that keeps its version does not wait for a target that waits for others",
+      title:
+        "a dependent's change that keeps its version does not wait for its target's held downgrade",
       snapshot: {
         git: [es("8.19.2"), beat("new")],
         before: [es("9.1.0"), beat("old")],

@@ -27,8 +27,8 @@ const DOWNGRADE: SnapshotOptions = {
 };
 
 const DEPENDENTS_QUERY = "ask dependents Elasticsearch/shop/es";
-const APPLIED = "apply Elasticsearch/shop/es change [ApplyingChanges]";
-const HELD =
+const APPLIED_LINE = "apply Elasticsearch/shop/es change [ApplyingChanges]";
+const HELD_LINE =
   "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]";
 
 const GROUP = "elasticsearch.k8s.elastic.co";
@@ -71,35 +71,35 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
     {
       title: "without a dependent, the downgrade is applied",
       found: {},
-      expected: [DEPENDENTS_QUERY, APPLIED],
+      expected: [DEPENDENTS_QUERY, APPLIED_LINE],
     },
     {
       title: "another agent's object with a higher version holds the downgrade",
       found: { objects: [appliedByOtherAgent(newKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "an object that was created by hand holds the downgrade",
       found: { objects: [createdByHand(newKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "a dependent whose version is low enough does not hold the downgrade",
       found: { objects: [appliedByOtherAgent(oldKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", APPLIED],
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
       title: "@none in an annotation that another agent applied disables the reference",
       found: { objects: [appliedByOtherAgent(kibanaWithGate("none"))] },
-      expected: [DEPENDENTS_QUERY, APPLIED],
+      expected: [DEPENDENTS_QUERY, APPLIED_LINE],
     },
     {
       title: "@none in an annotation that was set by hand is ignored",
       found: { objects: [createdByHand(kibanaWithGate("none"))] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD],
+      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
     },
     {
-      title: "a kind that may not be listed holds the downgrade",
+      title: "a kind that the agent is forbidden to list holds the downgrade",
       found: { listFailed: [{ ...LIST_FAILURE, isForbidden: true }] },
       expected: [
         DEPENDENTS_QUERY,
@@ -119,7 +119,7 @@ test.each([
   const snapshot = { git: [es(to)], before: [before], live: [runningAt(before, OLD_COMMIT, from)] };
   const { queries, lines } = planWithQueryResults(snapshotOf(snapshot));
   expect(queries).not.toContain(DEPENDENTS_QUERY);
-  expect(lines).toEqual([APPLIED]);
+  expect(lines).toEqual([APPLIED_LINE]);
 });
 
 test("the cluster is not searched while a known dependent holds the downgrade, or for a create", () => {

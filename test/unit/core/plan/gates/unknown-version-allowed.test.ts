@@ -17,10 +17,15 @@ const targetWithoutVersion = withStatus(appliedAt(es, NEW_COMMIT), {
   observedGeneration: 1,
   health: "green",
 });
-const OVERRIDDEN = "keep Kibana/shop/kb: VersionOverridden [Ready]";
+const OVERRIDDEN_LINE = "keep Kibana/shop/kb: VersionOverridden [Ready]";
 
 test.each([
-  { rule: "allow", target: targetWithoutVersion, reportedVersion: "no version", line: OVERRIDDEN },
+  {
+    rule: "allow",
+    target: targetWithoutVersion,
+    reportedVersion: "no version",
+    line: OVERRIDDEN_LINE,
+  },
   {
     rule: "hold",
     target: targetWithoutVersion,

@@ -49,10 +49,10 @@ test("a restart is stamped with the active revision, although no commit changed 
   });
   // The key for the digests of Secret contents, as 44 characters of base64.
   const keys = contentKeys.open({ data: { k1: "a".repeat(44) } });
-  function withSecret(snapshot: Snapshot, pin: string, revision: string): Snapshot {
+  function withSecret(snapshot: Snapshot, secretValue: string, revision: string): Snapshot {
     const { id, body } = manifest("Secret/shop/db", {
       labels: { "lockstep.dev/watched-by": "lockstep" },
-      extraFields: `data: { pin: ${pin} }`,
+      extraFields: `data: { pin: ${secretValue} }`,
     });
     const watched = new Map([[objectKey(id), body]]);
     const sources = {
@@ -136,7 +136,7 @@ test("a held object with a timer is replanned when the timer ends, and not befor
   expect(planWith(planner, snapshot, "all").objects).toMatchObject([
     { action: "hold", requeueAtMs: endsAtMs },
   ]);
-  // The planner yields once per replanned object, so no steps means that nothing was replanned.
+  // The planner yields once per replanned object, so an empty list means that nothing was replanned.
   expect([...planner.planInSteps({ ...snapshot, nowMs: endsAtMs - 1 }, new Set())]).toEqual([]);
   const expired = planWith(planner, { ...snapshot, nowMs: endsAtMs }, new Set());
   expect(expired.objects[0]?.skip).toBeUndefined();

@@ -42,6 +42,7 @@ describe("applySetId", () => {
   });
 });
 
+// A scope lists the kinds and namespaces of an ApplySet's objects.
 describe("scopes", () => {
   const scope: ApplySetScope = { kinds: ["ConfigMap", "Deployment.apps"], namespaces: ["shop"] };
 

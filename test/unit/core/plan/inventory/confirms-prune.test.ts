@@ -21,6 +21,6 @@ test.each([
   ["Drop (#7)\n\n* Drop\n\nLockstep-Confirm-Prune: shop\n\n* Fix a typo\n\nWhy.", true],
   ["Drop (#7)\n\n* Drop\n\nLockstep-Confirm-Prune: shop\n\nis missing.\n\n* Fix a typo", false],
   ["Drop\n\nLockstep-Confirm-Prune: shop\n\n(cherry picked from commit 1a2b3c4)", false],
-])("%j confirms the stack shop: %s", (message, confirms) => {
+])("the commit message %j confirms a prune of the stack shop: %s", (message, confirms) => {
   expect(confirmsPrune(message, "shop")).toBe(confirms);
 });

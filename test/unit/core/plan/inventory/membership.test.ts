@@ -8,9 +8,12 @@ import {
 import { manifest, yaml } from "../../../../support/plan/graph-builders.ts";
 import { appliedAt, NEW_COMMIT } from "../../../../support/plan/snapshot-builder.ts";
 
-const LABEL = "applyset.kubernetes.io/part-of";
+const PART_OF_LABEL = "applyset.kubernetes.io/part-of";
 const a = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
-const labelled = { ...a.body, metadata: { name: "a", labels: { [LABEL]: "applyset-shop-v1" } } };
+const bodyWithLabel = {
+  ...a.body,
+  metadata: { name: "a", labels: { [PART_OF_LABEL]: "applyset-shop-v1" } },
+};
 
 test.each([
   { title: "applied by Lockstep", live: appliedAt(a, NEW_COMMIT), expected: true },
@@ -24,13 +27,13 @@ test.each([
     live: editObject(
       appliedAt(a, NEW_COMMIT),
       "kubectl-label",
-      yaml(`metadata: {labels: {${LABEL}: null}}`),
+      yaml(`metadata: {labels: {${PART_OF_LABEL}: null}}`),
     ),
     expected: false,
   },
   {
     title: "applied by Lockstep under an earlier name",
-    live: applyObject(undefined, labelled, "kubectl-lockstep"),
+    live: applyObject(undefined, bodyWithLabel, "kubectl-lockstep"),
     expected: true,
   },
   {
@@ -40,31 +43,31 @@ test.each([
   },
   {
     title: "a copy applied by another manager with the label",
-    live: applyObject(undefined, labelled, "kubectl"),
+    live: applyObject(undefined, bodyWithLabel, "kubectl"),
     expected: false,
   },
   {
     title: "a copy created by another manager with the label",
     live: editObject(applyObject(undefined, a.body, "kubectl"), "kubectl-create", {
-      metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
+      metadata: { labels: { [PART_OF_LABEL]: "applyset-shop-v1" } },
     }),
     expected: false,
   },
   {
     title: "labelled by an Update under Lockstep's name",
     live: editObject(applyObject(undefined, a.body, "kubectl"), "lockstep", {
-      metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
+      metadata: { labels: { [PART_OF_LABEL]: "applyset-shop-v1" } },
     }),
     expected: false,
   },
   {
     title: "applied by Lockstep, but labelled by another manager",
     live: editObject(applyObject(undefined, a.body), "kubectl-label", {
-      metadata: { labels: { [LABEL]: "applyset-shop-v1" } },
+      metadata: { labels: { [PART_OF_LABEL]: "applyset-shop-v1" } },
     }),
     expected: false,
   },
-  { title: "labelled, without any ownership", live: labelled, expected: false },
+  { title: "labelled, without any ownership", live: bodyWithLabel, expected: false },
   {
     title: "with a status from its controller",
     live: withStatus(appliedAt(a, NEW_COMMIT), {}),

@@ -10,10 +10,10 @@ import type { RolloutRecord } from "../../../../../src/core/report/documents/rol
  * is a rollback to `a1`.
  */
 function recordsOf(history: string): RolloutRecord[] {
-  return (history.match(/\S+/g) ?? []).map((word, at, words) => {
+  return (history.match(/\S+/g) ?? []).map((word, index, words) => {
     const [commit = "", inputs] = word.replaceAll(/[<!]/g, "").split("/");
     return {
-      number: words.length - at,
+      number: words.length - index,
       trigger: word.startsWith("<") ? "rollback" : "commit",
       commit,
       ...(inputs !== undefined && { inputs }),
@@ -31,12 +31,12 @@ function choose(history: string, request: Partial<RollbackRequest> = {}) {
   return chooseRollback({ stack: "shop", records, reason: "INC-1", nowMs: 0, ...request });
 }
 
-const current = { to: "b1", from: "c1", fromInputs: "y", since: "", reason: "" };
+const activeRollback = { to: "b1", from: "c1", fromInputs: "y", since: "", reason: "" };
 
 describe("the target of a rollback", () => {
   it.each([
     ["skips failed rollouts", "c1! b1! a1", "a1"],
-    ["precedes a rollout that succeeded", "c1 b1 a1", "b1"],
+    ["is the previous rollout if the current one succeeded", "c1 b1 a1", "b1"],
     ["is not an earlier rollout of the same commit", "b1! c1! b1 a1", "a1"],
     ["is not a commit that was rolled back from", "c1! <a1! b1 a1", "a1"],
     ["may be a commit that was resumed after a rollback", "c1! b1 <a1 b1 a1", "b1"],
@@ -46,9 +46,9 @@ describe("the target of a rollback", () => {
 
   it("skips a rollout with the same content as the current one, if content is compared", () => {
     const contents = ["x", "y", "x", "z"];
-    const records = recordsOf("d1 c1! b1 a1").map((each, at) => ({
+    const records = recordsOf("d1 c1! b1 a1").map((each, index) => ({
       ...each,
-      content: contents[at] ?? "",
+      content: contents[index] ?? "",
     }));
     expect(choose("", { records, comparesContent: true })).toMatchObject({
       rollback: { to: "a1" },
@@ -63,15 +63,18 @@ describe("the target of a rollback", () => {
     });
   });
 
-  it.each([undefined, "b1", "B"])("stays the same when asked again with --to %s", (to) => {
-    expect(choose("<b1 c1/y b1 a1", { current, to })).toEqual({
-      kind: "unchanged",
-      rollback: current,
-    });
-  });
+  it.each([undefined, "b1", "B"])(
+    "stays the same if a second rollback is requested with --to %s",
+    (to) => {
+      expect(choose("<b1 c1/y b1 a1", { current: activeRollback, to })).toEqual({
+        kind: "unchanged",
+        rollback: activeRollback,
+      });
+    },
+  );
 
-  it("keeps the origin when going further back", () => {
-    expect(choose("<b1 c1/y b1 a1", { current, to: "a" })).toMatchObject({
+  it("can move further back, and the rollback keeps the commit that it started from", () => {
+    expect(choose("<b1 c1/y b1 a1", { current: activeRollback, to: "a" })).toMatchObject({
       rollback: { to: "a1", from: "c1", fromInputs: "y" },
     });
   });
@@ -93,7 +96,12 @@ describe("the target of a rollback", () => {
     ["b1 a2 a1", { to: "a" }, "ambiguous-commit", "a2, a1"],
     ["c1 b1! a1", { to: "b1" }, "not-rolled-out", "never finished rolling out b1"],
     ["b1 a1", { to: "b1" }, "current-commit", "already at b1"],
-    ["<b1 c1/y b1", { current, to: "c1" }, "current-commit", "lockstep resume shop"],
+    [
+      "<b1 c1/y b1",
+      { current: activeRollback, to: "c1" },
+      "current-commit",
+      "lockstep resume shop",
+    ],
   ])("is refused for the history %j with the request %j", (history, request, code, text) => {
     expect(choose(history, request)).toEqual({
       kind: "refused",

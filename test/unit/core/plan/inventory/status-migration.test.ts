@@ -17,8 +17,7 @@ import {
   stackStatus,
 } from "../../../../support/documents/status-builder.ts";
 
-// Stores a status and reads it back. "Old" means as worded by the earlier Lockstep builds e4b1e2e
-// and 3eaf4ae.
+// In the titles, "old" means worded as the earlier Lockstep builds e4b1e2e and 3eaf4ae stored it.
 
 function storeAndRead(fields: Partial<StackStatus>): StackStatus {
   const status = readStatus(renderStatusText(stackStatus(fields)));

@@ -24,6 +24,7 @@ describe("fights in the state ConfigMap", () => {
   });
 
   test("keep the keys that earlier releases stored", () => {
+    // `slowed`, `hasSpent` and `isTaken` store `delayedCount`, `hasExhaustedBudget` and `isDrifted`.
     const fight = {
       managers: ["k9s"],
       count: 7,
@@ -64,7 +65,7 @@ describe("fights in the state ConfigMap", () => {
       ] as const;
     });
     // `whole` is the fight over the object as a whole. `lastMs` is its last revert.
-    const [, [, newest] = ["", fights]] = manyEntries.toSorted(
+    const [, [, secondNewest] = ["", fights]] = manyEntries.toSorted(
       ([, a], [, b]) => (b.whole?.lastMs ?? 0) - (a.whole?.lastMs ?? 0),
     );
     const text = renderFights(new Map(manyEntries));
@@ -72,7 +73,7 @@ describe("fights in the state ConfigMap", () => {
     expect(utf8Size(text)).toBeLessThanOrEqual(60_100);
     const keptTimes = [...readFights(text).values()].map(({ whole }) => whole?.lastMs ?? 0);
     expect(keptTimes.length).toBeGreaterThan(2);
-    expect(Math.max(...keptTimes)).toBeGreaterThanOrEqual(newest.whole?.lastMs ?? 0);
+    expect(Math.max(...keptTimes)).toBeGreaterThanOrEqual(secondNewest.whole?.lastMs ?? 0);
   });
 
   test("limit an object with long path and manager names, so that it does not crowd out others", () => {

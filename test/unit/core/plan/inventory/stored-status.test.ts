@@ -23,7 +23,7 @@ const heldObject = objectStatus("Deployment.apps/shop/web", {
   blockers: [blockerStatus("Deployment.apps/shop/db")],
 });
 
-function readBack(status: StackStatus): StackStatus | undefined {
+function storeAndRead(status: StackStatus): StackStatus | undefined {
   const text = renderStatusText(status);
   return text === "" ? undefined : readStatus(text);
 }
@@ -44,7 +44,7 @@ function manyObjects(
 describe("the stored status", () => {
   test("survives a round trip", () => {
     const status = stackStatus({ objects: [heldObject], drift: [driftStatus("ConfigMap/shop/a")] });
-    expect(readBack(status)).toEqual(status);
+    expect(storeAndRead(status)).toEqual(status);
   });
 
   test("ignores the write count, so a restart in a quiet cluster writes nothing", () => {
@@ -59,7 +59,7 @@ describe("the stored status", () => {
 
   test("drops ready objects first when it is too large, and keeps held ones", () => {
     const status = stackStatus({ objects: [...manyObjects(5_000, "Ready", ""), heldObject] });
-    expect(readBack(status)?.objects).toEqual([heldObject]);
+    expect(storeAndRead(status)?.objects).toEqual([heldObject]);
   });
 
   test("drops whole lists when it is still too large", () => {
@@ -67,7 +67,11 @@ describe("the stored status", () => {
       objects: manyObjects(5_000, "Stalled", "x".repeat(200)),
       writes: 7,
     });
-    expect(readBack(status)).toMatchObject({ objects: [], writes: 7, revision: status.revision });
+    expect(storeAndRead(status)).toMatchObject({
+      objects: [],
+      writes: 7,
+      revision: status.revision,
+    });
   });
 
   test("is empty when it is too large even without its lists", () => {

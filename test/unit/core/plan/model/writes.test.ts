@@ -13,8 +13,8 @@ import {
 const ID = "ConfigMap/shop/a";
 const OLD_ID = "ConfigMap/shop/old";
 const transferPatch = { op: "replace", path: "/metadata/managedFields", value: [] } as const;
-const change = writeStep(ID);
-const deleteStep = { ref: change.ref, uid: "uid-a", resourceVersion: "1", after: [] };
+const changeStep = writeStep(ID);
+const deleteStep = { ref: changeStep.ref, uid: "uid-a", resourceVersion: "1", after: [] };
 
 test.each([
   { what: "an absent object", step: writeStep(ID, { live: undefined }), writes: "create" },
@@ -23,7 +23,7 @@ test.each([
     step: writeStep(ID, { transfer: [transferPatch] }),
     writes: "transfer, apply",
   },
-  { what: "a change", step: change, writes: "apply" },
+  { what: "a change", step: changeStep, writes: "apply" },
   { what: "a revert", step: writeStep(ID, { why: "revert" }), writes: "apply" },
   { what: "a recreate", step: writeStep(ID, { why: "recreate" }), writes: "delete" },
   {
@@ -44,7 +44,10 @@ const orphan = {
   requeueAtMs: undefined,
 } as const;
 const plan = {
-  ...planOf(objectPlan(ID, { action: "apply", step: change }), objectPlan("ConfigMap/shop/kept")),
+  ...planOf(
+    objectPlan(ID, { action: "apply", step: changeStep }),
+    objectPlan("ConfigMap/shop/kept"),
+  ),
   orphans: [
     { ...orphan, step: { ...deleteStep, ref: orphan.ref } },
     {
@@ -92,7 +95,7 @@ test("the removal of a revert request is listed after the revert", () => {
   const { ref, live = {} } = writeStep(ID, { why: "revert" });
   const revertRequest = { ref, live };
   const planWithRequest = planOf(
-    objectPlan(ID, { action: "revert", step: change, acknowledge: revertRequest }),
+    objectPlan(ID, { action: "revert", step: changeStep, acknowledge: revertRequest }),
   );
   const { status } = summarizePass(passResultOf(planWithRequest));
   // `answer` is the published name of the write that removes the request annotation.

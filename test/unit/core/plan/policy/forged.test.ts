@@ -26,7 +26,7 @@ const withoutManagedFields = applyJsonPatch(live, [
 ]);
 const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD_COMMIT}"}`);
 const appliedHistory = { appliedRevision: NEW_COMMIT };
-const dryRun = ["ask dry-run ConfigMap/shop/a"];
+const driftCheck = ["ask dry-run ConfigMap/shop/a"];
 
 function editAsEve(metadata: string): typeof live {
   return editObject(live, "eve", yaml(`metadata: {${metadata}}`));
@@ -48,11 +48,12 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
         live: [withForgedRevision],
         history: historyOf({ "ConfigMap/shop/a": appliedHistory }),
       },
-      queries: dryRun,
+      queries: driftCheck,
       lines: ["revert ConfigMap/shop/a [Ready]"],
     },
     {
-      title: "while Git's change is held, it is restored to the last applied commit",
+      title:
+        "while Git's change is held, a forged revision annotation is restored to the last applied commit",
       snapshot: {
         git: [
           manifest("ConfigMap/shop/a", {
@@ -77,9 +78,9 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
       ],
     },
     {
-      title: "a stack label with another name is drift, and does not end the protection",
+      title: "a stack label with another name is drift, and is reverted",
       snapshot: { git: [a], live: [editAsEve("labels: {lockstep.dev/stack: other}")] },
-      queries: dryRun,
+      queries: driftCheck,
       lines: [
         "revert ConfigMap/shop/a: changed /metadata/labels/lockstep.dev~1stack by eve reverted [Ready]",
       ],
@@ -87,13 +88,14 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
     {
       title: "managedFields that were reset are written again, because they may hide added fields",
       snapshot: { git: [a], live: [withoutManagedFields] },
-      queries: dryRun,
+      queries: driftCheck,
       // `legacy` is the drift class for values that match Git but that our Apply entry does not
       // own.
       lines: ["revert ConfigMap/shop/a: legacy reverted [Ready]"],
     },
     {
-      title: "managedFields that stay empty after our write are left, to avoid an endless loop",
+      title:
+        "managedFields that stay empty after our write are not written again, to avoid an endless loop",
       snapshot: {
         git: [a],
         live: [withoutManagedFields],

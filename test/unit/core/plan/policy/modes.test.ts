@@ -62,7 +62,7 @@ describe("the mode of a stack", () => {
         "skip ConfigMap/shop/c [Skipped]",
       ],
     },
-  ])("mode $mode plans a change, drift and a missing object", ({ mode, lines }) => {
+  ])("the plan in mode $mode for a change, drift and a missing object", ({ mode, lines }) => {
     expect(planWithQueryResults(snapshotOf({ ...baseOptions, rules: { mode } })).lines).toEqual(
       lines,
     );

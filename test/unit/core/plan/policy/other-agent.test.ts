@@ -3,14 +3,14 @@ import { findOtherAgent } from "../../../../../src/core/plan/policy/owner.ts";
 import { configMapManifest, withMetadata } from "../../../../support/manifests/kube-manifests.ts";
 import { rawEntry, withManagedFields } from "../../../../support/ownership/managed-object.ts";
 
-const PLAIN = configMapManifest("sky", {});
-const FLUX = {
+const CONFIG_MAP = configMapManifest("sky", {});
+const KUSTOMIZATION_LABELS = {
   labels: {
     "kustomize.toolkit.fluxcd.io/name": "apps",
     "kustomize.toolkit.fluxcd.io/namespace": "flux-system",
   },
 };
-const HELM = {
+const HELM_RELEASE_LABELS = {
   labels: {
     "helm.toolkit.fluxcd.io/name": "web",
     "helm.toolkit.fluxcd.io/namespace": "shop",
@@ -21,55 +21,57 @@ const ARGO_TRACKING_ID = {
 };
 const INVALID_TRACKING_ID = { annotations: { "argocd.argoproj.io/tracking-id": "a; rm -rf /:x" } };
 const INSTANCE_LABEL = { labels: { "app.kubernetes.io/instance": "shop" } };
-const OWNS_INSTANCE = { "f:metadata": { "f:labels": { "f:app.kubernetes.io/instance": {} } } };
+const INSTANCE_LABEL_FIELDS = {
+  "f:metadata": { "f:labels": { "f:app.kubernetes.io/instance": {} } },
+};
 
 // Expected: `<tool that manages the object>: <command that suspends it>`.
 describe("findOtherAgent", () => {
   test.each([
-    { title: "no tool", live: PLAIN, expected: undefined },
+    { title: "no tool", live: CONFIG_MAP, expected: undefined },
     {
       title: "Flux",
-      live: withMetadata(PLAIN, FLUX),
+      live: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
       expected:
         "Flux (Kustomization flux-system/apps): flux suspend kustomization apps -n flux-system",
     },
     {
       title: "Flux's labels, set by Git",
-      live: withMetadata(PLAIN, FLUX),
-      git: withMetadata(PLAIN, FLUX),
+      live: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
+      git: withMetadata(CONFIG_MAP, KUSTOMIZATION_LABELS),
       expected: undefined,
     },
     {
-      title: "Flux for Helm",
-      live: withMetadata(PLAIN, HELM),
+      title: "a Flux HelmRelease",
+      live: withMetadata(CONFIG_MAP, HELM_RELEASE_LABELS),
       expected: "Flux (HelmRelease shop/web): flux suspend helmrelease web -n shop",
     },
     {
       title: "Argo CD by annotation",
-      live: withMetadata(PLAIN, ARGO_TRACKING_ID),
+      live: withMetadata(CONFIG_MAP, ARGO_TRACKING_ID),
       expected:
         "Argo CD (Application argocd_shop): argocd app set argocd_shop --sync-policy manual",
     },
     {
       title: "Argo CD by an annotation with an invalid name",
-      live: withMetadata(PLAIN, INVALID_TRACKING_ID),
+      live: withMetadata(CONFIG_MAP, INVALID_TRACKING_ID),
       expected: "Argo CD: ",
     },
     {
       title: "Argo CD by label",
-      live: withManagedFields(withMetadata(PLAIN, INSTANCE_LABEL), [
-        rawEntry("argocd-controller/Apply", OWNS_INSTANCE),
+      live: withManagedFields(withMetadata(CONFIG_MAP, INSTANCE_LABEL), [
+        rawEntry("argocd-controller/Apply", INSTANCE_LABEL_FIELDS),
       ]),
       expected: "Argo CD (Application shop): argocd app set shop --sync-policy manual",
     },
     {
       title: "another tool with that label",
-      live: withManagedFields(withMetadata(PLAIN, INSTANCE_LABEL), [
-        rawEntry("helm/Update", OWNS_INSTANCE),
+      live: withManagedFields(withMetadata(CONFIG_MAP, INSTANCE_LABEL), [
+        rawEntry("helm/Update", INSTANCE_LABEL_FIELDS),
       ]),
       expected: undefined,
     },
-  ])("$title", ({ live, git = PLAIN, expected }) => {
+  ])("$title", ({ live, git = CONFIG_MAP, expected }) => {
     const found = findOtherAgent(live, git);
     expect(found === undefined ? undefined : `${found.name}: ${found.command}`).toBe(expected);
   });

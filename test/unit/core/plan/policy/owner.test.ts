@@ -28,7 +28,7 @@ const withTakeOverFromSameName = manifest("ConfigMap/shop/a", {
   annotations: { "lockstep.dev/take-over": "shop" },
 });
 const live = appliedAt(a, NEW_COMMIT);
-const ownedBySameName = appliedAt(withTakeOverFromSameName, NEW_COMMIT, {
+const ownedByStackWithSameName = appliedAt(withTakeOverFromSameName, NEW_COMMIT, {
   rules: { applySetId: "applyset-twin-v1" },
 });
 const ownedByOtherStack = appliedAt(a, NEW_COMMIT, {
@@ -97,7 +97,7 @@ describe("which stack owns an object", () => {
     },
     {
       title: "another agent's stack with the same name keeps the object if it applied this commit",
-      snapshot: { git: [withTakeOverFromSameName], live: [ownedBySameName] },
+      snapshot: { git: [withTakeOverFromSameName], live: [ownedByStackWithSameName] },
       lines: [reclaimedLine("shop")],
     },
     {
@@ -157,7 +157,7 @@ describe("which stack owns an object", () => {
       ],
     },
     {
-      title: "a copy with our label, which our entry does not own, is no orphan",
+      title: "a copy with our label, which our Apply entry does not own, is not an orphan",
       snapshot: {
         git: [],
         live: [
@@ -173,7 +173,7 @@ describe("which stack owns an object", () => {
       lines: [],
     },
     {
-      title: "a member of a cycle is rejected, and the other objects proceed",
+      title: "the objects in a dependency cycle are rejected, and the other objects proceed",
       snapshot: {
         git: [
           manifest("ConfigMap/shop/p", { after: "ConfigMap/shop/q@exists" }),

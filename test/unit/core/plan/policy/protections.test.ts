@@ -22,7 +22,7 @@ import { parseTable } from "../../../../support/runner/parse-table.ts";
 const ID = "ConfigMap/shop/a";
 const FLUX = "kustomize.toolkit.fluxcd.io";
 const SYNC_OPTIONS = "argocd.argoproj.io/sync-options";
-const other = manifest("ConfigMap/shop/other");
+const objectInGit = manifest("ConfigMap/shop/other");
 
 type Metadata = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
@@ -30,7 +30,7 @@ function settings(x: string, metadata: Metadata = {}): Manifest {
   return manifest(ID, { ...metadata, extraFields: `data: {x: '${x}'}` });
 }
 
-function markedByHand(metadata: Metadata, revision = NEW_COMMIT): JsonObject {
+function liveWithMetadata(metadata: Metadata, revision = NEW_COMMIT): JsonObject {
   return editObject(appliedAt(settings("1"), revision), "kubectl-edit", { metadata });
 }
 
@@ -42,13 +42,19 @@ function orphanActions(
   live: readonly JsonObject[],
   overrides: SnapshotOptions = {},
 ): readonly string[] {
-  const snapshot = { git: [other], live: [appliedAt(other, NEW_COMMIT), ...live], ...overrides };
+  const snapshot = {
+    git: [objectInGit],
+    live: [appliedAt(objectInGit, NEW_COMMIT), ...live],
+    ...overrides,
+  };
   return planOf(snapshot).orphans.map(({ action }) => action);
 }
 
-// A mark is another tool's label or annotation that protects an object. Columns: metadata field,
-// key, value, the mode if Git has the mark, and, if only the live object has it, the action after a
-// change in Git and after a removal from Git.
+// A mark is another tool's label or annotation that protects an object. Columns:
+// - the mark's metadata field, key and value
+// - the object's mode if Git has the mark
+// - if only the live object has the mark: the action when Git changes the object, and the action when
+//   Git removes the object
 describe.each(
   parseTable(`
   annotations | helm.sh/resource-policy | Keep | enforce | update | keep
@@ -73,7 +79,7 @@ describe.each(
   annotations | kluctl.io/skip-delete | 1 | enforce | update | keep
   annotations | kluctl.io/ignore | True | off | skip | keep
 `),
-)("the protection in %s, %s: %s", (...row) => {
+)("the mark in %s, %s: %s", (...row) => {
   const [field, key = "", value = "", mode, actionOnCommit, actionOnRemoval] = row;
   const metadata = { [field]: { [key]: value } };
   const change = { git: [settings("2")], before: [settings("1")] };
@@ -83,7 +89,11 @@ describe.each(
   });
 
   test.each([true, false])("on the live object it is not drift (allowSkip: %s)", (allowSkip) => {
-    const snapshot = { git: [settings("1")], live: [markedByHand(metadata)], rules: { allowSkip } };
+    const snapshot = {
+      git: [settings("1")],
+      live: [liveWithMetadata(metadata)],
+      rules: { allowSkip },
+    };
     expect(planOf(snapshot).objects).toMatchObject([{ drifts: [], step: undefined }]);
   });
 
@@ -91,7 +101,7 @@ describe.each(
     const actions = [true, false].map((allowSkip) => {
       const snapshot = {
         ...change,
-        live: [markedByHand(metadata, OLD_COMMIT)],
+        live: [liveWithMetadata(metadata, OLD_COMMIT)],
         rules: { allowSkip },
       };
       return planOf(snapshot).objects[0]?.step === undefined ? "skip" : "update";
@@ -100,7 +110,7 @@ describe.each(
   });
 
   test(`removal from Git leads to: ${actionOnRemoval}, even without allowSkip`, () => {
-    expect(orphanActions([markedByHand(metadata)], { rules: { allowSkip: false } })).toEqual([
+    expect(orphanActions([liveWithMetadata(metadata)], { rules: { allowSkip: false } })).toEqual([
       actionOnRemoval,
     ]);
   });
@@ -135,7 +145,7 @@ test.each(
   "in %s, %s: %s protects nothing and gives a warning",
   (field, key = "", value = "", expectedMessage) => {
     const metadata = { [field]: { [key]: value } };
-    expect(orphanActions([markedByHand(metadata)])).toEqual(["prune"]);
+    expect(orphanActions([liveWithMetadata(metadata)])).toEqual(["prune"]);
     expect(findMarkWarnings({ metadata })).toEqual([
       { path: ["metadata", field, key], what: expect.stringContaining(expectedMessage ?? "") },
     ]);
@@ -146,7 +156,7 @@ test("an unsupported protection gives a warning in Git and on the live object", 
   const metadata = { annotations: { "helm.toolkit.fluxcd.io/driftDetection": "disabled" } };
   const expectedMessage = expect.stringContaining("driftDetection of Flux is not supported");
   expect(findMarkWarnings({ metadata })).toMatchObject([{ what: expectedMessage }]);
-  const [object] = planOf({ git: [settings("1")], live: [markedByHand(metadata)] }).objects;
+  const [object] = planOf({ git: [settings("1")], live: [liveWithMetadata(metadata)] }).objects;
   expect(object?.conditions).toEqual([{ type: "SkipIgnored", message: expectedMessage }]);
 });
 
@@ -181,7 +191,7 @@ test("a mark does not override mode observe, and lockstep.dev/mode overrides the
 });
 
 test("a live mark that stops updates is named with its author", () => {
-  const live = [markedByHand({ annotations: { [`${FLUX}/reconcile`]: "disabled" } })];
+  const live = [liveWithMetadata({ annotations: { [`${FLUX}/reconcile`]: "disabled" } })];
   const message = `no changes are applied (protection ${FLUX}/reconcile, set by kubectl-edit)`;
   expect(planOf({ git: [settings("1")], live }).objects[0]?.conditions).toEqual([
     { type: "Skipped", message },
@@ -190,14 +200,14 @@ test("a live mark that stops updates is named with its author", () => {
 
 test("a mark that is in Git too sets the mode, regardless of its owner on the live object", () => {
   const metadata = { annotations: { [`${FLUX}/ssa`]: "IfNotPresent" } };
-  const snapshot = { git: [settings("1", metadata)], live: [markedByHand(metadata)] };
+  const snapshot = { git: [settings("1", metadata)], live: [liveWithMetadata(metadata)] };
   expect(planOf(snapshot).objects).toMatchObject([
     { mode: { mode: "create-only" }, skip: undefined },
   ]);
 });
 
 test("ownership.revert removes a live mark", () => {
-  const live = [markedByHand({ annotations: { "helm.sh/resource-policy": "keep" } })];
+  const live = [liveWithMetadata({ annotations: { "helm.sh/resource-policy": "keep" } })];
   const rules = { revertPaths: ["/metadata/annotations/helm.sh~1resource-policy"] };
   expect(planOf({ git: [settings("1")], live, rules }).objects[0]?.action).toBe("revert");
 });

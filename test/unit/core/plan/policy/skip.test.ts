@@ -20,12 +20,12 @@ function editWithKubectl(object: JsonObject): JsonObject {
   return editObject(object, "kubectl-edit", yaml("data: {x: '9'}"));
 }
 
-function labelled(object: JsonObject, labels: JsonObject, until?: string): JsonObject {
+function withLabels(object: JsonObject, labels: JsonObject, until?: string): JsonObject {
   const annotations = until === undefined ? {} : { "lockstep.dev/skip-until": until };
   return editObject(object, "kubectl-label", { metadata: { labels, annotations } });
 }
 
-const SKIP = { "lockstep.dev/skip-reconciliation": "true" };
+const SKIP_LABEL = { "lockstep.dev/skip-reconciliation": "true" };
 
 describe("a skipped object", () => {
   const git = [settings("1")];
@@ -40,34 +40,34 @@ describe("a skipped object", () => {
   }>([
     {
       title: "has its drift reported and not reverted",
-      live: editWithKubectl(labelled(applied, SKIP)),
+      live: editWithKubectl(withLabels(applied, SKIP_LABEL)),
       line: "skip ConfigMap/shop/a: Skipped + changed /data/x by kubectl-edit skipped [Skipped]",
     },
     {
       title: "does not have its skip label reported as drift",
-      live: labelled(applied, SKIP),
+      live: withLabels(applied, SKIP_LABEL),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
     },
     {
       title: "is requeued for a skip-until time in the future",
-      live: labelled(applied, SKIP, "1970-01-01T01:00:00Z"),
+      live: withLabels(applied, SKIP_LABEL, "1970-01-01T01:00:00Z"),
       line: "skip ConfigMap/shop/a: Skipped [Skipped]",
       requeueAtMs: 3_600_000,
     },
     {
       title: "is reverted once its skip-until time has passed",
-      live: editWithKubectl(labelled(applied, SKIP, "1970-01-01T00:00:01Z")),
+      live: editWithKubectl(withLabels(applied, SKIP_LABEL, "1970-01-01T00:00:01Z")),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
       title: "is reverted with allowSkip: false",
-      live: editWithKubectl(labelled(applied, SKIP)),
+      live: editWithKubectl(withLabels(applied, SKIP_LABEL)),
       rules: { allowSkip: false },
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
     {
       title: "is reverted if the label's value is not exactly true",
-      live: editWithKubectl(labelled(applied, { "lockstep.dev/skip-reconciliation": "True" })),
+      live: editWithKubectl(withLabels(applied, { "lockstep.dev/skip-reconciliation": "True" })),
       line: "revert ConfigMap/shop/a: SkipIgnored + changed /data/x by kubectl-edit reverted [Ready]",
     },
   ])("$title", ({ live, rules = { allowSkip: true }, line, requeueAtMs }) => {
@@ -77,7 +77,7 @@ describe("a skipped object", () => {
   });
 
   test("has its change from Git held and reported", () => {
-    const live = [labelled(appliedAt(settings("1"), OLD_COMMIT), SKIP)];
+    const live = [withLabels(appliedAt(settings("1"), OLD_COMMIT), SKIP_LABEL)];
     const { lines, plan } = planWithQueryResults(
       snapshotOf({ git: [settings("2")], before: git, live }),
     );

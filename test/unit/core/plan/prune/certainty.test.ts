@@ -18,7 +18,7 @@ import {
 
 // `ask <type> <id>` is a query that the planner sends.
 
-const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
 const dependent = manifest("ConfigMap/elsewhere/user", { after: "ConfigMap/shop/settings@exists" });
 const withInvalidOrder = manifest("ConfigMap/shop/unreadable", { after: "no id at all" });
@@ -27,7 +27,7 @@ function withMetadata(object: JsonObject, overrides: JsonObject): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), ...overrides } };
 }
 
-function labelled(object: JsonObject, labels: JsonObject): JsonObject {
+function withLabels(object: JsonObject, labels: JsonObject): JsonObject {
   const mergedLabels = { ...objectAt(object, "metadata", "labels"), ...labels };
   return withMetadata(object, { labels: mergedLabels });
 }
@@ -39,8 +39,8 @@ const REJECTED_DELETE = {
   retryAtMs: NOW_MS + 1,
 } as const;
 
-const live = appliedAt(settings, NEW_COMMIT);
-const kept = appliedAt(other, NEW_COMMIT);
+const liveOrphan = appliedAt(settings, NEW_COMMIT);
+const liveObjectInGit = appliedAt(manifestInGit, NEW_COMMIT);
 
 test.each<{
   readonly title: string;
@@ -50,20 +50,23 @@ test.each<{
   {
     title: "a skipped orphan is kept",
     snapshot: {
-      git: [other],
-      live: [kept, labelled(live, { "lockstep.dev/skip-reconciliation": "true" })],
+      git: [manifestInGit],
+      live: [
+        liveObjectInGit,
+        withLabels(liveOrphan, { "lockstep.dev/skip-reconciliation": "true" }),
+      ],
     },
     lines: [
       "keep orphan ConfigMap/shop/settings: it is skipped, no changes are applied (label lockstep.dev/skip-reconciliation)",
     ],
   },
   {
-    title: "an object that Git has under another API group is no orphan",
+    title: "an object that Git has under another API group is not an orphan",
     snapshot: {
-      git: [other],
+      git: [manifestInGit],
       live: [
-        withMetadata(kept, { uid: "same" }),
-        withMetadata({ ...live, apiVersion: "mirror.example.com/v1" }, { uid: "same" }),
+        withMetadata(liveObjectInGit, { uid: "same" }),
+        withMetadata({ ...liveOrphan, apiVersion: "mirror.example.com/v1" }, { uid: "same" }),
       ],
     },
     lines: [],
@@ -71,8 +74,8 @@ test.each<{
   {
     title: "a reference in another stack's manifests holds the prune",
     snapshot: {
-      git: [other],
-      live: [kept, live],
+      git: [manifestInGit],
+      live: [liveObjectInGit, liveOrphan],
       otherStacks: [
         billingStack({ keys: new Set([objectKey(dependent.id)]), manifests: [dependent] }),
       ],
@@ -83,7 +86,10 @@ test.each<{
   },
   {
     title: "an invalid order annotation holds every prune",
-    snapshot: { git: [other], live: [kept, live, appliedAt(withInvalidOrder, NEW_COMMIT)] },
+    snapshot: {
+      git: [manifestInGit],
+      live: [liveObjectInGit, liveOrphan, appliedAt(withInvalidOrder, NEW_COMMIT)],
+    },
     lines: [
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/settings: .*no id at all/),
       expect.stringMatching(/^hold orphan ConfigMap\/shop\/unreadable: .*no id at all/),
@@ -107,12 +113,12 @@ test("the fresh reads before a prune are sent in one round, and none without a p
     const reads = queries.filter((line) => line.startsWith("ask rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
-  expect(readsAndOrphanLines(live)).toHaveLength(15 + 1);
-  expect(readsAndOrphanLines(live).at(-1)).toBe(
+  expect(readsAndOrphanLines(liveOrphan)).toHaveLength(15 + 1);
+  expect(readsAndOrphanLines(liveOrphan).at(-1)).toBe(
     "delete orphan ConfigMap/shop/settings: removed from Git",
   );
   expect(
-    readsAndOrphanLines(labelled(live, { "lockstep.dev/skip-reconciliation": "true" })),
+    readsAndOrphanLines(withLabels(liveOrphan, { "lockstep.dev/skip-reconciliation": "true" })),
   ).toHaveLength(1);
 });
 
@@ -150,7 +156,7 @@ describe("orphans that depend on each other", () => {
 
   test("are pruned in one pass, one after the other, and the cycle is named", () => {
     const { plan, lines } = planWithQueryResults(
-      snapshotOf({ git: [other], live: [kept, ...cycleMembers] }),
+      snapshotOf({ git: [manifestInGit], live: [liveObjectInGit, ...cycleMembers] }),
     );
     expect(lines.filter((line) => line.includes("orphan "))).toEqual([
       `delete orphan ConfigMap/shop/a: removed from Git; it is pruned with the rest of the dependency cycle ${CYCLE}`,
@@ -165,8 +171,8 @@ describe("orphans that depend on each other", () => {
     readonly lines: readonly string[];
   }>([
     {
-      title: "all members wait for a dependent of one of them",
-      snapshot: { git: [other], live: [kept, ...cycleMembers, web] },
+      title: "all orphans in the cycle wait for a dependent of one of them",
+      snapshot: { git: [manifestInGit], live: [liveObjectInGit, ...cycleMembers, web] },
       lines: [
         `hold orphan ConfigMap/shop/a: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
         `hold orphan ConfigMap/shop/b: will be pruned with the rest of the dependency cycle ${CYCLE}; waits for ConfigMap/shop/web, which must be pruned first`,
@@ -176,9 +182,9 @@ describe("orphans that depend on each other", () => {
     {
       title: "dependents outside the cycle are deleted first",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          kept,
+          liveObjectInGit,
           liveWithEdge("a", "b"),
           liveWithEdge("b", "c"),
           liveWithEdge("c", "d"),
@@ -197,12 +203,12 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "a kept member holds its targets",
+      title: "a kept orphan in the cycle holds its targets",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          kept,
-          labelled(liveWithEdge("a", "b"), { "lockstep.dev/skip-reconciliation": "true" }),
+          liveObjectInGit,
+          withLabels(liveWithEdge("a", "b"), { "lockstep.dev/skip-reconciliation": "true" }),
           liveWithEdge("b", "a"),
         ],
       },
@@ -212,10 +218,10 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "a rejected delete holds the other members too",
+      title: "a rejected delete holds the rest of the cycle too",
       snapshot: {
-        git: [other],
-        live: [kept, ...cycleMembers],
+        git: [manifestInGit],
+        live: [liveObjectInGit, ...cycleMembers],
         history: historyOf({ "ConfigMap/shop/b": { refused: REJECTED_DELETE } }),
       },
       lines: [
@@ -224,11 +230,11 @@ describe("orphans that depend on each other", () => {
       ],
     },
     {
-      title: "a terminating member is not waited for",
+      title: "a terminating orphan in the cycle is not waited for",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          kept,
+          liveObjectInGit,
           withMetadata(liveWithEdge("a", "b"), { deletionTimestamp: "2026-01-01T00:00:00Z" }),
           liveWithEdge("b", "a"),
         ],
@@ -245,7 +251,7 @@ describe("orphans that depend on each other", () => {
   });
 });
 
-describe("a kind that the agent may not list", () => {
+describe("a kind that the agent is forbidden to list", () => {
   const { id } = settings;
   test("holds the whole dependency cycle of one of its orphans", () => {
     const cycleMembers = [
@@ -253,8 +259,8 @@ describe("a kind that the agent may not list", () => {
       manifest("Secret/shop/b", { after: "ConfigMap/shop/a@exists" }),
     ].map((each) => appliedAt(each, NEW_COMMIT));
     const snapshot = {
-      git: [other],
-      live: [kept, ...cycleMembers],
+      git: [manifestInGit],
+      live: [liveObjectInGit, ...cycleMembers],
       listForbidden: { Secret: "forbidden" },
     };
     const { lines } = planWithQueryResults(snapshotOf(snapshot));
@@ -271,8 +277,8 @@ describe("a kind that the agent may not list", () => {
     );
     const db = appliedAt(manifest("ConfigMap/shop/db"), NEW_COMMIT);
     const snapshot = {
-      git: [other],
-      live: [kept, live, db, secret],
+      git: [manifestInGit],
+      live: [liveObjectInGit, liveOrphan, db, secret],
       listForbidden: { Secret: "forbidden" },
     };
     expect(

@@ -11,7 +11,8 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// A dropped object is one that Git no longer has, and its successor is the new object that takes over
+// its traffic. `ask <type> <id>` is a query that the planner sends.
 
 function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
   const template = { metadata: { labels }, spec: pod };
@@ -34,7 +35,7 @@ const SERVING = { observedGeneration: 1, readyReplicas: 1 };
  * A snapshot in which the manifests of `git` are applied but have no ready pod, and those of
  * `dropped` are still live.
  */
-function snapshotAfter(git, dropped, { status = SERVING, before = dropped } = {}) {
+function snapshotDuringRollout(git, dropped, { status = SERVING, before = dropped } = {}) {
   const live = [
     ...git.map((each) => withStatus(appliedAt(each, NEW_COMMIT), { observedGeneration: 1 })),
     ...dropped.map((each) =>
@@ -44,7 +45,7 @@ function snapshotAfter(git, dropped, { status = SERVING, before = dropped } = {}
   return snapshotOf({ git, before, live });
 }
 
-function actionsOf(snapshot): readonly string[] {
+function orphanActions(snapshot): readonly string[] {
   return planWithQueryResults(snapshot).plan.orphans.map(({ action }) => action);
 }
 
@@ -57,24 +58,24 @@ test.each([
   ["with the same labels", "hold", [workload("new", { app: "web", track: "old" })]],
   ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
 ])("with an unready new workload %s, the action for the dropped one is %s", (_, action, git) => {
-  expect(actionsOf(snapshotAfter(git, [oldWorkload]))).toEqual([action]);
+  expect(orphanActions(snapshotDuringRollout(git, [oldWorkload]))).toEqual([action]);
 });
 
 test("a dropped workload without a ready pod waits for no successor", () => {
   const git = [web, workload("new", { app: "web" })];
   expect(
-    actionsOf(snapshotAfter(git, [oldWorkload], { status: { observedGeneration: 1 } })),
+    orphanActions(snapshotDuringRollout(git, [oldWorkload], { status: { observedGeneration: 1 } })),
   ).toEqual(["prune"]);
 });
 
-test("a Service whose selector moved still makes its new workload the successor", () => {
+test("a dropped workload waits for the new one if the same commit moved the Service's selector to it", () => {
   const git = [service("web", { app: "shop" }), workload("new", { app: "shop" })];
-  expect(actionsOf(snapshotAfter(git, [oldWorkload], { before: [web, oldWorkload] }))).toEqual([
-    "hold",
-  ]);
-  expect(actionsOf(snapshotAfter(git, [oldWorkload], { before: [git[0], oldWorkload] }))).toEqual([
-    "prune",
-  ]);
+  expect(
+    orphanActions(snapshotDuringRollout(git, [oldWorkload], { before: [web, oldWorkload] })),
+  ).toEqual(["hold"]);
+  expect(
+    orphanActions(snapshotDuringRollout(git, [oldWorkload], { before: [git[0], oldWorkload] })),
+  ).toEqual(["prune"]);
 });
 
 test.each([
@@ -90,7 +91,7 @@ test.each([
       workload("new", { app: "shop" }),
     ];
     expect(
-      actionsOf(snapshotAfter(git, [oldWorkload, ingress("web", "shop.example"), web])),
+      orphanActions(snapshotDuringRollout(git, [oldWorkload, ingress("web", "shop.example"), web])),
     ).toEqual(actions);
   },
 );
@@ -112,7 +113,7 @@ test.each([
       before: [before],
       live: [liveLoadBalancer, appliedAt(after, NEW_COMMIT)],
     });
-    expect(actionsOf(snapshot)).toEqual([action]);
+    expect(orphanActions(snapshot)).toEqual([action]);
   },
 );
 
@@ -126,7 +127,10 @@ test.each([
     const mount = { volumes: [{ name: "data", persistentVolumeClaim: { claimName: "data" } }] };
     const claim = manifest("PersistentVolumeClaim/shop/data", { spec: `accessModes: [${mode}]` });
     const successor = workload("new", { app: "web" }, mount, "ReplicaSet");
-    const snapshot = snapshotAfter([claim, successor], [workload("old", { app: "web" }, mount)]);
+    const snapshot = snapshotDuringRollout(
+      [claim, successor],
+      [workload("old", { app: "web" }, mount)],
+    );
     const rollouts = new Map(snapshot.rollouts);
     const rollout = rollouts.get(keyOf(successor.body));
     const ownerReferences = [{ controller: true, uid: rollout.object.metadata.uid }];
@@ -137,7 +141,7 @@ test.each([
       status: { phase: "Pending", conditions: [{ type: "PodScheduled", status }] },
     };
     rollouts.set(keyOf(successor.body), { ...rollout, pods: [pod], freshness: "fresh" });
-    expect(actionsOf({ ...snapshot, rollouts })).toEqual([action]);
+    expect(orphanActions({ ...snapshot, rollouts })).toEqual([action]);
   },
 );
 
@@ -148,7 +152,7 @@ test.each([
   "before a prune, the missing rollout status of the %s is queried, although it is in mode observe",
   (_, labels) => {
     const git = [web, workload("new", labels)];
-    const snapshot = snapshotAfter(git, [oldWorkload]);
+    const snapshot = snapshotDuringRollout(git, [oldWorkload]);
     const key = "Deployment.apps/shop/new";
     const rollouts = new Map([...snapshot.rollouts].filter(([each]) => each !== key));
     const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });

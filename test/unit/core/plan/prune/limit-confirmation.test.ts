@@ -10,7 +10,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
 function liveObjectsOf(...manifests: readonly (typeof settings)[]): readonly JsonObject[] {
   return manifests.map((each) => appliedAt(each, NEW_COMMIT));
@@ -70,7 +70,10 @@ describe("the prune limit", () => {
     const claims = Array.from({ length: 11 }, (_, index) =>
       manifest(`PersistentVolumeClaim/shop/c${index + 10}`),
     );
-    const lines = orphanLines({ git: [other], live: liveObjectsOf(other, settings, ...claims) });
+    const lines = orphanLines({
+      git: [manifestInGit],
+      live: liveObjectsOf(manifestInGit, settings, ...claims),
+    });
     expect(lines).toContain("delete orphan ConfigMap/shop/settings: removed from Git");
   });
 });

@@ -14,7 +14,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const db = manifest("ConfigMap/shop/db", { extraFields: "data: {x: '1'}" });
 const web = manifest("ConfigMap/shop/web", { after: "ConfigMap/shop/db@exists" });
 const claim = manifest("PersistentVolumeClaim/shop/data");
@@ -64,12 +64,12 @@ describe("an object that is removed from Git", () => {
   }>([
     {
       title: "is deleted",
-      snapshot: { git: [other], live: liveObjectsOf(other, settings) },
+      snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, settings) },
       lines: ["delete orphan ConfigMap/shop/settings: removed from Git"],
     },
     {
       title: "is deleted after its dependents",
-      snapshot: { git: [other], live: liveObjectsOf(other, db, web) },
+      snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, db, web) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which must be pruned first",
         "delete orphan ConfigMap/shop/web: removed from Git",
@@ -78,9 +78,9 @@ describe("an object that is removed from Git", () => {
     {
       title: "waits for a terminating dependent, whose finalizers are named",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          ...liveObjectsOf(other, db),
+          ...liveObjectsOf(manifestInGit, db),
           terminating(appliedAt(web, NEW_COMMIT), ["example.com/hold"]),
         ],
       },
@@ -91,7 +91,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is deleted after the orphans of later waves",
-      snapshot: { git: [other], live: liveObjectsOf(other, firstWave, secondWave) },
+      snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, firstWave, secondWave) },
       lines: [
         "hold orphan ConfigMap/shop/first: waits for ConfigMap/shop/second, which must be pruned first",
         "delete orphan ConfigMap/shop/second: removed from Git",
@@ -104,13 +104,13 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is held by a dependent in Git, which is named",
-      snapshot: { git: [web, other], live: liveObjectsOf(db, web, other) },
+      snapshot: { git: [web, manifestInGit], live: liveObjectsOf(db, web, manifestInGit) },
       lines: [
         "hold orphan ConfigMap/shop/db: waits for ConfigMap/shop/web, which depends on it in Git (annotation:lockstep.dev/after)",
       ],
     },
     {
-      title: "is held by a structural reference in Git",
+      title: "is held by a pod template in Git that refers to it",
       snapshot: { git: [consumer], live: liveObjectsOf(consumer, settings) },
       lines: [
         "hold orphan ConfigMap/shop/settings: waits for Deployment.apps/shop/user, which depends on it in Git (structure:ConfigMap)",
@@ -141,9 +141,9 @@ describe("an object that is removed from Git", () => {
     {
       title: "is kept with the annotation prune: disabled",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          ...liveObjectsOf(other),
+          ...liveObjectsOf(manifestInGit),
           annotated(settingsLive, { "lockstep.dev/prune": "disabled" }),
         ],
       },
@@ -154,9 +154,9 @@ describe("an object that is removed from Git", () => {
     {
       title: "is kept with another tool's prune protection",
       snapshot: {
-        git: [other],
+        git: [manifestInGit],
         live: [
-          ...liveObjectsOf(other),
+          ...liveObjectsOf(manifestInGit),
           annotated(settingsLive, {
             "argocd.argoproj.io/sync-options": "Replace=true, Prune=false",
           }),
@@ -168,7 +168,7 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is kept if its kind is protected",
-      snapshot: { git: [other], live: liveObjectsOf(other, claim, namespace) },
+      snapshot: { git: [manifestInGit], live: liveObjectsOf(manifestInGit, claim, namespace) },
       lines: [
         "keep orphan Namespace/shop: a Namespace is only pruned when prune.allowKinds lists Namespace",
         "keep orphan PersistentVolumeClaim/shop/data: a PersistentVolumeClaim is only pruned when prune.allowKinds lists PersistentVolumeClaim",
@@ -177,8 +177,8 @@ describe("an object that is removed from Git", () => {
     {
       title: "is deleted if the configuration allows its protected kind",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, claim),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, claim),
         rules: {
           prune: {
             isEnabled: true,
@@ -193,8 +193,8 @@ describe("an object that is removed from Git", () => {
     {
       title: "is kept if pruning is off",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         rules: {
           prune: { isEnabled: false, objectsMax: 10, percentMax: 20, unprotected: new Set() },
         },
@@ -203,14 +203,18 @@ describe("an object that is removed from Git", () => {
     },
     {
       title: "is kept in mode observe",
-      snapshot: { git: [other], live: liveObjectsOf(other, settings), rules: { mode: "observe" } },
+      snapshot: {
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
+        rules: { mode: "observe" },
+      },
       lines: ["keep orphan ConfigMap/shop/settings: mode observe disables pruning"],
     },
     {
       title: "is kept if it moves to another stack",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         otherStacks: [billingStack({ keys: new Set([keyFrom("ConfigMap/shop/settings")]) })],
       },
       lines: ["keep orphan ConfigMap/shop/settings: it is moving to stack billing"],
@@ -218,8 +222,8 @@ describe("an object that is removed from Git", () => {
     {
       title: "is held while another stack's manifests are not loaded",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         otherStacks: [billingStack({ keys: undefined })],
       },
       lines: [
@@ -229,8 +233,8 @@ describe("an object that is removed from Git", () => {
     {
       title: "is held while any kind cannot be listed",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         listFailed: { "Deployment.apps": "forbidden" },
       },
       lines: [
@@ -238,10 +242,10 @@ describe("an object that is removed from Git", () => {
       ],
     },
     {
-      title: "is held while a file does not parse, because that may be its manifest",
+      title: "is held while a file does not parse, because that file may still define it",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         unparsed: ["settings.yaml:1:4"],
       },
       lines: [
@@ -251,8 +255,8 @@ describe("an object that is removed from Git", () => {
     {
       title: "is held until the retry time of a rejected delete",
       snapshot: {
-        git: [other],
-        live: liveObjectsOf(other, settings),
+        git: [manifestInGit],
+        live: liveObjectsOf(manifestInGit, settings),
         history: historyOf({
           "ConfigMap/shop/settings": {
             refused: {

@@ -15,7 +15,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 
 const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW_COMMIT);
@@ -33,9 +33,10 @@ function inApplySet(object: JsonObject, partOf: string): JsonObject {
   return { ...object, metadata: { ...objectAt(object, "metadata"), labels } };
 }
 
-const POD = "containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: settings}}]}]";
+const CONSUMER_POD_SPEC =
+  "containers: [{name: a, image: 'a:1', envFrom: [{configMapRef: {name: settings}}]}]";
 const consumer = manifest("Deployment.apps/shop/user", {
-  extraFields: `spec: {template: {spec: {${POD}}}}`,
+  extraFields: `spec: {template: {spec: {${CONSUMER_POD_SPEC}}}}`,
 });
 const formerConsumer = manifest("Deployment.apps/shop/user", {
   extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
@@ -43,8 +44,8 @@ const formerConsumer = manifest("Deployment.apps/shop/user", {
 const job = manifest("Job.batch/shop/user", {
   extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
 });
-const DONE = { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] };
-const annotated = manifest("ConfigMap/elsewhere/user", { after: `${SETTINGS}@exists` });
+const COMPLETE_STATUS = { succeeded: 1, conditions: [{ type: "Complete", status: "True" }] };
+const withAfterAnnotation = manifest("ConfigMap/elsewhere/user", { after: `${SETTINGS}@exists` });
 const inOtherNamespace = manifest("Deployment.apps/elsewhere/user", {
   extraFields: "spec: {template: {spec: {containers: [{name: a, image: 'a:1'}]}}}",
 });
@@ -56,7 +57,7 @@ const kibana = manifest("Kibana/shop/kb", {
   spec: "{version: 9.1.0, elasticsearchRef: {name: es}}",
 });
 
-describe("an orphan waits for objects that use it in another stack's last pass", () => {
+describe("whether an orphan waits for a live object that another stack saw in its last pass", () => {
   test.each<{
     readonly title: string;
     readonly orphan?: JsonObject;
@@ -64,14 +65,16 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     readonly waitsFor: string | undefined;
   }>([
     {
-      title: "a structural reference holds the prune",
+      title: "a reference in a pod template holds the prune",
       billingObjects: [inApplySet(appliedAt(consumer, NEW_COMMIT), "applyset-billing-v1")],
       waitsFor:
         "Deployment.apps/shop/user in stack billing, which still depends on it (structure:ConfigMap)",
     },
     {
       title: "an annotation holds the prune",
-      billingObjects: [inApplySet(appliedAt(annotated, NEW_COMMIT), "applyset-billing-v1")],
+      billingObjects: [
+        inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-billing-v1"),
+      ],
       waitsFor:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
@@ -85,7 +88,9 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     {
       // The stack billing used to be named invoices.
       title: "a dependent under an earlier name of that stack holds the prune",
-      billingObjects: [inApplySet(appliedAt(annotated, NEW_COMMIT), "applyset-invoices-v1")],
+      billingObjects: [
+        inApplySet(appliedAt(withAfterAnnotation, NEW_COMMIT), "applyset-invoices-v1"),
+      ],
       waitsFor:
         "ConfigMap/elsewhere/user in stack billing, which still depends on it (annotation:lockstep.dev/after)",
     },
@@ -98,7 +103,7 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     {
       title: "a finished Job does not hold the prune",
       billingObjects: [
-        inApplySet(withStatus(appliedAt(job, NEW_COMMIT), DONE), "applyset-billing-v1"),
+        inApplySet(withStatus(appliedAt(job, NEW_COMMIT), COMPLETE_STATUS), "applyset-billing-v1"),
       ],
       waitsFor: undefined,
     },
@@ -119,8 +124,8 @@ describe("an orphan waits for objects that use it in another stack's last pass",
     },
   ])("$title", ({ orphan = settingsLive, billingObjects, waitsFor }) => {
     const snapshot = {
-      git: [other],
-      live: [appliedAt(other, NEW_COMMIT), orphan],
+      git: [manifestInGit],
+      live: [appliedAt(manifestInGit, NEW_COMMIT), orphan],
       otherStacks: [billingWith(...billingObjects)],
     };
     const { plan, lines } = planWithQueryResults(snapshotOf(snapshot));
@@ -140,7 +145,7 @@ describe("orphans of two stacks that depend on each other", () => {
   const a = manifest("ConfigMap/shop/a", { after: "ConfigMap/shop/b@exists" });
   const b = manifest("ConfigMap/shop/b", { after: "ConfigMap/shop/a@exists" });
   const c = manifest("ConfigMap/shop/c", { after: "ConfigMap/shop/b@exists" });
-  const [A, B, C] = [keyOf(a.body), keyOf(b.body), keyOf(c.body)];
+  const [keyOfA, keyOfB, keyOfC] = [keyOf(a.body), keyOf(b.body), keyOf(c.body)];
 
   test.each<{
     readonly title: string;
@@ -150,18 +155,17 @@ describe("orphans of two stacks that depend on each other", () => {
     readonly line: RegExp;
   }>([
     {
-      // `waiting` maps each orphan of billing to the objects that block its deletion.
       title: "the one with the lowest key is deleted first",
       orphan: a,
       billingOrphans: [b],
-      billingState: { pruneBlockersByOrphan: new Map([[B, [A]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[keyOfB, [keyOfA]]]) },
       line: /^delete orphan ConfigMap\/shop\/a: removed from Git; it is pruned before ConfigMap\/shop\/b, which wait/,
     },
     {
       title: "the one with the higher key waits",
       orphan: b,
       billingOrphans: [a],
-      billingState: { pruneBlockersByOrphan: new Map([[A, [B]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[keyOfA, [keyOfB]]]) },
       line: /^hold orphan ConfigMap\/shop\/b: waits for ConfigMap\/shop\/a in stack billing/,
     },
     {
@@ -175,7 +179,7 @@ describe("orphans of two stacks that depend on each other", () => {
       title: "neither is deleted while the other also waits for a third object",
       orphan: a,
       billingOrphans: [b, c],
-      billingState: { pruneBlockersByOrphan: new Map([[B, [A, C]]]) },
+      billingState: { pruneBlockersByOrphan: new Map([[keyOfB, [keyOfA, keyOfC]]]) },
       line: /^hold orphan/,
     },
     {
@@ -184,8 +188,8 @@ describe("orphans of two stacks that depend on each other", () => {
       billingOrphans: [b, c],
       billingState: {
         pruneBlockersByOrphan: new Map([
-          [B, [A, C]],
-          [C, []],
+          [keyOfB, [keyOfA, keyOfC]],
+          [keyOfC, []],
         ]),
       },
       line: /^hold orphan/,
@@ -195,8 +199,8 @@ describe("orphans of two stacks that depend on each other", () => {
       orphan: a,
       billingOrphans: [b],
       billingState: {
-        pruneBlockersByOrphan: new Map([[B, [A]]]),
-        keys: new Set([B]),
+        pruneBlockersByOrphan: new Map([[keyOfB, [keyOfA]]]),
+        keys: new Set([keyOfB]),
         manifests: [b],
       },
       line: /^hold orphan/,
@@ -205,7 +209,7 @@ describe("orphans of two stacks that depend on each other", () => {
       title: "neither is deleted while the other stack's manifests are not loaded",
       orphan: a,
       billingOrphans: [b],
-      billingState: { pruneBlockersByOrphan: new Map([[B, [A]]]), keys: undefined },
+      billingState: { pruneBlockersByOrphan: new Map([[keyOfB, [keyOfA]]]), keys: undefined },
       line: /^hold orphan/,
     },
   ])("$title", ({ orphan, billingOrphans, billingState, line }) => {
@@ -214,8 +218,8 @@ describe("orphans of two stacks that depend on each other", () => {
     );
     const otherStack = { ...billingWith(...liveBillingOrphans), ...billingState };
     const snapshot = {
-      git: [other],
-      live: [appliedAt(other, NEW_COMMIT), appliedAt(orphan, NEW_COMMIT)],
+      git: [manifestInGit],
+      live: [appliedAt(manifestInGit, NEW_COMMIT), appliedAt(orphan, NEW_COMMIT)],
     };
     expect(
       planWithQueryResults(snapshotOf({ ...snapshot, otherStacks: [otherStack] })).lines.at(-1),
@@ -232,8 +236,8 @@ test("other stacks' objects are not read for an orphan that is kept anyway", () 
   };
   const claim = appliedAt(manifest("PersistentVolumeClaim/shop/data"), NEW_COMMIT);
   const snapshot = {
-    git: [other],
-    live: [appliedAt(other, NEW_COMMIT), claim],
+    git: [manifestInGit],
+    live: [appliedAt(manifestInGit, NEW_COMMIT), claim],
     otherStacks: [throwingStack],
   };
   expect(planWithQueryResults(snapshotOf(snapshot)).lines.at(-1)).toMatch(

@@ -16,7 +16,7 @@ import {
 // `ask <type> <id>` is a query that the planner sends.
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
-const other = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
+const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const claim = manifest("PersistentVolumeClaim/shop/data");
 const manyConfigMaps = Array.from({ length: 11 }, (_, index) =>
   manifest(`ConfigMap/shop/m${index + 10}`),
@@ -24,7 +24,7 @@ const manyConfigMaps = Array.from({ length: 11 }, (_, index) =>
 
 const SETTINGS = "ConfigMap/shop/settings";
 const settingsLive = appliedAt(settings, NEW_COMMIT);
-const live = [appliedAt(other, NEW_COMMIT), settingsLive];
+const live = [appliedAt(manifestInGit, NEW_COMMIT), settingsLive];
 
 /** The queries about other stacks, followed by the plan lines of the orphans. */
 function linesOf(snapshot: SnapshotOptions, queryResults: QueryResults = {}): readonly string[] {
@@ -39,6 +39,8 @@ const DELETED_LINE = `delete orphan ${SETTINGS}: removed from Git`;
 const QUERY_LINE = `ask other-stacks ${SETTINGS}`;
 const NOT_LOADED_LINE = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
+// `keys` holds the objects that another stack has in Git, and is undefined until its manifests are
+// loaded. `stackChecks` holds the time at which an earlier pass checked them for each orphan.
 describe("the repositories of other stacks are checked", () => {
   test.each<{
     readonly title: string;
@@ -122,12 +124,12 @@ describe("the repositories of other stacks are checked", () => {
       ],
     },
   ])("$title", ({ snapshot, queryResults, lines }) => {
-    expect(linesOf({ git: [other], ...snapshot }, queryResults)).toEqual(lines);
+    expect(linesOf({ git: [manifestInGit], ...snapshot }, queryResults)).toEqual(lines);
   });
 
   test("again after a timer if a stack's manifests are not loaded", () => {
     const snapshot = {
-      git: [other],
+      git: [manifestInGit],
       live,
       otherStacks: [billingStack({ keys: undefined })],
       stackChecks: { [SETTINGS]: NOW_MS - 10_000 },
@@ -139,7 +141,7 @@ describe("the repositories of other stacks are checked", () => {
     const liveObjects = [...live, ...manyConfigMaps.map((each) => appliedAt(each, NEW_COMMIT))];
     const keys = new Set(manyConfigMaps.map(({ id }) => objectKey(id)));
     const snapshot = {
-      git: [other],
+      git: [manifestInGit],
       live: liveObjects,
       otherStacks: [billingStack({ keys: undefined })],
     };
@@ -154,8 +156,8 @@ describe("the repositories of other stacks are checked", () => {
     const orphans = manyConfigMaps.map((each) => appliedAt(each, NEW_COMMIT));
     const stackChecks = Object.fromEntries(manyConfigMaps.map(({ id }) => [objectKey(id), 0]));
     const snapshot = {
-      git: [other],
-      live: [appliedAt(other, NEW_COMMIT), ...orphans],
+      git: [manifestInGit],
+      live: [appliedAt(manifestInGit, NEW_COMMIT), ...orphans],
       stackChecks,
     };
     const lines = linesOf({ ...snapshot, otherStacks: [billingStack()] });

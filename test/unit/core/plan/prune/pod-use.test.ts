@@ -8,7 +8,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const kept = manifest("ConfigMap/shop/kept");
+const manifestInGit = manifest("ConfigMap/shop/kept");
 const MOUNT = { volumes: [{ name: "a", configMap: { name: "old" } }] };
 
 function liveWorkload(
@@ -26,10 +26,10 @@ function liveWorkload(
   };
 }
 
-function snapshotWith(...dropped) {
+function snapshotWithOrphans(...dropped) {
   return snapshotOf({
-    git: [kept],
-    live: [kept, ...dropped].map((each) => appliedAt(each, NEW_COMMIT)),
+    git: [manifestInGit],
+    live: [manifestInGit, ...dropped].map((each) => appliedAt(each, NEW_COMMIT)),
   });
 }
 
@@ -64,7 +64,7 @@ test.each([
     liveWorkload("CronJob", { suspend: true, jobTemplate: { spec: { template } } }),
   ],
 ])("if %s mounts a dropped ConfigMap, the action is %s", (_, action, consumer) => {
-  const { plan } = planWithQueryResults(snapshotWith(manifest("ConfigMap/shop/old")), {
+  const { plan } = planWithQueryResults(snapshotWithOrphans(manifest("ConfigMap/shop/old")), {
     pods: [consumer],
   });
   expect(plan.orphans).toMatchObject([{ action }]);
@@ -75,7 +75,7 @@ test.each([
   ["Secret", { initContainers: [{ envFrom: [{ secretRef: { name: "old" } }] }] }],
   ["ServiceAccount", { serviceAccountName: "old" }],
 ])("a pod holds the %s that it names in %j", (kind, spec) => {
-  const { lines } = planWithQueryResults(snapshotWith(manifest(`${kind}/shop/old`)), {
+  const { lines } = planWithQueryResults(snapshotWithOrphans(manifest(`${kind}/shop/old`)), {
     pods: [liveWorkload("Pod", spec)],
   });
   expect(lines.at(-1)).toBe(`hold orphan ${kind}/shop/old: waits for Pod/shop/user, which uses it`);
@@ -85,7 +85,9 @@ test.each([
   ["unreadable", "hold"],
   ["forbidden", "prune"],
 ])("if the list of pods is %s and nothing rolls out, the action is %s", (pods, action) => {
-  const { plan } = planWithQueryResults(snapshotWith(manifest("ConfigMap/shop/old")), { pods });
+  const { plan } = planWithQueryResults(snapshotWithOrphans(manifest("ConfigMap/shop/old")), {
+    pods,
+  });
   expect(plan.orphans).toMatchObject([{ action }]);
 });
 
@@ -93,7 +95,7 @@ test("a consuming pod found in an earlier pass holds the prune without another q
   const consumer = { key: keyFrom("Pod/shop/user"), uid: "1" };
   const podUsers = new Map([[keyFrom("ConfigMap/shop/old"), consumer]]);
   const { plan, queries } = planWithQueryResults({
-    ...snapshotWith(manifest("ConfigMap/shop/old")),
+    ...snapshotWithOrphans(manifest("ConfigMap/shop/old")),
     podUsers,
   });
   expect(plan.orphans).toMatchObject([{ action: "hold", user: consumer }]);
@@ -106,13 +108,13 @@ test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not
   });
   const pods = [liveWorkload("Pod", { serviceAccountName: "runner" })];
   const withServiceAccount = planWithQueryResults(
-    snapshotWith(binding, manifest("ServiceAccount/shop/runner")),
+    snapshotWithOrphans(binding, manifest("ServiceAccount/shop/runner")),
     {
       pods,
     },
   );
   expect(withServiceAccount.plan.orphans).toMatchObject([{ action: "hold" }, { action: "hold" }]);
-  expect(planWithQueryResults(snapshotWith(binding), { pods }).plan.orphans).toMatchObject([
+  expect(planWithQueryResults(snapshotWithOrphans(binding), { pods }).plan.orphans).toMatchObject([
     { action: "prune" },
   ]);
 });
@@ -120,7 +122,7 @@ test("a pod holds a RoleBinding that is dropped with its ServiceAccount, but not
 test("a workload is pruned before a ConfigMap that its pods use, whatever the annotated order", () => {
   const config = manifest("ConfigMap/shop/old", { after: "Deployment.apps/web@exists" });
   const web = manifest("Deployment.apps/shop/web", { spec: JSON.stringify({ template }) });
-  const { plan } = planWithQueryResults(snapshotWith(config, web), {
+  const { plan } = planWithQueryResults(snapshotWithOrphans(config, web), {
     pods: [liveWorkload("Pod", MOUNT)],
   });
   expect(plan.orphans).toMatchObject([
@@ -130,7 +132,7 @@ test("a workload is pruned before a ConfigMap that its pods use, whatever the an
 });
 
 test.each([
-  ["may not be listed", "hold", "forbidden"],
+  ["cannot be listed (forbidden)", "hold", "forbidden"],
   ["do not use it", "prune", []],
 ])(
   "during an unrelated change, if pods %s, the action for a dropped ConfigMap is %s",

@@ -11,8 +11,8 @@ const CLAIM = manifest("PersistentVolumeClaim/shop/data");
 const DATABASE = manifest("StatefulSet.apps/shop/db", {
   spec: "{serviceName: peers, template: {spec: {volumes: [{name: a, configMap: {name: tuning}}]}}}",
 });
-const UNUSED = manifest("ConfigMap/shop/unused");
-const PASSWORD = manifest("Secret/shop/password");
+const UNUSED_CONFIG_MAP = manifest("ConfigMap/shop/unused");
+const PASSWORD_SECRET = manifest("Secret/shop/password");
 
 /** The plan for the objects that the bad commit added, with every kind allowed to be pruned. */
 function planOrphans(added: readonly Manifest[], overrides: Partial<Snapshot> = {}) {
@@ -31,7 +31,7 @@ function keptOrphanNames(
   return kept.map(({ ref }) => ref.id.name).toSorted();
 }
 
-function claimAndUser(size: number): readonly Manifest[] {
+function claimAndConsumer(size: number): readonly Manifest[] {
   const volumes = "[{name: a, persistentVolumeClaim: {claimName: data}}]";
   return [
     manifest("PersistentVolumeClaim/shop/data", { spec: `{size: ${size}}` }),
@@ -48,8 +48,12 @@ function database(name: string): Manifest {
 
 describe("a rollback", () => {
   test("keeps objects with data and the objects that they need, and prunes the rest", () => {
-    const needed = [manifest("ConfigMap/shop/tuning"), manifest("Service/shop/peers"), PASSWORD];
-    const added = [CLAIM, DATABASE, ...needed, UNUSED];
+    const needed = [
+      manifest("ConfigMap/shop/tuning"),
+      manifest("Service/shop/peers"),
+      PASSWORD_SECRET,
+    ];
+    const added = [CLAIM, DATABASE, ...needed, UNUSED_CONFIG_MAP];
     expect(keptOrphanNames(added)).toEqual(["data", "db", "password", "peers", "tuning"]);
     expect(keptOrphanNames(added, { isRollback: false })).toEqual([]);
   });
@@ -60,8 +64,8 @@ describe("a rollback", () => {
     ]);
   });
 
-  test("prunes a Secret in a namespace without data", () => {
-    expect(planOrphans([PASSWORD])).toMatchObject([{ action: "prune" }]);
+  test("prunes a Secret in a namespace where no object holds data", () => {
+    expect(planOrphans([PASSWORD_SECRET])).toMatchObject([{ action: "prune" }]);
   });
 
   test("keeps an unknown custom resource only if it asks for storage", () => {
@@ -72,12 +76,13 @@ describe("a rollback", () => {
 
   test("keeps all objects of a removed child that has data, and none of a child without data", () => {
     const counts = { otherOrphans: 0, otherMembers: 0, unplanned: undefined };
+    // `removal` is set for a child that its parent no longer declares.
     const family = { ...counts, confirmingStack: "shop", removal: { hold: undefined } };
-    expect(keptOrphanNames([CLAIM, UNUSED], { family })).toEqual(["data", "unused"]);
-    expect(keptOrphanNames([UNUSED], { family })).toEqual([]);
+    expect(keptOrphanNames([CLAIM, UNUSED_CONFIG_MAP], { family })).toEqual(["data", "unused"]);
+    expect(keptOrphanNames([UNUSED_CONFIG_MAP], { family })).toEqual([]);
   });
 
-  test("asks for a command, not a trailer, above the prune limit", () => {
+  test("that exceeds the prune limit asks for confirmation by command, not by commit trailer", () => {
     const added = Array.from({ length: 11 }, (_, at) => manifest(`Service/shop/s${at}`));
     expect(planOrphans(added)[0]?.reason).toBe(
       "prune limit exceeded (11 objects of 12); to confirm, run: lockstep sync --stack shop --confirm-prune 2222222222",
@@ -85,8 +90,8 @@ describe("a rollback", () => {
   });
 
   test("leaves a claim at its new size, and still rolls back the workload that mounts it", () => {
-    const live = claimAndUser(2).map((each) => appliedAt(each));
-    const snapshot = snapshotOf({ git: claimAndUser(1), before: claimAndUser(2), live });
+    const live = claimAndConsumer(2).map((each) => appliedAt(each));
+    const snapshot = snapshotOf({ git: claimAndConsumer(1), before: claimAndConsumer(2), live });
     const { objects } = planWithQueryResults({ ...snapshot, isRollback: true }).plan;
     expect(objects.map(({ action }) => action)).toEqual(["keep", "apply"]);
   });
@@ -114,33 +119,53 @@ describe("a rollback", () => {
     },
   );
 
-  const DELETE = "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}";
+  const DELETES_CLAIMS_ON_SCALE_DOWN = "persistentVolumeClaimRetentionPolicy: {whenScaled: Delete}";
   const ELASTIC = "Elasticsearch.elasticsearch.k8s.elastic.co";
   test.each([
-    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, "replicas: 2", "keep"],
-    ["StatefulSet.apps", "replicas: 3", `replicas: 2, ${DELETE}`, "keep"],
-    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, DELETE, "keep"],
-    ["StatefulSet.apps", `replicas: 1, ${DELETE}`, `replicas: 1, ordinals: {start: 1}`, "keep"],
-    ["StatefulSet.apps", `replicas: 3, ${DELETE}`, `replicas: 4, ${DELETE}`, "apply"],
+    ["StatefulSet.apps", `replicas: 3, ${DELETES_CLAIMS_ON_SCALE_DOWN}`, "replicas: 2", "keep"],
+    ["StatefulSet.apps", "replicas: 3", `replicas: 2, ${DELETES_CLAIMS_ON_SCALE_DOWN}`, "keep"],
+    [
+      "StatefulSet.apps",
+      `replicas: 3, ${DELETES_CLAIMS_ON_SCALE_DOWN}`,
+      DELETES_CLAIMS_ON_SCALE_DOWN,
+      "keep",
+    ],
+    [
+      "StatefulSet.apps",
+      `replicas: 1, ${DELETES_CLAIMS_ON_SCALE_DOWN}`,
+      `replicas: 1, ordinals: {start: 1}`,
+      "keep",
+    ],
+    [
+      "StatefulSet.apps",
+      `replicas: 3, ${DELETES_CLAIMS_ON_SCALE_DOWN}`,
+      `replicas: 4, ${DELETES_CLAIMS_ON_SCALE_DOWN}`,
+      "apply",
+    ],
     ["StatefulSet.apps", "replicas: 3", "replicas: 2", "apply"],
     ["Cluster.postgresql.cnpg.io", "instances: 3", "instances: 2", "keep"],
     ["Cluster.postgresql.cnpg.io", "instances: 3, a: 2", "instances: 3, a: 1", "apply"],
     [ELASTIC, "nodeSets: [{name: b, count: 1}]", "nodeSets: [{name: a, count: 1}]", "keep"],
-  ])("of a %s from {%s} to {%s} has the action %s", (kind, bad, good, action) => {
-    const [before, after] = [bad, good].map((spec) =>
-      manifest(`${kind}/shop/db`, { spec: `{${spec}}` }),
-    );
-    const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before)] });
-    const { objects, warnings } = planWithQueryResults({ ...snapshot, isRollback: true }).plan;
-    expect(objects[0]?.action).toBe(action);
-    expect(warnings.some(({ what }) => what.includes("scaling down"))).toBe(action === "keep");
-  });
+  ])(
+    "of a %s from {%s} to {%s} has the action %s",
+    (kind, specBeforeRollback, specAfterRollback, action) => {
+      const [before, after] = [specBeforeRollback, specAfterRollback].map((spec) =>
+        manifest(`${kind}/shop/db`, { spec: `{${spec}}` }),
+      );
+      const snapshot = snapshotOf({ git: [after], before: [before], live: [appliedAt(before)] });
+      const { objects, warnings } = planWithQueryResults({ ...snapshot, isRollback: true }).plan;
+      expect(objects[0]?.action).toBe(action);
+      expect(warnings.some(({ what }) => what.includes("scaling down"))).toBe(action === "keep");
+    },
+  );
 
   test("keeps an orphan that an object still uses because it is not rolled back", () => {
     const volumes = "template: {spec: {volumes: [{name: a, configMap: {name: unused}}]}}";
     const before = [
-      manifest("StatefulSet.apps/shop/db", { spec: `{replicas: 2, ${DELETE}, ${volumes}}` }),
-      UNUSED,
+      manifest("StatefulSet.apps/shop/db", {
+        spec: `{replicas: 2, ${DELETES_CLAIMS_ON_SCALE_DOWN}, ${volumes}}`,
+      }),
+      UNUSED_CONFIG_MAP,
     ];
     const git = [manifest("StatefulSet.apps/shop/db", { spec: "{replicas: 1}" })];
     const snapshot = snapshotOf({ git, before, live: before.map((each) => appliedAt(each)) });

@@ -8,9 +8,9 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const template =
+const replicaSetSpec =
   "{replicas: 0, selector: {matchLabels: {app: hook}}, template: {metadata: {labels: {app: hook}}}}";
-const orphan = manifest("ReplicaSet.apps/shop/old", { spec: template });
+const orphan = manifest("ReplicaSet.apps/shop/old", { spec: replicaSetSpec });
 const budget = manifest("PodDisruptionBudget.policy/shop/hook", {
   spec: "{selector: {matchLabels: {app: hook}}}",
 });

@@ -40,7 +40,7 @@ test("while the cache shows an unfinished rollout, no workload is read", () => {
   ]);
 });
 
-test("once the cache shows none, all workloads that this commit changed are read before the prune", () => {
+test("once the cache shows no unfinished rollout, all workloads that this commit changed are read before the prune", () => {
   expect(planWithSlowKibana(runningAt(slow, NEW_COMMIT, "9.1.0"))).toEqual([
     ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",

@@ -30,10 +30,10 @@ const WEB = manifest("Deployment.apps/shop/web", {
   extraFields:
     "spec: { template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } } }",
 });
-const DB = keyFrom("Secret/shop/db");
+const SECRET_KEY = keyFrom("Secret/shop/db");
 
-/** Content keys with readable digests: `k.<content>`. */
-const KEYS: ContentKeys = {
+/** Replaces the keyed digest of a Secret's content with the readable `k.<content>`. */
+const CONTENT_KEYS: ContentKeys = {
   digest: (object) => `k.${contentOf(object)}`,
   isSame: (object, storedDigest) => storedDigest === `k.${contentOf(object)}`,
 };
@@ -47,10 +47,10 @@ function sourceViewOf(content: string): ConfigSourceView {
   const db = yaml(
     `{ apiVersion: v1, kind: Secret, data: "${content}", metadata: { ${labels} name: db, namespace: shop } }`,
   );
-  const watched = new Map(content === "(unlabelled)" ? [] : [[DB, db]]);
+  const watched = new Map(content === "(unlabelled)" ? [] : [[SECRET_KEY, db]]);
   // The error of each LIST request, which is empty if it succeeded.
   const lists = new Map([["Secret/shop", ""]]);
-  return { keys: KEYS, reason: "", watched, lists, read: new Map(), unwatchedCount: 0 };
+  return { keys: CONTENT_KEYS, reason: "", watched, lists, read: new Map(), unwatchedCount: 0 };
 }
 
 interface PassOutcome {
@@ -118,7 +118,7 @@ function createdByKubectl(): JsonObject {
 }
 
 describe("a changed Secret of a workload that is not written", () => {
-  test("in mode observe, the first pass is the baseline and no annotation is written", () => {
+  test("in mode observe, changes are reported against the content in the first pass, and nothing is written", () => {
     const outcomes = runPasses(["one", "one", "two", "two", "one"], {
       live: appliedAt(WEB, NEW_COMMIT),
       rules: { mode: "observe" },
@@ -132,7 +132,7 @@ describe("a changed Secret of a workload that is not written", () => {
     ]);
   });
 
-  test("a workload that was never applied reports the change, and its first apply is no restart", () => {
+  test("a workload that was never applied reports the change, and its action stays apply, not restart", () => {
     const rules = { mode: "observe" } as const;
     const outcomes = runPasses(["one", "two"], { live: createdByKubectl(), rules });
     expect(outcomes.map(({ action, restartMessage }) => [action, restartMessage])).toEqual([
@@ -141,7 +141,7 @@ describe("a changed Secret of a workload that is not written", () => {
     ]);
   });
 
-  test("a Secret that loses its watch label keeps its baseline", () => {
+  test("a Secret that loses its watch label is still compared with its first content afterwards", () => {
     const outcomes = runPasses(["one", "(unlabelled)", "two", "three"], {
       live: appliedAt(WEB, NEW_COMMIT),
       rules: { mode: "observe" },
@@ -165,17 +165,17 @@ describe("a changed Secret of a workload that is not written", () => {
     {
       what: "in a suspended stack",
       rules: {},
-      otherStatusFields: { isSuspended: true },
+      snapshotFlags: { isSuspended: true },
       reasonText: "while the stack is suspended",
       action: "restart",
     },
   ])(
     "$what: the restart is reported and not performed",
-    ({ action, otherStatusFields = {}, rules, reasonText }) => {
+    ({ action, snapshotFlags = {}, rules, reasonText }) => {
       const outcomes = runPasses(["one", "two", "two"], {
         live: appliedAt(WEB, NEW_COMMIT),
         rules,
-        ...otherStatusFields,
+        ...snapshotFlags,
       });
       expect(outcomes.at(-1)).toMatchObject({
         action,

@@ -11,7 +11,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-const STATUSES: Readonly<Record<string, JsonObject>> = {
+const POD_STATUSES: Readonly<Record<string, JsonObject>> = {
   ready: { conditions: [{ type: "Ready", status: "True" }] },
   unready: {},
   crashing: { containerStatuses: [{ state: { waiting: { reason: "CrashLoopBackOff" } } }] },
@@ -57,7 +57,7 @@ test.each([
       labels: { app: "db", "controller-revision-hash": "old", "pod-template-generation": "1" },
       ownerReferences: [{ uid: uidOf(live), controller: true }],
     },
-    status: STATUSES[state] ?? {},
+    status: POD_STATUSES[state] ?? {},
   }));
   const snapshot = snapshotOf({
     git: [workloadManifest],

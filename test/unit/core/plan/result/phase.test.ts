@@ -18,14 +18,14 @@ import { liveObject, rolloutStatusOf, workload } from "../../../../support/rollo
 
 const DEPLOYMENT = "Deployment.apps/shop/x";
 const DEADLINE_MS = 600_000;
-const healthy = workload("Deployment", "1.0.0", {
+const healthyRollout = workload("Deployment", "1.0.0", {
   pods: [{ version: "1.0.0" }, { version: "1.0.0" }, { version: "1.0.0" }],
 });
-const rolling = workload("Deployment", "2.0.0", {
+const unfinishedRollout = workload("Deployment", "2.0.0", {
   pods: [{ version: "2.0.0" }, { version: "1.0.0", revision: "old" }],
   status: "{updatedReplicas: 1}",
 });
-const stuck = workload("Deployment", "2.0.0", {
+const newPodIsStuck = workload("Deployment", "2.0.0", {
   pods: [
     {
       version: "2.0.0",
@@ -35,7 +35,7 @@ const stuck = workload("Deployment", "2.0.0", {
   ],
   status: "{updatedReplicas: 1}",
 });
-const oldIsStuck = workload("Deployment", "2.0.0", {
+const oldPodIsStuck = workload("Deployment", "2.0.0", {
   pods: [
     { version: "2.0.0" },
     {
@@ -80,7 +80,7 @@ function phaseOf(scenario: Scenario): PhaseDecision {
 }
 
 /** A history in which the rollout has made no progress for this long. */
-function stalledFor(rollout: RolloutStatus, seconds: number): Partial<ObjectHistory> {
+function withoutProgressFor(rollout: RolloutStatus, seconds: number): Partial<ObjectHistory> {
   const fingerprint = fingerprintProgress(rollout, { paths: new Map(), trust: "status" });
   return { progress: { fingerprint, sinceMs: NOW_MS - seconds * 1_000 } };
 }
@@ -99,43 +99,49 @@ describe("the phase that follows from the decision", () => {
 
   test.each<{ readonly title: string; readonly scenario: Scenario; readonly phase: string }>([
     {
-      title: "it is skipped",
-      scenario: { rollout: stuck, decision: { isSkipped: true } },
+      title: "the object is skipped",
+      scenario: { rollout: newPodIsStuck, decision: { isSkipped: true } },
       phase: "Skipped",
     },
     {
       title: "its write was rejected permanently",
-      scenario: { rollout: healthy, decision: { error: writeError } },
+      scenario: { rollout: healthyRollout, decision: { error: writeError } },
       phase: "Stalled invalid",
     },
     {
       title: "its write was rejected temporarily",
-      scenario: { rollout: healthy, decision: { error: { ...writeError, retry: "after-wait" } } },
+      scenario: {
+        rollout: healthyRollout,
+        decision: { error: { ...writeError, retry: "after-wait" } },
+      },
       phase: "Pending invalid",
     },
     {
       title: "it is held, even if its pods are stuck",
-      scenario: { rollout: stuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
+      scenario: { rollout: newPodIsStuck, decision: { blockers: [blockerOf("ConfigMap/shop/b")] } },
       phase: "DelayingChanges",
     },
     {
       title: "a change is applied",
-      scenario: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT) } },
+      scenario: { rollout: healthyRollout, decision: { step: writeStep(DEPLOYMENT) } },
       phase: "ApplyingChanges",
     },
     {
       title: "a revert is applied to a healthy object",
-      scenario: { rollout: healthy, decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) } },
+      scenario: {
+        rollout: healthyRollout,
+        decision: { step: writeStep(DEPLOYMENT, { why: "revert" }) },
+      },
       phase: "Ready",
     },
     {
       title: "a change from Git is pending and not applied",
-      scenario: { rollout: healthy, isPending: true },
+      scenario: { rollout: healthyRollout, isPending: true },
       phase: "Pending",
     },
     {
       title: "its rollout status is unknown",
-      scenario: { rollout: healthy, isRolloutUnknown: true },
+      scenario: { rollout: healthyRollout, isRolloutUnknown: true },
       phase: "Pending",
     },
   ])("$title: $phase", ({ scenario, phase }) => {
@@ -145,36 +151,36 @@ describe("the phase that follows from the decision", () => {
 
 describe("the phase that follows from the rollout", () => {
   test.each<{ readonly title: string; readonly scenario: Scenario; readonly phase: string }>([
-    { title: "rolled out", scenario: { rollout: healthy }, phase: "Ready" },
+    { title: "rolled out", scenario: { rollout: healthyRollout }, phase: "Ready" },
     { title: "a Job that ended", scenario: { rollout: job }, phase: "Done" },
     {
       title: "rolling out, seen for the first time",
-      scenario: { rollout: rolling },
+      scenario: { rollout: unfinishedRollout },
       phase: "ApplyingChanges, requeue in 600 s",
     },
     {
       title: "no progress, a second before the deadline",
-      scenario: { rollout: rolling, history: stalledFor(rolling, 599) },
+      scenario: { rollout: unfinishedRollout, history: withoutProgressFor(unfinishedRollout, 599) },
       phase: "ApplyingChanges, requeue in 1 s",
     },
     {
       title: "no progress at the deadline",
-      scenario: { rollout: rolling, history: stalledFor(rolling, 600) },
+      scenario: { rollout: unfinishedRollout, history: withoutProgressFor(unfinishedRollout, 600) },
       phase: "Stalled ProgressDeadlineExceeded",
     },
     {
       title: "progress restarts the deadline",
-      scenario: { rollout: rolling, history: stalledFor(stuck, 600) },
+      scenario: { rollout: unfinishedRollout, history: withoutProgressFor(newPodIsStuck, 600) },
       phase: "ApplyingChanges, requeue in 600 s",
     },
     {
       title: "a pod of the new revision has failed permanently",
-      scenario: { rollout: stuck },
+      scenario: { rollout: newPodIsStuck },
       phase: "Stalled ImagePullBackOff x-0",
     },
     {
       title: "a failed pod of the old revision does not count",
-      scenario: { rollout: oldIsStuck },
+      scenario: { rollout: oldPodIsStuck },
       phase: "ApplyingChanges, requeue in 600 s",
     },
     {
@@ -184,12 +190,12 @@ describe("the phase that follows from the rollout", () => {
     },
     {
       title: "a kind that never writes status, within the grace period",
-      scenario: { rollout: withoutStatus, history: stalledFor(withoutStatus, 59) },
+      scenario: { rollout: withoutStatus, history: withoutProgressFor(withoutStatus, 59) },
       phase: "ApplyingChanges, requeue in 1 s",
     },
     {
       title: "a kind that never writes status, after the grace period",
-      scenario: { rollout: withoutStatus, history: stalledFor(withoutStatus, 60) },
+      scenario: { rollout: withoutStatus, history: withoutProgressFor(withoutStatus, 60) },
       phase: "Ready, HealthUnknown",
     },
   ])("$title: $phase", ({ scenario, phase }) => {
@@ -197,9 +203,9 @@ describe("the phase that follows from the rollout", () => {
   });
 
   test("the time of the last progress is kept until the rollout completes", () => {
-    const history = stalledFor(rolling, 100);
-    expect(phaseOf({ rollout: rolling, history }).progress).toEqual(history.progress);
-    expect(phaseOf({ rollout: healthy, history }).progress).toBeUndefined();
+    const history = withoutProgressFor(unfinishedRollout, 100);
+    expect(phaseOf({ rollout: unfinishedRollout, history }).progress).toEqual(history.progress);
+    expect(phaseOf({ rollout: healthyRollout, history }).progress).toBeUndefined();
   });
 
   test("a failure that an operator reports counts after ten seconds", () => {
@@ -230,7 +236,7 @@ describe("the phase that follows from the rollout", () => {
   );
 
   test("a rollout is requeued at the stack's progress deadline", () => {
-    const { requeueAtMs } = phaseOf({ rollout: rolling });
+    const { requeueAtMs } = phaseOf({ rollout: unfinishedRollout });
     expect(requeueAtMs).toBe(NOW_MS + DEADLINE_MS);
   });
 });

@@ -13,18 +13,20 @@ import { restartsPods, rollsPods } from "../../../../../src/core/plan/result/pod
 import { configMapManifest, deployment } from "../../../../support/manifests/kube-manifests.ts";
 
 const WEB = deployment("web");
-const NEWER = deployment("web", { pod: { containers: [{ name: "web", image: "web:1.0.1" }] } });
-const SCALED = deployment("web", { spec: { replicas: 3 } });
+const WEB_WITH_NEW_IMAGE = deployment("web", {
+  pod: { containers: [{ name: "web", image: "web:1.0.1" }] },
+});
+const SCALED_WEB = deployment("web", { spec: { replicas: 3 } });
 const REJECTED_DRY_RUN: DryRunResult = {
   kind: "refused",
   error: { code: "invalid", message: "", retry: "after-change" },
 };
 
-// `restarts` is whether the write restarts pods, or undefined if unknown.
+// `restarts` is undefined if the answer is unknown, or if the object runs no pods.
 test.each([
   { what: "nothing differs", live: WEB, dryRun: accepted(WEB), restarts: false },
-  { what: "the template differs", live: WEB, dryRun: accepted(NEWER), restarts: true },
-  { what: "only the replicas differ", live: WEB, dryRun: accepted(SCALED), restarts: false },
+  { what: "the template differs", live: WEB, dryRun: accepted(WEB_WITH_NEW_IMAGE), restarts: true },
+  { what: "only the replicas differ", live: WEB, dryRun: accepted(SCALED_WEB), restarts: false },
   {
     what: "a field in the template is reverted",
     live: WEB,
@@ -52,7 +54,7 @@ test.each([
   const key = objectKey(id);
   const ref = { id, apiVersion: "v1" };
   const dryRuns = new Map(dryRun === undefined ? [] : [[`preflight\n${key}\nhash`, dryRun]]);
-  const step = stepTo(ref, live, live);
+  const step = changeStep(ref, live, live);
   const drifts =
     revertedPath === undefined
       ? []
@@ -145,14 +147,14 @@ test.each([
     const drifts = revertedPaths.map(
       (path) => ({ drift: driftAt(id, path), action: "reverted" }) as const,
     );
-    const step = stepTo(ref, object, desired);
+    const step = changeStep(ref, object, desired);
     expect(restartsPods({ key, live: object, ref }, step, { snapshot: { dryRuns }, drifts })).toBe(
       restarts,
     );
   },
 );
 
-function stepTo(ref: ObjectRef, live: JsonObject, desired: JsonObject): WriteStep {
+function changeStep(ref: ObjectRef, live: JsonObject, desired: JsonObject): WriteStep {
   return {
     ref,
     why: "change",

@@ -17,7 +17,7 @@ const WEB = manifest("Deployment.apps/shop/web", {
   spec: "{replicas: 3, template: {spec: {containers: [{name: web, image: w}]}}}",
 });
 const LIVE = appliedAt(WEB, NEW_COMMIT);
-const DEFAULTED = editObject(LIVE, "server", yaml("spec: {paused: false}"));
+const LIVE_WITH_SERVER_DEFAULT = editObject(LIVE, "server", yaml("spec: {paused: false}"));
 
 const EMPTY_RULE: IgnoreRule = {
   kinds: [],
@@ -28,7 +28,9 @@ const EMPTY_RULE: IgnoreRule = {
 };
 
 function noEffectWarnings(overrides: Partial<SnapshotOptions>): readonly string[] {
-  const { warnings } = planPass(snapshotOf({ git: [WEB], live: [DEFAULTED], ...overrides }));
+  const { warnings } = planPass(
+    snapshotOf({ git: [WEB], live: [LIVE_WITH_SERVER_DEFAULT], ...overrides }),
+  );
   return warnings
     .map(({ where, what }) => `${where}: ${what}`)
     .filter((text) => text.includes("no effect"));
