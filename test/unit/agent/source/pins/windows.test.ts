@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { suspendStack } from "../../../../../src/agent/operations/controls.ts";
 import { syncStack } from "../../../../../src/agent/operations/sync.ts";
 import { type WaitProgress, waitForCommit } from "../../../../../src/agent/operations/wait.ts";
-import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
+import { type JsonObject, objectAt } from "../../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../../src/core/plan/inventory/rollout-history.ts";
 import { runParent, stackDocument } from "../../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
@@ -300,7 +300,7 @@ describe("the children of a parent in a deny window", () => {
     });
     const db = agent.find("db/db");
     const ready = { currentRevision: "db-9", readyReplicas: 1, availableReplicas: 1 };
-    agent.cluster.put(withStatus(db, { ...db.status, ...ready }));
+    agent.cluster.put(withStatus(db, { ...objectAt(db, "status"), ...ready }));
     await agent.clock.advance(30_000);
     expect(liveValue(agent.cluster, "web/a")).toBe("2");
   });
