@@ -55,6 +55,7 @@ export function handleObjects(objectsRequest: ObjectsRequest, context: ObjectsCo
   const hasBody = objectsRequest.body.length > 0;
   checkContentType({ verb, isCustom, contentType: request.contentType, hasBody });
   const format = negotiateFormat(request.accept, { isCustom, verb });
+  // Reject an invalid `includeObject` before anything is written.
   if (format.shape === "table") parseIncludeObject(query);
   const { contentType, body } = decodeBody(objectsRequest, context);
   const result = handleCall(
@@ -93,7 +94,7 @@ function buildReply(
 ): Reply {
   const { request, target } = objectsRequest;
   if (result.text !== undefined) return textReply(result.code, result.text);
-  const resource = resourceToFormat(target);
+  const resource = resourceForFormatting(target);
   const body =
     resource === undefined
       ? result.body
@@ -107,7 +108,10 @@ function buildReply(
  * The kind and columns with which to render the result as a table or as metadata only. Returns
  * `undefined` for subresources whose result is always sent unchanged.
  */
-function resourceToFormat({ resource, subresource }: ObjectsTarget): FormattedResource | undefined {
+function resourceForFormatting({
+  resource,
+  subresource,
+}: ObjectsTarget): FormattedResource | undefined {
   switch (subresource) {
     case "":
     case "status":
@@ -146,6 +150,7 @@ export function handleWatch(
   const format = negotiateFormat(request.accept, { isCustom: resource.isCustom, verb: "watch" });
   const matches = parseSelectors(query, resource);
   const options = readWatchOptions(query);
+  // Reject an invalid `includeObject` before the response starts.
   if (format.shape === "table") parseIncludeObject(query);
   const watch = {
     resource,

@@ -56,9 +56,10 @@ export async function handleRequest(
     const reply = await routeRequest(message, client, { context, request });
     if (reply !== undefined) sendReply(client, reply);
   } catch (error) {
+    const isRequestAborted = message.destroyed && !message.complete;
     if (error instanceof StatusError) {
       sendReply(client, errorReply(error, request));
-    } else if (!message.destroyed || message.complete) {
+    } else if (!isRequestAborted) {
       context.onInternalError(error);
       sendReply(client, errorReply(httpErrors.internal(), request));
     }
@@ -79,7 +80,7 @@ async function routeRequest(
   if (request === undefined) return textReply(400, "400 Bad Request");
   const target = parsePath(request.path, context.cluster.catalogue);
   return target.kind === "objects"
-    ? handleTarget(message, client, { context, request, target })
+    ? handleObjectsTarget(message, client, { context, request, target })
     : handleDocument(target, request, context);
 }
 
@@ -108,7 +109,7 @@ interface RoutedRequest {
   readonly target: ObjectsTarget;
 }
 
-async function handleTarget(
+async function handleObjectsTarget(
   message: IncomingMessage,
   client: WatchClient,
   routedRequest: RoutedRequest,

@@ -2,9 +2,9 @@ import type { Resource, ServedResources } from "../kinds/model/resource.ts";
 import type { DiscoveryDocument, ObjectsTarget, RequestTarget } from "./http/target.ts";
 import { HEALTH_CHECKS, HEALTH_ENDPOINTS } from "./server-info.ts";
 
+const VERSION_TARGET: RequestTarget = { kind: "server-info", document: { kind: "version" } };
 // `format` says whether the 404 of an unknown path is plain text or a `Status` object.
 const NOT_FOUND_TEXT: RequestTarget = { kind: "not-found", format: "text" };
-const VERSION_TARGET: RequestTarget = { kind: "server-info", document: { kind: "version" } };
 const NOT_FOUND_STATUS: RequestTarget = { kind: "not-found", format: "status" };
 
 interface GroupVersionPath {
@@ -74,10 +74,10 @@ function parseGroupVersion(
   { group, version, segments }: GroupVersionPath,
   catalogue: ServedResources,
 ): RequestTarget {
-  const groupResources = catalogue
+  const versionResources = catalogue
     .resources()
     .filter((each) => each.group === group && each.version === version);
-  const isCustom = groupResources.every((each) => each.isCustom);
+  const isCustom = versionResources.every((each) => each.isCustom);
   if (segments.length === 0) {
     return discoveryTarget({ kind: "resources", group, version, isCustom });
   }
@@ -85,7 +85,7 @@ function parseGroupVersion(
   const parsed = parseObjects(isWatch ? segments.slice(1) : segments, (plural) =>
     catalogue.find({ group, version, plural }),
   );
-  if (parsed === undefined) return notFoundTarget(groupResources);
+  if (parsed === undefined) return notFoundTarget(versionResources);
   return { ...parsed, isWatch };
 }
 

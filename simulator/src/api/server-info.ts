@@ -66,8 +66,8 @@ function checkVersionRequest({ method, accept }: ApiRequest): void {
 }
 
 function pathsOf(resources: readonly Resource[]): readonly string[] {
-  const groups = resources.filter(({ group }) => group !== "");
-  const paths = groups.flatMap(({ group, version }) => [
+  const nonCoreResources = resources.filter(({ group }) => group !== "");
+  const paths = nonCoreResources.flatMap(({ group, version }) => [
     `/apis/${group}`,
     `/apis/${group}/${version}`,
   ]);

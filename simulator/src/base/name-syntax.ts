@@ -50,7 +50,7 @@ export function labelKeyErrors(key: string): readonly string[] {
   }
   const name = parts.at(-1) ?? "";
   const prefix = parts.length === 2 ? parts[0] : undefined;
-  return [...prefixErrors(prefix), ...nameErrors(name)];
+  return [...prefixPartErrors(prefix), ...namePartErrors(name)];
 }
 
 export function labelValueErrors(value: string): readonly string[] {
@@ -60,13 +60,13 @@ export function labelValueErrors(value: string): readonly string[] {
   ];
 }
 
-function prefixErrors(prefix: string | undefined): string[] {
+function prefixPartErrors(prefix: string | undefined): string[] {
   if (prefix === undefined) return [];
   if (prefix === "") return ["prefix part must be non-empty"];
   return dnsSubdomainErrors(prefix).map((error) => `prefix part ${error}`);
 }
 
-function nameErrors(name: string): string[] {
+function namePartErrors(name: string): string[] {
   const errors =
     name === "" ? ["must be non-empty"] : maxLengthErrors(name, QUALIFIED_NAME_LENGTH_MAX);
   const all = QUALIFIED_NAME.test(name) ? errors : [...errors, QUALIFIED_NAME_MESSAGE];
@@ -79,7 +79,8 @@ const SEARCH_DOMAIN = /^_?[a-z0-9]([-_a-z0-9]*[a-z0-9])?(\._?[a-z0-9]([-_a-z0-9]
 const WILDCARD = /^\*\.[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/;
 const CONFIG_KEY = /^[-._a-zA-Z0-9]+$/;
 const HEADER_NAME = /^[-A-Za-z0-9]+$/;
-const ENVIRONMENT_NAME = /^[ -<>-~]+$/;
+/** Printable ASCII characters, except `=`. */
+const ENV_VAR_NAME = /^[ -<>-~]+$/;
 const CIDR = /^(?<address>[^/]+)\/(?<bits>\d{1,3})$/;
 
 const DNS_LABEL_LENGTH_MAX = 63;
@@ -97,7 +98,7 @@ const CONFIG_KEY_MESSAGE =
   "a valid config key must consist of alphanumeric characters, '-', '_' or '.' (e.g. 'key.name',  or 'KEY_NAME',  or 'key-name', regex used for validation is '[-._a-zA-Z0-9]+')";
 const HEADER_MESSAGE =
   "a valid HTTP header must consist of alphanumeric characters or '-' (e.g. 'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')";
-const ENVIRONMENT_NAME_MESSAGE =
+const ENV_VAR_NAME_MESSAGE =
   "a valid environment variable name must consist only of printable ASCII characters other than '='";
 
 /**
@@ -172,7 +173,7 @@ export function httpHeaderNameErrors(text: string): readonly string[] {
 }
 
 export function envVarNameErrors(text: string): readonly string[] {
-  return errorUnless(ENVIRONMENT_NAME.test(text), ENVIRONMENT_NAME_MESSAGE);
+  return errorUnless(ENV_VAR_NAME.test(text), ENV_VAR_NAME_MESSAGE);
 }
 
 export function ipAddressErrors(text: string): readonly string[] {
@@ -200,6 +201,7 @@ export function relativePathErrors(text: string): readonly string[] {
   ];
 }
 
+/** Rejects a path with a `..` segment. */
 export function backstepErrors(text: string): readonly string[] {
   return errorUnless(!text.split("/").includes(".."), "must not contain '..'");
 }

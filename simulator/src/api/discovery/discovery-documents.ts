@@ -40,6 +40,10 @@ export function handleDiscovery(
   }
 }
 
+/**
+ * Sends a discovery document in the legacy (not aggregated) form. `isCustom: true`, the default, skips the
+ * extra check of the `Accept` header that built-in kinds get.
+ */
 function legacyReply(
   request: ApiRequest,
   object: JsonObject,

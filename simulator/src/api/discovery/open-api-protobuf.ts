@@ -29,8 +29,7 @@ const SCHEMA = {
   description: 4,
   default: 5,
   required: 19,
-  /** The field number of `additionalProperties`, which describes the values of a map. */
-  values: 21,
+  additionalProperties: 21,
   type: 22,
   items: 23,
   properties: 25,
@@ -122,9 +121,16 @@ function encodeSchema(schema: Json): Buffer {
     ...(defaultValue === undefined ? [] : [proto.message(SCHEMA.default, encodeAny(defaultValue))]),
     ...textsAt(schema, "required").map((each) => proto.string(SCHEMA.required, each)),
     ...(isJsonObject(additionalProperties)
-      ? [proto.message(SCHEMA.values, proto.message(1, encodeSchema(additionalProperties)))]
+      ? [
+          proto.message(
+            SCHEMA.additionalProperties,
+            proto.message(1, encodeSchema(additionalProperties)),
+          ),
+        ]
       : []),
-    ...(additionalProperties === true ? [proto.message(SCHEMA.values, proto.trueValue(2))] : []),
+    ...(additionalProperties === true
+      ? [proto.message(SCHEMA.additionalProperties, proto.trueValue(2))]
+      : []),
     ...encodeType(schema),
     ...(items === undefined
       ? []

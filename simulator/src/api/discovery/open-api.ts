@@ -59,7 +59,7 @@ export class OpenApiCache {
 
   /** `/openapi/v3`. */
   v3Index(): string {
-    const servedPaths = groupPaths(this.#context.catalogue.resources());
+    const servedPaths = groupVersionPaths(this.#context.catalogue.resources());
     for (const path of this.#v3CacheByPath.keys()) {
       if (!servedPaths.includes(path)) this.#v3CacheByPath.delete(path);
     }
@@ -87,7 +87,7 @@ export class OpenApiCache {
   }
 }
 
-function groupPaths(resources: readonly Resource[]): readonly string[] {
+function groupVersionPaths(resources: readonly Resource[]): readonly string[] {
   return [...new Set(resources.map(groupVersionPath))];
 }
 
@@ -121,7 +121,7 @@ function describeResources(
   const document = new SchemaDocument(version);
   const paths: Record<string, JsonObject> = {};
   for (const resource of resources) {
-    const reference = describeKind(resource, context, document);
+    const reference = addKindType(resource, context, document);
     for (const [path, item] of Object.entries(operationPaths(resource, { version, reference }))) {
       if (isJsonObject(item)) paths[path] = item;
     }
@@ -130,7 +130,7 @@ function describeResources(
 }
 
 /** Adds a kind's type with its `x-kubernetes-group-version-kind`, and returns a reference to it. */
-function describeKind(
+function addKindType(
   resource: Resource,
   context: ClusterContext,
   document: SchemaDocument,
@@ -286,15 +286,21 @@ function operationPaths(resource: Resource, operationContext: OperationContext):
   const { group, version, plural } = resource;
   const root = group === "" ? `/api/${version}` : `/apis/${group}/${version}`;
   const scopedRoot = resource.isNamespaced ? `${root}/namespaces/{namespace}` : root;
-  const onCollection = describeOperations(COLLECTION_OPERATIONS, resource, operationContext);
-  const onObject = describeOperations(OBJECT_OPERATIONS, resource, operationContext);
-  const listOperation = objectAt(onCollection, "get");
+  const collectionOperations = describeOperations(
+    COLLECTION_OPERATIONS,
+    resource,
+    operationContext,
+  );
+  const objectOperations = describeOperations(OBJECT_OPERATIONS, resource, operationContext);
+  const listOperation = objectAt(collectionOperations, "get");
   return {
     ...(resource.isNamespaced && listOperation !== undefined
       ? { [`${root}/${plural}`]: { get: listOperation } }
       : {}),
-    [`${scopedRoot}/${plural}`]: onCollection,
-    ...(Object.keys(onObject).length === 0 ? {} : { [`${scopedRoot}/${plural}/{name}`]: onObject }),
+    [`${scopedRoot}/${plural}`]: collectionOperations,
+    ...(Object.keys(objectOperations).length === 0
+      ? {}
+      : { [`${scopedRoot}/${plural}/{name}`]: objectOperations }),
   };
 }
 
@@ -341,8 +347,8 @@ function patchBody(resource: Resource): Json {
 
 function describeParameter(name: string, version: OpenApiVersion): JsonObject {
   const type = name === "force" ? "boolean" : "string";
-  const location = { name, in: "query" };
+  const commonFields = { name, in: "query" };
   return version === "v2"
-    ? { ...location, type, uniqueItems: true }
-    : { ...location, schema: { type, uniqueItems: true } };
+    ? { ...commonFields, type, uniqueItems: true }
+    : { ...commonFields, schema: { type, uniqueItems: true } };
 }

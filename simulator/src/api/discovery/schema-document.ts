@@ -114,11 +114,11 @@ function defaultKeyword({ defaultValue }: Schema): JsonObject {
 /** The keywords that control how a field's list or map is merged. */
 function mergeKeywords(schema: Schema): JsonObject {
   const strategies = schema.patchStrategies.join(",");
-  const key: Json | undefined = schema.patchMergeKey;
+  const mergeKey: Json | undefined = schema.patchMergeKey;
   return {
     ...(schema.type === "array" ? listKeywords(schema) : {}),
     ...(strategies === "" ? {} : { "x-kubernetes-patch-strategy": strategies }),
-    ...(key === undefined ? {} : { "x-kubernetes-patch-merge-key": key }),
+    ...(mergeKey === undefined ? {} : { "x-kubernetes-patch-merge-key": mergeKey }),
   };
 }
 

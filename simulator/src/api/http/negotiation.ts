@@ -91,12 +91,12 @@ export function chooseSyntax(accept: string): ResponseFormat["syntax"] {
  * kinds, with a different error message.
  */
 function checkBareMediaTypes(entries: readonly AcceptEntry[], { verb }: NegotiationInput): void {
-  const isList = verb === "list" || verb === "watch";
+  const isListOrWatch = verb === "list" || verb === "watch";
   const isSupported = entries.some(
     ({ type }) => type === "*/*" || OBJECT_MEDIA_TYPES.includes(type),
   );
   if (isSupported) return;
-  const supported = isList ? [...MEDIA_TYPES, ...WATCH_MEDIA_TYPES] : MEDIA_TYPES;
+  const supported = isListOrWatch ? [...MEDIA_TYPES, ...WATCH_MEDIA_TYPES] : MEDIA_TYPES;
   throw new StatusError(406, {
     reason: "NotAcceptable",
     message: `406: Not Acceptable\n\nAvailable representations: ${supported.join(", ")}`,
@@ -146,9 +146,9 @@ export function parseAccept(accept: string): readonly AcceptEntry[] {
 }
 
 function parseEntry(text: string): AcceptEntry {
-  const [type = "", ...raw] = text.split(";").map((part) => part.trim());
+  const [type = "", ...rawParams] = text.split(";").map((part) => part.trim());
   const params = new Map(
-    raw.map((param) => {
+    rawParams.map((param) => {
       const index = param.indexOf("=");
       return [
         param.slice(0, index).toLowerCase(),

@@ -32,10 +32,10 @@ export class ResponseWriter implements SlowResponse {
   #isEnding = false;
   #isClosed = false;
   #isWatch = false;
-  #progressAtMs = performance.now();
+  #lastProgressAtMs = performance.now();
   /** When the client last had nothing left to read. Its average read rate is measured from this time. */
-  #startedAtMs = this.#progressAtMs;
-  #writtenBytes = 0;
+  #rateStartMs = this.#lastProgressAtMs;
+  #bytesSinceRateStart = 0;
 
   constructor(connection: Connection, memoryBudget: MemoryBudget) {
     this.#connection = connection;
@@ -46,7 +46,7 @@ export class ResponseWriter implements SlowResponse {
       this.#flushQueue();
     });
     connection.on("close", () => {
-      this.#release();
+      this.#closeAndDropQueue();
     });
   }
 
@@ -69,8 +69,8 @@ export class ResponseWriter implements SlowResponse {
 
   get #isStalled(): boolean {
     const now = performance.now();
-    const allowedMs = STALL_MS + this.#writtenBytes / READ_BYTES_MIN_PER_MS;
-    return now - this.#progressAtMs > STALL_MS || now - this.#startedAtMs > allowedMs;
+    const allowedMs = STALL_MS + this.#bytesSinceRateStart / READ_BYTES_MIN_PER_MS;
+    return now - this.#lastProgressAtMs > STALL_MS || now - this.#rateStartMs > allowedMs;
   }
 
   markAsWatch(): void {
@@ -80,13 +80,13 @@ export class ResponseWriter implements SlowResponse {
   /** Queues bytes. The buffer may be shared with other responses, so it must not be modified. */
   send(bytes: Buffer): void {
     if (this.#isClosed || bytes.length === 0) return;
-    if (this.#queue.length === 0) this.#progressAtMs = performance.now();
+    if (this.#queue.length === 0) this.#lastProgressAtMs = performance.now();
     if (this.unreadBytes === 0) this.#resetReadRate();
     this.#queue.push(bytes);
     this.#queuedBytes += bytes.length;
-    const isNew = this.#memoryBudget.retain(bytes);
+    const isFirstReference = this.#memoryBudget.retain(bytes);
     this.#flushQueue();
-    if (isNew && this.#isWatch && this.unreadBytes > 0) this.#memoryBudget.evictToFit();
+    if (isFirstReference && this.#isWatch && this.unreadBytes > 0) this.#memoryBudget.evictToFit();
   }
 
   /** Ends the response once the queue is written. */
@@ -96,13 +96,13 @@ export class ResponseWriter implements SlowResponse {
   }
 
   disconnect(): void {
-    this.#release();
+    this.#closeAndDropQueue();
     this.#connection.destroy();
   }
 
   #resetReadRate(): void {
-    this.#startedAtMs = performance.now();
-    this.#writtenBytes = 0;
+    this.#rateStartMs = performance.now();
+    this.#bytesSinceRateStart = 0;
   }
 
   #flushQueue(): void {
@@ -110,8 +110,8 @@ export class ResponseWriter implements SlowResponse {
       if (this.#isClosed || this.#isWaitingForDrain) return;
       const chunk = firstBuffer.subarray(this.#writtenOffset, this.#writtenOffset + CHUNK_BYTES);
       this.#writtenOffset += chunk.length;
-      this.#writtenBytes += chunk.length;
-      this.#progressAtMs = performance.now();
+      this.#bytesSinceRateStart += chunk.length;
+      this.#lastProgressAtMs = performance.now();
       this.#isWaitingForDrain = !this.#connection.write(chunk);
       if (this.#writtenOffset === firstBuffer.length) this.#dequeue(firstBuffer);
     }
@@ -128,7 +128,7 @@ export class ResponseWriter implements SlowResponse {
     this.#memoryBudget.release(firstBuffer);
   }
 
-  #release(): void {
+  #closeAndDropQueue(): void {
     this.#isClosed = true;
     this.#memoryBudget.remove(this);
     for (const bytes of this.#queue.splice(0)) this.#memoryBudget.release(bytes);
@@ -179,9 +179,9 @@ const BYTES_MAX = 128 * 1024 * 1024;
 export function createMemoryBudget(): MemoryBudget {
   const responses = new Set<SlowResponse>();
   const referenceCounts = new Map<Buffer, number>();
-  let countedBytes = 0;
-  function isFull(): boolean {
-    let bytes = countedBytes;
+  let queuedAndRequestBytes = 0;
+  function isOverLimit(): boolean {
+    let bytes = queuedAndRequestBytes;
     for (const { bufferedBytes } of responses) bytes += bufferedBytes;
     return bytes > BYTES_MAX;
   }
@@ -195,22 +195,22 @@ export function createMemoryBudget(): MemoryBudget {
     retain(bytes) {
       const previousReferences = referenceCounts.get(bytes) ?? 0;
       referenceCounts.set(bytes, previousReferences + 1);
-      if (previousReferences === 0) countedBytes += bytes.length;
+      if (previousReferences === 0) queuedAndRequestBytes += bytes.length;
       return previousReferences === 0;
     },
     release(bytes) {
       const remainingReferences = (referenceCounts.get(bytes) ?? 0) - 1;
       if (remainingReferences > 0) referenceCounts.set(bytes, remainingReferences);
-      else if (referenceCounts.delete(bytes)) countedBytes -= bytes.length;
+      else if (referenceCounts.delete(bytes)) queuedAndRequestBytes -= bytes.length;
     },
     countRequestBytes(bytes) {
-      countedBytes += bytes;
+      queuedAndRequestBytes += bytes;
     },
     evictToFit() {
-      if (!isFull()) return true;
+      if (!isOverLimit()) return true;
       for (const slowResponse of evictionCandidates(responses)) {
         slowResponse.disconnect();
-        if (!isFull()) return true;
+        if (!isOverLimit()) return true;
       }
       return false;
     },

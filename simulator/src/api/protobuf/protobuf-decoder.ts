@@ -31,7 +31,7 @@ export class ProtobufDecoder {
   /** @throws {Error} when the table beside this file cannot be read. */
   constructor(types: KubernetesTypes) {
     this.#types = types;
-    this.#fieldNamesByType = readTable();
+    this.#fieldNamesByType = readFieldNamesByType();
   }
 
   /**
@@ -71,18 +71,18 @@ export class ProtobufDecoder {
   ): JsonObject {
     if (depth > DEPTH_MAX) throw new WireError("exceeded max depth");
     const names = this.#fieldNamesByType.get(wireTypeName) ?? new Map<number, string>();
-    const groups = groupBy(readFields(message), (field) => field.number);
-    const entries = [...groups].flatMap(([number, fields]): [string, Json][] => {
+    const occurrencesByNumber = groupBy(readFields(message), (field) => field.number);
+    const entries = [...occurrencesByNumber].flatMap(([number, fields]): [string, Json][] => {
       const name = names.get(number);
       const last = fields.at(-1);
       if (name?.startsWith(">") === true) {
-        const inner = { schema, depth: depth + 1, wireTypeName: name.slice(1) };
-        return Object.entries(this.#decodeStruct(bytesOf(last), inner));
+        const inlinedContext = { schema, depth: depth + 1, wireTypeName: name.slice(1) };
+        return Object.entries(this.#decodeStruct(bytesOf(last), inlinedContext));
       }
-      const type = name === undefined ? undefined : schema.properties.get(name);
+      const fieldSchema = name === undefined ? undefined : schema.properties.get(name);
       // Unknown fields, as from a newer client, are dropped like on the real server.
-      if (name === undefined || type === undefined) return [];
-      const value = this.#decodeField(fields, { schema: type, depth: depth + 1 });
+      if (name === undefined || fieldSchema === undefined) return [];
+      const value = this.#decodeField(fields, { schema: fieldSchema, depth: depth + 1 });
       return value === undefined ? [] : [[name, value]];
     });
     return Object.fromEntries(entries);
@@ -172,6 +172,7 @@ function decodeString(bytes: Buffer, format: string): string | undefined {
   }
 }
 
+/** Decodes a time, whose field 1 is the epoch seconds and field 2 the nanoseconds. */
 function decodeTime(bytes: Buffer): string {
   const fields = fieldsByNumber(bytes);
   const seconds = numberOf(fields.get(1));
@@ -180,6 +181,7 @@ function decodeTime(bytes: Buffer): string {
   return time.toISOString();
 }
 
+/** In an `IntOrString` message, field 1 is the type, field 2 the integer and field 3 the string. */
 function decodeIntOrString(bytes: Buffer): Json {
   const fields = fieldsByNumber(bytes);
   const isString = numberOf(fields.get(1)) === 1;
@@ -207,7 +209,7 @@ function numberOf(field: WireField | undefined): number {
   return field === undefined || field.kind === "bytes" ? 0 : Number(field.value);
 }
 
-function readTable(): FieldNamesByType {
+function readFieldNamesByType(): FieldNamesByType {
   const rows: unknown = JSON.parse(readFileSync(WIRE_FIELDS_URL, "utf8"));
   const entries = isJsonObject(rows) ? Object.entries(rows) : [];
   return new Map(

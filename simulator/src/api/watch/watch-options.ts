@@ -27,10 +27,10 @@ export function readWatchOptions(query: URLSearchParams): WatchOptions {
   const timeout = readInteger(query.get("timeoutSeconds"));
   // A watch ignores `limit`. It is parsed only to reject an invalid value, as the real server does.
   readInteger(query.get("limit"));
-  const raw = query.get("resourceVersion") ?? "";
+  const rawResourceVersion = query.get("resourceVersion") ?? "";
   const initialEvents = initialEventsMode(query);
   checkResourceVersionMatch(query, { match: resourceVersionMatchOf(query), initialEvents });
-  const afterRevision = parseResourceVersion(raw);
+  const afterRevision = parseResourceVersion(rawResourceVersion);
   const sendsBookmarks = parseBooleanParameter(query.get("allowWatchBookmarks"));
   return {
     afterRevision,
@@ -56,6 +56,7 @@ function hasNoStartVersion(query: URLSearchParams): boolean {
   return (query.get(MATCH_PARAMETER) ?? "") === "" && (version === "" || version === "0");
 }
 
+/** Reads `resourceVersionMatch`. It defaults to `NotOlderThan` if `sendInitialEvents` defaults to true. */
 function resourceVersionMatchOf(query: URLSearchParams): string {
   const raw = query.get(MATCH_PARAMETER) ?? "";
   return query.has("sendInitialEvents") || !hasNoStartVersion(query) ? raw : NOT_OLDER_THAN;

@@ -48,6 +48,9 @@ const LIMITS = {
   timeoutMs: 30 * 60_000,
 } as const;
 
+/** The longest delay that `setTimeout` supports. */
+const TIMER_DELAY_MAX_MS = 2 ** 31 - 1;
+
 const INITIAL_EVENTS_END = { "k8s.io/initial-events-end": "true" };
 
 /**
@@ -72,7 +75,7 @@ class Watch {
   readonly #context: ClusterContext;
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #unsubscribes: (() => void)[] = [];
-  #isFirst = true;
+  #isFirstEvent = true;
   #isClosed = false;
 
   constructor(request: WatchRequest, client: WatchClient, context: ClusterContext) {
@@ -113,7 +116,7 @@ class Watch {
         this.#sendError(tooLargeVersionError(options.afterRevision, store.revision));
         return;
       }
-      this.#sendObjects();
+      this.#sendExistingObjects();
       return;
     }
     if (options.afterRevision === 0) return;
@@ -125,7 +128,7 @@ class Watch {
     for (const change of changes) this.#sendChange(change);
   }
 
-  #sendObjects(): void {
+  #sendExistingObjects(): void {
     const { resource, namespace, matches, options } = this.#request;
     const { items, revision } = this.#context.store.list(resource, namespace);
     for (const object of items) if (matches(object)) this.#send({ type: "ADDED", object });
@@ -153,7 +156,7 @@ class Watch {
       () => {
         this.end();
       },
-      Math.min(timeoutMs, 2 ** 31 - 1),
+      Math.min(timeoutMs, TIMER_DELAY_MAX_MS),
     );
     this.#timers.push(timeoutTimer);
     if (!sendsBookmarks) return;
@@ -163,7 +166,7 @@ class Watch {
     this.#timers.push(setInterval(sendBookmark, LIMITS.bookmarkMs));
     if (timeoutMs > LIMITS.lastBookmarkMs) {
       this.#timers.push(
-        setTimeout(sendBookmark, Math.min(timeoutMs - LIMITS.lastBookmarkMs, 2 ** 31 - 1)),
+        setTimeout(sendBookmark, Math.min(timeoutMs - LIMITS.lastBookmarkMs, TIMER_DELAY_MAX_MS)),
       );
     }
   }
@@ -199,7 +202,7 @@ class Watch {
     if (this.#isClosed) return;
     try {
       const line = this.#cachedLine(event, change);
-      this.#isFirst = false;
+      this.#isFirstEvent = false;
       if (line === undefined) this.end();
       else this.#write(line);
     } catch (error) {
@@ -218,7 +221,7 @@ class Watch {
   }
 
   #formatLine(event: WatchEvent): Buffer | undefined {
-    const object = this.#request.formatObject(event.object, this.#isFirst);
+    const object = this.#request.formatObject(event.object, this.#isFirstEvent);
     return object === undefined ? undefined : serializeEvent({ type: event.type, object });
   }
 
@@ -249,10 +252,10 @@ function defaultTimeoutMs(): number {
   return Math.round(LIMITS.timeoutMs * (1 + Math.random()));
 }
 
-function tooOldError(requested: number, oldest: number): StatusError {
+function tooOldError(requested: number, storeRevision: number): StatusError {
   return new StatusError(410, {
     reason: "Expired",
-    message: `too old resource version: ${requested} (${oldest})`,
+    message: `too old resource version: ${requested} (${storeRevision})`,
   });
 }
 
@@ -267,8 +270,8 @@ export function crdChangeStopsWatch(
   if (!isCustom || change.location.name !== `${plural}.${group}`) return false;
   const { kind, object, before } = change;
   if (kind === "deleted" || before === undefined) return true;
-  const watchedPaths = [["spec"], ["status", "acceptedNames"]];
-  return watchedPaths.some(
+  const comparedPaths = [["spec"], ["status", "acceptedNames"]];
+  return comparedPaths.some(
     (path) => !isJsonEqual(objectAt(before, ...path), objectAt(object, ...path)),
   );
 }
