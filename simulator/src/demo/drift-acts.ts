@@ -38,14 +38,14 @@ export async function runManualEdit(demo: DemoContext): Promise<undefined> {
   narrator.printCommand("kubectl -n shop edit deployment web");
   narrator.printLines(EDIT_LINES);
   narrator.resetClock();
-  const before = feed.current();
-  const tookMs = await writeAndWait(demo, { manager: EDIT_MANAGER, patch: EDIT_PATCH });
+  const statusBeforeEdit = feed.current();
+  const tookMs = await patchAndWaitForRevert(demo, { manager: EDIT_MANAGER, patch: EDIT_PATCH });
   await feed.until(({ drift }) => drift.some(({ manager }) => manager === EDIT_MANAGER));
-  await narrateUntil(demo, before, ({ inSync }) => inSync);
+  await narrateUntil(demo, statusBeforeEdit, ({ inSync }) => inSync);
   await narrator.printParagraphs([
     `${tookMs} ms after the edit, the Deployment matched Git again. The added variable is gone too, which a plain “kubectl apply” would have kept. The agent also commits a drift report to a separate branch. Who changed what, and when, comes from the object's managedFields:`,
   ]);
-  const { command, text } = await readReport(demo, EDIT_MANAGER);
+  const { command, text } = await waitForReport(demo, EDIT_MANAGER);
   narrator.printCommand(command);
   narrator.printQuote(excerptReport(text));
   await narrator.printParagraphs([
@@ -79,7 +79,7 @@ export async function runFight(demo: DemoContext): Promise<undefined> {
   await narrator.printParagraphs(FIGHT_INTRO);
   narrator.resetClock();
   for (let count = 1; count <= WRITE_COUNT; count += 1) {
-    const tookMs = await writeAndWait(demo, {
+    const tookMs = await patchAndWaitForRevert(demo, {
       manager: SCALER_MANAGER,
       patch: { spec: { replicas: 1 } },
     });
@@ -94,7 +94,7 @@ export async function runFight(demo: DemoContext): Promise<undefined> {
   }
   narrator.printLines([]);
   await narrator.printParagraphs(FIGHT_SUMMARY);
-  const { command, text } = await readReport(demo, SCALER_MANAGER);
+  const { command, text } = await waitForReport(demo, SCALER_MANAGER);
   narrator.printCommand(command);
   narrator.printQuote(rowsForManager(SCALER_MANAGER, text).join("\n"));
   await feed.until(({ inSync }) => inSync);
@@ -112,15 +112,15 @@ const POLL_MS = 5;
  *
  * @returns the milliseconds from the response to the revert.
  */
-async function writeAndWait(
+async function patchAndWaitForRevert(
   demo: DemoContext,
   write: { readonly manager: string; readonly patch: JsonObject },
 ): Promise<number> {
   const { environment, kubeconfig, now, pause } = demo;
-  const before = await readWebSpec(demo);
+  const originalSpec = await readWebSpec(demo);
   await environment.patchAs({ ...write, kubeconfig, target: WEB_API_PATH });
   const writtenAtMs = now();
-  while (!isJsonEqual(await readWebSpec(demo), before)) {
+  while (!isJsonEqual(await readWebSpec(demo), originalSpec)) {
     await pause(POLL_MS);
   }
   return now() - writtenAtMs;
@@ -159,14 +159,13 @@ interface DriftReportFile {
  * Polls the report branch until the drift report names `manager`. It has no time limit of its own, and
  * relies on the one that `runner.ts` sets for each act.
  */
-async function readReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
+async function waitForReport(demo: DemoContext, manager: string): Promise<DriftReportFile> {
   const { config, clusterName, ports } = demo.agent.stackOf(SHOP_STACK).setup;
   const { branch, path } = config.reports;
-  // `markdown` is the path of the Markdown report on the branch.
-  const { markdown } = reportPaths({ path, cluster: clusterName, stack: config.name });
+  const { markdown: reportPath } = reportPaths({ path, cluster: clusterName, stack: config.name });
   for (;;) {
-    const text = (await ports.reportBranch.readFiles([markdown])).get(markdown) ?? "";
-    if (text.includes(manager)) return { command: `git show ${branch}:${markdown}`, text };
+    const text = (await ports.reportBranch.readFiles([reportPath])).get(reportPath) ?? "";
+    if (text.includes(manager)) return { command: `git show ${branch}:${reportPath}`, text };
     await demo.pause(REPORT_POLL_MS);
   }
 }

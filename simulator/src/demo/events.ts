@@ -24,7 +24,7 @@ export interface DemoEvent {
 
 interface StatusChange {
   /** The objects of `previous`, by id. */
-  readonly before: ReadonlyMap<string, ObjectStatus>;
+  readonly previousObjects: ReadonlyMap<string, ObjectStatus>;
   readonly previous: StackStatus | undefined;
   readonly next: StackStatus;
   readonly displayName: ObjectNamer;
@@ -39,10 +39,10 @@ export function findEvents(
   previous: StackStatus | undefined,
   next: StackStatus,
 ): readonly DemoEvent[] {
-  const before = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  const change: StatusChange = { before, previous, next, displayName: nameObjects(next) };
+  const previousObjects = new Map(previous?.objects.map((each) => [each.id, each] as const));
+  const change: StatusChange = { previousObjects, previous, next, displayName: nameObjects(next) };
   return [
-    ...settledEvents(change),
+    ...runningEvents(change),
     ...appliedEvents(change),
     ...waitEvents(change),
     ...stallEvents(change),
@@ -52,10 +52,10 @@ export function findEvents(
 }
 
 /** One `running` event per tier, for the objects that have just finished rolling out. */
-function settledEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
+function runningEvents({ previousObjects, next, displayName }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, tierObjects]) => {
     const settledObjects = tierObjects.filter((object) => {
-      const previousObject = before.get(object.id);
+      const previousObject = previousObjects.get(object.id);
       return isSettled(object) && previousObject !== undefined && !isSettled(previousObject);
     });
     return combinedEvent(
@@ -70,16 +70,17 @@ function withVersion(name: string, { declared }: ObjectStatus["version"]): strin
   return declared === null ? name : `${name} ${declared}`;
 }
 
-function appliedEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
+function appliedEvents({ previousObjects, next, displayName }: StatusChange): readonly DemoEvent[] {
   return groupByTier(next.objects).flatMap(([, tierObjects]) => {
     const appliedObjects = tierObjects.filter(
-      ({ id, appliedRevision }) => appliedRevision !== (before.get(id)?.appliedRevision ?? ""),
+      ({ id, appliedRevision }) =>
+        appliedRevision !== (previousObjects.get(id)?.appliedRevision ?? ""),
     );
     return combinedEvent(
       "applied",
       "strong",
       appliedObjects.map((object) =>
-        withVersionChange(displayName(object.id), object, before.get(object.id)),
+        withVersionChange(displayName(object.id), object, previousObjects.get(object.id)),
       ),
     );
   });
@@ -89,9 +90,9 @@ function appliedEvents({ before, next, displayName }: StatusChange): readonly De
 function withVersionChange(
   name: string,
   { version }: ObjectStatus,
-  before: ObjectStatus | undefined,
+  previousObject: ObjectStatus | undefined,
 ): string {
-  const from = before?.version.running.join(" and ") ?? "";
+  const from = previousObject?.version.running.join(" and ") ?? "";
   const to = version.declared ?? "";
   return from === "" || to === "" || from === to ? name : `${name} ${from} → ${to}`;
 }
@@ -104,9 +105,9 @@ function combinedEvent(
   return names.length === 0 ? [] : [{ label, tone, text: names.join(", ") }];
 }
 
-function waitEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
+function waitEvents({ previousObjects, next, displayName }: StatusChange): readonly DemoEvent[] {
   return next.objects
-    .filter(({ id }) => (before.get(id)?.blockers.length ?? 0) === 0)
+    .filter(({ id }) => (previousObjects.get(id)?.blockers.length ?? 0) === 0)
     .flatMap(({ id, blockers }) =>
       blockers.map((each) => ({
         label: "waits",
@@ -116,9 +117,9 @@ function waitEvents({ before, next, displayName }: StatusChange): readonly DemoE
     );
 }
 
-function stallEvents({ before, next, displayName }: StatusChange): readonly DemoEvent[] {
+function stallEvents({ previousObjects, next, displayName }: StatusChange): readonly DemoEvent[] {
   const stalledObjects = next.objects.filter(
-    ({ id, phase }) => phase === "Stalled" && before.get(id)?.phase !== "Stalled",
+    ({ id, phase }) => phase === "Stalled" && previousObjects.get(id)?.phase !== "Stalled",
   );
   return stalledObjects.map(({ id, cause }) => ({
     label: "stalled",
@@ -137,8 +138,8 @@ function driftEvents({ previous, next, displayName }: StatusChange): readonly De
 
 function inSyncEvents({ previous, next }: StatusChange): readonly DemoEvent[] {
   const { inSync, objects, revision } = next;
-  const isNew = previous?.inSync !== true || previous.revision !== revision;
-  if (!inSync || !isNew) return [];
+  const isNewlyInSync = previous?.inSync !== true || previous.revision !== revision;
+  if (!inSync || !isNewlyInSync) return [];
   const text = `at ${shortCommit(revision)}, ${countText(objects.length, "object")}`;
   return [{ label: "in sync", tone: "good", text }];
 }

@@ -58,11 +58,11 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
   const edges = demo.agent.readEdges();
   const skewedIds = new Set<string>();
   let checkCount = 0;
-  const stop = feed.watch((status) => {
+  const stopWatching = feed.watch((status) => {
     checkCount += 1;
     for (const id of findVersionSkew(status, edges)) skewedIds.add(id);
   });
-  const before = feed.current();
+  const statusBeforeCommit = feed.current();
   const { commit, changes } = await environment.commitEdit({
     repository,
     message: COMMIT_MESSAGE,
@@ -71,8 +71,12 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
   narrator.resetClock();
   narrator.printCommand(`git commit -am "${COMMIT_MESSAGE}"`);
   narrator.printLines(changedLines(changes));
-  await narrateUntil(demo, before, ({ inSync, revision }) => inSync && revision === commit);
-  stop();
+  await narrateUntil(
+    demo,
+    statusBeforeCommit,
+    ({ inSync, revision }) => inSync && revision === commit,
+  );
+  stopWatching();
   if (skewedIds.size > 0) {
     return `${[...skewedIds].join(", ")} ran a newer version than its dependency`;
   }
@@ -89,9 +93,9 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
 export function changedLines(files: readonly EditedFile[]): readonly Line[] {
   const width = Math.max(0, ...files.map(({ path }) => path.length));
   return files.flatMap(({ path, before, after }) => {
-    const lines = after.split("\n");
+    const newLines = after.split("\n");
     return before.split("\n").flatMap((line, index): readonly Line[] => {
-      const newLine = lines[index] ?? "";
+      const newLine = newLines[index] ?? "";
       if (newLine === line) return [];
       return [
         [
@@ -105,9 +109,9 @@ export function changedLines(files: readonly EditedFile[]): readonly Line[] {
 }
 
 /** The changed end of a line, from the last separator before the first difference. */
-function changedSuffix(before: string, newLine: string): string {
+function changedSuffix(oldLine: string, newLine: string): string {
   let commonLength = 0;
-  while (commonLength < newLine.length && newLine[commonLength] === before[commonLength]) {
+  while (commonLength < newLine.length && newLine[commonLength] === oldLine[commonLength]) {
     commonLength += 1;
   }
   const from =
@@ -145,13 +149,13 @@ function versionsOf(object: ObjectStatus | undefined): readonly Version[] {
   return (object?.version.running ?? []).flatMap((text) => parseVersion(text) ?? []);
 }
 
-const SHOP_IMAGE = /(?<=^\s*image: \S+:\d+\.)\d+\.\d+$/gm;
-const ELASTIC_VERSION = /(?<=^\s*version: \d+\.)\d+\.\d+$/gm;
+const SHOP_MINOR_AND_PATCH = /(?<=^\s*image: \S+:\d+\.)\d+\.\d+$/gm;
+const ELASTIC_MINOR_AND_PATCH = /(?<=^\s*version: \d+\.)\d+\.\d+$/gm;
 
 /** Raises each version in a file of the example to the next minor version. */
 export function raiseVersions(path: string, text: string): string {
-  if (path.startsWith("shop/")) return text.replaceAll(SHOP_IMAGE, nextMinor);
-  if (path.startsWith("elastic/")) return text.replaceAll(ELASTIC_VERSION, nextMinor);
+  if (path.startsWith("shop/")) return text.replaceAll(SHOP_MINOR_AND_PATCH, nextMinor);
+  if (path.startsWith("elastic/")) return text.replaceAll(ELASTIC_MINOR_AND_PATCH, nextMinor);
   return text;
 }
 

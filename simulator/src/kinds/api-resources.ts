@@ -41,18 +41,18 @@ const SUBRESOURCES: readonly Subresource["name"][] = [
  */
 export function readApiResources(): readonly ApiResource[] {
   const table: unknown = JSON.parse(readFileSync(RESOURCES_URL, "utf8"));
-  const versions = Array.isArray(table) ? table.filter(isJsonObject) : [];
-  return versions.flatMap((each) =>
+  const groupVersionEntries = Array.isArray(table) ? table.filter(isJsonObject) : [];
+  return groupVersionEntries.flatMap((each) =>
     listAt(each, "resources")
       .filter(isJsonObject)
       .map((row) => parseResource(row, each)),
   );
 }
 
-function parseResource(row: JsonObject, version: JsonObject): ApiResource {
+function parseResource(row: JsonObject, groupVersionEntry: JsonObject): ApiResource {
   const groupVersion = {
-    group: textAt(version, "group") ?? "",
-    version: textAt(version, "version") ?? "",
+    group: textAt(groupVersionEntry, "group") ?? "",
+    version: textAt(groupVersionEntry, "version") ?? "",
   };
   const kind = textAt(row, "kind") ?? "";
   const subresources = listAt(row, "subresources").filter(isJsonObject);
@@ -71,20 +71,20 @@ function parseResource(row: JsonObject, version: JsonObject): ApiResource {
 
 /**
  * Parses a subresource entry of `resources.json`. An entry omits its kind, group and version if they are
- * those of the parent resource, `owner`.
+ * those of its parent resource.
  */
 function parseSubresource(
   entry: JsonObject,
-  owner: { readonly group: string; readonly version: string; readonly kind: string },
+  parentResource: { readonly group: string; readonly version: string; readonly kind: string },
 ): Subresource[] {
   const name = SUBRESOURCES.find((each) => each === textAt(entry, "name"));
   if (name === undefined) return [];
   return [
     {
       name,
-      kind: textAt(entry, "kind") ?? owner.kind,
-      group: textAt(entry, "group") ?? owner.group,
-      version: textAt(entry, "version") ?? owner.version,
+      kind: textAt(entry, "kind") ?? parentResource.kind,
+      group: textAt(entry, "group") ?? parentResource.group,
+      version: textAt(entry, "version") ?? parentResource.version,
       verbs: entry["verbs"] === undefined ? SUBRESOURCE_VERBS : textsAt(entry, "verbs"),
     },
   ];

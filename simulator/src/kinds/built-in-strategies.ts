@@ -88,14 +88,14 @@ const GENERATION_RULES: ReadonlyMap<string, Strategy["generation"]> = new Map([
   ["ValidatingWebhookConfiguration.admissionregistration.k8s.io", "spec"],
 ]);
 
-const withIngressClass = withDefaultClass({
+const withDefaultIngressClass = withDefaultClass({
   group: "networking.k8s.io",
   plural: "ingressclasses",
   annotation: "ingressclass.kubernetes.io/is-default-class",
   field: "ingressClassName",
 });
 
-const withStorageClass = withDefaultClass({
+const withDefaultStorageClass = withDefaultClass({
   ...STORAGE_CLASSES,
   annotation: "storageclass.kubernetes.io/is-default-class",
   field: "storageClassName",
@@ -119,11 +119,11 @@ export function builtInStrategy(apiResource: ApiResource, schema: Schema): Strat
 }
 
 function prepareIngress(object: JsonObject, context: ClusterContext): JsonObject {
-  return withIngressClass(withoutStatus(object), context);
+  return withDefaultIngressClass(withoutStatus(object), context);
 }
 
 function prepareClaim(object: JsonObject, context: ClusterContext): JsonObject {
-  const withClass = withStorageClass(withoutStatus(object), context);
+  const withClass = withDefaultStorageClass(withoutStatus(object), context);
   return withFinalizer("kubernetes.io/pvc-protection")(withClass, context);
 }
 
@@ -135,7 +135,7 @@ type Prepare = Strategy["prepareCreate"];
 
 const NOT_READY_TAINT: JsonObject = { key: "node.kubernetes.io/not-ready", effect: "NoSchedule" };
 
-/** Adds a protection finalizer to a new object. */
+/** Returns a step that adds a protection finalizer to a new object. */
 function withFinalizer(name: string): Prepare {
   return (object) => {
     const finalizers = listAt(object, "metadata", "finalizers");
@@ -195,10 +195,10 @@ function keepSpec(next: JsonObject, live: JsonObject): JsonObject {
 /** Adds the current storage version to `status.storedVersions`. */
 function addStoredVersion(next: JsonObject, live: JsonObject): JsonObject {
   const storedVersions = listAt(live, "status", "storedVersions");
-  const version = listAt(next, "spec", "versions").find(
+  const storageVersion = listAt(next, "spec", "versions").find(
     (each) => objectAt(each)?.["storage"] === true,
   );
-  const name = textAt(version, "name");
+  const name = textAt(storageVersion, "name");
   if (name === undefined || storedVersions.includes(name)) return next;
   const status = { ...objectAt(next, "status"), storedVersions: [...storedVersions, name] };
   return { ...next, status };

@@ -99,10 +99,10 @@ function deprecationOf(crd: JsonObject, version: JsonObject): { readonly depreca
 
 function subresourcesOf(
   version: JsonObject,
-  owner: { readonly group: string; readonly version: string; readonly kind: string },
+  parentResource: { readonly group: string; readonly version: string; readonly kind: string },
 ): readonly Subresource[] {
   const declaredSubresources = objectAt(version, "subresources");
-  const status: Subresource = { name: "status", ...owner, verbs: SUBRESOURCE_VERBS };
+  const status: Subresource = { name: "status", ...parentResource, verbs: SUBRESOURCE_VERBS };
   const scale: Subresource = {
     name: "scale",
     kind: "Scale",
@@ -161,8 +161,8 @@ export function customStrategy(kind: CustomKind, timeMsMax?: number): Strategy {
 
 /** Normalizes metadata through the `ObjectMeta` Go struct, which drops nulls and empty maps. */
 function withNormalizedMetadata(object: JsonObject, schema: Schema): JsonObject {
-  const type = schema.properties.get("metadata");
+  const metadataSchema = schema.properties.get("metadata");
   const metadata = objectAt(object, "metadata");
-  if (type === undefined || metadata === undefined) return object;
-  return { ...object, metadata: decodeTyped(metadata, type).object };
+  if (metadataSchema === undefined || metadata === undefined) return object;
+  return { ...object, metadata: decodeTyped(metadata, metadataSchema).object };
 }

@@ -112,8 +112,8 @@ function rescaledReason(replicas: number): Pick<ConditionUpdate, "reason" | "mes
 
 function rescale(autoscaler: JsonObject, target: JsonObject, replicas: number): readonly Write[] {
   const isScaleUp = (numberAt(target, "spec", "replicas") ?? 0) < replicas;
-  const bound = isScaleUp ? "below Spec.MinReplicas" : "above Spec.MaxReplicas";
-  const message = `New size: ${replicas}; reason: Current number of replicas ${bound}`;
+  const violatedLimit = isScaleUp ? "below Spec.MinReplicas" : "above Spec.MaxReplicas";
+  const message = `New size: ${replicas}; reason: Current number of replicas ${violatedLimit}`;
   return [
     { kind: "patch", target, patch: { spec: { replicas } }, subresource: "scale" },
     normalEvent(autoscaler, "SuccessfulRescale", message),

@@ -65,8 +65,8 @@ function affectedObjects(change: Change, view: ClusterView): readonly ObjectLoca
 /** The inputs for reconciling one DaemonSet. */
 interface DaemonSetState {
   readonly daemonSet: JsonObject;
-  /** Names of the nodes that should have a pod. */
-  readonly nodes: readonly string[];
+  /** The nodes that should have a pod. */
+  readonly eligibleNodeNames: readonly string[];
   readonly pods: readonly JsonObject[];
   /** The hash of the current revision. */
   readonly hash: string;
@@ -90,12 +90,12 @@ function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult
   const nodeWrites = manageNodePods(state);
   const podWrites = nodeWrites.length > 0 ? nodeWrites : rollingUpdate(state);
   if (podWrites.length > 0) return { writes: podWrites };
-  const hashes = new Set([
+  const hashesInUse = new Set([
     state.hash,
     ...state.pods.map((pod) => labelOf(pod, REVISION_HASH_LABEL)),
   ]);
   const revisionsInUse = history.revisions.filter((each) =>
-    hashes.has(hashOf(each, revisionMetadata)),
+    hashesInUse.has(hashOf(each, revisionMetadata)),
   );
   return {
     writes: [
@@ -110,7 +110,7 @@ function stateOf(daemonSet: JsonObject, hash: string, view: ClusterView): Daemon
   const template = podTemplateOf(daemonSet) ?? {};
   return {
     daemonSet,
-    nodes: view
+    eligibleNodeNames: view
       .list(NODES)
       .filter((node) => matchesNode(template, node))
       .map((node) => idOf(node).name),
@@ -126,18 +126,18 @@ function stateOf(daemonSet: JsonObject, hash: string, view: ClusterView): Daemon
  * nodes that should not have one.
  */
 function manageNodePods(state: DaemonSetState): readonly Write[] {
-  const { daemonSet, nodes, pods, hash, view } = state;
+  const { daemonSet, eligibleNodeNames, pods, hash, view } = state;
   const livePods = pods.filter((pod) => !isTerminating(pod));
   const failedPods = livePods.filter(isFinished);
   const nodesSeen = new Set<string>();
   const excessPods = livePods.filter((pod) => {
     const node = nodeOfDaemonPod(pod);
-    const isExtra = !nodes.includes(node) || nodesSeen.has(node);
+    const isExtra = !eligibleNodeNames.includes(node) || nodesSeen.has(node);
     nodesSeen.add(node);
     return isExtra && !failedPods.includes(pod);
   });
   const nodesWithPod = new Set(pods.map(nodeOfDaemonPod));
-  const createWrites = nodes
+  const createWrites = eligibleNodeNames
     .filter((node) => !nodesWithPod.has(node))
     .flatMap((node) => {
       const name = generatedName(`${idOf(daemonSet).name}-`, view);
@@ -165,7 +165,7 @@ function manageNodePods(state: DaemonSetState): readonly Write[] {
  * Deletes outdated pods within `maxUnavailable`, starting with those that are already unavailable.
  */
 function rollingUpdate(state: DaemonSetState): readonly Write[] {
-  const { daemonSet, nodes, pods, hash } = state;
+  const { daemonSet, eligibleNodeNames, pods, hash } = state;
   if (textAt(daemonSet, "spec", "updateStrategy", "type") === "OnDelete") return [];
   const configuredMaxUnavailable = valueAt(
     daemonSet,
@@ -176,18 +176,19 @@ function rollingUpdate(state: DaemonSetState): readonly Write[] {
   );
   const maxUnavailable = Math.max(
     1,
-    resolveIntOrPercent(configuredMaxUnavailable ?? 1, nodes.length, "up"),
+    resolveIntOrPercent(configuredMaxUnavailable ?? 1, eligibleNodeNames.length, "up"),
   );
   const deletionBudget =
-    maxUnavailable - (nodes.length - pods.filter((pod) => isPodAvailable(state, pod)).length);
+    maxUnavailable -
+    (eligibleNodeNames.length - pods.filter((pod) => isPodAvailable(state, pod)).length);
   const outdatedPods = pods.filter(
     (pod) => !isTerminating(pod) && labelOf(pod, REVISION_HASH_LABEL) !== hash,
   );
   const unavailablePods = outdatedPods.filter((pod) => !isPodAvailable(state, pod));
-  const availablePods = outdatedPods
+  const availablePodsToDelete = outdatedPods
     .filter((pod) => isPodAvailable(state, pod))
     .slice(0, Math.max(0, deletionBudget));
-  return [...unavailablePods, ...availablePods].flatMap((pod) => deletePod(daemonSet, pod));
+  return [...unavailablePods, ...availablePodsToDelete].flatMap((pod) => deletePod(daemonSet, pod));
 }
 
 function isPodAvailable({ minReadySeconds, view }: DaemonSetState, pod: JsonObject): boolean {
@@ -196,21 +197,21 @@ function isPodAvailable({ minReadySeconds, view }: DaemonSetState, pod: JsonObje
 
 /** @see https://kubernetes.io/docs/reference/kubernetes-api/workload-resources/daemon-set-v1/#DaemonSetStatus */
 function statusOf(state: DaemonSetState): JsonObject {
-  const { daemonSet, nodes, hash } = state;
+  const { daemonSet, eligibleNodeNames, hash } = state;
   const pods = state.pods.filter((pod) => !isTerminating(pod));
-  const scheduledPods = pods.filter((pod) => nodes.includes(nodeOfDaemonPod(pod)));
-  const available = scheduledPods.filter((pod) => isPodAvailable(state, pod)).length;
+  const scheduledPods = pods.filter((pod) => eligibleNodeNames.includes(nodeOfDaemonPod(pod)));
+  const availableCount = scheduledPods.filter((pod) => isPodAvailable(state, pod)).length;
   return omitUndefined({
     currentNumberScheduled: scheduledPods.length,
     numberMisscheduled: pods.length - scheduledPods.length,
-    desiredNumberScheduled: nodes.length,
+    desiredNumberScheduled: eligibleNodeNames.length,
     numberReady: scheduledPods.filter(isReady).length,
     observedGeneration: numberAt(daemonSet, "metadata", "generation"),
     updatedNumberScheduled: omitZero(
       scheduledPods.filter((pod) => labelOf(pod, REVISION_HASH_LABEL) === hash).length,
     ),
-    numberAvailable: omitZero(available),
-    numberUnavailable: omitZero(nodes.length - available),
+    numberAvailable: omitZero(availableCount),
+    numberUnavailable: omitZero(eligibleNodeNames.length - availableCount),
     collisionCount: numberAt(daemonSet, "status", "collisionCount"),
   });
 }

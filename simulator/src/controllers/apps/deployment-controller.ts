@@ -183,12 +183,12 @@ function createCurrentReplicaSet(state: DeploymentState): readonly Write[] {
   const replicas = allowedCurrentReplicas(spec, replicaSets);
   const replicaSet = newReplicaSet(deployment, spec, { revision, replicas });
   const { name } = idOf(replicaSet);
-  const { conditions: _, ...counts } = deploymentStatus(state);
+  const { conditions: _, ...statusWithoutConditions } = deploymentStatus(state);
   return [
     create(replicaSet),
     ...(replicas === 0 ? [] : [scaledEvent(deployment, name, { from: 0, to: replicas })]),
     ...writeDeployment(state, `${revision}`, {
-      ...counts,
+      ...statusWithoutConditions,
       conditions: withCreatedCondition(state, name),
     }),
   ];
@@ -260,11 +260,11 @@ function scaleReplicaSet(
 function cleanUpHistory({ spec, replicaSets }: DeploymentState): readonly Write[] {
   if (spec.historyLimit === undefined) return [];
   const liveReplicaSets = replicaSets.old.filter((each) => !isTerminating(each));
-  const excess = liveReplicaSets.length - spec.historyLimit;
-  if (excess <= 0) return [];
+  const excessCount = liveReplicaSets.length - spec.historyLimit;
+  if (excessCount <= 0) return [];
   return liveReplicaSets
     .toSorted((a, b) => revisionOf(a) - revisionOf(b))
-    .slice(0, excess)
+    .slice(0, excessCount)
     .filter((each) => replicasOf(each) === 0 && statusCount(each, "replicas") === 0)
     .map((each) => remove(each));
 }

@@ -50,9 +50,9 @@ export function splitReplicaSets(
   ownedReplicaSets: readonly JsonObject[],
 ): ReplicaSets {
   const oldestFirst = ownedReplicaSets.toSorted(compareByCreation);
-  const template = withoutHash(podTemplateOf(deployment));
+  const template = withoutHashLabel(podTemplateOf(deployment));
   const current = oldestFirst.find((each) =>
-    isJsonEqual(withoutHash(podTemplateOf(each)), template),
+    isJsonEqual(withoutHashLabel(podTemplateOf(each)), template),
   );
   return { current, old: oldestFirst.filter((each) => each !== current) };
 }
@@ -153,7 +153,7 @@ function copiedAnnotations(deployment: JsonObject): JsonObject {
   return Object.fromEntries(all.filter(([key]) => !ANNOTATIONS_TO_SKIP.has(key)));
 }
 
-function withoutHash(template: JsonObject | undefined): JsonObject {
+function withoutHashLabel(template: JsonObject | undefined): JsonObject {
   const labels = Object.entries(objectAt(template, "metadata", "labels") ?? {});
   const otherLabels = Object.fromEntries(labels.filter(([key]) => key !== TEMPLATE_HASH_LABEL));
   const metadata = omitUndefined({
@@ -164,10 +164,10 @@ function withoutHash(template: JsonObject | undefined): JsonObject {
 }
 
 function compareByCreation(a: JsonObject, b: JsonObject): number {
-  return ageKey(a) < ageKey(b) ? -1 : 1;
+  return creationSortKey(a) < creationSortKey(b) ? -1 : 1;
 }
 
-function ageKey(object: JsonObject): string {
+function creationSortKey(object: JsonObject): string {
   return `${textAt(object, "metadata", "creationTimestamp") ?? ""} ${idOf(object).name}`;
 }
 
@@ -181,8 +181,8 @@ export function replicasOf(replicaSet: JsonObject): number {
   return numberAt(replicaSet, "spec", "replicas") ?? 1;
 }
 
-export function statusCount(replicaSet: JsonObject | undefined, count: string): number {
-  return numberAt(replicaSet, "status", count) ?? 0;
+export function statusCount(replicaSet: JsonObject | undefined, field: string): number {
+  return numberAt(replicaSet, "status", field) ?? 0;
 }
 
 export function sum(numbers: readonly number[]): number {
@@ -298,14 +298,14 @@ function resolveRollingLimits(
 ): Pick<DeploymentSpec, "maxSurge" | "maxUnavailable"> {
   const rollingUpdate = valueAt(deployment, "spec", "strategy", "rollingUpdate");
   const maxSurge = resolveIntOrPercent(valueAt(rollingUpdate, "maxSurge"), replicas, "up");
-  const unavailable = resolveIntOrPercent(
+  const configuredMaxUnavailable = resolveIntOrPercent(
     valueAt(rollingUpdate, "maxUnavailable"),
     replicas,
     "down",
   );
   // If `maxSurge` and `maxUnavailable` both round to zero, the rollout could never progress, so allow
   // one unavailable pod.
-  const maxUnavailable = maxSurge + unavailable === 0 ? 1 : unavailable;
+  const maxUnavailable = maxSurge + configuredMaxUnavailable === 0 ? 1 : configuredMaxUnavailable;
   return { maxSurge, maxUnavailable: Math.min(maxUnavailable, replicas) };
 }
 

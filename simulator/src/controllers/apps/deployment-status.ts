@@ -164,10 +164,10 @@ function updateProgressingCondition(
   if (spec.deadlineSeconds === undefined) {
     return conditions.filter((each) => textAt(each, "type") !== "Progressing");
   }
-  const current = findCondition(conditions, "Progressing");
+  const oldCondition = findCondition(conditions, "Progressing");
   const wasComplete =
     numberAt(counts, "replicas") === numberAt(counts, "updatedReplicas") &&
-    textAt(current, "reason") === "NewReplicaSetAvailable";
+    textAt(oldCondition, "reason") === "NewReplicaSetAvailable";
   if (spec.isPaused || wasComplete) return conditions;
   if (areAllReplicasUpdated(spec, counts)) {
     return setDeploymentCondition(
@@ -183,10 +183,13 @@ function updateProgressingCondition(
       reason: "ReplicaSetUpdated",
       message: `${conditionSubject(state)} is progressing.`,
     };
-    const next = keepTransitionTime(current, progressingCondition(now, "True", reasonAndMessage));
-    return [...conditions.filter((each) => each !== current), next];
+    const newCondition = keepTransitionTime(
+      oldCondition,
+      progressingCondition(now, "True", reasonAndMessage),
+    );
+    return [...conditions.filter((each) => each !== oldCondition), newCondition];
   }
-  if (!isPastDeadline(current, spec.deadlineSeconds, state)) return conditions;
+  if (!isPastDeadline(oldCondition, spec.deadlineSeconds, state)) return conditions;
   return setDeploymentCondition(
     conditions,
     progressingCondition(now, "False", {
@@ -255,14 +258,14 @@ function areAllReplicasUpdated(spec: DeploymentSpec, counts: JsonObject): boolea
 function hasProgressed(counts: JsonObject, deployment: JsonObject): boolean {
   const oldStatus = objectAt(deployment, "status") ?? {};
   return (
-    oldReplicas(counts) < oldReplicas(oldStatus) ||
+    outdatedReplicaCount(counts) < outdatedReplicaCount(oldStatus) ||
     ["updatedReplicas", "readyReplicas", "availableReplicas"].some(
       (key) => (numberAt(counts, key) ?? 0) > (numberAt(oldStatus, key) ?? 0),
     )
   );
 }
 
-function oldReplicas(counts: JsonObject): number {
+function outdatedReplicaCount(counts: JsonObject): number {
   return (numberAt(counts, "replicas") ?? 0) - (numberAt(counts, "updatedReplicas") ?? 0);
 }
 

@@ -95,20 +95,22 @@ function statusOf(state: StatefulSetState): JsonObject {
   const currentCount = livePods.filter((pod) => podRevision(pod) === currentRevision).length;
   const readyCount = pods.filter(isReady).length;
   const isComplete = [pods.length, updatedCount, readyCount].every((count) => count === replicas);
-  const advancesRevision = isComplete && !isOnDelete;
+  const shouldAdvanceCurrentRevision = isComplete && !isOnDelete;
   const conditions = conditionsOf(statefulSet);
-  const counts = omitUndefined({
+  const statusWithoutConditions = omitUndefined({
     observedGeneration: numberAt(statefulSet, "metadata", "generation") ?? 1,
     replicas: pods.length,
     readyReplicas: omitZero(readyCount),
-    currentReplicas: omitZero(advancesRevision ? updatedCount : currentCount),
+    currentReplicas: omitZero(shouldAdvanceCurrentRevision ? updatedCount : currentCount),
     updatedReplicas: omitZero(updatedCount),
     availableReplicas: pods.filter((pod) => isAvailable(pod, minReadySeconds, state.now)).length,
-    currentRevision: advancesRevision ? updateRevision : currentRevision,
+    currentRevision: shouldAdvanceCurrentRevision ? updateRevision : currentRevision,
     updateRevision,
     collisionCount: numberAt(statefulSet, "status", "collisionCount") ?? 0,
   });
-  return conditions.length === 0 ? counts : { ...counts, conditions };
+  return conditions.length === 0
+    ? statusWithoutConditions
+    : { ...statusWithoutConditions, conditions };
 }
 
 function reportError(
@@ -160,8 +162,10 @@ function statefulSetState(
 ): StatefulSetState {
   const updateRevision =
     history.updateRevision === undefined ? "" : idOf(history.updateRevision).name;
-  const current = textAt(statefulSet, "status", "currentRevision");
-  const currentRevisionExists = history.revisions.some((each) => idOf(each).name === current);
+  const revisionInStatus = textAt(statefulSet, "status", "currentRevision");
+  const currentRevisionExists = history.revisions.some(
+    (each) => idOf(each).name === revisionInStatus,
+  );
   return {
     statefulSet,
     replicas: numberAt(statefulSet, "spec", "replicas") ?? 1,
@@ -172,7 +176,8 @@ function statefulSetState(
     minReadySeconds: numberAt(statefulSet, "spec", "minReadySeconds") ?? 0,
     pods: podsByOrdinal(statefulSet, view),
     history,
-    currentRevision: current !== undefined && currentRevisionExists ? current : updateRevision,
+    currentRevision:
+      revisionInStatus !== undefined && currentRevisionExists ? revisionInStatus : updateRevision,
     updateRevision,
     now: view.now,
   };
@@ -263,14 +268,14 @@ function scaleDown(state: StatefulSetState): PhaseResult {
     .filter(([ordinal]) => ordinal < startOrdinal || ordinal >= startOrdinal + replicas)
     .toSorted(([a], [b]) => b - a)
     .map(([, pod]) => pod);
-  const firstUnhealthy = excessPods.findLast((pod) => !isRunningAndAvailable(state, pod));
+  const lowestUnhealthyPod = excessPods.findLast((pod) => !isRunningAndAvailable(state, pod));
   const writes: Write[] = [];
   for (const pod of excessPods) {
     if (isTerminating(pod)) {
       if (isParallel) continue;
       return { writes, mayContinue: false };
     }
-    if (!isParallel && !isRunningAndAvailable(state, pod) && pod !== firstUnhealthy) {
+    if (!isParallel && !isRunningAndAvailable(state, pod) && pod !== lowestUnhealthyPod) {
       return { writes, mayContinue: false };
     }
     writes.push(...deleteStatefulPod(statefulSet, pod));

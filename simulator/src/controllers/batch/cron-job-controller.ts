@@ -85,13 +85,15 @@ function mostRecentScheduleTime(
     parseTimestamp(textAt(cronJob, "status", "lastScheduleTime")) ??
     parseTimestamp(createdAt(cronJob)) ??
     now;
-  const deadline = numberAt(cronJob, "spec", "startingDeadlineSeconds");
-  const earliest =
-    deadline === undefined ? lastScheduleMs : Math.max(lastScheduleMs, now - deadline * 1000);
+  const deadlineSeconds = numberAt(cronJob, "spec", "startingDeadlineSeconds");
+  const earliestMs =
+    deadlineSeconds === undefined
+      ? lastScheduleMs
+      : Math.max(lastScheduleMs, now - deadlineSeconds * 1000);
   const currentMinuteMs = Math.floor(now / MINUTE_MS) * MINUTE_MS;
   for (let minutesAgo = 0; minutesAgo < LOOK_BACK_MINUTES; minutesAgo += 1) {
     const minute = currentMinuteMs - minutesAgo * MINUTE_MS;
-    if (minute <= earliest) return undefined;
+    if (minute <= earliestMs) return undefined;
     if (schedule.matches(minute)) return minute;
   }
   return undefined;
@@ -153,14 +155,14 @@ function statusOf(
     .map((each) => textAt(each, "status", "completionTime") ?? "")
     .concat(textAt(cronJob, "status", "lastSuccessfulTime") ?? "")
     .toSorted();
-  const last = successTimes.at(-1) ?? "";
+  const latestSuccessTime = successTimes.at(-1) ?? "";
   return omitUndefined({
     active: active.length === 0 ? undefined : active,
     lastScheduleTime:
       scheduledMs === undefined
         ? textAt(cronJob, "status", "lastScheduleTime")
         : formatTimestamp(scheduledMs),
-    lastSuccessfulTime: last === "" ? undefined : last,
+    lastSuccessfulTime: latestSuccessTime === "" ? undefined : latestSuccessTime,
   });
 }
 
@@ -248,10 +250,13 @@ export function parseCronSchedule(expression: string, timeZone: string): CronSch
   return {
     matches: (ms) => {
       const [minute, hour, day, month, weekday] = dateParts(ms, timeZone);
-      const onDay = days.has(day);
-      const onWeekday = weekdays.has(weekday) || (weekday === 0 && weekdays.has(7));
+      const matchesDayOfMonth = days.has(day);
+      const matchesWeekday = weekdays.has(weekday) || (weekday === 0 && weekdays.has(7));
+      // As in cron, if both day fields are restricted, it is enough that one of them matches.
       const matchesDay =
-        isDayWildcard || isWeekdayWildcard ? onDay && onWeekday : onDay || onWeekday;
+        isDayWildcard || isWeekdayWildcard
+          ? matchesDayOfMonth && matchesWeekday
+          : matchesDayOfMonth || matchesWeekday;
       return minutes.has(minute) && hours.has(hour) && months.has(month) && matchesDay;
     },
   };

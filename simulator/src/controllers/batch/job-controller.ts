@@ -106,10 +106,10 @@ function syncJob(state: JobState, view: ClusterView, pace: Pace): ReconcileResul
     ? { writes: suspend(state), requeueAfterMs: undefined }
     : managePods(state, view, pace);
   const conditions = withSuspendedCondition(state);
-  const deadline = deadlineOf(state);
+  const deadlineMs = deadlineOf(state);
   const delaysMs = [
     requeueAfterMs,
-    deadline === undefined ? undefined : deadline - state.now,
+    deadlineMs === undefined ? undefined : deadlineMs - state.now,
   ].filter((each) => each !== undefined);
   return {
     writes: [
@@ -214,6 +214,7 @@ function desiredActivePods(state: JobState): number {
   return Math.max(0, Math.min(parallelism, completions - successes));
 }
 
+/** Returns a test for a succeeded pod that the Job's status neither counts nor lists as uncounted yet. */
 function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => boolean {
   return (pod) =>
     hasTrackingFinalizer(pod) &&
@@ -225,9 +226,9 @@ function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => bool
  * When the backoff after the last failed pod ends, in epoch milliseconds. It is 0 if no pod has failed.
  */
 function backoffEndMs(state: JobState, pace: Pace): number {
-  const failures = state.pods.filter((pod) => phaseOf(pod) === "Failed");
-  if (failures.length === 0) return 0;
-  const lastFailureMs = Math.max(...failures.map(finishedAtMs));
+  const failedPods = state.pods.filter((pod) => phaseOf(pod) === "Failed");
+  if (failedPods.length === 0) return 0;
+  const lastFailureMs = Math.max(...failedPods.map(finishedAtMs));
   return lastFailureMs + backoffDelayMs(Math.max(1, failuresOf(state)), pace.backOffMs);
 }
 

@@ -22,13 +22,16 @@ export const TRACKING_FINALIZER = "batch.kubernetes.io/job-tracking";
 export interface JobState {
   readonly job: JsonObject;
   readonly pods: readonly JsonObject[];
+  /** The pods that are neither finished nor terminating. */
   readonly active: readonly JsonObject[];
   /** The required number of successful pods. If it is `undefined`, one successful pod is enough. */
   readonly completions: number | undefined;
   readonly parallelism: number;
   readonly backoffLimit: number;
   readonly isSuspended: boolean;
+  /** The count in `status.succeeded`. */
   readonly succeeded: number;
+  /** The count in `status.failed`. */
   readonly failed: number;
   /** The uids in `status.uncountedTerminatedPods`. */
   readonly uncounted: { readonly succeeded: readonly string[]; readonly failed: readonly string[] };
@@ -112,13 +115,17 @@ export interface JobCounts {
  */
 export function countPods(state: JobState): JobCounts {
   const { job, pods, uncounted, now } = state;
-  const trackedUids = new Set(pods.filter(hasTrackingFinalizer).map(uidOf));
+  const uidsWithFinalizer = new Set(pods.filter(hasTrackingFinalizer).map(uidOf));
   const succeeded = advanceUncounted(
     uncounted.succeeded,
-    trackedUids,
+    uidsWithFinalizer,
     finishedUids(state, "Succeeded"),
   );
-  const failed = advanceUncounted(uncounted.failed, trackedUids, finishedUids(state, "Failed"));
+  const failed = advanceUncounted(
+    uncounted.failed,
+    uidsWithFinalizer,
+    finishedUids(state, "Failed"),
+  );
   const recordedUids = new Set([...succeeded.uncountedUids, ...failed.uncountedUids]);
   return {
     status: omitUndefined({
@@ -147,12 +154,16 @@ function finishedUids({ pods }: JobState, phase: string): readonly string[] {
     .map(uidOf);
 }
 
+/**
+ * Updates one list of `status.uncountedTerminatedPods`. Pods that have lost their finalizer leave the
+ * list and are counted, and newly finished pods join it.
+ */
 function advanceUncounted(
   recordedUids: readonly string[],
-  trackedUids: ReadonlySet<string>,
+  uidsWithFinalizer: ReadonlySet<string>,
   finishedPodUids: readonly string[],
 ): { readonly uncountedUids: readonly string[]; readonly newlyCounted: number } {
-  const uncountedUids = recordedUids.filter((uid) => trackedUids.has(uid));
+  const uncountedUids = recordedUids.filter((uid) => uidsWithFinalizer.has(uid));
   const newUids = finishedPodUids.filter((uid) => !recordedUids.includes(uid));
   return {
     uncountedUids: [...uncountedUids, ...newUids],
@@ -183,8 +194,8 @@ export function jobOutcome(state: JobState): JobOutcome | undefined {
       message: "Job has reached the specified backoff limit",
     };
   }
-  const deadline = deadlineOf(state);
-  if (deadline !== undefined && !state.isSuspended && deadline <= state.now) {
+  const deadlineMs = deadlineOf(state);
+  if (deadlineMs !== undefined && !state.isSuspended && deadlineMs <= state.now) {
     return {
       isComplete: false,
       reason: "DeadlineExceeded",

@@ -48,9 +48,10 @@ function affectedObjects(change: Change, view: ClusterView): readonly ObjectLoca
     return [location, ...otherCrds];
   }
   if (kind === "added") return [];
-  const crd = { ...CRDS, namespace: "", name: `${location.plural}.${location.group}` };
-  const live = location.group.includes(".") ? view.get(crd) : undefined;
-  return live !== undefined && isTerminating(live) ? [crd] : [];
+  const crdLocation = { ...CRDS, namespace: "", name: `${location.plural}.${location.group}` };
+  // A CRD's group always contains a dot, so other groups need no lookup.
+  const crd = location.group.includes(".") ? view.get(crdLocation) : undefined;
+  return crd !== undefined && isTerminating(crd) ? [crdLocation] : [];
 }
 
 function reconcile(location: ObjectLocation, view: ClusterView): ReconcileResult {

@@ -52,14 +52,14 @@ export function garbageCollector(): Controller {
 function affectedObjects(change: Change, view: ClusterView): readonly ObjectLocation[] {
   const { location, kind, object, before } = change;
   const isDeleted = kind === "deleted";
-  const changedObject =
+  const ownLocation =
     !isDeleted && (ownersOf(object).length > 0 || isTerminating(object)) ? [location] : [];
   const deletionStartedOrFinished =
     isDeleted || (isTerminating(object) && !(before && isTerminating(before)));
   const dependents = deletionStartedOrFinished ? view.ownedBy(uidOf(object)) : [];
   const owners = isDeleted ? ownersOf(before ?? object) : removedOwners(change);
   return [
-    ...changedObject,
+    ...ownLocation,
     ...dependents.flatMap((each) => locationOf(each, view)),
     ...owners.flatMap((each) => ownerLocation(each, location.namespace, view) ?? []),
   ];
@@ -147,8 +147,8 @@ function unblockOwners(object: JsonObject, view: ClusterView): readonly Write[] 
  * object is never collected.
  */
 function warnOfInvalidNamespace(object: JsonObject, reference: Json): Write {
-  const kind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
-  const owner = `${kind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
+  const apiVersionAndKind = `${textAt(reference, "apiVersion") ?? ""}/${textAt(reference, "kind") ?? ""}`;
+  const owner = `${apiVersionAndKind}, namespace: , name: ${textAt(reference, "name") ?? ""}, uid: ${textAt(reference, "uid") ?? ""}`;
   const message = `ownerRef [${owner}] does not exist in namespace "${idOf(object).namespace}"`;
   return warningEvent(object, "OwnerRefInvalidNamespace", message);
 }

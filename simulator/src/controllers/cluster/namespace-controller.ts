@@ -74,7 +74,7 @@ function createDefaultObjects(
   };
   const description =
     "Contains a CA bundle that can be used to verify the kube-apiserver when using internal endpoints such as the internal service IP or kubernetes.default.svc. No other usage is guaranteed across distributions of Kubernetes clusters.";
-  const bundle = {
+  const rootCaConfigMap = {
     apiVersion: "v1",
     kind: "ConfigMap",
     metadata: {
@@ -86,7 +86,9 @@ function createDefaultObjects(
   };
   return [
     ...(view.get({ ...SERVICE_ACCOUNTS, namespace, name: "default" }) ? [] : [create(account)]),
-    ...(view.get({ ...CONFIG_MAPS, namespace, name: ROOT_CA_CONFIG_MAP }) ? [] : [create(bundle)]),
+    ...(view.get({ ...CONFIG_MAPS, namespace, name: ROOT_CA_CONFIG_MAP })
+      ? []
+      : [create(rootCaConfigMap)]),
   ];
 }
 
@@ -145,6 +147,7 @@ function contentConditions(
   return applyConditionUpdates(namespace, updates, now);
 }
 
+/** Each of these condition types names a problem, so its healthy status is `False`. */
 const HEALTHY_CONDITIONS = {
   discovery: healthyCondition("NamespaceDeletionDiscoveryFailure", {
     reason: "ResourcesDiscovered",

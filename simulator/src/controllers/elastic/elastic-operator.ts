@@ -96,12 +96,12 @@ function reconcile(
   const workloads = podSets.map((podSet) =>
     view.get({ ...collection, namespace, name: podSet.name }),
   );
-  const isNew = workloads.every((each) => each === undefined);
+  const hasNoWorkloads = workloads.every((each) => each === undefined);
   const association = associationOf(object, view);
   const labels = elasticLabels(object, product);
   const pods = view.list(PODS, namespace).filter((pod) => hasLabels(pod, labels));
   const status = elasticStatus({ object, product, podSets, workloads, pods, association });
-  if (isNew && association === "Pending") return { writes: writeStatus(object, status) };
+  if (hasNoWorkloads && association === "Pending") return { writes: writeStatus(object, status) };
   const workloadWrites = [
     ...createMissingServices(object, product, view),
     ...podSets.flatMap((podSet, index) =>
@@ -109,7 +109,7 @@ function reconcile(
     ),
     ...deleteRemovedNodeSets(object, new Set(podSets.map((podSet) => podSet.name)), view),
   ];
-  const events = isNew
+  const events = hasNoWorkloads
     ? [normalEvent(object, "Created", `Created the pods of ${idOf(object).name}`)]
     : [];
   return { writes: [...workloadWrites, ...events, ...writeStatus(object, status)] };
@@ -206,7 +206,7 @@ function elasticServices(
   const { namespace, name } = idOf(object);
   const selector = elasticLabels(object, product);
   const headlessPodSets = product.workload === "StatefulSet" ? podSets : [];
-  const desired = [
+  const namesAndSpecs = [
     { name: `${name}-${product.suffix}-http`, spec: { selector } },
     ...headlessPodSets.map((podSet) => ({
       name: podSet.name,
@@ -216,7 +216,7 @@ function elasticServices(
       },
     })),
   ];
-  return desired.map((each) => ({
+  return namesAndSpecs.map((each) => ({
     apiVersion: "v1",
     kind: "Service",
     metadata: {

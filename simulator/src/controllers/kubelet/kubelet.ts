@@ -45,6 +45,10 @@ export function kubelet(pace: Pace): Controller {
   };
 }
 
+/**
+ * Queues a changed pod if it is scheduled, terminating or deleted. A created or updated ConfigMap or
+ * Secret requeues the scheduled, pending pods of its namespace, which may be waiting for it.
+ */
 function affectedObjects(
   { location, kind, object }: Change,
   view: ClusterView,
@@ -88,13 +92,13 @@ function writeInitialStatus({
     containers: containersOf(pod, "containers").map((each) => waitingStatus(each, reason)),
     initContainers: initSpecs.map((each) => waitingStatus(each, "PodInitializing")),
   };
-  const images = [...initSpecs, ...containersOf(pod, "containers")]
+  const imagesToPull = [...initSpecs, ...containersOf(pod, "containers")]
     .map((each) => each.image)
     .filter((image) => imageBehaviour(image) === "runs" && !pulledImages.has(image));
   return {
     writes: [
       ...writeStatus(pod, podStatus(pod, statuses, { now: view.now, hostIp })),
-      ...images.map((image) => normalEvent(pod, "Pulling", `Pulling image "${image}"`)),
+      ...imagesToPull.map((image) => normalEvent(pod, "Pulling", `Pulling image "${image}"`)),
     ],
     requeueAfterMs: syncState.nextAttemptMs - view.now,
   };

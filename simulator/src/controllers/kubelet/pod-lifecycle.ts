@@ -134,6 +134,8 @@ function recordAttempt(
   }
   syncState.failures += 1;
   const isPullError = textAt(failedResult.status, "state", "waiting", "reason") === "ErrImagePull";
+  // Failed pulls alternate between `ErrImagePull` and `ImagePullBackOff`, so the backoff doubles only
+  // with every second failure.
   const backoffStep = Math.max(1, Math.ceil(syncState.failures / 2));
   const delayMs = isPullError ? pace.podStartMs : backoffDelayMs(backoffStep, pace.backOffMs);
   syncState.nextAttemptMs = view.now + delayMs;
@@ -256,7 +258,7 @@ function restartChangedContainers(
   const events = changedContainers.map(({ name }) =>
     normalEvent(pod, "Killing", `Container ${name} definition changed, will be restarted`),
   );
-  return { writes: [...writeContainers(sync, statuses), ...events], requeueAfterMs: 0 };
+  return { writes: [...writeContainerStatuses(sync, statuses), ...events], requeueAfterMs: 0 };
 }
 
 function completeJobContainers(sync: PodSync, containers: readonly Container[]): ReconcileResult {
@@ -277,10 +279,10 @@ function completeJobContainers(sync: PodSync, containers: readonly Container[]):
       ? terminatedStatus(each, 0, view.now)
       : (each.lastStatus ?? {}),
   );
-  return { writes: writeContainers(sync, statuses) };
+  return { writes: writeContainerStatuses(sync, statuses) };
 }
 
-function writeContainers(
+function writeContainerStatuses(
   { pod, view, hostIp }: PodSync,
   containers: readonly JsonObject[],
 ): readonly Write[] {
@@ -303,7 +305,7 @@ export function stopPod(sync: PodSync): ReconcileResult {
   const { pod, view, syncState } = sync;
   const isNotRunning = isFinished(pod) || nodeNameOf(pod) === "";
   const events = syncState.stopAtMs === undefined && !isNotRunning ? killingEvents(sync) : [];
-  syncState.stopAtMs ??= view.now + (isNotRunning ? 0 : stopTimeMs(sync));
+  syncState.stopAtMs ??= view.now + (isNotRunning ? 0 : stopDurationMs(sync));
   if (view.now < syncState.stopAtMs) {
     return { writes: events, requeueAfterMs: syncState.stopAtMs - view.now };
   }
@@ -312,7 +314,7 @@ export function stopPod(sync: PodSync): ReconcileResult {
   return isNotRunning ? NO_WRITES : { writes: [...events, ...writeKilledStatus(sync)] };
 }
 
-function stopTimeMs({ pod, pace }: PodSync): number {
+function stopDurationMs({ pod, pace }: PodSync): number {
   const seconds = numberAt(pod, "metadata", "deletionGracePeriodSeconds") ?? 0;
   return Math.min(pace.podStopMs, seconds * 1000);
 }
@@ -328,5 +330,5 @@ function writeKilledStatus(sync: PodSync): readonly Write[] {
   const containers = containersOf(pod, "containers").map((each) =>
     terminatedStatus(each, KILLED_EXIT_CODE, view.now),
   );
-  return writeContainers(sync, containers);
+  return writeContainerStatuses(sync, containers);
 }

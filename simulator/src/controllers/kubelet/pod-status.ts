@@ -97,12 +97,12 @@ function phaseOf(
   const exitCodes = containers.map(exitCodeOf);
   if (exitCodes.every((code) => code === 0)) return "Succeeded";
   if (exitCodes.every((code) => code !== undefined)) return "Failed";
-  const neverRan = containers.some(
+  const hasContainerThatNeverRan = containers.some(
     (each) =>
       valueAt(each, "state", "waiting") !== undefined &&
       valueAt(each, "lastState", "terminated") === undefined,
   );
-  return neverRan ? "Pending" : "Running";
+  return hasContainerThatNeverRan ? "Pending" : "Running";
 }
 
 function exitCodeOf(status: JsonObject): number | undefined {
@@ -123,7 +123,7 @@ function conditionsFor(
   const incompleteNames = namesOf(
     observation.initContainers.filter((each) => !isInitialized(each)),
   );
-  const ready = readiness(observation.phase, unreadyNames);
+  const readinessFields = readiness(observation.phase, unreadyNames);
   const desiredConditions: readonly JsonObject[] = [
     { type: "PodReadyToStartContainers", status: observation.hasIp ? "True" : "False" },
     incompleteNames === ""
@@ -134,8 +134,8 @@ function conditionsFor(
           reason: "ContainersNotInitialized",
           message: `containers with incomplete status: [${incompleteNames}]`,
         },
-    { type: "Ready", ...ready },
-    { type: "ContainersReady", ...ready },
+    { type: "Ready", ...readinessFields },
+    { type: "ContainersReady", ...readinessFields },
     { type: "PodScheduled", status: "True" },
   ];
   const oldConditions = conditionsOf(pod);
@@ -144,7 +144,7 @@ function conditionsFor(
   );
   return [
     ...otherConditions,
-    ...desiredConditions.map((each) => completeCondition(each, { pod, oldConditions, now })),
+    ...desiredConditions.map((each) => withTimesAndGeneration(each, { pod, oldConditions, now })),
   ];
 }
 
@@ -156,7 +156,7 @@ function readiness(phase: string, unreadyNames: string): JsonObject {
   return { status: "False", reason: "ContainersNotReady", message };
 }
 
-function completeCondition(
+function withTimesAndGeneration(
   condition: JsonObject,
   {
     pod,
@@ -168,7 +168,7 @@ function completeCondition(
     readonly now: number;
   },
 ): JsonObject {
-  const completedCondition = {
+  const timestampedCondition = {
     ...condition,
     observedGeneration: generationOf(pod) ?? 1,
     lastProbeTime: null,
@@ -176,7 +176,7 @@ function completeCondition(
   };
   return keepTransitionTime(
     findCondition(oldConditions, textAt(condition, "type") ?? ""),
-    completedCondition,
+    timestampedCondition,
   );
 }
 

@@ -74,6 +74,7 @@ function affectedObjects(
   const { location, object, before } = change;
   if (isInCollection(location, SERVICES)) return [location];
   if (isInCollection(location, managedCollection) && isInCollection(managedCollection, ENDPOINTS)) {
+    // An Endpoints object has no owner reference, but it has the name of its Service.
     return [{ ...location, ...SERVICES }];
   }
   if (isInCollection(location, managedCollection)) {
@@ -207,13 +208,13 @@ function servicePod(
  * Resolves a Service port for one pod. A named target port that the pod does not define is skipped.
  */
 function portOnPod(port: Json, pod: JsonObject): readonly JsonObject[] {
-  const target = valueAt(port, "targetPort") ?? valueAt(port, "port");
-  const number = typeof target === "number" ? target : namedPort(pod, target);
-  if (number === undefined) return [];
+  const targetPort = valueAt(port, "targetPort") ?? valueAt(port, "port");
+  const portNumber = typeof targetPort === "number" ? targetPort : namedPort(pod, targetPort);
+  if (portNumber === undefined) return [];
   return [
     omitUndefined({
       name: textAt(port, "name"),
-      port: number,
+      port: portNumber,
       protocol: textAt(port, "protocol") ?? "TCP",
       appProtocol: textAt(port, "appProtocol"),
     }),

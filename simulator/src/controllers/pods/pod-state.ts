@@ -53,6 +53,7 @@ export function requeueWhenAvailable(
   return delaysMs.length === 0 ? {} : { requeueAfterMs: Math.min(...delaysMs) };
 }
 
+/** The highest restart count among a pod's containers. */
 export function restartsOf(pod: JsonObject): number {
   return Math.max(
     0,

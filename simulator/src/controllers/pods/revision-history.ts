@@ -45,16 +45,16 @@ export function syncRevisionHistory(
   );
   const data = revisionData(owner);
   const latestRevision = revisions.at(-1);
-  const equalRevision = revisions.findLast((each) => isJsonEqual(each["data"], data));
-  if (equalRevision !== undefined && equalRevision === latestRevision) {
-    return { revisions, updateRevision: equalRevision, writes: [] };
+  const matchingRevision = revisions.findLast((each) => isJsonEqual(each["data"], data));
+  if (matchingRevision !== undefined && matchingRevision === latestRevision) {
+    return { revisions, updateRevision: matchingRevision, writes: [] };
   }
   const nextNumber = (latestRevision === undefined ? 0 : revisionNumber(latestRevision)) + 1;
-  if (equalRevision !== undefined) {
+  if (matchingRevision !== undefined) {
     return {
       revisions,
       updateRevision: undefined,
-      writes: [replace({ ...equalRevision, revision: nextNumber })],
+      writes: [replace({ ...matchingRevision, revision: nextNumber })],
     };
   }
   return {

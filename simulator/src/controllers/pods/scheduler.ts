@@ -113,15 +113,17 @@ function findNode(pod: JsonObject, view: ClusterView): ScheduleResult {
   const messagePrefix = `0/${nodes.length} nodes are available:`;
   const volumeMessage = volumeFailure(pod, view);
   if (volumeMessage !== undefined) return unschedulable(`${messagePrefix} ${volumeMessage}.`);
-  const failures = new Map<string, number>();
+  const nodeCountByFailure = new Map<string, number>();
   for (const node of nodes) {
     const failure = nodeFailure(pod, node, view);
     if (failure === undefined) return { kind: "scheduled", name: idOf(node).name };
-    failures.set(failure, (failures.get(failure) ?? 0) + 1);
+    nodeCountByFailure.set(failure, (nodeCountByFailure.get(failure) ?? 0) + 1);
   }
-  const failureCounts = [...failures].map(([failure, count]) => `${count} ${failure}`).toSorted();
+  const failureSummaries = [...nodeCountByFailure]
+    .map(([failure, count]) => `${count} ${failure}`)
+    .toSorted();
   const preemption = `preemption: 0/${nodes.length} nodes are available: ${nodes.length} Preemption is not helpful for scheduling.`;
-  return unschedulable(`${messagePrefix} ${failureCounts.join(", ")}. ${preemption}`);
+  return unschedulable(`${messagePrefix} ${failureSummaries.join(", ")}. ${preemption}`);
 }
 
 function unschedulable(message: string): ScheduleResult {
@@ -150,13 +152,13 @@ function nodeFailure(pod: JsonObject, node: JsonObject, view: ClusterView): stri
   const { name } = idOf(node);
   // The number of pods that the node allows. The quantity may have the suffix `k`, and 110 is the
   // kubelet's default `maxPods`.
-  const capacity = Number(
+  const podCapacity = Number(
     textAt(node, "status", "allocatable", "pods")?.replace(/k$/, "000") ?? 110,
   );
   const podsOnNode = view
     .list(PODS)
     .filter((each) => nodeNameOf(each) === name && !isFinished(each));
-  return podsOnNode.length < capacity ? undefined : "Too many pods";
+  return podsOnNode.length < podCapacity ? undefined : "Too many pods";
 }
 
 /** Whether a node satisfies the pod's node selector and required node affinity. */

@@ -19,7 +19,7 @@ interface LoopOptions {
 
 /** The state that all tasks share. */
 interface LoopContext extends LoopOptions {
-  readonly index: OwnerIndex;
+  readonly ownerIndex: OwnerIndex;
   readonly queue: WorkQueue;
   readonly events: EventRecorder;
 }
@@ -30,10 +30,15 @@ const TASKS_PER_BATCH = 50;
 /** Reconciles every object once, and then each object that a change affects, until stopped. */
 export function runControllers(options: LoopOptions): { stop(): void } {
   const { store } = options.api.context;
-  const index = openOwnerIndex(store);
+  const ownerIndex = openOwnerIndex(store);
   let cancelBatch: (() => void) | undefined;
   const queue = createWorkQueue(options.timers, scheduleBatch);
-  const loop: LoopContext = { ...options, index, queue, events: createEventRecorder(options.api) };
+  const loop: LoopContext = {
+    ...options,
+    ownerIndex,
+    queue,
+    events: createEventRecorder(options.api),
+  };
 
   function scheduleBatch(): void {
     cancelBatch ??= options.timers.after(0, runBatch);
@@ -53,7 +58,7 @@ export function runControllers(options: LoopOptions): { stop(): void } {
   return {
     stop: () => {
       unwatch();
-      index.stop();
+      ownerIndex.stop();
       cancelBatch?.();
       queue.stop();
     },
@@ -63,7 +68,7 @@ export function runControllers(options: LoopOptions): { stop(): void } {
 function enqueueAll(loop: LoopContext): void {
   const { store, catalogue } = loop.api.context;
   const existingObjects = objectsOf(store, catalogue.resources());
-  for (const { object } of existingObjects) loop.index.add(object);
+  for (const { object } of existingObjects) loop.ownerIndex.add(object);
   for (const { collection, object } of existingObjects) {
     const location = locationIn(collection, object);
     enqueueAffected({ kind: "added", location, object, before: undefined, revision: 0 }, loop);
@@ -138,14 +143,14 @@ function executeWrites(
   }
 }
 
-function viewOf({ api, index, timers }: LoopContext): ClusterView {
+function viewOf({ api, ownerIndex, timers }: LoopContext): ClusterView {
   const { store, catalogue, randomString } = api.context;
   return {
     now: timers.now(),
     get: (location) => store.get(location),
     list: (collection, namespace) => store.list(collection, namespace).items,
-    ownedBy: (uid) => index.ownedBy(uid),
-    withoutController: (kind, namespace) => index.withoutController(kind, namespace),
+    ownedBy: (uid) => ownerIndex.ownedBy(uid),
+    withoutController: (kind, namespace) => ownerIndex.withoutController(kind, namespace),
     resourceOf: (typeMeta) => resourceOf(catalogue, typeMeta),
     resources: () => catalogue.resources(),
     randomString,
@@ -167,6 +172,7 @@ interface WorkQueue {
   addAfter(task: Task, ms: number): void;
   /** Adds a task after an exponential backoff. */
   addRateLimited(task: Task): void;
+  /** Resets a task's backoff. */
   forget(task: Task): void;
   /**
    * Removes and returns the next task. A task that has already run `RUNS_PER_SECOND_MAX` times in this
@@ -216,7 +222,7 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
     take: () => {
       for (const [key, task] of readyTasks) {
         readyTasks.delete(key);
-        if (runCounter.count(key) <= RUNS_PER_SECOND_MAX) return task;
+        if (runCounter.increment(key) <= RUNS_PER_SECOND_MAX) return task;
         addAfter(task, 1_000);
       }
       return undefined;
@@ -230,11 +236,11 @@ function createWorkQueue(timers: Timers, scheduleBatch: () => void): WorkQueue {
 }
 
 /** Counts calls per key within the current second. */
-function createRunCounter(timers: Timers): { count(key: string): number } {
+function createRunCounter(timers: Timers): { increment(key: string): number } {
   const counts = new Map<string, number>();
   let countedSecond = 0;
   return {
-    count: (key) => {
+    increment: (key) => {
       const currentSecond = Math.floor(timers.now() / 1000);
       if (currentSecond !== countedSecond) counts.clear();
       countedSecond = currentSecond;

@@ -44,13 +44,13 @@ interface OwnerKind {
 }
 
 /**
- * The objects of kind `owner` to reconcile after a change: the changed object itself if it is of that
+ * The objects of `ownerKind` to reconcile after a change: the changed object itself if it is of that
  * kind, or else its current and previous controller of that kind.
  */
-export function selfOrController(change: Change, owner: OwnerKind): readonly ObjectLocation[] {
-  if (isInCollection(change.location, owner.collection)) return [change.location];
-  const current = controllerLocation(change.object, change, owner);
-  const previous = controllerLocation(change.before, change, owner);
+export function selfOrController(change: Change, ownerKind: OwnerKind): readonly ObjectLocation[] {
+  if (isInCollection(change.location, ownerKind.collection)) return [change.location];
+  const current = controllerLocation(change.object, change, ownerKind);
+  const previous = controllerLocation(change.before, change, ownerKind);
   if (current === undefined || previous === undefined) return [current ?? previous ?? []].flat();
   return current.name === previous.name ? [current] : [previous, current];
 }
@@ -100,7 +100,7 @@ export function openOwnerIndex(store: ObjectStore): OwnerIndex {
     }
   }
   const stop = store.watch((change) => {
-    if (change.before !== undefined) remove(objectsByKey, change.before);
+    if (change.before !== undefined) removeFromIndex(objectsByKey, change.before);
     if (change.kind !== "deleted") add(change.object);
   });
   return {
@@ -123,7 +123,7 @@ export function objectsOf(
   );
 }
 
-function remove(objectsByKey: ObjectsByKey, object: JsonObject): void {
+function removeFromIndex(objectsByKey: ObjectsByKey, object: JsonObject): void {
   for (const key of indexKeys(object)) {
     const bucket = objectsByKey.get(key);
     bucket?.delete(uidOf(object));
@@ -135,9 +135,9 @@ function remove(objectsByKey: ObjectsByKey, object: JsonObject): void {
  * The index keys of an object: its owners' uids, plus its kind and namespace if it can be adopted.
  */
 function indexKeys(object: JsonObject): readonly string[] {
-  const owners = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
+  const ownerUids = ownersOf(object).map((owner) => textAt(owner, "uid") ?? "");
   const { kind, namespace } = idOf(object);
   const mayBeAdopted = kind === "Pod" || kind === "ReplicaSet";
-  if (!mayBeAdopted || controllerOf(object) !== undefined) return owners;
-  return [...owners, `${kind} ${namespace}`];
+  if (!mayBeAdopted || controllerOf(object) !== undefined) return ownerUids;
+  return [...ownerUids, `${kind} ${namespace}`];
 }

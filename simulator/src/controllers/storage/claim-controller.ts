@@ -98,7 +98,7 @@ function isUsedByPod(claim: JsonObject, view: ClusterView): boolean {
 function bind(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
   const className = classOf(claim);
   if (className === undefined) {
-    const defaultClassName = defaultClass(view);
+    const defaultClassName = findDefaultClassName(view);
     if (defaultClassName !== undefined) {
       return { writes: [mergePatch(claim, { spec: { storageClassName: defaultClassName } })] };
     }
@@ -110,14 +110,14 @@ function bind(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult
 }
 
 function provision(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
-  const name = classOf(claim) ?? "";
-  if (name === "") {
+  const className = classOf(claim) ?? "";
+  if (className === "") {
     const message = "no persistent volumes available for this claim and no storage class is set";
     return { writes: [normalEvent(claim, "FailedBinding", message)] };
   }
-  const storageClass = view.get({ ...STORAGE_CLASSES, namespace: "", name });
+  const storageClass = view.get({ ...STORAGE_CLASSES, namespace: "", name: className });
   if (storageClass === undefined) {
-    const message = `storageclass.storage.k8s.io "${name}" not found`;
+    const message = `storageclass.storage.k8s.io "${className}" not found`;
     return { writes: [warningEvent(claim, "ProvisioningFailed", message)] };
   }
   const waitsForConsumer = textAt(storageClass, "volumeBindingMode") === "WaitForFirstConsumer";
@@ -165,7 +165,7 @@ function classOf(claim: JsonObject): string | undefined {
   return textAt(claim, "spec", "storageClassName");
 }
 
-function defaultClass(view: ClusterView): string | undefined {
+function findDefaultClassName(view: ClusterView): string | undefined {
   const storageClass = view
     .list(STORAGE_CLASSES)
     .find((each) => annotationOf(each, DEFAULT_CLASS_ANNOTATION) === "true");

@@ -13,7 +13,7 @@ import { podWarnings } from "./pod-warnings.ts";
 type WarningsFunction = NonNullable<Strategy["warnings"]>;
 
 /** `quantityNanos` returns billionths, so this many make one byte. */
-const NANOS_PER_UNIT = 1_000_000_000n;
+const NANOS_PER_BYTE = 1_000_000_000n;
 /** An Indexed Job that exceeds both of these limits gets a warning. */
 const TRACKED_COMPLETIONS_MAX = 100_000;
 const TRACKED_PARALLELISM_MAX = 10_000;
@@ -181,7 +181,7 @@ function claimWarnings(next: JsonObject): readonly string[] {
       : [
           `metadata.annotations[${DEPRECATED_CLASS_ANNOTATION}]: deprecated since v1.8; use "storageClassName" attribute instead`,
         ]),
-    ...(requested === undefined || quantityNanos(requested) % NANOS_PER_UNIT === 0n
+    ...(requested === undefined || quantityNanos(requested) % NANOS_PER_BYTE === 0n
       ? []
       : [
           `spec.resources.requests[storage]: fractional byte value ${JSON.stringify(requested)} is invalid, must be an integer`,

@@ -27,7 +27,7 @@ export function admitPod(pod: JsonObject, context: ClusterContext): JsonObject {
   const spec = {
     ...objectAt(podWithoutStatus, "spec"),
     ...gracePeriodOverride(podWithoutStatus),
-    ...podPriority(podWithoutStatus, context),
+    ...priorityFields(podWithoutStatus, context),
   };
   const podWithAccount = addServiceAccount({ ...podWithoutStatus, spec }, context);
   const specWithTolerations = addTolerations(objectAt(podWithAccount, "spec") ?? {});
@@ -135,7 +135,7 @@ interface Priority {
  * @throws {StatusError} 403 if the class is missing, or the pod's values conflict with it.
  * @see https://kubernetes.io/docs/concepts/scheduling-eviction/pod-priority-preemption/
  */
-function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
+function priorityFields(pod: JsonObject, context: ClusterContext): JsonObject {
   const { className, value, preemptionPolicy } = priorityOf(pod, context);
   const declaredPriority = numberAt(pod, "spec", "priority");
   if (declaredPriority !== undefined && declaredPriority !== value) {
@@ -160,7 +160,7 @@ function podPriority(pod: JsonObject, context: ClusterContext): JsonObject {
 
 function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
   const name = textAt(pod, "spec", "priorityClassName") ?? "";
-  if (name === "") return globalDefault(context);
+  if (name === "") return defaultPriority(context);
   const storedClass = context.store.get({ ...PRIORITY_CLASSES, namespace: "", name });
   if (storedClass !== undefined) return priorityOfClass(storedClass);
   const value = SYSTEM_CLASSES.get(name);
@@ -174,7 +174,7 @@ function priorityOf(pod: JsonObject, context: ClusterContext): Priority {
  * The priority of a pod without a class: that of the PriorityClass with `globalDefault`, or 0. If
  * several classes have that flag, the lowest value wins.
  */
-function globalDefault(context: ClusterContext): Priority {
+function defaultPriority(context: ClusterContext): Priority {
   const classes = context.store
     .list(PRIORITY_CLASSES)
     .items.filter((each) => each["globalDefault"] === true)
@@ -237,7 +237,7 @@ const TOKEN_MOUNT_PATH = "/var/run/secrets/kubernetes.io/serviceaccount";
  */
 const TOKEN_SECONDS = 3607;
 
-const SUFFIX_LENGTH = 5;
+const VOLUME_SUFFIX_LENGTH = 5;
 
 /**
  * Adds the service account, its pull secrets and the token volume to a pod.
@@ -254,7 +254,7 @@ function addServiceAccount(pod: JsonObject, context: ClusterContext): JsonObject
     ...declaredSpec,
     serviceAccountName: name,
     serviceAccount: name,
-    ...pullSecrets(declaredSpec, account),
+    ...inheritedPullSecrets(declaredSpec, account),
   };
   return { ...pod, spec: shouldMountToken(spec, account) ? withToken(spec, context) : spec };
 }
@@ -273,7 +273,7 @@ function accountOf(
   });
 }
 
-function pullSecrets(spec: JsonObject, account: JsonObject): JsonObject {
+function inheritedPullSecrets(spec: JsonObject, account: JsonObject): JsonObject {
   const secrets = listAt(account, "imagePullSecrets");
   const hasPullSecrets = listAt(spec, "imagePullSecrets").length > 0;
   return hasPullSecrets || secrets.length === 0 ? {} : { imagePullSecrets: secrets };
@@ -288,18 +288,18 @@ function shouldMountToken(spec: JsonObject, account: JsonObject): boolean {
 function withToken(spec: JsonObject, context: ClusterContext): JsonObject {
   const containers = [...listAt(spec, "containers"), ...listAt(spec, "initContainers")];
   if (containers.every(hasTokenMount)) return spec;
-  const name = `kube-api-access-${context.randomString(SUFFIX_LENGTH)}`;
+  const volumeName = `kube-api-access-${context.randomString(VOLUME_SUFFIX_LENGTH)}`;
   return {
     ...spec,
-    volumes: [...listAt(spec, "volumes"), tokenVolume(name)],
-    ...withMounts(spec, "containers", name),
-    ...withMounts(spec, "initContainers", name),
+    volumes: [...listAt(spec, "volumes"), tokenVolume(volumeName)],
+    ...containersWithTokenMount(spec, "containers", volumeName),
+    ...containersWithTokenMount(spec, "initContainers", volumeName),
   };
 }
 
-function withMounts(spec: JsonObject, field: string, name: string): JsonObject {
+function containersWithTokenMount(spec: JsonObject, field: string, volumeName: string): JsonObject {
   if (spec[field] === undefined) return {};
-  const mount = { name, readOnly: true, mountPath: TOKEN_MOUNT_PATH };
+  const mount = { name: volumeName, readOnly: true, mountPath: TOKEN_MOUNT_PATH };
   const containers = listAt(spec, field).map((each): Json => {
     if (!isJsonObject(each) || hasTokenMount(each)) return each;
     return { ...each, volumeMounts: [...listAt(each, "volumeMounts"), mount] };

@@ -36,7 +36,7 @@ const PREFERRED_FIELD = "preferredDuringSchedulingIgnoredDuringExecution";
  */
 export function podWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   return [
-    ...labelWarnings(spec, fieldPath),
+    ...nodeSelectorWarnings(spec, fieldPath),
     ...nodeAffinityWarnings(objectAt(spec, "affinity", "nodeAffinity"), fieldPath),
     ...spreadWarnings(spec, fieldPath),
     ...volumeWarnings(spec, fieldPath),
@@ -60,7 +60,7 @@ function objectsAt(value: JsonObject | undefined, field: string): readonly JsonO
   return listAt(value, field).filter(isJsonObject);
 }
 
-function labelWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
+function nodeSelectorWarnings(spec: JsonObject, fieldPath: string): readonly string[] {
   return Object.keys(objectAt(spec, "nodeSelector") ?? {}).flatMap((key) => {
     const deprecation = DEPRECATED_NODE_LABELS.get(key);
     return deprecation === undefined ? [] : [`${fieldPath}.nodeSelector[${key}]: ${deprecation}`];
@@ -101,12 +101,12 @@ function spreadWarnings(spec: JsonObject, fieldPath: string): readonly string[] 
     const deprecation = DEPRECATED_NODE_LABELS.get(key);
     return [
       ...(deprecation === undefined ? [] : [`${path}.topologyKey: ${key} is ${deprecation}`]),
-      ...selectorWarnings(each, path),
+      ...nullSelectorWarnings(each, path),
     ];
   });
 }
 
-function selectorWarnings(term: JsonObject, fieldPath: string): readonly string[] {
+function nullSelectorWarnings(term: JsonObject, fieldPath: string): readonly string[] {
   return objectAt(term, "labelSelector") === undefined
     ? [`${fieldPath}.labelSelector: ${NULL_SELECTOR_WARNING}`]
     : [];
@@ -140,10 +140,10 @@ function podAffinityWarnings(spec: JsonObject, fieldPath: string): readonly stri
     const path = `${fieldPath}.affinity.${field}`;
     return [
       ...objectsAt(affinity, REQUIRED_FIELD).flatMap((term, index) =>
-        selectorWarnings(term, `${path}.${REQUIRED_FIELD}[${index}]`),
+        nullSelectorWarnings(term, `${path}.${REQUIRED_FIELD}[${index}]`),
       ),
       ...objectsAt(affinity, PREFERRED_FIELD).flatMap((each, index) =>
-        selectorWarnings(
+        nullSelectorWarnings(
           objectAt(each, "podAffinityTerm") ?? {},
           `${path}.${PREFERRED_FIELD}[${index}].podAffinityTerm`,
         ),
@@ -153,7 +153,7 @@ function podAffinityWarnings(spec: JsonObject, fieldPath: string): readonly stri
 }
 
 /** `quantityNanos` returns billionths, so this many make one byte. */
-const NANOS_PER_UNIT = 1_000_000_000n;
+const NANOS_PER_BYTE = 1_000_000_000n;
 /** Resources that are counted in bytes. */
 const BYTE_RESOURCES = ["memory", "ephemeral-storage"];
 
@@ -175,7 +175,7 @@ function fractionalByteWarnings(container: JsonObject, fieldPath: string): reado
   return ["limits", "requests"].flatMap((listName) =>
     BYTE_RESOURCES.flatMap((name) => {
       const amount = textAt(container, "resources", listName, name);
-      if (amount === undefined || quantityNanos(amount) % NANOS_PER_UNIT === 0n) return [];
+      if (amount === undefined || quantityNanos(amount) % NANOS_PER_BYTE === 0n) return [];
       const quoted = JSON.stringify(amount);
       return [
         `${fieldPath}.${listName}[${name}]: fractional byte value ${quoted} is invalid, must be an integer`,

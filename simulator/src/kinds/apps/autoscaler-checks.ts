@@ -71,9 +71,9 @@ function referenceErrors(reference: JsonObject, fieldPath: string): readonly Fie
 
 function apiVersionErrors(spec: JsonObject): readonly FieldError[] {
   const version = textAt(spec, "scaleTargetRef", "apiVersion") ?? "";
-  const isCore =
+  const isCoreReplicationController =
     version === "v1" && textAt(spec, "scaleTargetRef", "kind") === "ReplicationController";
-  if (version.includes("/") || isCore) return [];
+  if (version.includes("/") || isCoreReplicationController) return [];
   const field = "spec.scaleTargetRef.apiVersion";
   return [invalid(field, version, "apiVersion must specify API group")];
 }
@@ -87,9 +87,9 @@ function scaleToZeroErrors(spec: JsonObject): readonly FieldError[] {
 
 function metricErrors(metric: JsonObject, fieldPath: string): readonly FieldError[] {
   const type = textAt(metric, "type") ?? "";
-  const field = METRIC_SOURCES.find(([name]) => name === type)?.[1];
+  const sourceField = METRIC_SOURCES.find(([name]) => name === type)?.[1];
   if (type === "") return [required(`${fieldPath}.type`, "must specify a metric source type")];
-  if (field === undefined) {
+  if (sourceField === undefined) {
     return [
       notSupported(
         `${fieldPath}.type`,
@@ -98,42 +98,53 @@ function metricErrors(metric: JsonObject, fieldPath: string): readonly FieldErro
       ),
     ];
   }
-  const source = objectAt(metric, field);
+  const source = objectAt(metric, sourceField);
   const otherSources = METRIC_SOURCES.map(([, name]) => name).filter(
-    (name) => name !== field && objectAt(metric, name) !== undefined,
+    (name) => name !== sourceField && objectAt(metric, name) !== undefined,
   );
   return [
     ...(source === undefined
-      ? [required(`${fieldPath}.${field}`, "must populate information for the given metric source")]
-      : sourceErrors(source, `${fieldPath}.${field}`, field)),
+      ? [
+          required(
+            `${fieldPath}.${sourceField}`,
+            "must populate information for the given metric source",
+          ),
+        ]
+      : sourceErrors(source, `${fieldPath}.${sourceField}`, sourceField)),
     ...otherSources.map((name) =>
       forbidden(`${fieldPath}.${name}`, "must populate the given metric source only"),
     ),
   ];
 }
 
-function sourceErrors(source: JsonObject, fieldPath: string, field: string): readonly FieldError[] {
+function sourceErrors(
+  source: JsonObject,
+  fieldPath: string,
+  sourceField: string,
+): readonly FieldError[] {
   const target = objectAt(source, "target") ?? {};
   const targetPath = `${fieldPath}.target`;
   const describedObject = objectAt(source, "describedObject") ?? {};
-  const isResourceMetric = field === "resource" || field === "containerResource";
+  const isResourceMetric = sourceField === "resource" || sourceField === "containerResource";
   return [
-    ...(field === "object" ? referenceErrors(describedObject, `${fieldPath}.describedObject`) : []),
+    ...(sourceField === "object"
+      ? referenceErrors(describedObject, `${fieldPath}.describedObject`)
+      : []),
     ...(isResourceMetric
-      ? resourceNameErrors(source, fieldPath, field)
+      ? resourceNameErrors(source, fieldPath, sourceField)
       : metricIdentifierErrors(source, fieldPath)),
     ...targetErrors(target, targetPath),
-    ...(TARGET_CHECKS.get(field) ?? utilizationErrors)(target, targetPath),
+    ...(TARGET_CHECKS.get(sourceField) ?? utilizationErrors)(target, targetPath),
   ];
 }
 
 function resourceNameErrors(
   source: JsonObject,
   fieldPath: string,
-  field: string,
+  sourceField: string,
 ): readonly FieldError[] {
   const isContainerMissing =
-    field === "containerResource" && (textAt(source, "container") ?? "") === "";
+    sourceField === "containerResource" && (textAt(source, "container") ?? "") === "";
   return [
     ...((textAt(source, "name") ?? "") === ""
       ? [required(`${fieldPath}.name`, "must specify a resource name")]
@@ -238,12 +249,20 @@ function externalTargetErrors(target: JsonObject, fieldPath: string): readonly F
 }
 
 function scalingRulesErrors(rules: JsonObject, fieldPath: string): readonly FieldError[] {
-  const window = numberAt(rules, "stabilizationWindowSeconds") ?? 0;
+  const windowSeconds = numberAt(rules, "stabilizationWindowSeconds") ?? 0;
   const windowPath = `${fieldPath}.stabilizationWindowSeconds`;
   return [
-    ...(window < 0 ? [invalid(windowPath, window, "must be greater than or equal to zero")] : []),
-    ...(window > STABILIZATION_SECONDS_MAX
-      ? [invalid(windowPath, window, `must be less than or equal to ${STABILIZATION_SECONDS_MAX}`)]
+    ...(windowSeconds < 0
+      ? [invalid(windowPath, windowSeconds, "must be greater than or equal to zero")]
+      : []),
+    ...(windowSeconds > STABILIZATION_SECONDS_MAX
+      ? [
+          invalid(
+            windowPath,
+            windowSeconds,
+            `must be less than or equal to ${STABILIZATION_SECONDS_MAX}`,
+          ),
+        ]
       : []),
     ...enumErrors(rules, `${fieldPath}.selectPolicy`, ["Disabled", "Max", "Min"]),
     ...itemErrors(rules, `${fieldPath}.policies`, policyErrors),

@@ -41,7 +41,7 @@ export function deploymentErrors(object: JsonObject): readonly FieldError[] {
     ...negativeErrors(spec, "spec.minReadySeconds"),
     ...negativeErrors(spec, "spec.revisionHistoryLimit"),
     ...negativeErrors(spec, "spec.progressDeadlineSeconds"),
-    ...deadlineErrors(spec),
+    ...progressDeadlineErrors(spec),
   ];
 }
 
@@ -58,10 +58,12 @@ export function daemonSetErrors(object: JsonObject): readonly FieldError[] {
   const spec = objectAt(object, "spec") ?? {};
   const template = objectAt(spec, "template") ?? {};
   const selector = objectAt(spec, "selector");
-  const errors = selectorErrors(selector ?? {}, "spec.selector");
+  const selectorSyntaxErrors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...errors,
-    ...(errors.length > 0 ? [] : selectorMismatchErrors(selector, template, TEMPLATE_PATH)),
+    ...selectorSyntaxErrors,
+    ...(selectorSyntaxErrors.length > 0
+      ? []
+      : selectorMismatchErrors(selector, template, TEMPLATE_PATH)),
     ...emptySelectorErrors(selector, "daemonset"),
     ...templateErrors(template, TEMPLATE_PATH),
     ...longRunningPodErrors(template, TEMPLATE_PATH, "DaemonSet"),
@@ -123,11 +125,11 @@ export function replicationControllerErrors(object: JsonObject): readonly FieldE
 function selectorAndTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = objectAt(spec, "template") ?? {};
-  const errors = selectorErrors(selector ?? {}, "spec.selector");
+  const selectorSyntaxErrors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...(selector === undefined ? [required("spec.selector")] : errors),
+    ...(selector === undefined ? [required("spec.selector")] : selectorSyntaxErrors),
     ...emptySelectorErrors(selector, "deployment"),
-    ...(errors.length > 0
+    ...(selectorSyntaxErrors.length > 0
       ? [invalid("spec.selector", selector ?? null, "invalid label selector")]
       : [
           ...selectorMismatchErrors(selector, template, TEMPLATE_PATH),
@@ -140,11 +142,11 @@ function selectorAndTemplateErrors(spec: JsonObject): readonly FieldError[] {
 function statefulTemplateErrors(spec: JsonObject): readonly FieldError[] {
   const selector = objectAt(spec, "selector");
   const template = withClaimVolumes(spec);
-  const errors = selectorErrors(selector ?? {}, "spec.selector");
+  const selectorSyntaxErrors = selectorErrors(selector ?? {}, "spec.selector");
   return [
-    ...(selector === undefined ? [required("spec.selector")] : errors),
+    ...(selector === undefined ? [required("spec.selector")] : selectorSyntaxErrors),
     ...emptySelectorErrors(selector, "statefulset"),
-    ...(errors.length > 0
+    ...(selectorSyntaxErrors.length > 0
       ? [invalid("spec.selector", selector ?? null, "")]
       : [
           ...selectorMismatchErrors(selector, template, TEMPLATE_PATH),
@@ -166,7 +168,7 @@ function emptySelectorErrors(
     : [];
 }
 
-function deadlineErrors(spec: JsonObject): readonly FieldError[] {
+function progressDeadlineErrors(spec: JsonObject): readonly FieldError[] {
   const deadline = spec["progressDeadlineSeconds"];
   const minReadySeconds = spec["minReadySeconds"] ?? 0;
   if (

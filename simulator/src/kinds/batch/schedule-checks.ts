@@ -81,6 +81,7 @@ function rangeError(expression: string, field: CronField): string | undefined {
   if (extra.length > 0) return `too many slashes: ${expression}`;
   const stepSize = step === undefined ? 1 : parseNonNegativeInt(step);
   if (typeof stepSize === "string") return stepSize;
+  // A single value with a step, as in `5/20`, runs to the field's maximum.
   const isOpenEnded = step !== undefined && !range.includes("-");
   return boundsError(
     expression,

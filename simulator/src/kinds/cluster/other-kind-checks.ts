@@ -80,11 +80,11 @@ export function controllerRevisionErrors(object: JsonObject): readonly FieldErro
 
 /** @see https://kubernetes.io/docs/concepts/policy/limit-range/ */
 export function limitRangeErrors(object: JsonObject): readonly FieldError[] {
-  const types = new Set<string>();
+  const seenTypes = new Set<string>();
   return itemErrors(objectAt(object, "spec") ?? {}, "spec.limits", (item, path) => {
     const type = textAt(item, "type") ?? "";
-    const isDuplicate = types.has(type);
-    types.add(type);
+    const isDuplicate = seenTypes.has(type);
+    seenTypes.add(type);
     return [
       ...limitTypeErrors(type, `${path}.type`),
       ...(isDuplicate ? [duplicate(`${path}.type`, type)] : []),
@@ -134,8 +134,8 @@ export function nodeErrors(object: JsonObject): readonly FieldError[] {
 export function eventErrors(object: JsonObject): readonly FieldError[] {
   const namespace = textAt(object, "metadata", "namespace") ?? "";
   const involvedNamespace = textAt(object, "involvedObject", "namespace") ?? "";
-  const isClusterScopedEvent = involvedNamespace === "" && namespace === "default";
-  return involvedNamespace === namespace || isClusterScopedEvent
+  const isAboutClusterScopedObject = involvedNamespace === "" && namespace === "default";
+  return involvedNamespace === namespace || isAboutClusterScopedObject
     ? []
     : [invalid("involvedObject.namespace", involvedNamespace, "does not match event.namespace")];
 }
@@ -160,13 +160,16 @@ export function apiServiceErrors(object: JsonObject): readonly FieldError[] {
 }
 
 function duplicateTaint(taint: JsonObject, fieldPath: string): FieldError {
-  const value = {
+  const goTaint = {
     Key: taint["key"] ?? "",
     Value: taint["value"] ?? "",
     Effect: taint["effect"] ?? "",
     TimeAdded: null,
   };
-  return { ...duplicate(fieldPath, value), detail: "taints must be unique by key and effect pair" };
+  return {
+    ...duplicate(fieldPath, goTaint),
+    detail: "taints must be unique by key and effect pair",
+  };
 }
 
 function limitTypeErrors(type: string, fieldPath: string): readonly FieldError[] {

@@ -9,7 +9,7 @@ import { type FieldError, invalid } from "../../base/field-error.ts";
 import { negativeErrors } from "../syntax/field-checks.ts";
 
 /** The counters in a workload's status. */
-interface StatusCounts {
+interface CounterRules {
   readonly fields: readonly string[];
   /** The counters that cannot exceed `replicas`. */
   readonly boundedByReplicas: readonly string[];
@@ -17,7 +17,7 @@ interface StatusCounts {
   readonly readyFieldName: string;
 }
 
-const STATUS_COUNTS: ReadonlyMap<string, StatusCounts> = new Map<string, StatusCounts>([
+const COUNTER_RULES: ReadonlyMap<string, CounterRules> = new Map<string, CounterRules>([
   [
     "Deployment.apps",
     {
@@ -88,21 +88,21 @@ function podIpErrors(status: JsonObject): readonly FieldError[] {
  * @param kind Such as `Deployment.apps`.
  */
 export function statusErrors(kind: string, object: JsonObject): readonly FieldError[] {
-  const counts = STATUS_COUNTS.get(kind);
+  const counterRules = COUNTER_RULES.get(kind);
   const status = objectAt(object, "status");
   if (kind === "Pod") return podIpErrors(status ?? {});
-  if (counts === undefined || status === undefined) return [];
+  if (counterRules === undefined || status === undefined) return [];
   const ready = numberAt(status, "readyReplicas") ?? 0;
   const available = numberAt(status, "availableReplicas") ?? 0;
   return [
-    ...counts.fields.flatMap((field) => negativeErrors(status, `status.${field}`)),
-    ...counts.boundedByReplicas.flatMap((field) => exceedsReplicasErrors(status, field)),
+    ...counterRules.fields.flatMap((field) => negativeErrors(status, `status.${field}`)),
+    ...counterRules.boundedByReplicas.flatMap((field) => exceedsReplicasErrors(status, field)),
     ...(available > ready
       ? [
           invalid(
             "status.availableReplicas",
             available,
-            `cannot be greater than ${counts.readyFieldName}`,
+            `cannot be greater than ${counterRules.readyFieldName}`,
           ),
         ]
       : []),

@@ -43,52 +43,55 @@ const NANOS_PER_MILLI = 1_000_000n;
 
 /** Normalizes a built-in object and fills in its defaults. Idempotent. */
 export function applyBuiltInDefaults(object: JsonObject, schema: Schema): JsonObject {
-  return defaultStruct(decodeObject(object, schema).object, schema);
+  return applyStructDefaults(decodeObject(object, schema).object, schema);
 }
 
 /**
  * Applies a struct's fixed defaults, then those that depend on other fields. It recurses last,
  * because a default may be an object that needs defaults itself.
  */
-function defaultStruct(object: JsonObject, schema: Schema): JsonObject {
-  const type = schema.typeName.split(".").slice(-3).join(".");
-  const fixedDefaults = fixedDefaultsOf(type);
-  const setFields = Object.entries(object).filter(([field, value]) => {
+function applyStructDefaults(object: JsonObject, schema: Schema): JsonObject {
+  const shortTypeName = schema.typeName.split(".").slice(-3).join(".");
+  const fixedDefaults = fixedDefaultsOf(shortTypeName);
+  const explicitFields = Object.entries(object).filter(([field, value]) => {
     // In a field without `omitempty` (`zero: "shown"`), Go cannot tell "" from unset. An empty string
     // there gets the default.
     const isEmpty = value === "" && schema.properties.get(field)?.go?.zero === "shown";
     return value !== null && !(isEmpty && Object.hasOwn(fixedDefaults, field));
   });
-  const defaulted = dependentDefaults(type)({ ...fixedDefaults, ...Object.fromEntries(setFields) });
+  const defaulted = dependentDefaults(shortTypeName)({
+    ...fixedDefaults,
+    ...Object.fromEntries(explicitFields),
+  });
   return Object.fromEntries([
     ...zeroValueFields(schema, defaulted),
     ...Object.entries(defaulted).map(([field, value]): [string, Json] => {
-      const fieldType = schema.properties.get(field);
-      return [field, fieldType === undefined ? value : defaultValue(value, fieldType)];
+      const fieldSchema = schema.properties.get(field);
+      return [field, fieldSchema === undefined ? value : applyValueDefaults(value, fieldSchema)];
     }),
   ]);
 }
 
 /** The fields that Go serializes even when they are unset. */
 function zeroValueFields(schema: Schema, object: JsonObject): [string, Json][] {
-  return [...schema.properties].flatMap(([field, type]): [string, Json][] => {
+  return [...schema.properties].flatMap(([field, fieldSchema]): [string, Json][] => {
     if (Object.hasOwn(object, field)) return [];
     // `go.zero` says how Go serializes the unset field: as null (`null`), as its zero value (`shown`),
     // or not at all.
-    if (type.go?.zero === "null") return [[field, null]];
-    return type.go?.zero === "shown" ? [[field, zeroValue(type)]] : [];
+    if (fieldSchema.go?.zero === "null") return [[field, null]];
+    return fieldSchema.go?.zero === "shown" ? [[field, zeroValue(fieldSchema)]] : [];
   });
 }
 
-function zeroValue(type: Schema): Json {
-  switch (type.type) {
+function zeroValue(schema: Schema): Json {
+  switch (schema.type) {
     case "object":
-      return defaultValue({}, type);
+      return applyValueDefaults({}, schema);
     case "array":
     case "any":
       return null;
     case "string":
-      return type.format.startsWith("date-time") ? null : "";
+      return schema.format.startsWith("date-time") ? null : "";
     case "boolean":
       return false;
     case "integer":
@@ -98,24 +101,24 @@ function zeroValue(type: Schema): Json {
   }
 }
 
-function defaultValue(value: Json, schema: Schema): Json {
+function applyValueDefaults(value: Json, schema: Schema): Json {
   if (isJsonList(value)) {
     const { items } = schema;
-    return items === undefined ? value : value.map((each) => defaultValue(each, items));
+    return items === undefined ? value : value.map((each) => applyValueDefaults(each, items));
   }
   if (!isJsonObject(value)) return value;
-  if (schema.properties.size > 0) return defaultStruct(value, schema);
+  if (schema.properties.size > 0) return applyStructDefaults(value, schema);
   const { values } = schema;
   if (values === undefined) return value;
   if (values.format === "quantity") return roundUpToMilli(value);
-  return mapFields(value, (each) => defaultValue(each, values));
+  return mapFields(value, (each) => applyValueDefaults(each, values));
 }
 
 /** Resource quantities are rounded up to thousandths. */
 function roundUpToMilli(amounts: JsonObject): JsonObject {
   return mapFields(amounts, (amount) => {
-    const isBelowMilli = typeof amount === "string" && /[nu]$/.test(amount);
-    return isBelowMilli ? formatNanos(quantityNanos(amount), NANOS_PER_MILLI) : amount;
+    const isInMicroOrNanoUnits = typeof amount === "string" && /[nu]$/.test(amount);
+    return isInMicroOrNanoUnits ? formatNanos(quantityNanos(amount), NANOS_PER_MILLI) : amount;
   });
 }
 
@@ -153,8 +156,8 @@ const DEPENDENT_DEFAULTS: ReadonlyMap<string, Defaulter> = new Map<string, Defau
   ["rbac.v1.Subject", subjectDefaults],
 ]);
 
-function dependentDefaults(type: string): Defaulter {
-  return DEPENDENT_DEFAULTS.get(type) ?? unchanged;
+function dependentDefaults(shortTypeName: string): Defaulter {
+  return DEPENDENT_DEFAULTS.get(shortTypeName) ?? unchanged;
 }
 
 function unchanged(value: JsonObject): JsonObject {
@@ -312,6 +315,6 @@ const FIXED_DEFAULTS: ReadonlyMap<string, JsonObject> = new Map<string, JsonObje
 const NO_DEFAULTS: JsonObject = {};
 
 /** The fixed defaults of a built-in type, by the short form of its name: `core.v1.Probe`. */
-function fixedDefaultsOf(type: string): JsonObject {
-  return FIXED_DEFAULTS.get(type) ?? NO_DEFAULTS;
+function fixedDefaultsOf(shortTypeName: string): JsonObject {
+  return FIXED_DEFAULTS.get(shortTypeName) ?? NO_DEFAULTS;
 }

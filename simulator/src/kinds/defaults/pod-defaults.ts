@@ -84,12 +84,12 @@ function mapListField(
   return { [field]: items.map((each) => (isJsonObject(each) ? transform(each) : each)) };
 }
 
-const HOST = String.raw`(?:[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)*(?::\d+)?/)?`;
+const REGISTRY_PATTERN = String.raw`(?:[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?)*(?::\d+)?/)?`;
 
-const SEGMENT = String.raw`[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*`;
+const PATH_SEGMENT_PATTERN = String.raw`[a-z0-9]+(?:(?:\.|_|__|-+)[a-z0-9]+)*`;
 
-const IMAGE = new RegExp(
-  String.raw`^${HOST}${SEGMENT}(?:/${SEGMENT})*(?::(?<tag>\w[\w.-]{0,127}))?(?<digest>@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$`,
+const IMAGE_REFERENCE = new RegExp(
+  String.raw`^${REGISTRY_PATTERN}${PATH_SEGMENT_PATTERN}(?:/${PATH_SEGMENT_PATTERN})*(?::(?<tag>\w[\w.-]{0,127}))?(?<digest>@[A-Za-z][A-Za-z0-9]*(?:[-_+.][A-Za-z][A-Za-z0-9]*)*:[0-9a-fA-F]{32,})?$`,
 );
 
 /**
@@ -98,7 +98,7 @@ const IMAGE = new RegExp(
  * @see https://kubernetes.io/docs/concepts/containers/images/#imagepullpolicy-defaulting
  */
 function defaultPullPolicy(image: string): "Always" | "IfNotPresent" {
-  const parts = IMAGE.exec(image)?.groups;
+  const parts = IMAGE_REFERENCE.exec(image)?.groups;
   if (parts === undefined) return "IfNotPresent";
   const isUntagged = parts["tag"] === undefined && parts["digest"] === undefined;
   return isUntagged || parts["tag"] === "latest" ? "Always" : "IfNotPresent";

@@ -43,7 +43,7 @@ export function crdErrors(object: JsonObject): readonly FieldError[] {
       : []),
     ...versions.flatMap((version, index) => versionErrors(version, `spec.versions[${index}]`)),
     ...versionListErrors(versions),
-    ...versionNameErrors(versions[0]),
+    ...legacyVersionFieldErrors(versions[0]),
     ...namesErrors(objectAt(spec, "names") ?? {}, "spec.names"),
     ...perVersionFieldErrors(versions),
     ...conversionErrors(objectAt(spec, "conversion") ?? {}, "spec.conversion"),
@@ -131,7 +131,7 @@ function versionListErrors(versions: readonly JsonObject[]): readonly FieldError
  * Validates the first version's name a second time, because the real server also reports its errors
  * under the legacy field `spec.version`.
  */
-function versionNameErrors(first: JsonObject | undefined): readonly FieldError[] {
+function legacyVersionFieldErrors(first: JsonObject | undefined): readonly FieldError[] {
   const name = textAt(first, "name") ?? "";
   return name === ""
     ? []
@@ -168,9 +168,9 @@ function kindNameErrors(name: string, fieldPath: string): readonly FieldError[] 
  */
 function perVersionFieldErrors(versions: readonly JsonObject[]): readonly FieldError[] {
   return [
-    ...versionFieldErrors(versions, "schema", schemaPartErrors),
-    ...versionFieldErrors(versions, "subresources", (part, fieldPath) =>
-      scaleErrors(objectAt(part, "scale"), `${fieldPath}.scale`),
+    ...versionFieldErrors(versions, "schema", versionSchemaErrors),
+    ...versionFieldErrors(versions, "subresources", (fieldValue, fieldPath) =>
+      scaleErrors(objectAt(fieldValue, "scale"), `${fieldPath}.scale`),
     ),
     ...versionFieldErrors(versions, "additionalPrinterColumns", columnErrors),
     ...versions.flatMap((version, index) =>
@@ -184,8 +184,8 @@ function perVersionFieldErrors(versions: readonly JsonObject[]): readonly FieldE
   ];
 }
 
-function schemaPartErrors(part: Json, fieldPath: string): readonly FieldError[] {
-  const schema = objectAt(part, "openAPIV3Schema");
+function versionSchemaErrors(fieldValue: Json, fieldPath: string): readonly FieldError[] {
+  const schema = objectAt(fieldValue, "openAPIV3Schema");
   if (schema === undefined) return [];
   return withTimeLimit(() => crdSchemaErrors(schema, `${fieldPath}.openAPIV3Schema`));
 }
@@ -193,13 +193,15 @@ function schemaPartErrors(part: Json, fieldPath: string): readonly FieldError[] 
 function versionFieldErrors(
   versions: readonly JsonObject[],
   field: string,
-  check: (part: Json, fieldPath: string) => readonly FieldError[],
+  check: (fieldValue: Json, fieldPath: string) => readonly FieldError[],
 ): readonly FieldError[] {
-  const parts = versions.map((each) => each[field] ?? null);
-  const [first = null] = parts;
-  const isShared = parts.every((each) => isJsonEqual(each, first));
+  const valuesByVersion = versions.map((each) => each[field] ?? null);
+  const [first = null] = valuesByVersion;
+  const isShared = valuesByVersion.every((each) => isJsonEqual(each, first));
   if (isShared) return check(first, field === "schema" ? "spec.validation" : `spec.${field}`);
-  return parts.flatMap((part, index) => check(part, `spec.versions[${index}].${field}`));
+  return valuesByVersion.flatMap((fieldValue, index) =>
+    check(fieldValue, `spec.versions[${index}].${field}`),
+  );
 }
 
 function storedVersionsErrors(

@@ -236,12 +236,12 @@ function patternErrors(schema: JsonObject, fieldPath: string): readonly FieldErr
 function defaultErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const value = schema["default"];
   if (value === undefined || !TYPES.includes(textAt(schema, "type") ?? "")) return [];
-  const type = fromOpenApiSchema(schema);
-  if (isJsonObject(value) && decodeCustom(value, type).unknownFields.length > 0) {
+  const parsedSchema = fromOpenApiSchema(schema);
+  if (isJsonObject(value) && decodeCustom(value, parsedSchema).unknownFields.length > 0) {
     return [invalid(fieldPath, value, "must not have unknown fields")];
   }
   // An error's field is "" or "<nil>" if it is about the value as a whole.
-  return checkValue(value, type, "").errors.map((error) => ({
+  return checkValue(value, parsedSchema, "").errors.map((error) => ({
     ...error,
     field:
       error.field === "" || error.field === "<nil>" ? fieldPath : `${fieldPath}.${error.field}`,
@@ -250,11 +250,15 @@ function defaultErrors(schema: JsonObject, fieldPath: string): readonly FieldErr
 
 function childSchemaErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const items = objectAt(schema, "items");
-  const values = objectAt(schema, "additionalProperties");
+  const additionalProperties = objectAt(schema, "additionalProperties");
   return [
-    ...(values === undefined
+    ...(additionalProperties === undefined
       ? []
-      : schemaErrors(values, `${fieldPath}.additionalProperties`, "for specified object fields")),
+      : schemaErrors(
+          additionalProperties,
+          `${fieldPath}.additionalProperties`,
+          "for specified object fields",
+        )),
     ...Object.entries(objectAt(schema, "properties") ?? {}).flatMap(([name, property]) =>
       isJsonObject(property)
         ? schemaErrors(property, `${fieldPath}.properties[${name}]`, "for specified object fields")
@@ -281,6 +285,7 @@ function combinatorErrors(schema: JsonObject, fieldPath: string): readonly Field
   ];
 }
 
+/** Validates a schema inside `allOf`, `anyOf`, `oneOf` or `not`. */
 function branchErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   return [
     ...NON_STRUCTURAL_KEYWORDS.filter(([keyword]) => schema[keyword] !== undefined).map(

@@ -44,13 +44,13 @@ export function scaleErrors(
   fieldPath: string,
 ): readonly FieldError[] {
   if (scale === undefined) return [];
-  const selector = textAt(scale, "labelSelectorPath") ?? "";
+  const selectorPath = textAt(scale, "labelSelectorPath") ?? "";
   return [
-    ...pathErrors(scale, `${fieldPath}.specReplicasPath`, [".spec"]),
-    ...pathErrors(scale, `${fieldPath}.statusReplicasPath`, [".status"]),
-    ...(selector === ""
+    ...scalePathErrors(scale, `${fieldPath}.specReplicasPath`, [".spec"]),
+    ...scalePathErrors(scale, `${fieldPath}.statusReplicasPath`, [".status"]),
+    ...(selectorPath === ""
       ? []
-      : pathErrors(scale, `${fieldPath}.labelSelectorPath`, [".status", ".spec"])),
+      : scalePathErrors(scale, `${fieldPath}.labelSelectorPath`, [".status", ".spec"])),
   ];
 }
 
@@ -69,12 +69,12 @@ export function selectableFieldErrors(
   const schema = objectAt(version, "schema", "openAPIV3Schema") ?? {};
   const seenPaths = new Set<string>();
   return listAt(version, "selectableFields").flatMap((each, index) => {
-    const path = textAt(each, "jsonPath") ?? "";
+    const jsonPath = textAt(each, "jsonPath") ?? "";
     const field = `${fieldPath}[${index}].jsonPath`;
-    if (path === "") return [required(field)];
-    if (seenPaths.has(path)) return [duplicate(field, path)];
-    seenPaths.add(path);
-    return selectablePathErrors(path, field, schema);
+    if (jsonPath === "") return [required(field)];
+    if (seenPaths.has(jsonPath)) return [duplicate(field, jsonPath)];
+    seenPaths.add(jsonPath);
+    return selectablePathErrors(jsonPath, field, schema);
   });
 }
 
@@ -83,7 +83,7 @@ export function conversionErrors(conversion: JsonObject, fieldPath: string): rea
   const strategy = textAt(conversion, "strategy") ?? "";
   const webhook = objectAt(conversion, "webhook");
   const clientConfig = objectAt(webhook, "clientConfig");
-  const versions = listAt(webhook, "conversionReviewVersions");
+  const reviewVersions = listAt(webhook, "conversionReviewVersions");
   switch (strategy) {
     case "":
       return [required(`${fieldPath}.strategy`)];
@@ -97,53 +97,58 @@ export function conversionErrors(conversion: JsonObject, fieldPath: string): rea
               ),
             ]
           : clientConfigErrors(clientConfig, `${fieldPath}.webhookClientConfig`)),
-        ...(versions.length === 0 ? [required(`${fieldPath}.conversionReviewVersions`)] : []),
+        ...(reviewVersions.length === 0 ? [required(`${fieldPath}.conversionReviewVersions`)] : []),
       ];
     case "None":
-      return unusedWebhookErrors({ clientConfig, versions }, fieldPath);
+      return unusedWebhookErrors({ clientConfig, reviewVersions }, fieldPath);
     default:
       return [notSupported(`${fieldPath}.strategy`, strategy, ["None", "Webhook"])];
   }
 }
 
 function unusedWebhookErrors(
-  { clientConfig, versions }: { clientConfig: JsonObject | undefined; versions: readonly Json[] },
+  {
+    clientConfig,
+    reviewVersions,
+  }: { clientConfig: JsonObject | undefined; reviewVersions: readonly Json[] },
   fieldPath: string,
 ): readonly FieldError[] {
   const detail = "should not be set when strategy is not set to Webhook";
   return [
     ...(clientConfig === undefined ? [] : [forbidden(`${fieldPath}.webhookClientConfig`, detail)]),
-    ...(versions.length === 0 ? [] : [forbidden(`${fieldPath}.conversionReviewVersions`, detail)]),
+    ...(reviewVersions.length === 0
+      ? []
+      : [forbidden(`${fieldPath}.conversionReviewVersions`, detail)]),
   ];
 }
 
-function pathErrors(
+function scalePathErrors(
   scale: JsonObject,
   fieldPath: string,
   roots: readonly string[],
 ): readonly FieldError[] {
-  const path = textAt(scale, lastFieldName(fieldPath)) ?? "";
-  if (path === "") return [required(fieldPath)];
-  if (!SIMPLE_PATH.test(path)) {
-    return [invalid(fieldPath, path, "must be a simple json path starting with .")];
+  const jsonPath = textAt(scale, lastFieldName(fieldPath)) ?? "";
+  if (jsonPath === "") return [required(fieldPath)];
+  if (!SIMPLE_PATH.test(jsonPath)) {
+    return [invalid(fieldPath, jsonPath, "must be a simple json path starting with .")];
   }
-  const isUnderRoot = roots.some((root) => path.startsWith(`${root}.`));
+  const isUnderRoot = roots.some((root) => jsonPath.startsWith(`${root}.`));
   return isUnderRoot
     ? []
-    : [invalid(fieldPath, path, `should be a json path under ${roots.join(" or ")}`)];
+    : [invalid(fieldPath, jsonPath, `should be a json path under ${roots.join(" or ")}`)];
 }
 
 function printerColumnErrors(column: JsonObject, fieldPath: string): readonly FieldError[] {
-  const path = textAt(column, "jsonPath") ?? "";
+  const jsonPath = textAt(column, "jsonPath") ?? "";
   const simplePathMessage = "must be a simple json path starting with .";
   return [
     ...requiredStringErrors(column, `${fieldPath}.name`),
     ...columnTypeErrors(textAt(column, "type") ?? "", `${fieldPath}.type`),
     ...columnFormatErrors(textAt(column, "format") ?? "", `${fieldPath}.format`),
-    ...(path === "" ? [required(`${fieldPath}.JSONPath`)] : []),
-    ...(path === "" || path.startsWith(".")
+    ...(jsonPath === "" ? [required(`${fieldPath}.JSONPath`)] : []),
+    ...(jsonPath === "" || jsonPath.startsWith(".")
       ? []
-      : [invalid(`${fieldPath}.JSONPath`, path, simplePathMessage)]),
+      : [invalid(`${fieldPath}.JSONPath`, jsonPath, simplePathMessage)]),
   ];
 }
 
@@ -159,20 +164,20 @@ function columnFormatErrors(format: string, fieldPath: string): readonly FieldEr
 }
 
 function selectablePathErrors(
-  path: string,
+  jsonPath: string,
   fieldPath: string,
   schema: JsonObject,
 ): readonly FieldError[] {
-  const names = path.split(".").slice(1);
+  const names = jsonPath.split(".").slice(1);
   const isMetadata = names[0] === "metadata";
   let fieldSchema: JsonObject | undefined = schema;
   for (const name of names) fieldSchema = objectAt(fieldSchema, "properties", name);
-  if (fieldSchema === undefined || isMetadata || !path.startsWith(".")) {
-    return [invalid(fieldPath, path, "is an invalid path: does not refer to a valid field")];
+  if (fieldSchema === undefined || isMetadata || !jsonPath.startsWith(".")) {
+    return [invalid(fieldPath, jsonPath, "is an invalid path: does not refer to a valid field")];
   }
   const detail =
     "must point to a field of type string, boolean or integer. Enum string fields and strings with formats are allowed.";
   return SELECTABLE_TYPES.includes(textAt(fieldSchema, "type") ?? "")
     ? []
-    : [invalid(fieldPath, path, detail)];
+    : [invalid(fieldPath, jsonPath, detail)];
 }
