@@ -222,7 +222,7 @@ describe.each([
     await expect(bombSource.readTree(commit)).rejects.toMatchObject({ code: "too-large" });
   });
 
-  test("refuses file names that are not UTF-8 or that Git forbids", async () => {
+  test("refuses a file name that is not UTF-8", async () => {
     const { folder, url } = await fixture.makeRepository();
     const blob = (await git(folder, ["hash-object", "-w", "--stdin"])).trim();
     const line = Buffer.concat([

@@ -65,15 +65,13 @@ describe("fights in the state ConfigMap", () => {
       ] as const;
     });
     // `whole` is the fight over the object as a whole. `lastMs` is its last revert.
-    const [, [, secondNewest] = ["", fights]] = manyEntries.toSorted(
-      ([, a], [, b]) => (b.whole?.lastMs ?? 0) - (a.whole?.lastMs ?? 0),
-    );
+    const newestMs = Math.max(...manyEntries.map(([, { whole }]) => whole?.lastMs ?? 0));
     const text = renderFights(new Map(manyEntries));
     // The limit is 60,000 bytes, with a small margin.
     expect(utf8Size(text)).toBeLessThanOrEqual(60_100);
     const keptTimes = [...readFights(text).values()].map(({ whole }) => whole?.lastMs ?? 0);
     expect(keptTimes.length).toBeGreaterThan(2);
-    expect(Math.max(...keptTimes)).toBeGreaterThanOrEqual(secondNewest.whole?.lastMs ?? 0);
+    expect(Math.max(...keptTimes)).toBe(newestMs);
   });
 
   test("limit an object with long path and manager names, so that it does not crowd out others", () => {
