@@ -12,18 +12,18 @@ import { helmHook, hookJob } from "../../../support/manifests/hook-manifests.ts"
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 /** A stack that has rolled out two commits, and whose agent has stopped. */
-async function openAfterTwoCommits(added: Record<string, string> = {}) {
+async function openAfterTwoCommits(filesAddedBySecond: Record<string, string> = {}) {
   const fake = openFakeStack();
-  const good = fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  const firstCommit = fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const agent = runFakeStack(fake);
   await fake.clock.advance(5_000);
-  fake.source.commit({ "a.yaml": configMapText("a", "2"), ...added });
+  fake.source.commit({ "a.yaml": configMapText("a", "2"), ...filesAddedBySecond });
   await fake.clock.advance(120_000);
   await agent.stop();
   fake.cluster.requests.length = 0;
   return {
     fake,
-    good,
+    firstCommit,
     run: async (line: string, ...config: string[]) => runFakeCommand(fake, line, { config }),
     writes: () => fake.cluster.requests.filter((line) => line.startsWith("apply")),
   };
@@ -38,12 +38,15 @@ test("a dry run shows the plan and writes nothing", async () => {
 
 test("a parent's plan lists the versions of its children, in the published schema", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
+  const [newestRollout] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
-  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const childState = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
   const versions = [{ id: "Deployment.apps/web/web", before: "1.0.0", after: "2.0.0" }];
-  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify({ ...bad, versions }) };
-  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const data = {
+    ...objectAt(childState, "data"),
+    rollouts: JSON.stringify({ ...newestRollout, versions }),
+  };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const children = 'children: { folders: ["/apps/*"] }';
   const { stdout } = await run("rollback shop --dry-run", children);
   expect(stdout).toMatch(/stack web.*\n +Deployment.apps\/web\/web +2.0.0 . 1.0.0/);
@@ -54,24 +57,30 @@ test("a parent's plan lists the versions of its children, in the published schem
 
 test("a parent's plan says that a new child stays if it holds data", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
+  const [newestRollout] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
-  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
-  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify({ ...bad, number: 1 }) };
-  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const childState = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const data = {
+    ...objectAt(childState, "data"),
+    rollouts: JSON.stringify({ ...newestRollout, number: 1 }),
+  };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const { stdout } = await run("rollback shop --dry-run", 'children: { folders: ["/apps/*"] }');
   expect(stdout).toContain("stack web is new, and is removed unless it holds data");
 });
 
 test("without Git or an agent, the request is stored, and the output says so", async () => {
-  const { fake, good, run } = await openAfterTwoCommits();
+  const { fake, firstCommit, run } = await openAfterTwoCommits();
   fake.source.error = new SourceError("unreachable", "no route to the repository");
   const first = await run("rollback shop");
   expect(first.code).toBe(1);
   expect(first.stdout).toMatch(/no full plan: .*no route[^]*stored, but no agent is running/);
   expect(first.stdout).toContain("new objects are deleted");
   const second = await run("rollback shop -o json");
-  expect(JSON.parse(second.stdout)).toMatchObject({ rollback: { to: good }, outcome: "no-agent" });
+  expect(JSON.parse(second.stdout)).toMatchObject({
+    rollback: { to: firstCommit },
+    outcome: "no-agent",
+  });
 });
 
 test.each([
@@ -94,8 +103,8 @@ test("the first `resume` ends a suspension, and the second ends the rollback", a
 });
 
 test("for a child that inherits a rollback, both commands name the ancestor to use instead", async () => {
-  const { fake, good, run } = await openAfterTwoCommits();
-  const rollback = { to: good, from: "b", since: "", reason: "", inheritedFrom: "prod" };
+  const { fake, firstCommit, run } = await openAfterTwoCommits();
+  const rollback = { to: firstCommit, from: "b", since: "", reason: "", inheritedFrom: "prod" };
   await fake.reconciler.state.write(({ status }) => ({
     status: JSON.stringify({ stacks: [{ ...readStatus(status), rollback }] }),
   }));
@@ -119,7 +128,7 @@ test("`rollback` warns of restored Secrets, and `resume` warns that the newest c
   expect(JSON.parse((await run("resume shop -o json")).stdout).failure).toBe(failure.cause);
 });
 
-test("an object that only the bad commit has is not described as removed from Git", async () => {
+test("an object that only the newest commit has is not described as removed from Git", async () => {
   const { run } = await openAfterTwoCommits({ "b.yaml": configMapText("b", "1") });
   expect((await run("rollback shop --dry-run")).stdout).toContain(
     "ConfigMap/shop/b: not in the commit rolled back to, would be deleted",
@@ -138,13 +147,13 @@ test("the plan warns of an active hook, with or without Git", async () => {
 
 test("a parent's plan and result warn of a child's active hook", async () => {
   const { fake, run } = await openAfterTwoCommits();
-  const [bad] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
+  const [newestRollout] = parseRollouts((await fake.reconciler.state.read()).content.rollouts);
   const agent = await runParent({ "apps/web/a.yaml": configMapText("a", "1") });
   await agent.push({ "apps/web/hook.yaml": HOOK });
   await agent.clock.advance(30_000);
-  const child = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
-  const data = { ...objectAt(child, "data"), rollouts: JSON.stringify(bad) };
-  fake.cluster.put(JSON.parse(JSON.stringify({ ...child, data }).replaceAll("prod", "shop")));
+  const childState = agent.cluster.objects.get(keyFrom("ConfigMap/agents/lockstep-web"));
+  const data = { ...objectAt(childState, "data"), rollouts: JSON.stringify(newestRollout) };
+  fake.cluster.put(JSON.parse(JSON.stringify({ ...childState, data }).replaceAll("prod", "shop")));
   const { stdout } = await run("rollback shop", 'children: { folders: ["/apps/*"] }');
   expect(stdout.match(/kubectl delete job migrate -n web/g)).toHaveLength(2);
 });

@@ -11,22 +11,23 @@ import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { stackStatus } from "../../../support/documents/status-builder.ts";
 
-/** The fake clock starts at 00:16:40. */
+/** Denies rollouts from 00:00 to 01:00, which includes the start of the fake clock at 00:16:40. */
 const FREEZE = {
   config: ['windows: [{ kind: deny, schedule: "0 0 * * *", duration: 1h, allowOverride: true }]'],
 };
-const CLOSED = "no rollout may begin until the deployment window opens at 1970-01-01 01:00 UTC";
+const CLOSED_WINDOW_TEXT =
+  "no rollout may begin until the deployment window opens at 1970-01-01 01:00 UTC";
 const closedWindow = { opensAt: "1970-01-01T01:00:00.000Z" };
 
 test.each(["status", "plan"])("%s names a closed window", async (command) => {
   const fake = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
   expect((await runFakeCommand(fake, command)).stdout).not.toContain("window");
-  expect((await runFakeCommand(fake, command, FREEZE)).stdout).toContain(CLOSED);
+  expect((await runFakeCommand(fake, command, FREEZE)).stdout).toContain(CLOSED_WINDOW_TEXT);
   const { stdout } = await runFakeCommand(fake, `${command} -o json`, FREEZE);
   expect(JSON.parse(stdout).stacks[0].closedWindow).toEqual(closedWindow);
 });
 
-test("plan names no window that the commit overrides", async () => {
+test("plan does not mention a closed window that the commit overrides", async () => {
   const fake = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
   fake.source.commit(
     { "a.yaml": configMapText("a", "2") },
@@ -35,12 +36,12 @@ test("plan names no window that the commit overrides", async () => {
   expect((await runFakeCommand(fake, "plan", FREEZE)).stdout).not.toContain("window");
 });
 
-test("resume promises no deployment in a closed window", async () => {
+test("in a closed window, resume says that the stack stays at the earlier commit", async () => {
   const fake = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
   const rollback = JSON.stringify({ to: "aaa", from: "bbb", since: "", reason: "" });
   await fake.reconciler.state.write(() => ({ rollback }));
   const { stdout } = await runFakeCommand(fake, "resume shop", FREEZE);
-  expect(stdout).toContain(`has ended, but the stack stays at aaa: ${CLOSED}`);
+  expect(stdout).toContain(`has ended, but the stack stays at aaa: ${CLOSED_WINDOW_TEXT}`);
 });
 
 test("the overview of many stacks names a closed window and a rejected configuration", async () => {
@@ -54,12 +55,12 @@ test("the overview of many stacks names a closed window and a rejected configura
     return renderClusterStatus({ stacks }, { nowMs: 0, palette: PLAIN });
   }
   const text = await render(true);
-  expect(text).toContain(`prod: ${CLOSED}`);
+  expect(text).toContain(`prod: ${CLOSED_WINDOW_TEXT}`);
   expect(text).toContain("the previous one stays active");
   expect(await render(false)).not.toContain("the previous one stays active");
 });
 
-test("a rollback with a held change says that the window ends it", () => {
+test("if a closed window holds a change, the output says that the rollback ends when the window opens", () => {
   const stacks = [stackStatus({ window: { ...closedWindow, mayOverride: false } })];
   const rollback = { to: "aaa", from: "bbb", since: "", reason: "" };
   const document = { name: "shop", outcome: "rolled-back", rollback, stacks };
@@ -68,7 +69,7 @@ test("a rollback with a held change says that the window ends it", () => {
   );
 });
 
-test("the configuration watcher reports a rejection and its end", async () => {
+test("the configuration watcher reports that a file is rejected, and then that it is valid again", async () => {
   const valid = `cluster: { name: demo, connect: kubeconfig }
 stacks: [{ name: shop, source: { url: "https://git.example/team/shop" } }]`;
   const log = { debug() {}, info() {}, warn() {}, error() {} };

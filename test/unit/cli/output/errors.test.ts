@@ -70,7 +70,7 @@ test.each([
   ["hotfix", "system:serviceaccount:team:on-call", /verbs: \[get\]\} to a Role in namespace shop/],
   ["suspend", "jane", /ask an administrator/],
   ["run", "system:serviceaccount:agents:lockstep", /run lockstep install/],
-])("a forbidden %s advises %s", (name, user, advice) => {
+])("if `%s` is forbidden for the user %s, the advice matches %s", (name, user, advice) => {
   const message = `deployments.apps "web" is forbidden: User "${user}" cannot get resource "deployments" in API group "apps" in the namespace "shop"`;
   let text = "";
   const stderr = { palette: PLAIN, write: (line: string) => (text += line) };

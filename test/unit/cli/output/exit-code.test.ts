@@ -8,8 +8,8 @@ import {
 
 const web = "Deployment.apps/shop/web";
 const inSync = stackStatus({ objects: [objectStatus(web)] });
-const reverted = stackStatus({ objects: [objectStatus(web)], drift: [driftStatus(web)] });
-const held = stackStatus({ objects: [objectStatus(web, { phase: "DelayingChanges" })] });
+const withRevertedDrift = stackStatus({ objects: [objectStatus(web)], drift: [driftStatus(web)] });
+const withHeldObject = stackStatus({ objects: [objectStatus(web, { phase: "DelayingChanges" })] });
 // `refusals` are the errors of requests that failed.
 const rejectedObject = stackStatus({
   inSync: false,
@@ -36,8 +36,8 @@ test.each([
   { title: "an invalid parent holds its child", stacks: [invalidTip, heldByParent], code: 2 },
   { title: "no stack", stacks: [], code: 0 },
   { title: "all in sync", stacks: [inSync, inSync], code: 0 },
-  { title: "drift was reverted", stacks: [reverted], code: 0 },
-  { title: "an object is held", stacks: [inSync, held], code: 1 },
+  { title: "drift was reverted", stacks: [withRevertedDrift], code: 0 },
+  { title: "an object is held", stacks: [inSync, withHeldObject], code: 1 },
   { title: "an object was rejected", stacks: [rejectedObject], code: 1 },
   { title: "there is a dependency cycle", stacks: [cycle], code: 1 },
   { title: "the tip is invalid and an older commit is active", stacks: [invalidTip], code: 2 },
@@ -45,10 +45,14 @@ test.each([
   { title: "the cluster is unreachable", stacks: [unreachable], code: 3 },
   {
     title: "the worst of several stacks decides",
-    stacks: [held, unreachable, invalidTip, inSync],
+    stacks: [withHeldObject, unreachable, invalidTip, inSync],
     code: 3,
   },
-  { title: "an invalid tip is worse than a held object", stacks: [held, invalidTip], code: 2 },
+  {
+    title: "an invalid tip is worse than a held object",
+    stacks: [withHeldObject, invalidTip],
+    code: 2,
+  },
 ])("$title → exit code $code", ({ stacks, code }) => {
   expect(chooseExitCode({ stacks })).toBe(code);
 });

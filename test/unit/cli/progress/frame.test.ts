@@ -57,7 +57,7 @@ describe("a small terminal", () => {
     ]);
   });
 
-  test("with few rows, settled tiers are dropped first, and then the remaining lines are counted", () => {
+  test("with few rows, ready tiers are dropped first, and then a count replaces the lines that do not fit", () => {
     const [headline, errorLine, , tier1, tier2, stallLine, waitLine] = fullFrame;
     expect(progressFrame([stack], { ...view, rows: 7 })).toEqual([
       headline,

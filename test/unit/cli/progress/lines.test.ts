@@ -16,7 +16,7 @@ import {
 
 const DB = "StatefulSet.apps/shop/db";
 const API = "Deployment.apps/shop/api";
-const NEXT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
+const NEXT_COMMIT = "5d6e7f8a9b0c1d2e3f4a5d6e7f8a9b0c1d2e3f4a";
 
 /** The progress lines between two statuses, in a run that started 60 seconds ago. */
 function lines(previous: StackStatus | undefined, next: StackStatus): readonly string[] {
@@ -54,28 +54,28 @@ test("an upgrade is printed step by step", () => {
   const steps: readonly StackStatus[] = [
     stackStatus({ objects: [objectStatus(DB), objectStatus(API, { tier: 1 })] }),
     stackStatus({
-      revision: NEXT,
-      objects: [db({ phase: "ApplyingChanges", appliedRevision: NEXT }), heldApi],
+      revision: NEXT_COMMIT,
+      objects: [db({ phase: "ApplyingChanges", appliedRevision: NEXT_COMMIT }), heldApi],
     }),
     stackStatus({
-      revision: NEXT,
+      revision: NEXT_COMMIT,
       objects: [
-        db({ phase: "ApplyingChanges", appliedRevision: NEXT }),
+        db({ phase: "ApplyingChanges", appliedRevision: NEXT_COMMIT }),
         { ...heldApi, blockers: [{ ...versionBlocker, have: "1.5.0" }] },
       ],
     }),
     stackStatus({
-      revision: NEXT,
+      revision: NEXT_COMMIT,
       objects: [
-        db({ appliedRevision: NEXT, version: newVersion }),
-        api({ phase: "ApplyingChanges", appliedRevision: NEXT }),
+        db({ appliedRevision: NEXT_COMMIT, version: newVersion }),
+        api({ phase: "ApplyingChanges", appliedRevision: NEXT_COMMIT }),
       ],
     }),
     stackStatus({
-      revision: NEXT,
+      revision: NEXT_COMMIT,
       objects: [
-        db({ appliedRevision: NEXT, version: newVersion }),
-        api({ appliedRevision: NEXT, version: newVersion }),
+        db({ appliedRevision: NEXT_COMMIT, version: newVersion }),
+        api({ appliedRevision: NEXT_COMMIT, version: newVersion }),
       ],
     }),
   ];
@@ -155,7 +155,7 @@ describe("at the start", () => {
 });
 
 describe("the lines printed when the status changes", () => {
-  const settled = stackStatus({ objects: [objectStatus(DB)] });
+  const inSyncStack = stackStatus({ objects: [objectStatus(DB)] });
   const withOpenDrift = stackStatus({
     objects: [objectStatus(DB)],
     inSync: false,
@@ -163,12 +163,17 @@ describe("the lines printed when the status changes", () => {
   });
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
   // `refusals` are the errors of requests that failed.
-  const refusal = { id: DB, code: "quota", message: "exceeded" };
+  const apiError = { id: DB, code: "quota", message: "exceeded" };
   test.each([
-    { title: "an unchanged status prints nothing", from: settled, to: settled, expected: [] },
+    {
+      title: "an unchanged status prints nothing",
+      from: inSyncStack,
+      to: inSyncStack,
+      expected: [],
+    },
     {
       title: "drift found",
-      from: settled,
+      from: inSyncStack,
       to: withOpenDrift,
       expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: not reverted yet",
@@ -177,7 +182,7 @@ describe("the lines printed when the status changes", () => {
     {
       title: "drift reverted",
       from: withOpenDrift,
-      to: { ...settled, drift: [driftStatus(DB)] },
+      to: { ...inSyncStack, drift: [driftStatus(DB)] },
       expected: [
         "drift: StatefulSet/shop/db: kubectl-edit changed spec.replicas from 3 to 5, 2m ago: reverted",
         "in sync at 1a2b3c4 (1 object)",
@@ -194,21 +199,21 @@ describe("the lines printed when the status changes", () => {
     {
       title: "a new API error is printed, and an earlier validation error is not repeated",
       from: stackStatus({ inSync: false, problems: [problem] }),
-      to: stackStatus({ inSync: false, problems: [problem], refusals: [refusal] }),
+      to: stackStatus({ inSync: false, problems: [problem], refusals: [apiError] }),
       expected: [
         "error: StatefulSet.apps/shop/db: exceeded (quota); raise the quota or reduce usage; will retry",
       ],
     },
     {
-      title: "an object that was deleted to be recreated",
+      title: "an object that was deleted to be recreated prints nothing",
       from: stackStatus({ objects: [db()] }),
       to: stackStatus({ objects: [db({ phase: "DelayingChanges", appliedRevision: "" })] }),
       expected: [],
     },
     {
       title: "an invalid newest commit",
-      from: settled,
-      to: { ...settled, inSync: false, tip: NEXT, problems: [problem] },
+      from: inSyncStack,
+      to: { ...inSyncStack, inSync: false, tip: NEXT_COMMIT, problems: [problem] },
       expected: ["invalid: a.yaml:1:1: is broken"],
     },
     {
@@ -221,7 +226,7 @@ describe("the lines printed when the status changes", () => {
     },
     {
       title: "a new object, taken over, ready at once",
-      from: settled,
+      from: inSyncStack,
       to: stackStatus({
         objects: [objectStatus(DB), objectStatus("ConfigMap/shop/a", { takesOver: ["helm"] })],
       }),
@@ -232,10 +237,10 @@ describe("the lines printed when the status changes", () => {
       ],
     },
     ...(["apply", "recreate"] as const).map((action) => ({
-      title: `a step that was planned and not done: ${action}`,
+      title: `a planned ${action} that has not happened yet is not printed`,
       from: stackStatus({ objects: [objectStatus(DB)] }),
       to: stackStatus({
-        revision: NEXT,
+        revision: NEXT_COMMIT,
         objects: [objectStatus(DB, { action, phase: "ApplyingChanges" })],
       }),
       expected: ["syncing commit 5d6e7f8 (previously 1a2b3c4)"],
@@ -243,13 +248,17 @@ describe("the lines printed when the status changes", () => {
     {
       title: "a planned step that the next pass performs",
       from: stackStatus({
-        revision: NEXT,
+        revision: NEXT_COMMIT,
         objects: [objectStatus(DB, { action: "apply", phase: "ApplyingChanges" })],
       }),
       to: stackStatus({
-        revision: NEXT,
+        revision: NEXT_COMMIT,
         objects: [
-          objectStatus(DB, { action: "apply", phase: "ApplyingChanges", appliedRevision: NEXT }),
+          objectStatus(DB, {
+            action: "apply",
+            phase: "ApplyingChanges",
+            appliedRevision: NEXT_COMMIT,
+          }),
         ],
       }),
       expected: ["StatefulSet/shop/db is applied"],
@@ -291,7 +300,7 @@ describe("a large stack", () => {
   });
 });
 
-test("a new version of the chart and its writes are printed, although the commit stays", () => {
+test("a new version of the chart and its writes are printed, although the commit is unchanged", () => {
   const [previous, next] = ["a", "b"].map((digit, index) =>
     stackStatus({
       chart: {

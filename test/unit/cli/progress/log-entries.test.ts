@@ -23,7 +23,7 @@ test("a prune that deletes data is a warning", () => {
   ]);
 });
 
-test("a required action is a warning, once", () => {
+test("an ActionRequired condition is logged as a warning only when it first appears", () => {
   const conditions = [{ type: "ActionRequired", since: "", message: "delete it" }] as const;
   function withActionRequired(): StackStatus {
     return stackStatus({ objects: [objectStatus("StatefulSet.apps/shop/db", { conditions })] });

@@ -29,7 +29,7 @@ test.each([
   [90_000, `${FIGHT_TEXT}, next revert in 1m`],
   [20_000, `${FIGHT_TEXT}, next revert in 20s`],
   [-1_000, `${FIGHT_TEXT}, next revert now`],
-])("a contested field shows its next revert in %d ms", (inMs, text) => {
+])("a contested field whose next revert is due in %d ms is shown as: %s", (inMs, text) => {
   const nextRevertAt = new Date(NOW_MS + inMs).toISOString();
   expect(fightLine({ ...FIGHT, nextRevertAt })).toContain(text);
 });

@@ -22,7 +22,7 @@ test("eight stacks are shown in full, and nine as an overview", () => {
   expect(lines(statuses(9))[0]).toBe("9 stacks, 180 objects: 1 failing, 8 in sync");
 });
 
-test("many stacks are totals, and one line for each that is not in sync", () => {
+test("the overview shows totals, and one line for each stack that is not in sync", () => {
   expect(lines(statuses(200))).toEqual([
     "200 stacks, 4000 objects: 3 failing, 1 in progress, 1 suspended or off, 195 in sync",
     "",
@@ -44,12 +44,15 @@ test("many stacks are totals, and one line for each that is not in sync", () => 
 test.each([
   ["unwatched", "no agent holds the Lease of 9 stacks (cart-api, "],
   ["unknown", "cannot read the Lease of 9 stacks (cart-api, "],
-] as const)("the totals carry a warning if the agent is %s", (state, text) => {
-  const watch = { state, asOf: ago(7200), holder: "" };
-  const output = lines(statuses(9).map((each) => ({ ...each, watch })));
-  expect(output[1]).toContain(text);
-  expect(output[4]).toMatch(/payments-api .*, as of 2h ago$/);
-});
+] as const)(
+  "the totals carry a warning if no agent is known to hold the Lease (%s)",
+  (state, text) => {
+    const watch = { state, asOf: ago(7200), holder: "" };
+    const output = lines(statuses(9).map((each) => ({ ...each, watch })));
+    expect(output[1]).toContain(text);
+    expect(output[4]).toMatch(/payments-api .*, as of 2h ago$/);
+  },
+);
 
 test("a long list is cut off with a count", () => {
   const output = lines(statuses(60).map((each) => ({ ...each, notEnforcing: { lastSeenAt: "" } })));

@@ -287,7 +287,7 @@ test.each<{ title: string; stack: Partial<StackStatus>; counts: string }>([
     counts: "1 to delete",
   },
   {
-    title: "no orphan that is kept, held or already being deleted",
+    title: "no deletion for orphans that are kept, held or already being deleted",
     stack: {
       objects: [objectStatus(WEB)],
       orphans: [

@@ -26,7 +26,7 @@ describe("the summary of a stack", () => {
   const skipped = objectStatus(WEB, { phase: "Skipped", action: "skip", mode: "off" });
   const problem = { where: "a.yaml:1:1", what: "is broken", expected: "" };
   // `refusals` are the errors of requests that failed.
-  const refusal = { id: WEB, code: "forbidden", message: "no" };
+  const apiError = { id: WEB, code: "forbidden", message: "no" };
   test.each([
     [stackStatus({ objects: [objectStatus(WEB)] }), "in sync at 1a2b3c4 (1 object)"],
     [stackStatus(), "in sync at 1a2b3c4 (0 objects)"],
@@ -56,15 +56,15 @@ describe("the summary of a stack", () => {
       "5d6e7f8 is not applied, it has 1 validation error; no active revision yet",
     ],
     [
-      stackStatus({ inSync: false, problems: [problem], refusals: [refusal, refusal] }),
+      stackStatus({ inSync: false, problems: [problem], refusals: [apiError, apiError] }),
       "1a2b3c4 is active with 2 errors and 1 validation error",
     ],
     [
-      stackStatus({ objects: [stalled], refusals: [{ ...refusal, id: "", service: "cluster" }] }),
+      stackStatus({ objects: [stalled], refusals: [{ ...apiError, id: "", service: "cluster" }] }),
       "a request to the cluster failed (forbidden); the active revision is 1a2b3c4",
     ],
     [
-      stackStatus({ revision: "", refusals: [{ ...refusal, id: "" }] }),
+      stackStatus({ revision: "", refusals: [{ ...apiError, id: "" }] }),
       "a request failed (forbidden)",
     ],
     [
@@ -214,7 +214,7 @@ test("ten drifts are listed, and the rest are counted", () => {
   expect(render(stackStatus({ drift: drift.slice(0, 10) }))).not.toContain("more");
 });
 
-test("with more than 20 settled objects, each tier only counts them", () => {
+test("with more than 20 ready objects, each tier counts those without a condition instead of listing them", () => {
   const configMaps = Array.from({ length: 20 }, (_, index) =>
     objectStatus(`ConfigMap/shop/c${index}`),
   );
