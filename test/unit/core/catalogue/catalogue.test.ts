@@ -9,8 +9,8 @@ import { briefVerdict, rolloutStatusOf } from "../../../support/rollout/builders
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
 /** Fixtures of object states, each labelled `ready`, `waiting` or `failed`. */
-const STATES = readStates("catalogue");
-const ENTRIES = CATALOGUE.flatMap(({ health = [] }) => health);
+const STATE_FIXTURES = readStates("catalogue");
+const HEALTH_ENTRIES = CATALOGUE.flatMap(({ health = [] }) => health);
 
 function parseStack(stackConfig: object): ReturnType<typeof parseConfig> {
   const stacks = [
@@ -30,11 +30,11 @@ test.each(CATALOGUE)(
 );
 
 test("no kind has two health entries", () => {
-  const kinds = ENTRIES.map(({ kind }) => kind);
+  const kinds = HEALTH_ENTRIES.map(({ kind }) => kind);
   expect(kinds).toEqual([...new Set(kinds)]);
 });
 
-test.each(STATES.map((state) => [state.title, state] as const))(
+test.each(STATE_FIXTURES.map((state) => [state.title, state] as const))(
   "the catalogue assesses the fixture %s as labelled",
   (_title, state) => {
     expect(assessState(state)).toBe(state.expectedVerdict);
@@ -45,7 +45,7 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
   "$name has ready, waiting and failed fixtures",
   ({ health = [] }) => {
     const index = indexByKind(health);
-    const labels = STATES.filter(({ kind }) => index.get(kind) !== undefined).map(
+    const labels = STATE_FIXTURES.filter(({ kind }) => index.get(kind) !== undefined).map(
       ({ expectedVerdict }) => expectedVerdict,
     );
     expect(new Set(labels)).toEqual(new Set(["ready", "waiting", "failed"]));
@@ -53,11 +53,13 @@ test.each(CATALOGUE.filter(({ health }) => health !== undefined))(
 );
 
 test("every result that a rule can give has a fixture", () => {
-  const index = indexByKind(ENTRIES);
+  const index = indexByKind(HEALTH_ENTRIES);
   const testedResults = new Set(
-    STATES.map(({ kind, expectedVerdict }) => `${index.get(kind)?.kind} ${expectedVerdict}`),
+    STATE_FIXTURES.map(
+      ({ kind, expectedVerdict }) => `${index.get(kind)?.kind} ${expectedVerdict}`,
+    ),
   );
-  const results = ENTRIES.flatMap(({ kind, ready, failed }) => [
+  const results = HEALTH_ENTRIES.flatMap(({ kind, ready, failed }) => [
     ...(ready === undefined ? [] : [`${kind} ready`]),
     ...(ready === undefined || ready === "true" ? [] : [`${kind} waiting`]),
     ...(failed === undefined ? [] : [`${kind} failed`]),

@@ -12,10 +12,10 @@ function malformedCopies(value: Json): readonly Json[] {
     return ["x", 7, { x: value }, ...nestedCopies];
   }
   if (!isJsonObject(value)) return [[value], { x: value }];
-  const inside = Object.entries(value).flatMap(([key, member]) =>
+  const copiesWithMalformedField = Object.entries(value).flatMap(([key, member]) =>
     malformedCopies(member).map((each) => ({ ...value, [key]: each })),
   );
-  return ["x", 7, [value], ...inside];
+  return ["x", 7, [value], ...copiesWithMalformedField];
 }
 
 test.each(["catalogue", "conventions"])(
@@ -51,7 +51,10 @@ test.each([
   "ready | | status: active, nodeStatus: [{name: a}]",
   "ready | | status: active, replicaStatus: {mode: streaming, lastResult: Failed}",
   "ready | | status: active, httpStatus: 200, previousState: [Failed]",
-])("a status field of an unexpected type is not ready if it may hide a failure: %s", (line) => {
-  const state = parseState("Thing.example.com", line);
-  expect(assessState(state)).toBe(state.expectedVerdict);
-});
+])(
+  "a status field of an unexpected type prevents readiness only if it may hide a failure: %s",
+  (line) => {
+    const state = parseState("Thing.example.com", line);
+    expect(assessState(state)).toBe(state.expectedVerdict);
+  },
+);

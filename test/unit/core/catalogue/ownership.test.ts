@@ -22,7 +22,7 @@ test.each(
   workflow-controller | add | /metadata/annotations/cronworkflows.argoproj.io~1last-used-schedule | CronWorkflow.argoproj.io
   kubectl-edit | not write | /spec/galera/primary/podIndex | MariaDB.k8s.mariadb.com
 `),
-)("%s may %s %s of a %s", (manager, permission, path, kind) => {
+)("the manager %s may %s the path %s of a %s", (manager, permission, path, kind) => {
   const managedFields = [{ manager, operation: "Update", fieldsV1: { "f:spec": {} } }];
   const [entry] = readManagerEntries({ metadata: { managedFields } }).entries;
   const id = { ...parseKind(kind), namespace: "shop", name: "x" };

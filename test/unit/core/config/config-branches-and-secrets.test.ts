@@ -7,18 +7,18 @@ import {
 } from "../../../support/cli/config-text.ts";
 
 // Each expected error is `line:column problem -> what is expected`.
-describe("a report branch that collides with a source branch is rejected", () => {
+describe("a report branch must not collide with a source branch", () => {
   const CONFLICT_ERROR =
     "stacks[0].reports.branch conflicts with the source branch of stacks[0] in the same repository -> a dedicated branch: the names must differ, and neither may be a path prefix of the other";
 
   test.each([
-    ["the same branch", "reports: { branch: main }", `5:24 ${CONFLICT_ERROR}`],
+    ["the source branch itself is rejected", "reports: { branch: main }", `5:24 ${CONFLICT_ERROR}`],
     [
-      "a branch below it, which Git cannot have",
+      "a branch below the source branch is rejected, because Git cannot have both",
       "reports: { branch: main/drift }",
       `5:24 ${CONFLICT_ERROR}`,
     ],
-    ["another branch", "reports: { branch: drift }", "ok"],
+    ["another branch is accepted", "reports: { branch: drift }", "ok"],
   ])("%s", (_title, line, expected) => {
     expect(summarizeConfig(configWithStackLines(line))).toEqual([expected]);
   });

@@ -12,7 +12,7 @@ function parse(...lines: readonly string[]) {
   return parseConfig(text.join("\n"), "config");
 }
 
-test("only helm.values is read as Helm reads it", () => {
+test("only helm.values follows Helm's YAML 1.1 rules, in which `no` and `y` are booleans", () => {
   const { value } = parse(
     "mode: off",
     "helm: { releaseName: no, values: { expose: no, mode: 0440, y: ~ } }",

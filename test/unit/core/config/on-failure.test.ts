@@ -5,7 +5,7 @@ import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 const source = { url: "https://github.com/team/shop.git", tokenEnv: "GIT" };
 const selfHosted = { ...source, url: "https://git.example/team/shop" };
 
-function parse(stack: object) {
+function forgesOrErrors(stack: object) {
   const stacks = [{ name: "shop", source, onFailure: { pullRequest: true }, ...stack }];
   const text = JSON.stringify({ cluster: { name: "a", connect: "kubeconfig" }, stacks });
   const parsed = parseConfig(text, "a.yaml");
@@ -20,7 +20,7 @@ test.each([
   [{ source: selfHosted, previews: { enabled: true, forge: "gitea" } }, { forge: "gitea" }],
   [{ source: selfHosted, onFailure: { rollback: true } }, undefined],
 ])("with %j, the forge is %j", (stack, forge) => {
-  expect(parse(stack)).toMatchObject([forge]);
+  expect(forgesOrErrors(stack)).toMatchObject([forge]);
 });
 
 test.each([
@@ -28,8 +28,8 @@ test.each([
   [{ url: source.url }, "needs a forge and a token"],
   [selfHosted, "needs a forge and a token"],
   [{ ...source, tag: "v1" }, "needs a source that follows a branch"],
-])("the source %j gives one error", (other, what) => {
-  expect(parse({ source: other })).toEqual([
+])("the source %j gives one error", (invalidSource, what) => {
+  expect(forgesOrErrors({ source: invalidSource })).toEqual([
     expect.stringContaining(`onFailure.pullRequest ${what}`),
   ]);
 });

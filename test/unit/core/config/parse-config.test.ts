@@ -57,7 +57,7 @@ stacks:
       { path: drift-reports, branch: "lockstep/{cluster}/{stack}", every: 5m, offer: 168h, people: ["kubectl*"] }
 `;
 
-const SECRETS = {
+const DEFAULT_RESTART_SETTINGS = {
   watch: "labelled",
   windowMs: 5_000,
   rollAtOnce: 3,
@@ -126,7 +126,7 @@ describe("a valid configuration", () => {
               ownership: { allow: [], revert: [] },
               ignore: [],
               fights: { budget: 5, windowMs: 600_000, onBudget: "slow" },
-              secrets: SECRETS,
+              secrets: DEFAULT_RESTART_SETTINGS,
               reports: DEFAULT_REPORTS_MATCHER,
             },
           ],

@@ -4,7 +4,7 @@ import { parseConfig } from "../../../../src/core/config/parsing/parser.ts";
 
 const source = { url: "https://github.com/team/shop.git", tokenEnv: "GIT" };
 
-function parse(stack: object) {
+function stackOrErrors(stack: object) {
   const parsed = parseConfig(
     JSON.stringify({
       cluster: { name: "a", connect: "kubeconfig" },
@@ -17,14 +17,14 @@ function parse(stack: object) {
 }
 
 test("previews infer their forge, and do not turn on drift pull requests", () => {
-  expect(parse({})).toMatchObject({
+  expect(stackOrErrors({})).toMatchObject({
     previews: { forge: "github", repository: "team/shop", tokenEnv: "GIT" },
     reports: { pullRequest: undefined },
   });
-  expect(parse({ reports: { pullRequest: { tokenEnv: "API" } } })).toMatchObject({
+  expect(stackOrErrors({ reports: { pullRequest: { tokenEnv: "API" } } })).toMatchObject({
     previews: { tokenEnv: "API" },
   });
-  expect(parse({ previews: { enabled: false } })).toMatchObject({ previews: undefined });
+  expect(stackOrErrors({ previews: { enabled: false } })).toMatchObject({ previews: undefined });
 });
 
 test.each([
@@ -38,13 +38,13 @@ test.each([
     "previews.forge cannot be combined",
   ],
 ])("%j is rejected", (stack, what) => {
-  expect(parse(stack)).toContain(what);
+  expect(stackOrErrors(stack)).toContain(what);
 });
 
 test("commitStatus can be turned off, also beside reports.pullRequest", () => {
   const previews = { enabled: true, commitStatus: false };
-  expect(parse({})).toMatchObject({ previews: { commitStatus: true } });
-  expect(parse({ previews, reports: { pullRequest: {} } })).toMatchObject({
+  expect(stackOrErrors({})).toMatchObject({ previews: { commitStatus: true } });
+  expect(stackOrErrors({ previews, reports: { pullRequest: {} } })).toMatchObject({
     previews: { commitStatus: false },
   });
 });
@@ -64,7 +64,7 @@ test.each([
 ])(
   "a stack with %j shares its forge reads with a stack that has the default settings: %s",
   (stack, isShared) => {
-    const [a, b] = [parse({}), parse(stack)].map((each) =>
+    const [a, b] = [stackOrErrors({}), stackOrErrors(stack)].map((each) =>
       previewSharingKey(each.source, each.previews),
     );
     expect(a === b).toBe(isShared);

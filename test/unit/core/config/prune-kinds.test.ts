@@ -15,12 +15,15 @@ test("no protected kind may be pruned by default", () => {
 });
 
 // `prune.protected` is an alias of `prune.allowKinds`.
-test.each(["allowKinds", "protected"])("prune.%s lists the kinds that may be pruned", (key) => {
-  expect(allowedKinds(`{ ${key}: [PersistentVolumeClaim, Namespace] }`)).toEqual([
-    "PersistentVolumeClaim",
-    "Namespace",
-  ]);
-});
+test.each(["allowKinds", "protected"])(
+  "prune.%s lists the protected kinds that may be pruned",
+  (key) => {
+    expect(allowedKinds(`{ ${key}: [PersistentVolumeClaim, Namespace] }`)).toEqual([
+      "PersistentVolumeClaim",
+      "Namespace",
+    ]);
+  },
+);
 
 test.each(["allowKinds", "protected"])("prune.%s rejects an invalid kind", (key) => {
   expect(summarizeConfig(configWithStackLines(`prune: { ${key}: [apps/v1] }`))).toEqual([

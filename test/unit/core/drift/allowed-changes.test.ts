@@ -103,7 +103,7 @@ describe("a controller's change inside an atomic list", () => {
     ["[{name: a}]", "[{name: a}, {name: b}]", undefined],
     ["[{name: a}, {name: b}]", "[{name: b}, {name: a}]", undefined],
     ["[{name: a}]", "[]", undefined],
-  ])("from %s to %s is allowed by %s", (desired, live, allowedBy) => {
+  ])("from %s to %s has the allowance %s", (desired, live, allowedBy) => {
     const { entry, ...context } = writtenBy(BUCKET, "operator", "status");
     const change = { path: fieldPath("spec.items"), desired: parse(desired), live: parse(live) };
     expect(findChangeAllowance(entry, change, context)?.by).toBe(allowedBy);
@@ -116,7 +116,7 @@ describe("catalogue rules", () => {
     ["[{name: a, route: [{host: x, weight: 80}]}]", "integration"],
     ["[{name: header}, {name: a, route: [{host: x, weight: 100}]}]", "integration"],
     ["[{name: a, route: [{host: z, weight: 80}]}]", undefined],
-  ])("the routes %s of Argo Rollouts are allowed by %s", (live, allowedBy) => {
+  ])("the routes %s written by Argo Rollouts have the allowance %s", (live, allowedBy) => {
     const { entry, ...context } = writtenBy(ROUTES, "rollouts-controller", "none");
     const desired = parse("[{name: a, route: [{host: x, weight: 100}]}]");
     expect(

@@ -69,7 +69,7 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
   });
 
   test("allowed and unmanaged paths are not drift, and allowed changes are listed separately", () => {
-    const found = findDriftWithDefaults({
+    const result = findDriftWithDefaults({
       ...web,
       dryRunApplied: foreignDeployment("applied"),
       rules: ownershipRules(
@@ -84,8 +84,8 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
         controllerOrRule: "",
       })),
     });
-    expect(found.found.map(formatDrift)).toEqual([]);
-    expect(found.allowed.map(({ drift: { path, manager } }) => `${path} ${manager}`)).toEqual([
+    expect(result.found.map(formatDrift)).toEqual([]);
+    expect(result.allowed.map(({ drift: { path, manager } }) => `${path} ${manager}`)).toEqual([
       "/spec/replicas kubectl",
     ]);
   });

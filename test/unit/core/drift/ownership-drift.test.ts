@@ -104,7 +104,7 @@ describe("findDrift for ownership drift", () => {
       expected: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
     },
     {
-      what: "an entry under an earlier name is migrated whole, including fields that Git removed",
+      what: "an entry under an earlier name of the agent is migrated whole, including fields that Git removed",
       input: {
         live: live(
           { a: "1", b: "2" },
@@ -122,17 +122,19 @@ describe("findDrift for ownership drift", () => {
 
   test("after Lockstep's entry is lost, unowned fields are claimed unless they are defaults", () => {
     const input = {
-      live: withManagedFields(labelled({ a: "1", b: "2", d: "default" }), [
+      live: withManagedFields(withStackLabel({ a: "1", b: "2", d: "default" }), [
         rawEntry("x", { "f:data": { "f:c": {} } }),
       ]),
-      desired: labelled({ a: "1" }),
+      desired: withStackLabel({ a: "1" }),
     };
     expect(findDriftWithDefaults(input)).toMatchObject({
       // A dry-run create is needed to rule out defaults.
       needsDryRunCreate: true,
       found: [{ drift: { class: "legacy" } }],
     });
-    expect(driftLines({ ...input, dryRunCreated: labelled({ a: "1", d: "default" }) })).toEqual([
+    expect(
+      driftLines({ ...input, dryRunCreated: withStackLabel({ a: "1", d: "default" }) }),
+    ).toEqual([
       "legacy  - → - by nobody (unknown)",
       // `claim` means that the revert takes ownership of an unowned field.
       `added /data/b - → "2" by nobody (unknown) claim`,
@@ -148,7 +150,7 @@ function live(data: JsonObject, ...entries: readonly JsonObject[]): JsonObject {
   return withManagedFields(body(data), entries);
 }
 
-function labelled(data: JsonObject): JsonObject {
+function withStackLabel(data: JsonObject): JsonObject {
   const labels = { "lockstep.dev/stack": "shop" };
   return { ...body(data), metadata: { name: "c", labels, finalizers: ["x/y"], uid: "u" } };
 }

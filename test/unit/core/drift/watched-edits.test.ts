@@ -162,7 +162,7 @@ const REMOVED: Drift = {
 
 // Each result is `manager (attribution)`, where `recorded` means that the writer is certain.
 describe("attributing a removal", () => {
-  const previous = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
+  const valueWithDefaults = { x: "1", list: [{ y: 1, isDefault: true }], more: "2" };
   const k9s = { manager: "k9s", operation: "Update", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
@@ -175,7 +175,7 @@ describe("attributing a removal", () => {
     { what: "part of it was gone before", valueBefore: { x: "1" }, expected: " (unknown)" },
     {
       what: "it had another value before",
-      valueBefore: { ...previous, x: "2" },
+      valueBefore: { ...valueWithDefaults, x: "2" },
       expected: " (unknown)",
     },
     { what: "an edit of another path", edit: { path: "/data/b" }, expected: " (unknown)" },
@@ -190,20 +190,23 @@ describe("attributing a removal", () => {
       drift: { class: "changed" },
       expected: " (unknown)",
     },
-  ])("$what → $expected", ({ edit = {}, valueBefore = previous, drift = {}, expected }) => {
-    const edits = [
-      { path: "/data/a", before: valueBefore, after: undefined, writer: k9s, ...edit },
-    ];
-    const { manager, attribution } = attributeFromWatch(
-      { ...REMOVED, ...drift },
-      { edits, ownManager: "lockstep" },
-    );
-    expect(`${manager} (${attribution})`).toBe(expected);
-  });
+  ])(
+    "$what → $expected",
+    ({ edit = {}, valueBefore = valueWithDefaults, drift = {}, expected }) => {
+      const edits = [
+        { path: "/data/a", before: valueBefore, after: undefined, writer: k9s, ...edit },
+      ];
+      const { manager, attribution } = attributeFromWatch(
+        { ...REMOVED, ...drift },
+        { edits, ownManager: "lockstep" },
+      );
+      expect(`${manager} (${attribution})`).toBe(expected);
+    },
+  );
 });
 
 describe("attributing a value that an apply set", () => {
-  const previous: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
+  const appliedByArgoCd: Partial<Drift> = { live: "2", manager: "argocd", operation: "Apply" };
   const helm = { manager: "helm", operation: "Apply", time: "2026-01-01T00:00:00Z" } as const;
   test.each<{
     what: string;
@@ -232,7 +235,7 @@ describe("attributing a value that an apply set", () => {
   ])("$what → $expected", ({ edit = {}, drift = {}, expected }) => {
     const edits = [{ path: "/data/a", before: "1", after: "2", writer: helm, ...edit }];
     const { manager, attribution } = attributeFromWatch(
-      { ...REMOVED, class: "changed", ...previous, ...drift },
+      { ...REMOVED, class: "changed", ...appliedByArgoCd, ...drift },
       { edits, ownManager: "lockstep" },
     );
     expect(`${manager} (${attribution})`).toBe(expected);

@@ -8,7 +8,7 @@ function scopeFromDiscovery({ kind }: { readonly kind: string }): ReturnType<Sco
   return kind === "Discovered" ? "cluster" : undefined;
 }
 
-function assembled(...texts: readonly string[]): ReturnType<typeof assembleManifests> {
+function assemble(...texts: readonly string[]): ReturnType<typeof assembleManifests> {
   const manifests = texts.flatMap((text, index) => {
     const parsed = parseFile({ path: `f${String(index)}.yaml`, text });
     return parsed.ok ? parsed.value.manifests : [];
@@ -23,7 +23,7 @@ function assembled(...texts: readonly string[]): ReturnType<typeof assembleManif
 }
 
 function assembleAndFormat(...texts: readonly string[]): readonly string[] {
-  const result = assembled(...texts);
+  const result = assemble(...texts);
   if (!result.ok) return result.problems.map(({ where, what }) => `${where} ${what}`);
   return [
     ...result.value.manifests.map(
@@ -201,7 +201,7 @@ describe("assembleManifests, errors", () => {
   });
 
   test("more than 100,000 objects are rejected", () => {
-    const result = assembled(object("A", "name: a"));
+    const result = assemble(object("A", "name: a"));
     const [one] = result.ok ? result.value.manifests : [];
     const many = Array.from({ length: 100_001 }, () => one).filter((each) => each !== undefined);
     const largeResult = assembleManifests(many, {

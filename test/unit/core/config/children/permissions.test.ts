@@ -5,7 +5,9 @@ import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import { childOf, declare, PARENT_URL, treeOf } from "../../../../support/stack/stack-tree.ts";
 
 const TENANT = { serviceAccount: "shop/deployer", allow: { namespaces: ["shop", "web"] } };
-const TEAMS = { children: { allow: { repositories: ["https://git.example/apps/*"] } } };
+const ALLOWS_APP_REPOSITORIES = {
+  children: { allow: { repositories: ["https://git.example/apps/*"] } },
+};
 
 describe("a declaration cannot set", () => {
   test.each([
@@ -30,7 +32,7 @@ describe("a declaration cannot set", () => {
     expect(childOf({}, { [key]: {} }).errors).toEqual([`a child stack cannot set "spec.${key}"`]);
   });
 
-  const LOCATION_KEYS = [
+  const PERMITTED_SOURCE_KEYS = [
     "url",
     "branch",
     "tag",
@@ -48,7 +50,9 @@ describe("a declaration cannot set", () => {
   const sourceKeys = Object.keys(configFileSchema.shape.stacks.element.shape.source.shape);
 
   test.each([
-    ...sourceKeys.filter((key) => !LOCATION_KEYS.includes(key)).map((key) => ["source", key]),
+    ...sourceKeys
+      .filter((key) => !PERMITTED_SOURCE_KEYS.includes(key))
+      .map((key) => ["source", key]),
     ["decryption", "ageKeyFile"],
     ["prune", "limit"],
     ["prune", "allowKinds"],
@@ -67,18 +71,23 @@ describe("a declaration cannot set", () => {
 
 test.each<[string, JsonObject, JsonObject, string]>([
   ["another repository", {}, { source: { url: "https://git.example/x/y" } }, "another repository"],
-  ["a local repository", TEAMS, { source: { url: "/etc/repository" } }, "another repository"],
+  [
+    "a local repository",
+    ALLOWS_APP_REPOSITORIES,
+    { source: { url: "/etc/repository" } },
+    "another repository",
+  ],
   ["another branch", {}, { source: { path: "x", branch: "draft" } }, "another repository or ref"],
   ["a commit", {}, { source: { path: "x", commit: "a".repeat(40) } }, "another repository or ref"],
   [
     "a path that leaves the allowed repositories",
-    TEAMS,
+    ALLOWS_APP_REPOSITORIES,
     { source: { url: "https://git.example/apps/.." } },
     "another repository",
   ],
   [
-    "a path below them",
-    TEAMS,
+    "an encoded path that begins below the allowed repositories and leaves them",
+    ALLOWS_APP_REPOSITORIES,
     { source: { url: "https://git.example/apps/x/%2e%2e/%2e%2e/secret" } },
     "another repository",
   ],
@@ -130,7 +139,11 @@ test.each<[string, JsonObject, JsonObject, string]>([
 });
 
 test.each<[string, JsonObject, JsonObject]>([
-  ["a listed repository", TEAMS, { source: { url: "https://git.example/apps/shop.git" } }],
+  [
+    "a listed repository",
+    ALLOWS_APP_REPOSITORIES,
+    { source: { url: "https://git.example/apps/shop.git" } },
+  ],
   [
     "its parent's repository and branch",
     {},
@@ -164,7 +177,7 @@ test("a tenant's child cannot use another tenant's account", () => {
   ]);
 });
 
-test("empty lists in allow, a stronger mode and prune.enabled lift no limit", () => {
+test("a child cannot lift its parent's limits with an empty allow list, mode: enforce or prune.enabled", () => {
   const parent = { ...TENANT, mode: "create-only", prune: { enabled: false } };
   const spec = { allow: { namespaces: [] }, mode: "enforce", prune: { enabled: true } };
   expect(childOf(parent, spec).child).toMatchObject({
@@ -200,10 +213,16 @@ describe("a child of another repository", () => {
     ["https://git.example.org/apps/shop", undefined],
     ["https://mirror.example/apps/shop", "MIRROR"],
     ["git@git.example:apps/shop", undefined],
-  ])("at %s gets the token %s, and is verified as its parent is", (url, tokenEnv) => {
-    const { child, errors } = childOf(parent, { source: { url } });
-    expect(errors).toEqual([]);
-    expect([child.source.tokenEnv, child.source.verify]).toEqual([tokenEnv, { keysFile: "keys" }]);
-    expect(child.parent?.sharesCommit).toBe(false);
-  });
+  ])(
+    "at %s gets the token %s, and inherits its parent's signature verification",
+    (url, tokenEnv) => {
+      const { child, errors } = childOf(parent, { source: { url } });
+      expect(errors).toEqual([]);
+      expect([child.source.tokenEnv, child.source.verify]).toEqual([
+        tokenEnv,
+        { keysFile: "keys" },
+      ]);
+      expect(child.parent?.sharesCommit).toBe(false);
+    },
+  );
 });

@@ -3,21 +3,21 @@ import { ToolObjects } from "../../../../../src/core/config/children/references.
 
 const ID = { group: "source.example", kind: "Repository", namespace: "sources", name: "charts" };
 const TENANT = { serviceAccount: { namespace: "shop", name: "deployer" } };
-const LIMITED = { allow: { namespaces: ["shop"], kinds: [] } };
+const SHOP_NAMESPACE_ONLY = { allow: { namespaces: ["shop"], kinds: [] } };
 
 function childStack(name, rights = {}, lineage = ["prod"]) {
   return { name, parent: { lineage }, ...rights };
 }
 
 /**
- * Each stack declares a Flux object with the id `ID`. Returns the stacks whose object `user` can
+ * Each stack declares a Flux object with the id `ID`. Returns the stacks whose object `referrer` can
  * see.
  */
-function findDeclarers(stacks, user) {
+function findDeclarers(stacks, referrer) {
   const objects = new ToolObjects(stacks, ({ name }) => ({
     toolObjects: [{ tool: "flux", id: ID, body: {}, where: name }],
   }));
-  return objects.find(ID, user).map(({ where }) => where);
+  return objects.find(ID, referrer).map(({ where }) => where);
 }
 
 test.each([
@@ -25,12 +25,12 @@ test.each([
   ["more permissions", childStack("sources"), childStack("web", TENANT), true],
   ["the same account", childStack("sources", TENANT), childStack("web", TENANT), true],
   ["a tenant's account", childStack("sources", TENANT), childStack("web"), false],
-  ["limits of its own", childStack("sources", LIMITED), childStack("web"), false],
-  ["another configured stack", childStack("sources", {}, ["staging"]), childStack("web"), false],
+  ["limits of its own", childStack("sources", SHOP_NAMESPACE_ONLY), childStack("web"), false],
+  ["another top-level ancestor", childStack("sources", {}, ["staging"]), childStack("web"), false],
 ])(
   "decides whether a child can refer to an object that is declared by a stack with %s",
-  (_, declarer, user, isFound) => {
-    expect(findDeclarers([declarer], user)).toEqual(isFound ? ["sources"] : []);
+  (_, declarer, referrer, isFound) => {
+    expect(findDeclarers([declarer], referrer)).toEqual(isFound ? ["sources"] : []);
   },
 );
 

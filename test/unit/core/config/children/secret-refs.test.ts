@@ -10,6 +10,7 @@ const CHILDREN = { allow: { repositories: [OTHER_URL], serviceAccounts: ["shop/*
 const CHART = { repository: "oci://registry.example/charts", name: "db", version: "1.0.0" };
 const SECRET_REF = { name: "login", namespace: "shop" };
 
+/** One child spec for each key that can name a Secret. */
 function specsWith(secretRef: JsonObject): readonly JsonObject[] {
   return [
     { source: { url: OTHER_URL, secretRef } },
@@ -42,8 +43,8 @@ test.each(specsWith(SECRET_REF))(
     expect(listSecretUses(child).map(({ ref }) => ref)).toEqual([{ ...SECRET_REF, account }]);
     expect(child.parent?.record?.settings).not.toContain('"account"');
     expect(tenantSecretAccess(child, [])).toEqual([]);
-    const declarer = { ...childOf({}, {}).child, serviceAccount: account };
-    expect(tenantSecretAccess(declarer, [{ stack: child }])).toMatchObject([
+    const stackWithParentAccount = { ...childOf({}, {}).child, serviceAccount: account };
+    expect(tenantSecretAccess(stackWithParentAccount, [{ stack: child }])).toMatchObject([
       { ...SECRET_REF, verbs: ["get"] },
     ]);
   },
@@ -56,7 +57,7 @@ test("a child with a Secret does not get the parent's token for the same server"
   expect(child.source.tokenEnv).toBeUndefined();
 });
 
-test("a child gets the agent's own keys only if the configured stack decrypts", () => {
+test("a child gets the agent's own keys only if the top-level stack sets decryption", () => {
   const source = { path: "shop" };
   const spec = { source, decryption: { secretRef: SECRET_REF } };
   expect(childOf({}, { source, decryption: {} }).child.decryption).toBeUndefined();
@@ -75,10 +76,10 @@ test("a preview reads a Secret only for a URL that a running stack sends it to",
   );
   const use = { key: "helm.chart.secretRef", ref: SECRET_REF, url: CHART.repository };
   expect((await read(use)).size).toBe(1);
-  for (const changed of [
+  for (const override of [
     { url: "oci://registry.example/other" },
     { ref: { ...SECRET_REF, name: "other" } },
   ]) {
-    await expect(read({ ...use, ...changed })).rejects.toThrow("until the change is merged");
+    await expect(read({ ...use, ...override })).rejects.toThrow("until the change is merged");
   }
 });

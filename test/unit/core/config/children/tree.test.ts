@@ -3,7 +3,7 @@ import { matchFolders } from "../../../../../src/core/config/children/folders.ts
 import type { StackTree } from "../../../../../src/core/config/children/tree.ts";
 import { childOf, declare, treeOf } from "../../../../support/stack/stack-tree.ts";
 
-const PARENT = { children: { from: ["lockstep"] } };
+const DECLARES_CHILDREN = { children: { from: ["lockstep"] } };
 
 function rejections(tree: StackTree, parent = "prod"): readonly string[] {
   return tree.children.get(parent)?.rejected.map(({ what }) => what) ?? [];
@@ -33,7 +33,7 @@ describe("a child", () => {
     expect(child.helm).toEqual({ releaseName: "db", valuesFiles: [], values: {} });
   });
 
-  test("leaves previews and promotion to its configured stack", () => {
+  test("leaves previews and promotion to its top-level stack", () => {
     const { child } = childOf(
       {
         previews: { enabled: true, forge: "gitea", tokenEnv: "TOKEN" },
@@ -99,12 +99,12 @@ describe("a child's name", () => {
   });
 
   test("stays with its parent for as long as that parent declares it", () => {
-    const prod = [declare("a", PARENT), declare("b", PARENT)];
+    const prod = [declare("a", DECLARES_CHILDREN), declare("b", DECLARES_CHILDREN)];
     const before = treeOf({}, { prod, b: [declare("db")] });
-    const contested = treeOf({}, { prod, a: [declare("db")], b: [declare("db")] }, before);
-    expect(contested.byName.get("db")?.parent?.name).toBe("b");
-    expect(rejections(contested, "a")).toHaveLength(1);
-    const moved = treeOf({}, { prod, a: [declare("db")] }, contested);
+    const declaredByBoth = treeOf({}, { prod, a: [declare("db")], b: [declare("db")] }, before);
+    expect(declaredByBoth.byName.get("db")?.parent?.name).toBe("b");
+    expect(rejections(declaredByBoth, "a")).toHaveLength(1);
+    const moved = treeOf({}, { prod, a: [declare("db")] }, declaredByBoth);
     expect(moved.byName.get("db")?.parent?.lineage).toEqual(["prod", "a"]);
   });
 });
@@ -120,7 +120,11 @@ test("children.limit.stacks rejects new children, not existing ones", () => {
 test("children.limit.depth rejects the first level beyond it", () => {
   const tree = treeOf(
     { children: { limit: { depth: 2 } } },
-    { prod: [declare("a", PARENT)], a: [declare("b", PARENT)], b: [declare("c")] },
+    {
+      prod: [declare("a", DECLARES_CHILDREN)],
+      a: [declare("b", DECLARES_CHILDREN)],
+      b: [declare("c")],
+    },
   );
   expect([...tree.byName.keys()]).toEqual(["prod", "infra", "a", "b"]);
   expect(rejections(tree, "b")).toEqual(["children are nested more than 2 deep"]);

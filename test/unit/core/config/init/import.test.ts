@@ -9,7 +9,7 @@ const url = "https://git.example/team/fleet.git";
 
 /**
  * Imports the objects, checks that the generated file is a valid configuration, and returns its
- * stacks and the notes.
+ * stacks and the notes about what was not imported.
  */
 function importAndRender(tool, ...objects) {
   const { stacks, unmapped } = importStacks(tool, objects);
@@ -113,7 +113,7 @@ describe("from Flux", () => {
     ]);
   });
 
-  test("dependsOn names the imported stacks, and lists the others", () => {
+  test("dependsOn names the imported stacks, and a note names each dependency that was not imported", () => {
     const web = kustomization({ dependsOn: [{ name: "apps" }, { name: "gone" }] }, { name: "web" });
     const { stacks, notes } = importAndRender(TOOLS.flux, kustomization(), web, repository());
     expect([stacks[1].dependsOn, notes]).toEqual([["apps"], [expect.stringContaining("gone")]]);

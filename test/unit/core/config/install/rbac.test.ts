@@ -14,7 +14,7 @@ const permission = fc.record({
 });
 
 /** Whether `wide` grants `narrow`. An empty namespace or name means all. */
-function includes(wide, narrow) {
+function covers(wide, narrow) {
   return (
     ["group", "resource", "verb"].every((field) => wide[field] === narrow[field]) &&
     ["namespace", "name"].every((field) => wide[field] === "" || wide[field] === narrow[field])
@@ -31,15 +31,15 @@ function grantsOf(namespace, { apiGroups: [group], resources, resourceNames = ["
 
 test("rules grant every permission, nothing else, and nothing twice", () => {
   fc.assert(
-    fc.property(fc.array(permission, { minLength: 8, maxLength: 30 }), (wanted) => {
+    fc.property(fc.array(permission, { minLength: 8, maxLength: 30 }), (required) => {
       const granted = [];
-      for (const [namespace, rules] of rulesByNamespace(wanted)) {
+      for (const [namespace, rules] of rulesByNamespace(required)) {
         granted.push(...rules.flatMap((rule) => grantsOf(namespace, rule)));
       }
-      for (const each of wanted) expect(granted.some((grant) => includes(grant, each))).toBe(true);
+      for (const each of required) expect(granted.some((grant) => covers(grant, each))).toBe(true);
       for (const each of granted) {
-        expect(wanted).toContainEqual(each);
-        expect(granted.filter((grant) => includes(grant, each))).toHaveLength(1);
+        expect(required).toContainEqual(each);
+        expect(granted.filter((grant) => covers(grant, each))).toHaveLength(1);
       }
     }),
   );

@@ -2,12 +2,13 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { TOOLS } from "../../../../../src/core/config/children/tools.ts";
 
+/** For each kind of Flux and Argo CD, the table that says how Lockstep treats each field. */
 const TABLES = Object.values(TOOLS)
   .flatMap(({ tables }) => [...tables])
   // A kind that is refused as a whole has no fields to compare.
   .filter(([, table]) => table["spec"]?.status !== "unsupported");
 
-function readPublished(kind: string): readonly string[] {
+function readPublishedFields(kind: string): readonly string[] {
   const file = new URL(`../../../../fixtures/tool-fields/${kind}.txt`, import.meta.url);
   return readFileSync(file, "utf8")
     .split("\n")
@@ -23,14 +24,14 @@ describe.each(TABLES)("the table of %s", (kind, table) => {
 
   test("has a rule for each published field", () => {
     const leaves = paths.filter((path) => !paths.some((each) => each.startsWith(`${path}.`)));
-    const uncovered = readPublished(kind).filter(
+    const uncovered = readPublishedFields(kind).filter(
       (field) => !leaves.some((path) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
     );
     expect(uncovered).toEqual([]);
   });
 
   test("marks exactly the unpublished fields as those of older API versions", () => {
-    const published = readPublished(kind);
+    const published = readPublishedFields(kind);
     const unpublished = paths.filter(
       (path) => !published.some((field) => isAtOrBelow(field, path) || isAtOrBelow(path, field)),
     );

@@ -55,9 +55,9 @@ test.each([
 test.each([
   ["a value", helmRelease("db", { values: { a: "hunter2" } }), ["hunter2"], []],
   ["a path", kustomization("db", { path: "x/hunter2" }), [], ["spec.path"]],
-  ["no field", helmRelease("db", { releaseName: "f".repeat(40) }), [], []],
+  ["a secret that is in no field", helmRelease("db", { releaseName: "f".repeat(40) }), [], []],
   [
-    "a name that Git shows too",
+    "a name that is also in Git unencrypted",
     kustomization("postgres", { postBuild: { substitute: { A: "postgres" } } }),
     [],
     [],

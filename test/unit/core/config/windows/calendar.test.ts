@@ -25,42 +25,67 @@ function verdictAt(windows: readonly DeploymentWindow[], time: string, message =
   return mayOverride ? `${opening} or override` : opening;
 }
 
-const OFFICE = window("allow", "0 9 * * mon-fri", 8);
-const DECEMBER = window("deny", "0 0 1 12 *", 31 * 24);
+const OFFICE_HOURS = window("allow", "0 9 * * mon-fri", 8);
+const DECEMBER_FREEZE = window("deny", "0 0 1 12 *", 31 * 24);
 
 // 2026-06-05 is a Friday.
 test.each([
   ["no windows", [], "2026-06-05T03:00", "open"],
-  ["just before the start", [OFFICE], "2026-06-05T08:59:59.999", "2026-06-05T09:00"],
-  ["at the start", [OFFICE], "2026-06-05T09:00", "open"],
-  ["just before the end", [OFFICE], "2026-06-05T16:59:59.999", "open"],
-  ["at the end", [OFFICE], "2026-06-05T17:00", "2026-06-08T09:00"],
-  ["a second allow", [OFFICE, window("allow", "0 0 * * 7", 1)], "2026-06-07T00:30", "open"],
-  ["deny over allow", [OFFICE, DECEMBER], "2026-12-01T10:00", "2027-01-01T09:00"],
+  ["just before the start", [OFFICE_HOURS], "2026-06-05T08:59:59.999", "2026-06-05T09:00"],
+  ["at the start", [OFFICE_HOURS], "2026-06-05T09:00", "open"],
+  ["just before the end", [OFFICE_HOURS], "2026-06-05T16:59:59.999", "open"],
+  ["at the end", [OFFICE_HOURS], "2026-06-05T17:00", "2026-06-08T09:00"],
   [
-    "adjacent denies",
-    [DECEMBER, window("deny", "0 0 1 1 *", 24)],
+    "one of two allow windows is enough",
+    [OFFICE_HOURS, window("allow", "0 0 * * 7", 1)],
+    "2026-06-07T00:30",
+    "open",
+  ],
+  [
+    "a deny window wins over an allow window",
+    [OFFICE_HOURS, DECEMBER_FREEZE],
+    "2026-12-01T10:00",
+    "2027-01-01T09:00",
+  ],
+  [
+    "adjacent deny windows form one closed period",
+    [DECEMBER_FREEZE, window("deny", "0 0 1 1 *", 24)],
     "2026-12-24T10:00",
     "2027-01-02T00:00",
   ],
-  ["overlapping starts", [window("deny", "* * * 6 *", 1)], "2026-06-05T10:00", "2026-07-01T00:59"],
   [
-    "the 13th or Monday",
+    "a window that starts again before it ends lasts until its last end",
+    [window("deny", "* * * 6 *", 1)],
+    "2026-06-05T10:00",
+    "2026-07-01T00:59",
+  ],
+  [
+    "either the day of the month or the day of the week must match",
     [window("allow", "0 0 13 * 1", 1)],
     "2026-06-09T00:00",
     "2026-06-13T00:00",
   ],
-  ["a permanent deny", [window("deny", "* * * * *", 1 / 60)], "2026-06-05T10:00", "never"],
-  ["a leap day", [window("allow", "0 0 29 2 *", 1)], "2026-06-05T10:00", "never"],
   [
-    "denies that take turns",
+    "a permanent deny window never opens",
+    [window("deny", "* * * * *", 1 / 60)],
+    "2026-06-05T10:00",
+    "never",
+  ],
+  [
+    "a leap day more than a year away counts as never",
+    [window("allow", "0 0 29 2 *", 1)],
+    "2026-06-05T10:00",
+    "never",
+  ],
+  [
+    "alternating deny windows leave no opening",
     [window("deny", "*/2 * * * *", 1 / 60), window("deny", "1-59/2 * * * *", 1 / 60)],
     "2026-06-05T10:00",
     "never",
   ],
   [
-    "a child's allow outside its parent's",
-    [{ ...OFFICE, inheritedFrom: "prod" }, window("allow", "0 16 * * *", 4)],
+    "a child's allow window is open only while its parent's is too",
+    [{ ...OFFICE_HOURS, inheritedFrom: "prod" }, window("allow", "0 16 * * *", 4)],
     "2026-06-05T18:00",
     "2026-06-08T16:00",
   ],
@@ -71,7 +96,7 @@ test.each([
 // Berlin skips 02:00 to 03:00 on 2026-03-29, and repeats it on 2026-10-25, both at 01:00 UTC.
 test.each([
   [
-    "opens at the change if its start is skipped",
+    "opens at the clock change if its start is skipped",
     "allow",
     "30 2 * * *",
     1,
@@ -89,18 +114,18 @@ test.each([
   expect(verdictAt(windows, `2026-${time}`)).toBe(`2026-${opens}`);
 });
 
-describe("the trailer", () => {
-  const soft = { ...DECEMBER, allowOverride: true };
+describe("the Lockstep-Override-Window trailer", () => {
+  const overridableDecember = { ...DECEMBER_FREEZE, allowOverride: true };
   test.each([
-    [[soft], "shop", "overridden"],
-    [[soft], "prod", "overridden"],
-    [[soft], "other", "2027-01-01T00:00 or override"],
-    [[DECEMBER], "shop", "2027-01-01T00:00"],
-    [[soft, OFFICE], "shop", "2026-12-07T09:00"],
-    [[soft, OFFICE], "other", "2027-01-01T09:00"],
-    [[{ ...OFFICE, allowOverride: true }, OFFICE], "shop", "2026-12-07T09:00"],
+    [[overridableDecember], "shop", "overridden"],
+    [[overridableDecember], "prod", "overridden"],
+    [[overridableDecember], "other", "2027-01-01T00:00 or override"],
+    [[DECEMBER_FREEZE], "shop", "2027-01-01T00:00"],
+    [[overridableDecember, OFFICE_HOURS], "shop", "2026-12-07T09:00"],
+    [[overridableDecember, OFFICE_HOURS], "other", "2027-01-01T09:00"],
+    [[{ ...OFFICE_HOURS, allowOverride: true }, OFFICE_HOURS], "shop", "2026-12-07T09:00"],
     [[], "shop", "open"],
-  ])("with %j for %s: %s", (windows, name, expected) => {
+  ])("with the windows %j, a trailer that names %s gives: %s", (windows, name, expected) => {
     const message = `Fix\n\nLockstep-Override-Window: ${name}\n`;
     expect(verdictAt(windows, "2026-12-05T10:00", message)).toBe(expected);
   });

@@ -35,7 +35,7 @@ const admissionWebhook = {
 };
 
 // Reasons: `rights` is an RBAC or admission object, `control-key` a label or annotation that
-// controls Lockstep, and `ownership` a drift of owners only.
+// controls Lockstep, and `ownership` a change of field managers without a change of value.
 test.each<Row>([
   { what: "a value in a file", reason: undefined },
   { what: "a Secret", drift: { id: secret }, reason: "secret" },
@@ -53,7 +53,7 @@ test.each<Row>([
   { what: "a Role", drift: { id: role }, reason: "rights" },
   { what: "an admission webhook", drift: { id: admissionWebhook }, reason: "rights" },
   {
-    what: "a Role, with the opt-in",
+    what: "a Role, with includeRights set",
     drift: { id: role },
     includesRights: true,
     reason: undefined,

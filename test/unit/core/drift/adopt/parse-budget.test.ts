@@ -49,7 +49,7 @@ function editFile(
 }
 
 const PADDING = "x".repeat(40);
-const ANCHORED = `${MANIFEST_HEADER}m:\n${lines(100, (index) => `a${index}: &a${index} ${PADDING}\n  b${index}: *a${index}\n  c${index}: 1`)}`;
+const FILE_WITH_ANCHORS = `${MANIFEST_HEADER}m:\n${lines(100, (index) => `a${index}: &a${index} ${PADDING}\n  b${index}: *a${index}\n  c${index}: 1`)}`;
 const MANY_DOCUMENTS = times(
   500,
   (index) => `---\n${MANIFEST_HEADER.replace("name: a", `name: a${index}`)}m: {a: 1}\n`,
@@ -65,14 +65,14 @@ describe("the parsing cost of editing a large file", () => {
       maxParses: 1,
     },
     {
-      name: "editing a hundred of many documents parses the file once, and each of them four times",
+      name: "editing a hundred of many documents parses the file once, and each edited document four times",
       text: MANY_DOCUMENTS,
       requests: times(100, (index) => [index * 5, "a", 2]),
       maxParses: 2,
     },
     {
       name: "editing a hundred values beside anchors parses the file three times",
-      text: ANCHORED,
+      text: FILE_WITH_ANCHORS,
       requests: times(100, (index) => [0, `c${index}`, 2]),
       maxParses: 3,
     },
@@ -83,7 +83,7 @@ describe("the parsing cost of editing a large file", () => {
       maxParses: 3,
     },
     {
-      name: "adding members parses the file three times",
+      name: "adding map keys parses the file three times",
       text: COMMENTED_MAPS,
       requests: times(50, (index) => [0, `n${index}`, index]),
       maxParses: 3,
@@ -96,21 +96,21 @@ describe("the parsing cost of editing a large file", () => {
   });
 
   test("tries a value with a shared anchor only once", () => {
-    const { parsedChars, outcomes } = editFile(ANCHORED, [[0, "a7", "y"]]);
+    const { parsedChars, outcomes } = editFile(FILE_WITH_ANCHORS, [[0, "a7", "y"]]);
     expect(outcomes.map(({ outcome }) => outcome)).toEqual(["shared-anchor"]);
-    expect(Math.round(parsedChars / ANCHORED.length)).toBe(2);
+    expect(Math.round(parsedChars / FILE_WITH_ANCHORS.length)).toBe(2);
   });
 
   test("reports the remaining edits as too large once one-by-one edits exhaust the budget", () => {
-    const maxChars = 20 * ANCHORED.length;
+    const maxChars = 20 * FILE_WITH_ANCHORS.length;
     const { parsedChars, editedCount, outcomes } = editFile(
-      ANCHORED,
+      FILE_WITH_ANCHORS,
       times(100, (index) => [0, `b${index}`, index]),
       maxChars,
     );
     expect(editedCount).toBeGreaterThan(5);
     expect(outcomes.at(-1)?.outcome).toBe("too-large");
-    expect(parsedChars).toBeLessThanOrEqual(maxChars + 4 * ANCHORED.length);
+    expect(parsedChars).toBeLessThanOrEqual(maxChars + 4 * FILE_WITH_ANCHORS.length);
   });
 });
 

@@ -26,12 +26,12 @@ function formatFight({ revertTimesMs, contestedSpans }: FightResult): string {
 
 const STOP_RULES: FightRules = { ...FIGHT_RULES, onBudget: "stop" };
 
-describe("with the default rules, five reverts are immediate and later ones wait 1, 2 and 5 minutes", () => {
+describe("with the default budget, five reverts are immediate and later ones wait 1, 2 and 5 minutes", () => {
   test.each<{
     readonly title: string;
     readonly changes: readonly TimedChange[];
     readonly rules?: FightRules;
-    readonly until?: number;
+    readonly untilMs?: number;
     readonly expected: string;
   }>([
     {
@@ -47,19 +47,19 @@ describe("with the default rules, five reverts are immediate and later ones wait
     {
       title: "a change within 50 ms of each revert",
       changes: changesEvery(50, 10 * MINUTE_MS),
-      until: 10 * MINUTE_MS,
+      untilMs: 10 * MINUTE_MS,
       expected: "0:00 0:00 0:00 0:00 0:00 1:00 3:00 8:00 | 0:00-end",
     },
     {
       title: "a new manager name for each change",
       changes: changesEvery(15_000, 10 * MINUTE_MS, (index) => ({ managers: [`x${index}`] })),
-      until: 10 * MINUTE_MS,
+      untilMs: 10 * MINUTE_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 | 1:00-end",
     },
     {
       title: "if the changes stop after the sixth, the fight ends ten minutes later",
       changes: changesEvery(15_000, 90_000),
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 | 1:00-12:00",
     },
     {
@@ -68,45 +68,45 @@ describe("with the default rules, five reverts are immediate and later ones wait
         ...changesEvery(15_000, 75_000),
         ...changesEvery(15_000, 75_000).map(delayedBy(20 * MINUTE_MS)),
       ],
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 20:00 20:15 20:30 20:45 21:00 | 1:00-11:00 21:00-31:00",
     },
     {
       title: "a change every three minutes stays within the budget",
       changes: changesEvery(3 * MINUTE_MS, 16 * MINUTE_MS),
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 3:00 6:00 9:00 12:00 15:00 | ",
     },
     {
       title: "a change every three minutes against a budget of two",
       changes: changesEvery(3 * MINUTE_MS, 16 * MINUTE_MS),
       rules: { ...FIGHT_RULES, budget: 2 },
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 3:00 6:00 9:00 14:00 19:00 | 3:00-29:00",
     },
     {
       title: "with onBudget: stop, continued changes are no longer reverted",
       changes: changesEvery(15_000, HOUR_MS),
       rules: STOP_RULES,
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
     {
       title: "changes to an image are reverted even with onBudget: stop",
       changes: changesEvery(15_000, 20 * MINUTE_MS, () => ({ isNeverStopped: true })),
       rules: STOP_RULES,
-      until: 20 * MINUTE_MS,
+      untilMs: 20 * MINUTE_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 2:00 4:00 9:00 14:00 19:00 | 1:00-end",
     },
     {
       title: "with onBudget: stop, the fight does not end while the path stays changed",
       changes: [...changesEvery(15_000, 90_000)],
       rules: STOP_RULES,
-      until: HOUR_MS,
+      untilMs: HOUR_MS,
       expected: "0:00 0:15 0:30 0:45 1:00 | 1:00-end",
     },
-  ])("$title", ({ changes, rules, until, expected }) => {
-    expect(formatFight(simulateFight(changes, until ?? 20 * MINUTE_MS, rules))).toBe(expected);
+  ])("$title", ({ changes, rules, untilMs, expected }) => {
+    expect(formatFight(simulateFight(changes, untilMs ?? 20 * MINUTE_MS, rules))).toBe(expected);
   });
 
   test.each([
@@ -146,9 +146,14 @@ describe("with the default rules, five reverts are immediate and later ones wait
         "47:45",
       ].concat(["52:45", "57:45"]),
     );
-    const [row, ...others] = listFights(fights, { rules: FIGHT_RULES, nowMs: HOUR_MS });
+    const [objectFight, ...others] = listFights(fights, { rules: FIGHT_RULES, nowMs: HOUR_MS });
     expect(others).toEqual([]);
-    expect(row).toMatchObject({ path: "", count: 32, managers: ["k9s"], isContested: true });
+    expect(objectFight).toMatchObject({
+      path: "",
+      count: 32,
+      managers: ["k9s"],
+      isContested: true,
+    });
   });
 
   test("changing both the list item and the manager name each time does not evade the budget", () => {

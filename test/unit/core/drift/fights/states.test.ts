@@ -18,65 +18,74 @@ const change = { path: "/data/x", managers: ["k9s"], isNeverStopped: false };
 test.each<{
   readonly what: string;
   /** How many times the path is changed, at 15 s intervals. */
-  readonly times: number;
+  readonly changeCount: number;
   readonly atMinute: number;
   readonly rules?: FightRules;
   readonly unenforced?: UnenforcedPaths;
   /**
-   * The expected fights, as `briefRow` formats them. The state `quiet` is unchanged since it was
-   * contested, and `left` is no longer reverted.
+   * The expected fights, as `formatFight` formats them. The state `quiet` means that the path was
+   * contested but has not changed for a whole window. `left` means that it is no longer reverted.
    */
   readonly rows: readonly string[];
 }>([
-  { what: "one revert is not a fight", times: 1, atMinute: 1, rows: [] },
-  { what: "two reverts are within the budget", times: 2, atMinute: 1, rows: ["2 in-budget"] },
-  { what: "a fight within the budget stays listed", times: 2, atMinute: 60, rows: ["2 in-budget"] },
-  { what: "a spent budget", times: 5, atMinute: 2, rows: ["5 contested, contested now"] },
+  { what: "one revert is not a fight", changeCount: 1, atMinute: 1, rows: [] },
+  { what: "two reverts are within the budget", changeCount: 2, atMinute: 1, rows: ["2 in-budget"] },
+  {
+    what: "a fight within the budget stays listed",
+    changeCount: 2,
+    atMinute: 60,
+    rows: ["2 in-budget"],
+  },
+  { what: "a spent budget", changeCount: 5, atMinute: 2, rows: ["5 contested, contested now"] },
   {
     what: "a spent budget with onBudget: stop",
-    times: 5,
+    changeCount: 5,
     atMinute: 2,
     rules: STOP_RULES,
     rows: ["5 stopped, contested now"],
   },
-  { what: "contested, then quiet", times: 5, atMinute: 12, rows: ["5 quiet"] },
+  { what: "contested, then quiet", changeCount: 5, atMinute: 12, rows: ["5 quiet"] },
   {
     what: "contested, and the path is no longer enforced",
-    times: 5,
+    changeCount: 5,
     atMinute: 2,
     unenforced: new Map([["/data/x", "ignored"]]),
     rows: ["5 left: ignored"],
   },
   {
     what: "contested, and the object is no longer enforced",
-    times: 5,
+    changeCount: 5,
     atMinute: 2,
     unenforced: new Map([["", "mode off"]]),
     rows: ["5 left: mode off"],
   },
   {
     what: "contested, and another path is no longer enforced",
-    times: 5,
+    changeCount: 5,
     atMinute: 2,
     unenforced: new Map([["/data/y", "ignored"]]),
     rows: ["5 contested, contested now"],
   },
-])("$what", ({ times, atMinute, rules = FIGHT_RULES, unenforced = new Map(), rows }) => {
-  const { fights } = simulateFight(changesEvery(15_000, times * 15_000), 2 * MINUTE_MS, rules);
+])("$what", ({ changeCount, atMinute, rules = FIGHT_RULES, unenforced = new Map(), rows }) => {
+  const { fights } = simulateFight(
+    changesEvery(15_000, changeCount * 15_000),
+    2 * MINUTE_MS,
+    rules,
+  );
   const context = { rules, nowMs: atMinute * MINUTE_MS, unenforced };
-  expect(listFights(fights, context).map(briefRow)).toEqual(rows);
+  expect(listFights(fights, context).map(formatFight)).toEqual(rows);
 });
 
 test("a path that changes again after a quiet window gets a new budget and keeps its history", () => {
   const { fights } = simulateFight(changesEvery(15_000, 75_000), 2 * MINUTE_MS);
   const context = { rules: FIGHT_RULES, nowMs: 20 * MINUTE_MS };
   const after = recordReverts(recordForeignChanges(fights, [change], context), [change], context);
-  // The state `again` is contested earlier, and now within a new budget.
-  expect(listFights(after, context).map(briefRow)).toEqual(["6 again"]);
+  // The state `again` means that the path was contested earlier, and is now within a new budget.
+  expect(listFights(after, context).map(formatFight)).toEqual(["6 again"]);
 });
 
 /** Formats a fight as `<reverts> <state>[: why it is not enforced][, contested now]`. */
-function briefRow({
+function formatFight({
   count,
   state,
   unenforcedReason,

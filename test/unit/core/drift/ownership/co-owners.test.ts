@@ -97,28 +97,28 @@ describe("findRemovedPaths and findCoOwners", () => {
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       coOwner: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
       moves: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
-      disowned: {},
+      collectionsToStopOwning: {},
     },
     {
       what: "a map that would be left empty is taken from an allowed manager that owns nothing in it",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       coOwner: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
       moves: [`operator {"f:spec":{"f:rules":{}}}`],
-      disowned: {},
+      collectionsToStopOwning: {},
     },
     {
       what: "Lockstep gives up ownership of a map with an allowed manager's field, so that the field remains",
       owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
       coOwner: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
       moves: [],
-      disowned: { "f:spec": { "f:rules": {} } },
+      collectionsToStopOwning: { "f:spec": { "f:rules": {} } },
     },
     {
       what: "replicas that a user scaled to the same number are taken over",
       owned: { "f:spec": { "f:replicas": {} } },
       coOwner: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
       moves: [`kubectl {"f:spec":{"f:replicas":{}}}`],
-      disowned: {},
+      collectionsToStopOwning: {},
     },
     {
       what: "replicas that an autoscaler set are kept",
@@ -129,9 +129,9 @@ describe("findRemovedPaths and findCoOwners", () => {
         { subresource: "scale" },
       ),
       moves: [],
-      disowned: {},
+      collectionsToStopOwning: {},
     },
-  ])("$what", ({ owned, coOwner, moves, disowned }) => {
+  ])("$what", ({ owned, coOwner, moves, collectionsToStopOwning }) => {
     const live = withManagedFields({}, [rawEntry("lockstep/Apply", owned), coOwner]);
     const { fields } = entryOf(live, "lockstep/Apply");
     const found = findCoOwners({
@@ -142,7 +142,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       rules,
     });
     expect(formatMoves(found.moves)).toEqual(moves);
-    expect(formatFieldSet(found.collectionsToStopOwning)).toEqual(disowned);
+    expect(formatFieldSet(found.collectionsToStopOwning)).toEqual(collectionsToStopOwning);
   });
 
   test("removes nothing if the desired object sets every owned path, or none is owned", () => {

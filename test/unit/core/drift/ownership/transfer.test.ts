@@ -211,8 +211,12 @@ describe("planTransfer", () => {
   });
 
   test("Lockstep's entry at an older API version keeps that version, and takes only paths of that version", () => {
-    const old = { ...lockstepEntry, apiVersion: "v1beta1" };
-    const live = withManagedFields(body, [old, { ...editEntry, apiVersion: "v1beta1" }, peerEntry]);
+    const olderVersionEntry = { ...lockstepEntry, apiVersion: "v1beta1" };
+    const live = withManagedFields(body, [
+      olderVersionEntry,
+      { ...editEntry, apiVersion: "v1beta1" },
+      peerEntry,
+    ]);
     const plan = transfer(live, [
       ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
       ["peer/Apply", { "f:data": { "f:b": {} } }],
@@ -235,10 +239,14 @@ describe("planTransfer", () => {
       ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
     ]);
     expect(plan.patch[0]?.value).toContain(unparsableEntry);
-    const blocked = transfer(withManagedFields(body, [unparsableEntry, editEntry]), [
-      ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
-    ]);
-    expect([blocked.patch.length, blocked.skipped.length]).toEqual([0, 1]);
+    const planWithoutLockstepEntry = transfer(
+      withManagedFields(body, [unparsableEntry, editEntry]),
+      [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
+    );
+    expect([
+      planWithoutLockstepEntry.patch.length,
+      planWithoutLockstepEntry.skipped.length,
+    ]).toEqual([0, 1]);
   });
 
   test("claims unowned paths, except on an object without any entry", () => {

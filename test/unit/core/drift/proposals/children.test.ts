@@ -9,6 +9,7 @@ test("the proposals of a child whose state is unknown stay until it is certainly
     drift: proposedDrift(stack ?? "own"),
     stack,
   }));
+  // The callback says whether a child without known state may still exist.
   const next = copyChildProposals([own, starting, gone], new Map(), (name) => name === "starting");
   expect(next).toEqual([own, starting]);
 });

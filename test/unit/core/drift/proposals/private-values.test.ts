@@ -36,7 +36,7 @@ test.each([
   ["/data/new", "db.prod", "rendered"],
   ["/data/image", "prod/web:2", undefined],
   ["/data/new", ["--password=hunter2"], "encrypted"],
-])("%s set to %j is private for the reason: %s", (path, live, reason) => {
+])("for %s set to %j, the reason for hiding the value is %s", (path, live, reason) => {
   expect(PRIVATE_VALUES.find(proposedDrift("x", { path, live }))).toBe(reason);
 });
 

@@ -145,7 +145,7 @@ describe("which drift is proposed", () => {
     expect(dropProposals(proposals, new Set())).toBe(proposals);
   });
 
-  test("the newest proposals are kept", () => {
+  test("only the newest proposals are kept if there are too many", () => {
     const drifts = Array.from({ length: TRACKED_PROPOSALS_MAX + 5 }, (_, index) =>
       proposalCandidate(proposedDrift(`k${index}`), "observed"),
     );
@@ -188,7 +188,7 @@ describe("the state of the pull request", () => {
     ).toEqual(assigned);
   });
 
-  test("merging it declines its changes only if the target is another branch", () => {
+  test("merging it declines its changes only if its base is not the source branch", () => {
     expect(
       applyPullRequestState(assigned, { number: 3, state: "merged", base: "main" }, "main"),
     ).toBe(assigned);

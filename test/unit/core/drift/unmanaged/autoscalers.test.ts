@@ -22,12 +22,12 @@ test.each([
     lines: ["Deployment.apps/shop/web by ScaledObject.keda.sh/shop/a"],
   },
   {
-    what: "a ScaledObject may name a kind without a version",
+    what: "a ScaledObject may name a kind without an apiVersion",
     text: `${KEDA}\nmetadata: {name: a, namespace: shop}\nspec: {scaleTargetRef: {kind: StatefulSet, name: db}}`,
     lines: ["StatefulSet.apps/shop/db by ScaledObject.keda.sh/shop/a"],
   },
   {
-    what: "an autoscaler without a target scales nothing",
+    what: "a HorizontalPodAutoscaler whose target has no kind scales nothing",
     text: `${HPA}\nmetadata: {name: a, namespace: shop}\nspec: {scaleTargetRef: {name: web}}`,
     lines: [],
   },

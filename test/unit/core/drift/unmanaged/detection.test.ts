@@ -24,7 +24,7 @@ function rule(overrides: Partial<IgnoreRule>): IgnoreRule {
 }
 
 /** Formats each unmanaged path as `kind path by cause`, then the rules inside atomic values. */
-function lines(
+function unmanagedPathLines(
   inputs: Partial<UnmanagedPathInputs>,
   entries: readonly ReturnType<typeof rawEntry>[] = [],
 ): readonly string[] {
@@ -45,15 +45,19 @@ const REPLICAS_AUTOSCALED = ["path /spec/replicas by controller"];
 
 describe("findUnmanagedPaths", () => {
   test.each([
-    { what: "every kind and name", overrides: {}, expected: REPLICAS_IGNORED },
-    { what: "its kind", overrides: { kinds: ["Deployment.apps"] }, expected: REPLICAS_IGNORED },
+    { what: "no kinds or names", overrides: {}, expected: REPLICAS_IGNORED },
+    {
+      what: "the object's kind",
+      overrides: { kinds: ["Deployment.apps"] },
+      expected: REPLICAS_IGNORED,
+    },
     { what: "another kind", overrides: { kinds: ["StatefulSet.apps"] }, expected: [] },
     { what: "a name prefix", overrides: { names: ["db", "w*"] }, expected: REPLICAS_IGNORED },
     { what: "another name", overrides: { names: ["we"] }, expected: [] },
     { what: "an expiry in the future", overrides: { untilMs: 101 }, expected: REPLICAS_IGNORED },
     { what: "an expiry that has passed", overrides: { untilMs: 100 }, expected: [] },
-  ])("an ignore rule for $what", ({ overrides, expected }) => {
-    expect(lines({ ignore: [rule(overrides)] })).toEqual(expected);
+  ])("an ignore rule with $what gives the unmanaged paths $expected", ({ overrides, expected }) => {
+    expect(unmanagedPathLines({ ignore: [rule(overrides)] })).toEqual(expected);
   });
 
   test("an ignore rule with a manager covers that manager's leaf fields fully, and its list items without their children", () => {
@@ -65,7 +69,7 @@ describe("findUnmanagedPaths", () => {
     const manager = { kind: "exact", text: "tool" } as const;
     const itemKind = "node-only";
     const ignore = [rule({ path: "/spec/items/*", manager })];
-    expect(lines({ ignore }, [tool, other, status])).toEqual([
+    expect(unmanagedPathLines({ ignore }, [tool, other, status])).toEqual([
       `${itemKind} /spec/items/[name=a] by ignore`,
       "path /spec/items/[name=a]/name by ignore",
       "path /spec/items/[name=a]/value by ignore",
@@ -76,10 +80,9 @@ describe("findUnmanagedPaths", () => {
     const lockstepEntry = rawEntry("lockstep/Apply", {
       "f:spec": { "f:args": {}, "f:replicas": {} },
     });
-    expect(lines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [lockstepEntry])).toEqual([
-      ...REPLICAS_IGNORED,
-      "/spec/args/0 is inside the atomic /spec/args",
-    ]);
+    expect(
+      unmanagedPathLines({ ignore: [rule({ path: "/spec/args/0" }), rule({})] }, [lockstepEntry]),
+    ).toEqual([...REPLICAS_IGNORED, "/spec/args/0 is inside the atomic /spec/args"]);
   });
 
   test.each([
@@ -91,16 +94,16 @@ describe("findUnmanagedPaths", () => {
     ({ manager, overrides, expected }) => {
       const autoscalerListErrors = new Map([["shop", "forbidden"]]);
       const entry = rawEntry(manager, { "f:spec": { "f:replicas": {} } }, overrides);
-      expect([lines({ autoscalerListErrors }, [entry]), lines({}, [entry])]).toEqual([
-        expected,
-        [],
-      ]);
+      expect([
+        unmanagedPathLines({ autoscalerListErrors }, [entry]),
+        unmanagedPathLines({}, [entry]),
+      ]).toEqual([expected, []]);
     },
   );
 
   test("the replicas of an autoscaler's target are unmanaged", () => {
     const autoscaler = objectKey(idFrom("HorizontalPodAutoscaler.autoscaling/shop/web"));
-    expect(lines({ autoscalers: new Map([[objectKey(ID), [autoscaler]]]) })).toEqual(
+    expect(unmanagedPathLines({ autoscalers: new Map([[objectKey(ID), [autoscaler]]]) })).toEqual(
       REPLICAS_AUTOSCALED,
     );
   });
@@ -133,5 +136,7 @@ test("without a readable CRD, the scale entry shows which path an autoscaler set
   const entry = { manager: "scaler", operation: "Update", subresource: "scale", fieldsV1 };
   const autoscalers = new Map([[objectKey(ID), ["HorizontalPodAutoscaler.autoscaling/shop/web"]]]);
   // `copied`: an apply repeats the live value instead of omitting the path.
-  expect(lines({ autoscalers }, [entry])).toEqual(["copied /spec/count by controller"]);
+  expect(unmanagedPathLines({ autoscalers }, [entry])).toEqual([
+    "copied /spec/count by controller",
+  ]);
 });

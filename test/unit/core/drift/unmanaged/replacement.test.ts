@@ -22,14 +22,14 @@ spec:
  * The shape from `managedFields`: containers keyed by name, ports by port and protocol, and atomic
  * args.
  */
-const PARSED = parseFieldSet({
+const OWNED_FIELDS = parseFieldSet({
   "f:spec": {
     "f:containers": { 'k:{"name":"web"}': { "f:image": {} } },
     "f:ports": { 'k:{"port":80,"protocol":"TCP"}': { "f:name": {} } },
     "f:args": {},
   },
 });
-const SHAPE = PARSED.ok ? shapeOf([PARSED.value]) : undefined;
+const SHAPE = OWNED_FIELDS.ok ? shapeOf([OWNED_FIELDS.value]) : undefined;
 
 test.each<{
   readonly paths: readonly UnmanagedPath[];

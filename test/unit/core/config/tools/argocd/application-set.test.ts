@@ -63,13 +63,13 @@ describe("ApplicationSet generators", () => {
     ["folders at one depth only", folders("*/**/e?"), "{{path}}", ["apps/web/eu"]],
     ["folders that match a character class", folders("apps/[^a-z]*"), "{{path}}", ["apps/My_Db"]],
     [
-      "an exclusion before its pattern",
+      "folders, without one whose exclusion is listed before the pattern",
       git({ directories: [{ path: "apps/web", exclude: true }, { path: "apps/*" }] }),
       "{{path}}",
       ["apps/My_Db"],
     ],
     [
-      "a prefix and values",
+      "path parameters under pathParamPrefix, and values",
       folders("apps/web", { pathParamPrefix: "p", values: { v: "{{p.path.basename}}!" } }),
       "{{values.v}} {{path}}",
       ["web! {{path}}"],
@@ -81,7 +81,7 @@ describe("ApplicationSet generators", () => {
       ["apps/web 80", "apps/web/eu 81", "apps/web/eu 82"],
     ],
     [
-      "files, where ** needs its slashes",
+      "files, where /**/ matches at least one folder",
       filesGenerator("apps/web/**/config.json"),
       "{{port}}",
       ["81", "82"],
@@ -92,7 +92,12 @@ describe("ApplicationSet generators", () => {
       "{{path.filename}} {{tls}}",
       ["config.yaml true"],
     ],
-    ["an empty file", filesGenerator("apps/.hidden/*"), "{{path.basename}}", [".hidden"]],
+    [
+      "one set for an empty file",
+      filesGenerator("apps/.hidden/*"),
+      "{{path.basename}}",
+      [".hidden"],
+    ],
     [
       "nested values as Go prints them",
       filesGenerator("apps/web/config.json"),
@@ -112,7 +117,7 @@ describe("ApplicationSet generators", () => {
       ["a1", "b{{values.v}}"],
     ],
     [
-      "a post-selector",
+      "only the sets that match the selector",
       {
         ...LIST_OF_A_AND_B,
         selector: { matchExpressions: [{ key: "x", operator: "NotIn", values: ["a"] }] },
@@ -127,7 +132,7 @@ describe("ApplicationSet generators", () => {
       ["a1", "a2", "b1", "b2"],
     ],
     [
-      "a matrix that passes parameters on",
+      "a matrix whose second generator uses the parameters of the first",
       matrix(
         list({ app: "web" }),
         folders("apps/{{app}}/*", { values: { v: "{{app}}-{{path.basename}}" } }),
@@ -161,7 +166,7 @@ describe("ApplicationSet generators", () => {
       "{{values.v}} {{server}}",
       ["in-cluster https://kubernetes.default.svc"],
     ],
-  ])("yield %s", async (_, generator, text, expected) => {
+  ])("the parameter sets: %s", async (_, generator, text, expected) => {
     expect(await renderForEachSet(generator, text)).toEqual(expected);
   });
 

@@ -10,7 +10,7 @@ import { live } from "../../../../../support/agent/child-removal.ts";
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
 const WEB_FILES = { "web/a.yaml": configMapText("a", "1") };
-const FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
+const WITH_FINALIZER = { finalizers: ["resources-finalizer.argocd.argoproj.io"] };
 
 function argoAnnotation(key: string, value: string) {
   return { annotations: { [`argocd.argoproj.io/${key}`]: value } };
@@ -20,7 +20,7 @@ function withOptions(...syncOptions: readonly string[]) {
   return { syncPolicy: { ...AUTOMATED, syncOptions } };
 }
 
-function webWithLabel(level: string, name = "web"): string {
+function appWithNamespaceLabel(level: string, name = "web"): string {
   const managedNamespaceMetadata = { labels: { level } };
   const syncPolicy = {
     ...withOptions("CreateNamespace=true").syncPolicy,
@@ -94,34 +94,37 @@ test("an Application with the skip-reconcile annotation is only observed", async
 });
 
 test.each([
-  [{}, FINALIZER, {}],
+  [{}, WITH_FINALIZER, {}],
   [
     { syncPolicy: { automated: {} } },
-    { finalizers: [`${FINALIZER.finalizers[0]}/background`] },
+    { finalizers: [`${WITH_FINALIZER.finalizers[0]}/background`] },
     {},
   ],
   [{}, {}, { a: "1" }],
   [
     {},
-    { ...FINALIZER, ...argoAnnotation("sync-options", "Validate=false, Prune=false") },
+    { ...WITH_FINALIZER, ...argoAnnotation("sync-options", "Validate=false, Prune=false") },
     { a: "1" },
   ],
-  [withOptions("Delete=false"), FINALIZER, { a: "1" }],
-])("removing an Application with %j and %j leaves %j", async (spec, metadata, remaining) => {
-  const agent = await runArgoParent({
-    "clusters/prod/web.yaml": application("web", spec, metadata),
-    "clusters/prod/other.yaml": application("other"),
-    "other/README.md": "",
-    ...WEB_FILES,
-  });
-  expect(agent.values()).toEqual({ a: "1" });
-  await agent.push({ "clusters/prod/web.yaml": null });
-  await agent.clock.advance(120_000);
-  expect(agent.values()).toEqual(remaining);
-});
+  [withOptions("Delete=false"), WITH_FINALIZER, { a: "1" }],
+])(
+  "removing an Application with the spec %j and the metadata %j leaves the ConfigMap values %j",
+  async (spec, metadata, remaining) => {
+    const agent = await runArgoParent({
+      "clusters/prod/web.yaml": application("web", spec, metadata),
+      "clusters/prod/other.yaml": application("other"),
+      "other/README.md": "",
+      ...WEB_FILES,
+    });
+    expect(agent.values()).toEqual({ a: "1" });
+    await agent.push({ "clusters/prod/web.yaml": null });
+    await agent.clock.advance(120_000);
+    expect(agent.values()).toEqual(remaining);
+  },
+);
 
 describe("sync options", () => {
-  test("an unsupported one holds the child, unless the field is accepted", async () => {
+  test("an unsupported option holds the child, unless children.accept lists the field", async () => {
     const files = {
       "clusters/prod/web.yaml": application("web", withOptions("PrunePropagationPolicy=orphan")),
       ...WEB_FILES,
@@ -133,7 +136,7 @@ describe("sync options", () => {
     expect((await runArgoParent(files, { children })).values()).toEqual({ a: "1" });
   });
 
-  test("Replace and unknown ones warn", async () => {
+  test("Replace and unknown options give a warning", async () => {
     const agent = await runApplication(
       withOptions("Replace=true", "Typo=true", "Validate=false", "PruneLast=true"),
       WEB_FILES,
@@ -146,10 +149,10 @@ describe("sync options", () => {
 
   test("managedNamespaceMetadata keeps a namespace's labels in sync, and never deletes it", async () => {
     const agent = await runArgoParent(
-      { "clusters/prod/web.yaml": webWithLabel("a"), ...WEB_FILES },
+      { "clusters/prod/web.yaml": appWithNamespaceLabel("a"), ...WEB_FILES },
       { prune: { allowKinds: ["Namespace"] } },
     );
-    await agent.push({ "clusters/prod/web.yaml": webWithLabel("b") });
+    await agent.push({ "clusters/prod/web.yaml": appWithNamespaceLabel("b") });
     expect(live(agent, "Namespace/shop")).toMatchObject({ metadata: { labels: { level: "b" } } });
     await agent.push({ "clusters/prod/web.yaml": application("web") });
     await agent.clock.advance(120_000);
@@ -158,7 +161,7 @@ describe("sync options", () => {
 
   test("Applications with the same managedNamespaceMetadata share the namespace as they come and go", async () => {
     const agent = await runArgoParent({
-      "clusters/prod/web.yaml": webWithLabel("a"),
+      "clusters/prod/web.yaml": appWithNamespaceLabel("a"),
       "api/b.yaml": configMapText("b", "1"),
       ...WEB_FILES,
     });
@@ -168,8 +171,8 @@ describe("sync options", () => {
       ["c", false],
     ] as const) {
       await agent.push({
-        "clusters/prod/web.yaml": webWithLabel(level),
-        "clusters/prod/api.yaml": hasApi ? webWithLabel(level, "api") : null,
+        "clusters/prod/web.yaml": appWithNamespaceLabel(level),
+        "clusters/prod/api.yaml": hasApi ? appWithNamespaceLabel(level, "api") : null,
       });
       await agent.clock.advance(120_000);
       expect(live(agent, "Namespace/shop")).toMatchObject({ metadata: { labels: { level } } });
@@ -208,7 +211,7 @@ describe("ignoreDifferences", () => {
       { jsonPointers: ["/a"], group: "", kind: "*" },
       { pointer: "/a", kinds: [], target: { group: "^$", kind: ".*" } },
     ],
-  ])("%j becomes %j", async (entry, rule) => {
+  ])("the entry %j becomes the ignore rule %j", async (entry, rule) => {
     const { configOf } = await runApplication({
       ...withOptions("RespectIgnoreDifferences=true"),
       ignoreDifferences: [{ group: "apps", kind: "Deployment", ...entry }],
@@ -238,7 +241,7 @@ describe("ignoreDifferences", () => {
     expect([agent.configOf("web")?.ignore, agent.values()]).toEqual([[], { a: "1" }]);
   });
 
-  test("a rule that this Application does not need gives no warning", async () => {
+  test("an entry that matches none of the Application's objects gives no warning", async () => {
     const entry = { group: "apps", kind: "StatefulSet", jqPathExpressions: [".spec.items[].kind"] };
     const agent = await runApplication({ ignoreDifferences: [entry] }, WEB_FILES);
     expect(agent.statusOf("web")).toMatchObject({ inSync: true, lints: [] });

@@ -41,7 +41,7 @@ async function runInProject(spec: object, document = "", { settings = {}, files 
   );
 }
 
-test("a project without limits sets none", async () => {
+test("an unrestricted project gives its Application no allow limits", async () => {
   const agent = await runInProject({});
   expect(agent.configOf("web")?.allow).toBeUndefined();
   expect(agent.values()).toEqual({ a: "1" });
@@ -60,12 +60,17 @@ test("a missing project is one error, until a stack declares it", async () => {
 });
 
 test.each([
-  ["denies it", { namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }] }, true, false],
-  ["permits it", {}, true, true],
-  ["is never read", {}, false, true],
+  [
+    "denies its ConfigMap",
+    { namespaceResourceBlacklist: [{ group: "", kind: "ConfigMap" }] },
+    true,
+    false,
+  ],
+  ["permits its ConfigMap", {}, true, true],
+  ["is never read, until the wait times out", {}, false, true],
 ])(
   "an Application waits for a starting stack whose default project %s",
-  async (_, spec, starts, isApplied) => {
+  async (_, spec, finishesStarting, isApplied) => {
     const manager = runFakeManager();
     const start = new EventTarget();
     manager.hooks.onOpen = async (name) => {
@@ -81,13 +86,13 @@ test.each([
       "web/a.yaml": configMapText("a", "1"),
     };
     const agent = await runParent(files, { children: { from: ["argocd"] } }, manager);
-    const isEarly = agent.has("ConfigMap/shop/a");
-    if (starts) start.dispatchEvent(new Event("go"));
-    await agent.clock.advance(starts ? 10_000 : 130_000);
-    const result = { isEarly, isApplied: agent.has("ConfigMap/shop/a") };
-    // A stack that is still opening could not be stopped.
+    const isAppliedDuringStart = agent.has("ConfigMap/shop/a");
+    if (finishesStarting) start.dispatchEvent(new Event("go"));
+    await agent.clock.advance(finishesStarting ? 10_000 : 130_000);
+    const result = { isAppliedDuringStart, isApplied: agent.has("ConfigMap/shop/a") };
+    // Let the stack finish opening in every case, or the agent could not stop after the test.
     start.dispatchEvent(new Event("go"));
-    expect(result).toEqual({ isEarly: false, isApplied });
+    expect(result).toEqual({ isAppliedDuringStart: false, isApplied });
   },
 );
 
@@ -138,6 +143,7 @@ test("a sync window applies to the Applications that it selects", async () => {
     // Argo CD matches `clusters` only against what the destination sets, which here is a name.
     [{ clusters: ["https://*"] }, false],
   ] as const;
+  // The duration in seconds identifies the row that a window comes from.
   const syncWindows = selectors.map(([keys], index) => ({
     ...WINDOW,
     ...keys,
@@ -174,7 +180,9 @@ test("a sync window becomes an equivalent deployment window, which a nested Appl
   expect(agent.configOf("inner")?.windows).toEqual([inherited]);
 });
 
-const NAMESPACES = { clusterResourceWhitelist: [{ group: "", kind: "Namespace", name: "team-*" }] };
+const TEAM_NAMESPACES_ONLY = {
+  clusterResourceWhitelist: [{ group: "", kind: "Namespace", name: "team-*" }],
+};
 
 test.each([
   [
@@ -194,9 +202,9 @@ test.each([
   ],
   [{ namespaceResourceWhitelist: [{ group: "*", kind: "Config*" }] }, "", object("Secret", "s")],
   [{ clusterResourceWhitelist: [] }, "", object("Namespace", "shop")],
-  [NAMESPACES, object("Namespace", "team-a"), object("Namespace", "other")],
+  [TEAM_NAMESPACES_ONLY, object("Namespace", "team-a"), object("Namespace", "other")],
   [
-    { clusterResourceBlacklist: NAMESPACES.clusterResourceWhitelist },
+    { clusterResourceBlacklist: TEAM_NAMESPACES_ONLY.clusterResourceWhitelist },
     object("Namespace", "other"),
     object("Namespace", "team-a"),
   ],
@@ -207,7 +215,7 @@ test.each([
   expect(agent.statusText("web")).toContain("project team does not permit");
 });
 
-test("a project does not widen the configured stack's allow", async () => {
+test("a project does not widen the top-level stack's allow limits", async () => {
   const settings = { allow: { namespaces: ["shop"] } };
   const agent = await runInProject(SHOP_ONLY, object("Secret", "s", "shop-2"), { settings });
   expect(agent.statusText("web")).toContain("is not in the stack's allow.namespaces");
@@ -218,7 +226,7 @@ test("a project does not widen the configured stack's allow", async () => {
   });
 });
 
-test("CreateNamespace needs no permission that the project lacks", async () => {
+test("if the project permits no Namespace, CreateNamespace creates none and the Application still syncs", async () => {
   const syncPolicy = { ...AUTOMATED, syncOptions: ["CreateNamespace=true"] };
   const files = { "clusters/prod/web.yaml": application("web", { project: "team", syncPolicy }) };
   const agent = await runInProject({ clusterResourceWhitelist: [] }, "", { files });
@@ -234,7 +242,7 @@ test("a chart's lookup has the project's limits", async () => {
   expect(denied).toEqual(["other", ""]);
 });
 
-describe("an Application with limits", () => {
+describe("an Application in a restricted project", () => {
   const IN_SHOP = { namespace: "shop" };
 
   test.each([

@@ -26,11 +26,13 @@ const FILES = {
   "web/a.yaml": configMapText("web", "1"),
 };
 
-test("a configured stack runs no child until it selects the files that its own Application selects", async () => {
+// The root Application is the one whose source is the top-level stack's own folder.
+test("a top-level stack runs no child until it selects the same files as its root Application", async () => {
   const agent = await runArgoParent(FILES);
   expect(agent.values()).toEqual({});
   expect(agent.problemsOf("draft")).toEqual([expect.stringContaining("source.directory")]);
 
+  // Derive the source settings as `lockstep init` does.
   const needs = findNeeds(agent.registry.children.tree, [], undefined);
   const { source } = withNeeds({ source: SOURCE_WITH_CHARTS }, { ...needs, aliases: [] });
   expect((await runArgoParent(FILES, { source })).values()).toEqual({ web: "1" });
@@ -51,13 +53,13 @@ test.each([
   [false, { own: "1" }],
   [true, { own: "1", old: "1", draft: "1" }],
 ])(
-  "with recurse: %s in its own Application, a configured stack applies %j",
+  "with recurse: %s in its root Application, a top-level stack applies %j",
   async (recurse, values) => {
     expect((await runArgoParent(withSubfolder(recurse))).values()).toEqual(values);
   },
 );
 
-test("a configured stack whose recurse contradicts its own Application runs no child", async () => {
+test("a top-level stack whose recurse contradicts its root Application runs no child", async () => {
   const source = { ...SOURCE_WITH_CHARTS, directory: { recurse: true } };
   const agent = await runArgoParent(withSubfolder(false), { source });
   expect(agent.problemsOf("draft")).toEqual([expect.stringContaining("source.directory")]);
@@ -79,10 +81,13 @@ test.each([
   ["master", true],
   ["refs/heads/master", true],
   ["v1", false],
-])("a local checkout stands for the revision %s: %s", async (revision, isSame) => {
-  const stack = (await runArgoParent({})).configOf("prod");
-  invariant(stack !== undefined, "the stack is configured");
-  const local = { ...stack, source: { ...stack.source, url: "/checkout" } };
-  const wanted = { url: "/checkout", revision };
-  expect(sourceKeysOf(wanted, local)).toEqual(isSame ? {} : wanted);
-});
+])(
+  "the revision %s of a local checkout counts as the parent's own source: %s",
+  async (revision, isParentSource) => {
+    const stack = (await runArgoParent({})).configOf("prod");
+    invariant(stack !== undefined, "the stack is configured");
+    const local = { ...stack, source: { ...stack.source, url: "/checkout" } };
+    const childSource = { url: "/checkout", revision };
+    expect(sourceKeysOf(childSource, local)).toEqual(isParentSource ? {} : childSource);
+  },
+);

@@ -3,10 +3,10 @@ import { REPOSITORY, runApplication } from "../../../../../support/agent/argocd-
 import { configMapText } from "../../../../../support/agent/fake-stack.ts";
 
 const CHART = { repoURL: "https://registry.example/stable/", chart: "db", targetRevision: "1.2.3" };
-const VALUES = { ...REPOSITORY, ref: "values" };
-const WITH_VALUES = { ...CHART, helm: { valueFiles: ["$values/web/values.yaml"] } };
+const VALUES_SOURCE = { ...REPOSITORY, ref: "values" };
+const CHART_WITH_VALUES = { ...CHART, helm: { valueFiles: ["$values/web/values.yaml"] } };
 
-function inGit(keys: object) {
+function specWithGitSource(keys: object) {
   return { source: { ...REPOSITORY, path: "web", ...keys } };
 }
 
@@ -32,7 +32,7 @@ describe("a Helm source", () => {
     const helm = { valueFiles: ["prod.yaml", "$values/web/values.yaml"] };
     const targetRevision = "a".repeat(40);
     const { configOf } = await runApplication({
-      sources: [VALUES, { repoURL, targetRevision, path: "./charts/db", helm }],
+      sources: [VALUES_SOURCE, { repoURL, targetRevision, path: "./charts/db", helm }],
     });
     expect(configOf("web")).toMatchObject({
       parent: { isChartOnly: true, sharesCommit: true },
@@ -69,7 +69,7 @@ describe("a Helm source", () => {
 
   test("uses valuesObject instead of values", async () => {
     const { configOf } = await runApplication(
-      inGit({ helm: { values: "a: 1", valuesObject: { b: 2 } } }),
+      specWithGitSource({ helm: { values: "a: 1", valuesObject: { b: 2 } } }),
     );
     expect(configOf("web")?.helm.values).toEqual({ b: 2 });
   });
@@ -82,7 +82,7 @@ test("a kustomize source has the edits that Argo CD makes", async () => {
     commonLabels: { app: "$ARGOCD_APP_NAME" },
     commonAnnotations: { kept: "$ARGOCD_APP_NAME" },
   };
-  const { configOf } = await runApplication(inGit({ kustomize }));
+  const { configOf } = await runApplication(specWithGitSource({ kustomize }));
   expect(configOf("web")?.kustomize).toEqual({
     images: [
       { name: "a", newTag: "1" },
@@ -113,8 +113,8 @@ describe("a folder", () => {
     [{ recurse: true, include: "*.yaml" }, ["a", "c"]],
     [{ recurse: true, exclude: "{a.yaml,sub/*}" }, ["b"]],
     [{ include: "[a-c].y*", exclude: "b*" }, ["a"]],
-  ])("with the directory %j gives %j", async (directory, names) => {
-    const { values } = await runApplication(inGit({ directory }), FILES);
+  ])("with the directory settings %j applies the ConfigMaps %j", async (directory, names) => {
+    const { values } = await runApplication(specWithGitSource({ directory }), FILES);
     expect(Object.keys(values()).toSorted()).toEqual(names);
   });
 
@@ -123,7 +123,7 @@ describe("a folder", () => {
     [{ helm: { releaseName: "x" } }, "web/Chart.yaml"],
   ])("with a chart and a kustomization, and %j, builds %s", async (keys, built) => {
     const files = { ...FILES, "web/Chart.yaml": "", "web/kustomization.yaml": "" };
-    const { values } = await runApplication(inGit(keys), files);
+    const { values } = await runApplication(specWithGitSource(keys), files);
     expect(values()).toEqual({ built });
   });
 
@@ -132,7 +132,10 @@ describe("a folder", () => {
     [{ directory: { recurse: true } }, "web/sub/kustomization.yaml", "is not built"],
     [{ helm: { releaseName: "x" } }, "web/values.yaml", "cannot be built with helm"],
   ])("with %j and %s holds the child", async (keys, path, error) => {
-    const { values, statusText } = await runApplication(inGit(keys), { ...FILES, [path]: "{}" });
+    const { values, statusText } = await runApplication(specWithGitSource(keys), {
+      ...FILES,
+      [path]: "{}",
+    });
     expect(values()).toEqual({});
     expect(statusText("web")).toContain(error);
   });
@@ -141,7 +144,7 @@ describe("a folder", () => {
 describe("several sources", () => {
   test("a chart, its values and a folder are one stack", async () => {
     const agent = await runApplication(
-      { sources: [{ ...REPOSITORY, path: "web" }, WITH_VALUES, VALUES] },
+      { sources: [{ ...REPOSITORY, path: "web" }, CHART_WITH_VALUES, VALUES_SOURCE] },
       { "web/values.yaml": "replicas: 1", "web/a.yaml": configMapText("a", "1") },
     );
     expect([...agent.registry.children.tree.byName.keys()]).toEqual(["prod", "web"]);
@@ -155,7 +158,9 @@ describe("several sources", () => {
       { ...CHART, chart: "cache" },
       { ...REPOSITORY, path: "x/extra", kustomize: { namePrefix: "a" } },
     ];
-    const { registry } = await runApplication({ sources: [VALUES, WITH_VALUES, ...others] });
+    const { registry } = await runApplication({
+      sources: [VALUES_SOURCE, CHART_WITH_VALUES, ...others],
+    });
     expect([...registry.children.tree.byName.keys()].toSorted()).toEqual([
       "prod",
       "web",
@@ -167,27 +172,33 @@ describe("several sources", () => {
 });
 
 test.each([
-  [inGit({ plugin: {} }), "spec.source.plugin of Application argocd/web is not supported"],
   [
-    inGit({ helm: { valuez: "a" } }),
+    specWithGitSource({ plugin: {} }),
+    "spec.source.plugin of Application argocd/web is not supported",
+  ],
+  [
+    specWithGitSource({ helm: { valuez: "a" } }),
     "spec.source.helm.valuez of Application argocd/web is unknown",
   ],
-  [inGit({ helm: { values: "a: [" } }), "of helm.values"],
-  [inGit({ helm: { values: "- a" } }), "invalid helm.values"],
-  [inGit({ helm: { valueFiles: ["envs/*.yaml"] } }), "a URL or a glob"],
-  [inGit({ helm: { namespace: "other" } }), "spec.source.helm.namespace"],
+  [specWithGitSource({ helm: { values: "a: [" } }), "of helm.values"],
+  [specWithGitSource({ helm: { values: "- a" } }), "invalid helm.values"],
+  [specWithGitSource({ helm: { valueFiles: ["envs/*.yaml"] } }), "a URL or a glob"],
+  [specWithGitSource({ helm: { namespace: "other" } }), "spec.source.helm.namespace"],
   [
-    inGit({ helm: { parameters: [{ name: "a", value: "$ARGOCD_APP_REVISION" }] } }),
+    specWithGitSource({ helm: { parameters: [{ name: "a", value: "$ARGOCD_APP_REVISION" }] } }),
     "uses $ARGOCD_APP_REVISION",
   ],
-  [inGit({ helm: { skipCrds: true }, kustomize: { namePrefix: "a" } }), "helm and kustomize"],
-  [inGit({ repoURL: "https://git.example/team/other" }), "another repository"],
-  [{ source: WITH_VALUES }, "no source has this ref"],
-  [{ sources: [VALUES] }, "no source to render"],
+  [
+    specWithGitSource({ helm: { skipCrds: true }, kustomize: { namePrefix: "a" } }),
+    "helm and kustomize",
+  ],
+  [specWithGitSource({ repoURL: "https://git.example/team/other" }), "another repository"],
+  [{ source: CHART_WITH_VALUES }, "no source has this ref"],
+  [{ sources: [VALUES_SOURCE] }, "no source to render"],
   [
     {
       sources: [
-        VALUES,
+        VALUES_SOURCE,
         { repoURL: "https://git.example/team/other", ref: "other" },
         { ...CHART, helm: { valueFiles: ["$values/a.yaml", "$other/b.yaml"] } },
       ],
@@ -200,16 +211,19 @@ test.each([
 });
 
 describe("Argo CD's .argocd-source override files", () => {
-  const OWN = "web/.argocd-source-web.yaml";
+  const WEB_OVERRIDE_FILE = "web/.argocd-source-web.yaml";
 
   test("replace lists, with the Application's own file last, and a commit of only that file reaches the child", async () => {
-    const agent = await runApplication(inGit({ kustomize: { images: ["a:1", "b:1"] } }), {
-      "web/kustomization.yaml": "",
-      "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p- }",
-      "web/.argocd-source-other.yaml": "kustomize: { images: [a:9] }",
-    });
+    const agent = await runApplication(
+      specWithGitSource({ kustomize: { images: ["a:1", "b:1"] } }),
+      {
+        "web/kustomization.yaml": "",
+        "web/.argocd-source.yaml": "kustomize: { images: [a:2], namePrefix: p- }",
+        "web/.argocd-source-other.yaml": "kustomize: { images: [a:9] }",
+      },
+    );
     expect(agent.values()).toEqual({ built: "web/kustomization.yaml a:2 p-" });
-    await agent.push({ [OWN]: "kustomize: { images: [a:3] }\npath: ignored" });
+    await agent.push({ [WEB_OVERRIDE_FILE]: "kustomize: { images: [a:3] }\npath: ignored" });
     expect(agent.values()).toEqual({ built: "web/kustomization.yaml a:3 p-" });
   });
 
@@ -218,14 +232,20 @@ describe("Argo CD's .argocd-source override files", () => {
     "helm: { parameters: [{ name: tag, value: v2, forcestring: true }] }",
     "Helm: { valuefiles: [], Parameters: [{ Name: tag, Value: v2 }] }",
   ])("set the parameters of a chart with %s", async (text) => {
-    const { values } = await runApplication({}, { "web/Chart.yaml": "", [OWN]: text });
+    const { values } = await runApplication(
+      {},
+      { "web/Chart.yaml": "", [WEB_OVERRIDE_FILE]: text },
+    );
     expect(values()).toEqual({ built: "web/Chart.yaml tag=v2" });
   });
 
   test("select the files of a directory", async () => {
     const { values } = await runApplication(
       {},
-      { "web/sub/a.yaml": configMapText("a", "1"), [OWN]: "directory: { recurse: true }" },
+      {
+        "web/sub/a.yaml": configMapText("a", "1"),
+        [WEB_OVERRIDE_FILE]: "directory: { recurse: true }",
+      },
     );
     expect(values()).toEqual({ a: "1" });
   });
@@ -236,7 +256,10 @@ describe("Argo CD's .argocd-source override files", () => {
     ["helm: [", "cannot be parsed"],
     ["helm: { parameters: [{ value: a }] }", "invalid helm.parameters.0.name"],
   ])("with %s hold the child", async (text, error) => {
-    const { values, statusText } = await runApplication({}, { "web/Chart.yaml": "", [OWN]: text });
+    const { values, statusText } = await runApplication(
+      {},
+      { "web/Chart.yaml": "", [WEB_OVERRIDE_FILE]: text },
+    );
     expect(values()).toEqual({});
     expect(statusText("web")).toContain(error);
   });

@@ -127,8 +127,11 @@ describe("a Kustomization", () => {
 
   test("accepts the patch fields of older API versions", () => {
     const patch = [{ op: "replace", path: "/a", value: null }];
-    const older = { patchesJson6902: [{ patch, target: { kind: "A" } }], validation: "client" };
-    expect(mapToStack(kustomization("web", older))).toMatchObject({
+    const olderFields = {
+      patchesJson6902: [{ patch, target: { kind: "A" } }],
+      validation: "client",
+    };
+    expect(mapToStack(kustomization("web", olderFields))).toMatchObject({
       findings: [],
       spec: { kustomize: { patches: [{ patch: JSON.stringify(patch), target: { kind: "A" } }] } },
     });
@@ -165,7 +168,7 @@ describe("a Kustomization", () => {
     expect(mapToStack(kustomization("web", spec)).spec["gates"]).toEqual(gates);
   });
 
-  test("maps a dependency on the root Kustomization to the configured stack, and drops one on another cluster", () => {
+  test("maps a dependency on the root Kustomization to the top-level stack, and drops a dependency on a Kustomization for another cluster", () => {
     const dependsOn = ["flux-system", "cluster", "remote"].map((name) => ({ name }));
     const { spec } = mapToStack(
       kustomization("web", { dependsOn }),
@@ -187,7 +190,7 @@ describe("a Kustomization", () => {
 
 describe("a source of manifests", () => {
   const secretRef = { name: "login" };
-  const ownSecret = { secretRef: { name: "login", namespace: "flux-system" } };
+  const namespacedSecretRef = { secretRef: { name: "login", namespace: "flux-system" } };
 
   test.each<[JsonObject, JsonObject]>([
     [{}, { branch: "master" }],
@@ -198,7 +201,13 @@ describe("a source of manifests", () => {
   ])("in Git with the ref %j follows %j", (ref, expected) => {
     const repository = fluxObject("GitRepository", "origin", { url: OTHER_URL, ref, secretRef });
     expect(mapToStack(kustomizationFrom("GitRepository"), repository).spec).toEqual({
-      source: { url: OTHER_URL, ...expected, ...ownSecret, path: "web", conventions: "flux" },
+      source: {
+        url: OTHER_URL,
+        ...expected,
+        ...namespacedSecretRef,
+        path: "web",
+        conventions: "flux",
+      },
     });
   });
 
@@ -229,7 +238,11 @@ describe("a source of manifests", () => {
       suspend: true,
     });
     expect(mapToStack(kustomizationFrom("OCIRepository"), repository).spec).toEqual({
-      source: { artifact: { url, ...expected, ...ownSecret }, path: "web", conventions: "flux" },
+      source: {
+        artifact: { url, ...expected, ...namespacedSecretRef },
+        path: "web",
+        conventions: "flux",
+      },
       mode: "observe",
     });
   });
@@ -272,7 +285,8 @@ test("an unknown field gets a note if it resembles a known one", () => {
   ]);
 });
 
-function mapCopies(path: string, copies: readonly string[]) {
+/** Maps a Kustomization of `path` in a generated artifact. Each copy is `<Git path> [<artifact path>]`. */
+function mapGeneratedArtifact(path: string, copies: readonly string[]) {
   const copy = copies.map((each) => {
     const [source = "", target = ""] = each.split(" ");
     return { from: `@git/${source}`, to: `@artifact/${target}` };
@@ -294,7 +308,7 @@ describe("a generated artifact", () => {
     ["apps/web", ["apps/web/ apps/web/"], "apps/web"],
     ["app/db", ["teams/a/** app/"], "teams/a/db"],
   ])("maps the path %s, with the copies %j, to %s in Git", (path, copies, expected) => {
-    expect(mapCopies(path, copies).spec).toEqual({
+    expect(mapGeneratedArtifact(path, copies).spec).toEqual({
       source: { path: expected, conventions: "flux" },
     });
   });
@@ -306,7 +320,7 @@ describe("a generated artifact", () => {
     [".", ["apps/*.yaml"]],
     ["app", ["apps/web app"]],
   ])("is rejected for the path %s with the copies %j", (path, copies) => {
-    expect(mapCopies(path, copies).errors).toEqual([
+    expect(mapGeneratedArtifact(path, copies).errors).toEqual([
       expect.stringContaining("ArtifactGenerator flux-system/split"),
     ]);
   });

@@ -167,7 +167,11 @@ describe("set operations", () => {
       expected: { "f:w": {}, "f:x": { ".": {}, "f:y": {}, "f:z": {} } },
     },
     { what: "difference", set: differenceSets(a, b), expected: { "f:x": { ".": {}, "f:z": {} } } },
-    { what: "difference with the container", set: differenceSets(b, a), expected: { "f:w": {} } },
+    {
+      what: "difference from a set that includes the map itself",
+      set: differenceSets(b, a),
+      expected: { "f:w": {} },
+    },
     { what: "intersection", set: intersectSets(a, b), expected: { "f:x": { "f:y": {} } } },
   ])("$what treats a map and its children as separate members", ({ set, expected }) => {
     expect(formatFieldSet(set)).toEqual(expected);

@@ -119,13 +119,13 @@ describe("resolvePath and setsPath", () => {
       isSet: true,
     },
     {
-      what: "the only item that matches without an omitted key",
+      what: "an item that omits a key is found if no other item matches",
       path: [spec, field("oneMatch"), item({ region: "eu", zone: "1" }), field("a")],
       value: 1,
       isSet: true,
     },
     {
-      what: "two items that match without an omitted key are ambiguous",
+      what: "two matching items that omit the same key are ambiguous",
       path: [spec, field("twoMatches"), item({ region: "eu", zone: "1" })],
       value: undefined,
       isSet: false,
