@@ -16,45 +16,45 @@ function openFixture() {
     errors,
     branch: forge.branchOf("fix"),
     /** A publisher with nothing in memory, as after a restart. */
-    start: () => new BranchPullRequest({ setup, errors, queue, elector }, "fix"),
+    startPublisher: () => new BranchPullRequest({ setup, errors, queue, elector }, "fix"),
   };
 }
 
-async function propose(request: BranchPullRequest, text: string): Promise<void> {
+async function propose(publisher: BranchPullRequest, text: string): Promise<void> {
   const files = new Map([["a.yaml", text]]);
-  request.propose(text, async () => ({ base: "1", files, message: "m", title: text, body: "b" }));
-  await request.settle();
+  publisher.propose(text, async () => ({ base: "1", files, message: "m", title: text, body: "b" }));
+  await publisher.settle();
 }
 
-async function close(request: BranchPullRequest): Promise<void> {
-  request.close("Recovered.");
-  await request.settle();
+async function close(publisher: BranchPullRequest): Promise<void> {
+  publisher.close("Recovered.");
+  await publisher.settle();
 }
 
 test("opens one pull request, sends nothing while the proposal's key is unchanged, and updates it for a new key", async () => {
-  const { branch, start } = openFixture();
-  const request = start();
-  await propose(request, "one");
+  const { branch, startPublisher } = openFixture();
+  const publisher = startPublisher();
+  await propose(publisher, "one");
   const { requestCount } = branch;
-  await propose(request, "one");
+  await propose(publisher, "one");
   expect(branch.requestCount).toBe(requestCount);
-  await propose(request, "two");
+  await propose(publisher, "two");
   expect(branch.writes).toEqual(["push a.yaml", "create 1: one", "push a.yaml", "update 1: two"]);
 });
 
 test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
-  "a restart before request %i repeats no write",
-  async (stopAt) => {
-    const { branch, forge, start } = openFixture();
-    let count = 0;
+  "after a crash at forge request %i, a restarted publisher repeats no write",
+  async (failingRequest) => {
+    const { branch, forge, startPublisher } = openFixture();
+    let sentRequests = 0;
     forge.onRequest = () => {
-      count += 1;
-      if (count === stopAt) throw new ForgeError("unreachable", "killed");
+      sentRequests += 1;
+      if (sentRequests === failingRequest) throw new ForgeError("unreachable", "killed");
     };
     for (const step of [async (each) => propose(each, "one"), close]) {
-      for (const request of [start(), start()]) {
-        await step(request);
-        request.stop();
+      for (const publisher of [startPublisher(), startPublisher()]) {
+        await step(publisher);
+        publisher.stop();
       }
     }
     expect(new Set(branch.writes).size).toBe(branch.writes.length);
@@ -65,33 +65,33 @@ test.each(Array.from({ length: 8 }, (_, index) => index + 1))(
 test.each(["merged", "closed"] as const)(
   "notices that the pull request was %s, and opens no other",
   async (state) => {
-    const { branch, clock, start } = openFixture();
-    const request = start();
-    await propose(request, "one");
+    const { branch, clock, startPublisher } = openFixture();
+    const publisher = startPublisher();
+    await propose(publisher, "one");
     branch.editPullRequest(1, { state });
     await clock.advance(30_000);
-    expect(request.current?.state).toBe(state);
-    await propose(request, "two");
-    await close(request);
+    expect(publisher.current?.state).toBe(state);
+    await propose(publisher, "two");
+    await close(publisher);
     expect(branch.writes).toEqual(["push a.yaml", "create 1: one"]);
   },
 );
 
 test("leaves a branch alone that a user has pushed to", async () => {
-  const { branch, errors, start } = openFixture();
-  const request = start();
-  await propose(request, "one");
+  const { branch, errors, startPublisher } = openFixture();
+  const publisher = startPublisher();
+  await propose(publisher, "one");
   branch.branchTip = branch.branchTip && { ...branch.branchTip, commit: "theirs", isOurs: false };
-  await propose(request, "two");
+  await propose(publisher, "two");
   expect([branch.writes, errors.list()]).toEqual([["push a.yaml", "create 1: one"], []]);
 });
 
 test("backs off while the forge is down, also if the proposal changes", async () => {
-  const { branch, clock, errors, forge, start } = openFixture();
-  const request = start();
+  const { branch, clock, errors, forge, startPublisher } = openFixture();
+  const publisher = startPublisher();
   forge.error = new ForgeError("unreachable", "down");
   for (let second = 0; second < 60; second += 1) {
-    await propose(request, `${second}`);
+    await propose(publisher, `${second}`);
     await clock.advance(1_000);
   }
   expect([branch.requestCount, errors.list().length]).toEqual([4, 1]);
@@ -101,10 +101,10 @@ test("backs off while the forge is down, also if the proposal changes", async ()
 });
 
 test("writes nothing after the Lease is lost", async () => {
-  const { branch, elector, forge, start } = openFixture();
+  const { branch, elector, forge, startPublisher } = openFixture();
   forge.onRequest = () => {
     elector.isLeader = false;
   };
-  await propose(start(), "one");
+  await propose(startPublisher(), "one");
   expect(branch.writes).toEqual([]);
 });

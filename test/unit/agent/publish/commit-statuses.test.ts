@@ -14,8 +14,8 @@ const BROKEN_TIP = { tip: "b", problems: [{ where: "a.yaml", what: "no kind", ex
 function openPublisher() {
   const { reconciler, forge, clock } = openFakeStack({ config: PROPOSAL_CONFIG });
   const { setup, elector, errors } = reconciler;
-  let current = reconciler.status;
-  const context = { setup, elector, errors, currentStatus: () => current };
+  let currentStatus = reconciler.status;
+  const context = { setup, elector, errors, currentStatus: () => currentStatus };
   let publisher = new CommitStatusPublisher(context);
   return {
     forge,
@@ -28,7 +28,7 @@ function openPublisher() {
     /** Publishes a status, then lets 61 seconds pass. */
     publish: async (revision: string, phase: string, overrides = {}) => {
       const objects = [objectStatus("Deployment.apps/shop/web", { phase })];
-      current = stackStatus({
+      currentStatus = stackStatus({
         revision,
         tip: revision,
         objects,
@@ -41,11 +41,11 @@ function openPublisher() {
       await publisher.settle();
     },
     /** Rejects the statuses of commit `a`. */
-    reject: (status: number, headers = {}) => {
-      const accept = forge.setCommitStatus.bind(forge);
+    rejectCommitA: (status: number, headers = {}) => {
+      const setCommitStatus = forge.setCommitStatus.bind(forge);
       const counter = { attempts: 0 };
-      forge.setCommitStatus = async (commit, posted) => {
-        if (commit !== "a") return accept(commit, posted);
+      forge.setCommitStatus = async (commit, commitStatus) => {
+        if (commit !== "a") return setCommitStatus(commit, commitStatus);
         counter.attempts += 1;
         throw translateForgeError(
           { status, headers, detail: "" },
@@ -57,7 +57,7 @@ function openPublisher() {
   };
 }
 
-test("success is final, even after a restart", async () => {
+test("a commit gets no further status after its success, even after a restart", async () => {
   const { publish, states, restart } = openPublisher();
   for (const phase of ["ApplyingChanges", "Ready", "ApplyingChanges", "Ready"]) {
     await publish("a", phase);
@@ -68,7 +68,7 @@ test("success is final, even after a restart", async () => {
   expect(states()).toEqual(["a pending", "a success", "b success"]);
 });
 
-test("a commit that keeps flapping stops at 100 statuses, and still gets its success", async () => {
+test("a commit that keeps flapping gets 100 statuses, and after those only its success", async () => {
   const { publish, states } = openPublisher();
   for (let round = 0; round < 120; round += 1) {
     await publish("a", round % 2 === 0 ? "ApplyingChanges" : "Stalled");
@@ -81,17 +81,20 @@ test.each([
   { status: 422, isRetried: false },
   { status: 409, isRetried: true },
   { status: 500, isRetried: true },
-])("HTTP $status blocks no other commit; retried: $isRetried", async ({ status, isRetried }) => {
-  const { publish, states, reject } = openPublisher();
-  const counter = reject(status);
-  await publish("a", "Ready");
-  await publish("a", "Ready", BROKEN_TIP);
-  expect([states(), counter.attempts > 1]).toEqual([["b failure"], isRetried]);
-});
+])(
+  "HTTP $status for one commit's status blocks no other commit; retried: $isRetried",
+  async ({ status, isRetried }) => {
+    const { publish, states, rejectCommitA } = openPublisher();
+    const counter = rejectCommitA(status);
+    await publish("a", "Ready");
+    await publish("a", "Ready", BROKEN_TIP);
+    expect([states(), counter.attempts > 1]).toEqual([["b failure"], isRetried]);
+  },
+);
 
 test("a rate limit delays all commits", async () => {
-  const { publish, states, reject } = openPublisher();
-  reject(429, { "retry-after": "100" });
+  const { publish, states, rejectCommitA } = openPublisher();
+  rejectCommitA(429, { "retry-after": "100" });
   await publish("a", "Ready", BROKEN_TIP);
   expect(states()).toEqual([]);
   await publish("a", "Ready", BROKEN_TIP);
@@ -122,7 +125,7 @@ test.each(["ApplyingChanges", "Stalled"])(
   },
 );
 
-test("a restarted reconciler posts nothing", async () => {
+test("a restarted reconciler does not repeat its commit status", async () => {
   const fake = await openProposalStack();
   await fake.reconciler.flush();
   await (await restartAgent(fake)).reconciler.flush();

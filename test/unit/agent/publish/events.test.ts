@@ -13,7 +13,7 @@ async function pass(fake: FakeStack): Promise<void> {
 }
 
 /** Runs a pass, and returns its Events as `name: reason: note`. */
-async function eventsOf(fake: FakeStack): Promise<readonly string[]> {
+async function passAndListEvents(fake: FakeStack): Promise<readonly string[]> {
   const before = fake.cluster.events.length;
   await pass(fake);
   return fake.cluster.events
@@ -21,7 +21,7 @@ async function eventsOf(fake: FakeStack): Promise<readonly string[]> {
     .map(({ regarding, reason, note }) => `${regarding.id.name}: ${reason}: ${note}`);
 }
 
-function objectOf({ cluster }: FakeStack): Parameters<typeof editObject>[0] {
+function liveConfigMap({ cluster }: FakeStack): Parameters<typeof editObject>[0] {
   return cluster.objects.get(keyFrom(A)) ?? {};
 }
 
@@ -29,14 +29,14 @@ test("Events describe in sentences what a held object waits for, and who changed
   const fake = openFakeStack();
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   await pass(fake);
-  fake.cluster.put(editObject(objectOf(fake), "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
-  const edited = await eventsOf(fake);
+  fake.cluster.put(editObject(liveConfigMap(fake), "kubectl-edit", yaml("data: {x: '9', y: '2'}")));
+  const editEvents = await passAndListEvents(fake);
   fake.cluster.remove(A);
-  const deleted = await eventsOf(fake);
+  const deleteEvents = await passAndListEvents(fake);
   const after = "{ lockstep.dev/after: ConfigMap/shop/gone@exists }";
   fake.source.commit({ "a.yaml": configMapText("a", "2", after) });
-  const held = await eventsOf(fake);
-  expect([edited, deleted, held]).toEqual([
+  const holdEvents = await passAndListEvents(fake);
+  expect([editEvents, deleteEvents, holdEvents]).toEqual([
     ["a: DriftReverted: kubectl-edit changed data.x; kubectl-edit added data.y: reverted"],
     ["a: DriftReverted: an unknown field manager deleted it: reverted"],
     [
@@ -53,13 +53,13 @@ test("one Event records who skipped an object, and another that it was resumed",
   await pass(fake);
   function setLabels(labels: Parameters<typeof yaml>[0]): void {
     const patch = yaml(`metadata: { labels: ${labels} }`);
-    fake.cluster.put(editObject(objectOf(fake), "kubectl-label", patch));
+    fake.cluster.put(editObject(liveConfigMap(fake), "kubectl-label", patch));
   }
   setLabels("{ lockstep.dev/skip-reconciliation: 'true' }");
-  const skipped = await eventsOf(fake);
-  const secondPassEvents = await eventsOf(fake);
+  const skipEvents = await passAndListEvents(fake);
+  const secondPassEvents = await passAndListEvents(fake);
   setLabels("{ lockstep.dev/skip-reconciliation: null }");
-  expect([skipped, secondPassEvents, await eventsOf(fake)]).toEqual([
+  expect([skipEvents, secondPassEvents, await passAndListEvents(fake)]).toEqual([
     [
       "a: Skipped: no changes are applied (label lockstep.dev/skip-reconciliation, set by kubectl-label)",
     ],

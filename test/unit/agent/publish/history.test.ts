@@ -103,6 +103,7 @@ test("the history on the report branch is append-only and paged, even if records
   const branch = new FakeReportBranch();
   const history = new HistoryBranch(branch, LOCATION);
   const records = rolloutRecords(250);
+  // The records are newest first. Each batch adds up to 35, and repeats some that were already sent.
   for (let sent = 35; sent < 285; sent += 35) {
     const before = new Map(branch.files);
     await history.append(records.slice(-sent).slice(0, 60), LINKS);
@@ -116,7 +117,7 @@ test("the history on the report branch is append-only and paged, even if records
   expect(await history.read(51)).toEqual(records.slice(0, 51));
 });
 
-test("a recovery adds a row, and a history whose numbering restarts is appended to the old one", async () => {
+test("a failed rollout that later succeeds gets a second row, and a history whose numbering restarts is appended to the old one", async () => {
   const branch = new FakeReportBranch();
   const history = new HistoryBranch(branch, LOCATION);
   const [second, first] = rolloutRecords(2);

@@ -31,7 +31,7 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
       await agent.clock.advance(durationMs);
       return agent.notifications.splice(0);
     },
-    change(id: string, fields: JsonObject): void {
+    patchLive(id: string, fields: JsonObject): void {
       const live = agent.cluster.objects.get(keyFrom(id)) ?? {};
       agent.cluster.put(editObject(live, "kubectl-edit", fields));
     },
@@ -47,7 +47,7 @@ async function runAgent(settings: JsonObject = {}, files = {}) {
 type Agent = Awaited<ReturnType<typeof runAgent>>;
 
 function skip(agent: Agent, id: string): void {
-  agent.change(`ConfigMap/${id}`, {
+  agent.patchLive(`ConfigMap/${id}`, {
     metadata: { labels: { "lockstep.dev/skip-reconciliation": "true" } },
   });
 }
@@ -86,7 +86,7 @@ describe("drift that stays is notified once", () => {
     agent.edit(id, "edited");
     const sent = await agent.sentWithin(10_000);
     for (let round = 0; round < 3; round += 1) {
-      agent.change(`ConfigMap/${id}`, {});
+      agent.patchLive(`ConfigMap/${id}`, {});
       agent.stackOf(id === "a/a" ? "a" : "prod")?.queue.requestPass();
       sent.push(...(await agent.sentWithin(10_000)));
     }
@@ -97,14 +97,14 @@ describe("drift that stays is notified once", () => {
     ]);
   });
 
-  test("and again when it recurs or another field drifts", async () => {
+  test("and again when it recurs or when another field drifts", async () => {
     const agent = await runAgent();
     agent.edit("shop/sky", "red");
     expect(await agent.sentWithin(5_000)).toMatchObject([{ event: "drift" }]);
     skip(agent, "shop/sky");
     agent.edit("shop/sky", "red");
     expect(await agent.sentWithin(5_000)).toMatchObject([{ event: "drift" }]);
-    agent.change("ConfigMap/shop/sky", { data: { y: "new" } });
+    agent.patchLive("ConfigMap/shop/sky", { data: { y: "new" } });
     expect(await agent.sentWithin(5_000)).toMatchObject([
       { details: [expect.stringContaining("data.y")] },
     ]);
@@ -120,13 +120,13 @@ describe("a stack that cannot deploy within its progress deadline sends one `blo
     ],
     ["a half-applied commit", /shop\/sky: exceeded quota/, rejectWrites],
     [
-      "a held gate",
+      "a closed gate",
       /shop\/sky waits for ConfigMap\/shop\/missing/,
       (agent: Agent) =>
         agent.commit({ [SKY_PATH]: configMapText("sky", "red", WAITS_FOR_MISSING_TARGET) }),
     ],
     [
-      "a held gate in a child",
+      "a closed gate in a child",
       /^a: .* waits for ConfigMap\/shop\/missing/,
       (agent: Agent) =>
         agent.commit({ "apps/a/x.yaml": configMapText("a", "2", WAITS_FOR_MISSING_TARGET) }),
@@ -136,11 +136,11 @@ describe("a stack that cannot deploy within its progress deadline sends one `blo
       /prune of ConfigMap\/shop\/sky is held/,
       (agent: Agent) => agent.commit({ [SKY_PATH]: null }),
     ],
-  ])("because of %s", async (_, reason, breakIt) => {
+  ])("because of %s", async (_, reason, causeFailure) => {
     const agent = await runAgent({ prune: { limit: { objects: 0, percent: 0 } } });
-    breakIt(agent);
+    causeFailure(agent);
     expect(await agent.sentWithin(DEADLINE_MS - 10_000)).toEqual([]);
-    // The time before a restart counts.
+    // The time before a restart counts towards the deadline.
     await agent.restart();
     expect(await agent.sentWithin(15_000)).toMatchObject([
       { event: "blocked", stack: "prod", details: [expect.stringMatching(reason)] },
@@ -299,10 +299,10 @@ test.each([
   },
 );
 
-test("a hot-fix with its edit is one message, and its expiry another", async () => {
+test("a hot-fix sends one notification when it starts and one when it expires, and none for its edit", async () => {
   const agent = await runAgent();
   const annotations = { "lockstep.dev/hotfix": "3m INC-43" };
-  agent.change("ConfigMap/shop/sky", { metadata: { annotations }, data: { x: "edited" } });
+  agent.patchLive("ConfigMap/shop/sky", { metadata: { annotations }, data: { x: "edited" } });
   const sent = await agent.sentWithin(20_000);
   await agent.restart();
   sent.push(...(await agent.sentWithin(5 * DEADLINE_MS)));

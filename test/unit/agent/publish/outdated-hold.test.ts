@@ -8,7 +8,7 @@ test.each([
   ["stack shop has not finished pruning", "pruning", false],
   ["stack db has not finished pruning", "complete", false],
 ])(
-  "the promotion hold '%s' is outdated when the rollout is %s: %s",
+  "a promotion that is held because '%s', while shop's rollout is %s, has an outdated reason: %s",
   (reason, rollout, isOutdated) => {
     const status = stackStatus({ name: "shop", rollout });
     const promotion = { state: "held", branch: "production", commit: status.revision, reason };

@@ -10,11 +10,11 @@ function openPromotingStack({
   config = [],
   ...options
 }: NonNullable<Parameters<typeof openFakeStack>[0]> = {}) {
-  const pushed: string[] = [];
+  const promotedCommits: string[] = [];
   const promotion = {
     contains: async () => false,
     fastForward: async (_branch: string, commit: string, mayPush: () => boolean) =>
-      mayPush() && pushed.push(commit) > 0,
+      mayPush() && promotedCommits.push(commit) > 0,
     close: async () => undefined,
   };
   const fake = openFakeStack({
@@ -24,7 +24,7 @@ function openPromotingStack({
   });
   return {
     ...fake,
-    pushed,
+    promotedCommits,
     promotion,
     commit: fake.source.commit({ "a.yaml": configMapText("a", "1") }),
   };
@@ -34,14 +34,14 @@ test("a commit is promoted once it has been healthy for promote.after, and not a
   const fake = openPromotingStack();
   const running = runFakeStack(fake);
   await fake.clock.advance(59_000);
-  expect([fake.pushed, fake.reconciler.status.promotion?.state]).toEqual([[], "waiting"]);
+  expect([fake.promotedCommits, fake.reconciler.status.promotion?.state]).toEqual([[], "waiting"]);
   await fake.clock.advance(10_000);
-  expect(fake.pushed).toEqual([fake.commit]);
+  expect(fake.promotedCommits).toEqual([fake.commit]);
   await running.stop();
   const next = openPromotingStack({ reuseFrom: fake });
   runFakeStack(next);
   await fake.clock.advance(120_000);
-  expect([next.pushed, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
+  expect([next.promotedCommits, next.reconciler.status.promotion?.state]).toEqual([[], "promoted"]);
 });
 
 test.each(["a new commit", "a missing object", "a restart"])(
@@ -58,9 +58,9 @@ test.each(["a new commit", "a missing object", "a restart"])(
       runFakeStack(fake);
     }
     await fake.clock.advance(59_000);
-    expect(fake.pushed).toEqual([]);
+    expect(fake.promotedCommits).toEqual([]);
     await fake.clock.advance(5_000);
-    expect(fake.pushed).toEqual([fake.source.tip]);
+    expect(fake.promotedCommits).toEqual([fake.source.tip]);
   },
 );
 
@@ -72,7 +72,7 @@ test.each(["mode: observe", "mode: off", "prune: { limit: { objects: 0, percent:
     await fake.clock.advance(5_000);
     fake.source.commit({ "b.yaml": configMapText("b", "1") });
     await fake.clock.advance(120_000);
-    expect([fake.pushed, fake.reconciler.status.promotion?.state]).toEqual([[], "held"]);
+    expect([fake.promotedCommits, fake.reconciler.status.promotion?.state]).toEqual([[], "held"]);
   },
 );
 
@@ -85,10 +85,10 @@ test("a standby does not promote", async () => {
     fakeLease({ now: { kind: "not-held", holder: "other", expiresAtMs: Infinity } }),
   );
   await leader.clock.advance(120_000);
-  expect([leader.pushed, standby.pushed]).toEqual([[leader.commit], []]);
+  expect([leader.promotedCommits, standby.promotedCommits]).toEqual([[leader.commit], []]);
 });
 
-test("a dependency that fails holds the promotion of a stack that is in sync", async () => {
+test("a stack that is in sync is not promoted while its dependsOn target fails", async () => {
   const [registry, source] = [new StackRegistry(), new FakeSource()];
   const fake = openPromotingStack({
     registry,
@@ -104,7 +104,7 @@ test("a dependency that fails holds the promotion of a stack that is in sync", a
   };
   source.commit({ "db.yaml": configMapText("db", "2") });
   await fake.clock.advance(120_000);
-  expect(fake.pushed).toEqual([]);
+  expect(fake.promotedCommits).toEqual([]);
   expect(fake.reconciler.status).toMatchObject({
     inSync: true,
     promotion: { reason: "stack infra is not rolled out and healthy" },
@@ -126,5 +126,5 @@ test("a rejected push is reported, and tried again after a minute", async () => 
   });
   expect(fake.warnings).toHaveLength(1);
   await fake.clock.advance(20_000);
-  expect(fake.pushed).toEqual([fake.commit]);
+  expect(fake.promotedCommits).toEqual([fake.commit]);
 });

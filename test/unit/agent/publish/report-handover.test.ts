@@ -19,16 +19,16 @@ async function handOver(from: Reconciler, to: Reconciler): Promise<void> {
 }
 
 /** A process that crashed after it had stored a report that it could not push. */
-async function openKilled(): Promise<FakeStack> {
-  const killed = openFakeStack();
-  killed.reportBranch.error = new SourceError("unreachable", "the remote is down");
-  await killed.reconciler.restore();
-  killed.reconciler.reports.publish(revertedDrifts("a"));
-  await killed.reconciler.reports.settle();
-  killed.reconciler.reports.publish(revertedDrifts("a"));
-  await killed.reconciler.recorder.flush();
-  killed.reportBranch.error = undefined;
-  return killed;
+async function openCrashedWithQueuedReport(): Promise<FakeStack> {
+  const crashed = openFakeStack();
+  crashed.reportBranch.error = new SourceError("unreachable", "the remote is down");
+  await crashed.reconciler.restore();
+  crashed.reconciler.reports.publish(revertedDrifts("a"));
+  await crashed.reconciler.reports.settle();
+  crashed.reconciler.reports.publish(revertedDrifts("a"));
+  await crashed.reconciler.recorder.flush();
+  crashed.reportBranch.error = undefined;
+  return crashed;
 }
 
 /** Two replicas of one agent, of which the first is the leader. */
@@ -44,7 +44,7 @@ async function openReplicas(): Promise<{ readonly first: FakeStack; readonly sec
  * The first replica reported `a` and had `b` queued. The second then took over, found no drift, and
  * pushed the queue.
  */
-async function openTakenOver(): ReturnType<typeof openReplicas> {
+async function openAfterHandOver(): ReturnType<typeof openReplicas> {
   const { first, second } = await openReplicas();
   first.reconciler.reports.publish(revertedDrifts("a"));
   await first.reconciler.reports.settle();
@@ -56,7 +56,7 @@ async function openTakenOver(): ReturnType<typeof openReplicas> {
 }
 
 test("after a hand-over, only the new leader pushes the queued entries", async () => {
-  const { first } = await openTakenOver();
+  const { first } = await openAfterHandOver();
   const { reportBranch, clock } = first;
   // The summary starts with whether the last pass found drift (`found` or `none`).
   expect(summarizeStoredReport(reportBranch)).toBe("none: a reverted, b reverted");
@@ -101,7 +101,7 @@ test("a replica that leads again continues from the current report branch", asyn
 });
 
 test("a replica that leads again does not repeat what the other one reported", async () => {
-  const { first, second } = await openTakenOver();
+  const { first, second } = await openAfterHandOver();
   const { reportBranch, clock } = first;
   await handOver(second.reconciler, first.reconciler);
   first.reconciler.reports.publish([]);
@@ -138,8 +138,8 @@ test("a late Lease renewal delays the report, but does not lose it", async () =>
 });
 
 test("a restored queue stays in the state ConfigMap until it is pushed, even across another crash", async () => {
-  const killed = await openKilled();
-  const next = openFakeStack({ reuseFrom: killed });
+  const crashed = await openCrashedWithQueuedReport();
+  const next = openFakeStack({ reuseFrom: crashed });
   await next.reconciler.restore();
   next.reconciler.reports.publish([]);
   // The process crashes before the repository responds.

@@ -180,7 +180,7 @@ describe("ReportPublisher, Git errors", () => {
     expect(reconciler.errors.has("reports")).toBe(false);
   });
 
-  test("a commit that fails after a delay loses no entries", async () => {
+  test("drift that is found during a commit that then fails is not lost", async () => {
     const { reconciler, reportBranch, clock } = openFakeStack();
     const unblock = blockNextCommit(reportBranch);
     reconciler.reports.publish(revertedDrifts("a"));

@@ -63,7 +63,7 @@ test("a report that an earlier release queued is pushed, and its status stored, 
   ]);
 });
 
-test("credentials in the report on the branch are not repeated, nor copied into a pull request", async () => {
+test("credentials in an earlier release's report on the branch are left out of the report files for a pull request", async () => {
   const fake = await openUpgraded(false);
   const entries = LEGACY_ENTRIES.map((each) => ({ ...each, state: "reverted" }));
   const lists = { ignored: [], held: [], fights: [], tiers: [] };

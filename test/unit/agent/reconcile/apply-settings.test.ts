@@ -31,7 +31,7 @@ function liveValue({ cluster }: Agent, name: string): string | undefined {
   return textAt(cluster.objects.get(keyFrom(`ConfigMap/shop/${name}`)), "data", "value");
 }
 
-function stateOf(agent: Agent, name: string): string {
+function stateTextOf(agent: Agent, name: string): string {
   const status = agent.statusOf(name);
   return status === undefined ? "" : describeState(status).text;
 }
@@ -108,7 +108,7 @@ describe("apply.selfHeal: false", () => {
 
 describe("apply.manual", () => {
   const manual = { apply: { manual: true } };
-  const family = {
+  const teamFiles = {
     ...child("team", { ...manual, children: { from: ["lockstep"] } }),
     ...child("db", { apply: { manual: false } }, "stacks/team"),
     ...child("web", { dependsOn: ["db"] }, "stacks/team"),
@@ -117,10 +117,10 @@ describe("apply.manual", () => {
   test("nothing is written before `lockstep sync`, which applies one commit once", async () => {
     const agent = await runParent(child("web", manual));
     expect(liveValue(agent, "web")).toBeUndefined();
-    expect(stateOf(agent, "web")).toContain("run: lockstep sync --stack web");
+    expect(stateTextOf(agent, "web")).toContain("run: lockstep sync --stack web");
     await sync(agent, "web");
     expect(liveValue(agent, "web")).toBe("1");
-    expect(stateOf(agent, "web")).toMatch(/^in sync at \w+ \(1 object\)$/);
+    expect(stateTextOf(agent, "web")).toMatch(/^in sync at \w+ \(1 object\)$/);
     await edit(agent, "web");
     await agent.restart(objectFile("web", "2"));
     expect([liveValue(agent, "web"), agent.statusOf("prod")?.inSync]).toEqual(["edited", false]);
@@ -128,7 +128,7 @@ describe("apply.manual", () => {
     expect(liveValue(agent, "web")).toBe("2");
   });
 
-  test("a sync request names a commit, which need not have touched the child", async () => {
+  test("a sync request may name a commit that did not change the child", async () => {
     const agent = await runParent(child("web", manual));
     const unrelated = await agent.push({ "README.md": "new" });
     await agent.editState("web", { requestedSync: unrelated });
@@ -148,7 +148,7 @@ describe("apply.manual", () => {
   });
 
   test("children are manual too, and a sync of their parent applies and removes them", async () => {
-    const agent = await runParent(family);
+    const agent = await runParent(teamFiles);
     function values(): readonly unknown[] {
       return ["team", "db", "web"].map((name) => liveValue(agent, name));
     }
@@ -157,7 +157,7 @@ describe("apply.manual", () => {
     expect([values(), agent.statusOf("prod")?.inSync]).toEqual([["1", "1", "1"], true]);
     await agent.push({ ...objectFile("db", "2"), "stacks/team/web.yaml": null });
     expect(values()).toEqual(["1", "1", "1"]);
-    expect(stateOf(agent, "web")).toContain("lockstep sync --stack team");
+    expect(stateTextOf(agent, "web")).toContain("lockstep sync --stack team");
     await sync(agent, "team");
     expect(values()).toEqual(["1", "2", undefined]);
     expect(agent.has("ConfigMap/agents/lockstep-web")).toBe(false);
@@ -165,13 +165,13 @@ describe("apply.manual", () => {
 
   test("children stay manual after a restart at which their parent's declaration is invalid", async () => {
     const spec = { ...manual, children: { from: ["lockstep"] }, substitute: { vars: { a: "1" } } };
-    const agent = await runParent({ ...family, ...child("team", spec) });
+    const agent = await runParent({ ...teamFiles, ...child("team", spec) });
     await agent.restart(child("team", { ...spec, unknown: true }));
     expect(["team", "db"].map((name) => liveValue(agent, name))).toEqual([undefined, undefined]);
   });
 
   test("a sync of a child applies neither its parent nor its siblings", async () => {
-    const agent = await runParent(family);
+    const agent = await runParent(teamFiles);
     await sync(agent, "db");
     expect(["team", "db", "web"].map((name) => liveValue(agent, name))).toEqual([
       undefined,
@@ -189,19 +189,19 @@ describe("apply.manual", () => {
 });
 
 describe("gates.healthChecks", () => {
-  const outside = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
+  const outsideCheck = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
 
-  test("a checked object delays the dependent stacks until its health rule passes, but not the stack's own writes", async () => {
+  test("until a checked object passes its health rule, dependent stacks wait, but the stack's own writes do not", async () => {
     const health = [{ kind: "ConfigMap", cel: { current: "data.value != 'starting'" } }];
     const agent = await runParent({
-      ...child("db", { ...withHealthChecks(outside), health }),
+      ...child("db", { ...withHealthChecks(outsideCheck), health }),
       ...child("web", { dependsOn: ["db"] }),
     });
     expect([liveValue(agent, "db"), liveValue(agent, "web")]).toEqual(["1", undefined]);
-    expect(stateOf(agent, "db")).toContain("ConfigMap/shop/outside: it does not exist");
+    expect(stateTextOf(agent, "db")).toContain("ConfigMap/shop/outside: it does not exist");
     agent.cluster.put(configMap("outside", "starting"));
     await agent.clock.advance(10_000);
-    expect(stateOf(agent, "db")).toContain("cel.current is false");
+    expect(stateTextOf(agent, "db")).toContain("cel.current is false");
     expect(liveValue(agent, "web")).toBeUndefined();
     agent.cluster.put(configMap("outside", "ready"));
     await agent.clock.advance(10_000);
@@ -220,21 +220,24 @@ describe("gates.healthChecks", () => {
   });
 
   test("checks of the stack itself, its objects, children and parent do not deadlock", async () => {
-    const own = [
+    const checksWithinFamily = [
       { stack: "team" },
       { stack: "db" },
-      { ...outside, name: "team" },
-      { ...outside, name: "db" },
+      { ...outsideCheck, name: "team" },
+      { ...outsideCheck, name: "db" },
     ];
     const agent = await runParent({
-      ...child("team", { ...withHealthChecks(...own), children: { from: ["lockstep"] } }),
+      ...child("team", {
+        ...withHealthChecks(...checksWithinFamily),
+        children: { from: ["lockstep"] },
+      }),
       ...child("db", withHealthChecks({ stack: "team" }), "stacks/team"),
     });
     expect(agent.statusOf("prod")?.inSync).toBe(true);
   });
 
   test("a check that is not met within the progress deadline ends the wait of a sync", async () => {
-    const gates = { healthChecks: [outside], progressDeadline: "30s" };
+    const gates = { healthChecks: [outsideCheck], progressDeadline: "30s" };
     const agent = await runParent(child("db", { gates }));
     expect(agent.stackOf("db")?.hasFinished).toBe(false);
     await agent.clock.advance(30_000);

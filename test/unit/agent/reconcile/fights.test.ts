@@ -11,7 +11,7 @@ const A = "ConfigMap/shop/a";
 const OTHER_FILE = { "b.yaml": configMapText("b", "1") };
 const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
 const MINUTE_MS = 60_000;
-const FIVE_CHANGES = "rival changed data.x 5 times";
+const FIGHT_SUMMARY = "rival changed data.x 5 times";
 
 /** Runs passes a second apart, because the state ConfigMap is written at most that often. */
 async function reconcile({ reconciler, clock }: FakeStack): Promise<StackStatus> {
@@ -42,6 +42,7 @@ async function editRepeatedly(fake: FakeStack, changeCount: number): Promise<voi
   }
 }
 
+/** A stack whose revert budget for `data.x` is used up, so further reverts are rate-limited. */
 async function openContested(): Promise<FakeStack> {
   const fake = await openSynced();
   await editRepeatedly(fake, 6);
@@ -62,12 +63,12 @@ test("a restart after a fight writes nothing, and keeps the history", async () =
   await editRepeatedly(fake, 5);
   await fake.clock.advance(20 * MINUTE_MS);
   await reconcile(fake);
-  const countBefore = writeCount(fake);
+  const writesBefore = writeCount(fake);
 
   const restarted = openFakeStack({ reuseFrom: fake });
   const status = await reconcile(restarted);
 
-  expect([status.inSync, writeCount(fake), conditionsOf(status)]).toEqual([true, countBefore, []]);
+  expect([status.inSync, writeCount(fake), conditionsOf(status)]).toEqual([true, writesBefore, []]);
   expect(status.fights).toMatchObject([
     { path: "/data/x", managers: ["rival"], count: 5, contested: false },
   ]);
@@ -83,13 +84,13 @@ test("a standby agent continues with the leader's fight counts", async () => {
   setLeader(standby.reconciler, false);
   await reconcile(standby);
   await editRepeatedly(leader, 6);
-  const countBefore = writeCount(leader);
+  const writesBefore = writeCount(leader);
 
   setLeader(standby.reconciler, true);
   standby.reconciler.state.invalidate();
   const { fights } = await reconcile(standby);
 
-  expect(writeCount(standby)).toBe(countBefore);
+  expect(writeCount(standby)).toBe(writesBefore);
   expect(fights).toMatchObject([
     { path: "/data/x", managers: ["rival"], count: 5, contested: true },
   ]);
@@ -111,7 +112,7 @@ test.each([
     );
 
     expect(status.fights.map(explainFight)).toEqual([
-      `${FIVE_CHANGES}: no longer reverted: ${reason}`,
+      `${FIGHT_SUMMARY}: no longer reverted: ${reason}`,
     ]);
     // The state "left" means that the field is no longer reverted.
     expect(status.fights).toMatchObject([{ count: 5, contested: false, state: "left" }]);
@@ -121,13 +122,13 @@ test.each([
   },
 );
 
-test("a skip pauses a fight, which resumes afterwards", async () => {
+test("the skip label pauses a fight, which resumes when the label is removed", async () => {
   const fake = await openContested();
-  const countBefore = writeCount(fake);
+  const writesBefore = writeCount(fake);
   edit(fake, "anna", { metadata: { labels: { [SKIP_LABEL]: "true" } } });
   const skipped = await reconcile(fake);
   expect(skipped.fights.map(explainFight)).toEqual([
-    `${FIVE_CHANGES}: no longer reverted: no changes are applied (label ${SKIP_LABEL}, set by anna)`,
+    `${FIGHT_SUMMARY}: no longer reverted: no changes are applied (label ${SKIP_LABEL}, set by anna)`,
   ]);
   expect(conditionsOf(skipped)).not.toContain("Contested");
 
@@ -135,7 +136,7 @@ test("a skip pauses a fight, which resumes afterwards", async () => {
   await fake.clock.advance(MINUTE_MS);
   const { fights } = await reconcile(fake);
 
-  expect(writeCount(fake)).toBe(countBefore + 1);
+  expect(writeCount(fake)).toBe(writesBefore + 1);
   expect(fights.map(explainFight)).toEqual([
     "rival changed data.x 6 times: further reverts are rate-limited",
   ]);
@@ -145,7 +146,7 @@ test("an orphan that is kept retains its fight history across a restart", async 
   const fake = await openContested();
   edit(fake, "anna", { metadata: { annotations: { "lockstep.dev/prune": "disabled" } } });
   fake.source.commit(OTHER_FILE);
-  const expected = [`${FIVE_CHANGES}: no longer reverted: removed from Git`];
+  const expected = [`${FIGHT_SUMMARY}: no longer reverted: removed from Git`];
   expect((await reconcile(fake)).fights.map(explainFight)).toEqual(expected);
 
   const restarted = openFakeStack({ reuseFrom: fake });

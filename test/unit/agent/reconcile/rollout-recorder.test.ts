@@ -14,13 +14,15 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const OUT_OF_SYNC = { inSync: false };
 
-function stored(cluster: FakeCluster, stack = "shop") {
+function storedRollouts(cluster: FakeCluster, stack = "shop") {
   const state = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
   return parseRollouts(textAt(state, "data", "rollouts"));
 }
 
 function outcomes(cluster: FakeCluster, stack?: string): readonly string[] {
-  return stored(cluster, stack).map((each) => `${each.number} ${each.trigger} ${each.outcome}`);
+  return storedRollouts(cluster, stack).map(
+    (each) => `${each.number} ${each.trigger} ${each.outcome}`,
+  );
 }
 
 function app(version: number): JsonObject {
@@ -44,7 +46,7 @@ function reject(cluster: FakeCluster, pattern: RegExp): void {
   };
 }
 
-async function installed(): Promise<FakeHookStack> {
+async function openInstalled(): Promise<FakeHookStack> {
   const stack = new FakeHookStack();
   stack.commit(app(1));
   await stack.sync();
@@ -53,7 +55,7 @@ async function installed(): Promise<FakeHookStack> {
 
 describe("a stack", () => {
   test("records a change, but not a revert, a restart or a commit that changes nothing", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     stack.patch(app(1), { data: { version: "edited" } });
     await stack.sync();
     stack.delete(app(1));
@@ -64,47 +66,50 @@ describe("a stack", () => {
     stack.commit(app(2));
     await stack.sync();
     expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
-    expect(stored(stack.cluster)[0]).toMatchObject({
+    expect(storedRollouts(stack.cluster)[0]).toMatchObject({
       commit: stack.reconciler.status.revision,
       author: "someone",
     });
   });
 
   test("stores the record and the start of a hook before the first write", async () => {
-    const stack = await installed();
-    const seen: unknown[] = [];
+    const stack = await openInstalled();
+    const recordsAtWrites: unknown[] = [];
     stack.cluster.onRequest = (line) => {
-      if (/^apply \S+\/shop\//.test(line)) seen.push(stored(stack.cluster)[0]);
+      if (/^apply \S+\/shop\//.test(line)) recordsAtWrites.push(storedRollouts(stack.cluster)[0]);
     };
     stack.commit(app(2), hookJob("migrate", argoHook("PreSync")));
     await stack.sync();
-    const begun = { number: 2, outcome: "in-progress", startedHooks: true };
-    expect(seen).toMatchObject([begun, begun]);
+    const startedRecord = { number: 2, outcome: "in-progress", startedHooks: true };
+    expect(recordsAtWrites).toMatchObject([startedRecord, startedRecord]);
   });
 
-  test.each([1, 2, 3, 4, 5, 6, 7, 8])("keeps one record after a kill at request %i", async (at) => {
-    const stack = await installed();
-    stack.commit(app(2), configMapManifest("other", {}));
-    let count = 0;
-    stack.cluster.onRequest = () => {
-      count += 1;
-      if (count >= at) throw new ClusterError("unreachable", "killed");
-    };
-    await stack.passes(2);
-    stack.cluster.onRequest = () => undefined;
-    stack.restart();
-    await stack.sync();
-    expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
-  });
+  test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+    "keeps one record after a kill at request %i",
+    async (failingRequest) => {
+      const stack = await openInstalled();
+      stack.commit(app(2), configMapManifest("other", {}));
+      let count = 0;
+      stack.cluster.onRequest = () => {
+        count += 1;
+        if (count >= failingRequest) throw new ClusterError("unreachable", "killed");
+      };
+      await stack.passes(2);
+      stack.cluster.onRequest = () => undefined;
+      stack.restart();
+      await stack.sync();
+      expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
+    },
+  );
 
-  test("records versions, the cause of a failure and what it holds, until it recovers", async () => {
-    const stack = await installed();
+  test("records the versions, the cause and the held objects of a failed rollout, and drops the cause when it recovers", async () => {
+    const stack = await openInstalled();
     const annotations = { "lockstep.dev/after": "Job.batch/load" };
     stack.commit(job("load", "2.0"), configMapManifest("app", { version: "2" }, { annotations }));
     await stack.sync(OUT_OF_SYNC);
     endJob(stack, job("load", "2.0"), "Failed");
     await stack.sync(OUT_OF_SYNC);
-    expect(stored(stack.cluster)[0]).toMatchObject({
+    expect(storedRollouts(stack.cluster)[0]).toMatchObject({
       outcome: "failed",
       cause: expect.stringContaining("Job.batch/shop/load: "),
       held: ["ConfigMap/shop/app"],
@@ -113,32 +118,34 @@ describe("a stack", () => {
     endJob(stack, job("load", "2.0"), "Complete");
     await stack.sync();
     expect(outcomes(stack.cluster)).toEqual(["2 commit succeeded", "1 commit succeeded"]);
-    expect(stored(stack.cluster)[0]).not.toHaveProperty("cause");
+    expect(storedRollouts(stack.cluster)[0]).not.toHaveProperty("cause");
   });
 
   test("records the version and the Secret of a held change only once they are written", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     const annotations = { "lockstep.dev/after": "Job.batch/load" };
     function secret(password: string): JsonObject {
       const metadata = { name: "db", annotations };
       return { apiVersion: "v1", kind: "Secret", metadata, data: { password: btoa(password) } };
     }
     stack.create(secret("old"));
-    const held = { ...job("next", "2.0"), metadata: { name: "next", annotations } };
-    stack.commit(app(1), job("load", "2.0"), held, secret("new"));
+    const heldJob = { ...job("next", "2.0"), metadata: { name: "next", annotations } };
+    stack.commit(app(1), job("load", "2.0"), heldJob, secret("new"));
     await stack.sync(OUT_OF_SYNC);
-    expect(stored(stack.cluster)[0]?.versions).toMatchObject([{ id: "Job.batch/shop/load" }]);
-    expect(stored(stack.cluster)[0]).not.toHaveProperty("secrets");
+    expect(storedRollouts(stack.cluster)[0]?.versions).toMatchObject([
+      { id: "Job.batch/shop/load" },
+    ]);
+    expect(storedRollouts(stack.cluster)[0]).not.toHaveProperty("secrets");
     endJob(stack, job("load", "2.0"), "Complete");
     await stack.sync(OUT_OF_SYNC);
-    expect(stored(stack.cluster)[0]).toMatchObject({
+    expect(storedRollouts(stack.cluster)[0]).toMatchObject({
       versions: [{ id: "Job.batch/shop/load" }, { id: "Job.batch/shop/next", after: "2.0" }],
       secrets: ["Secret/shop/db"],
     });
   });
 
   test("continues a rollout across a commit that changes nothing, and ends it at one that does", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     const annotations = { "lockstep.dev/after": "Job.batch/load" };
     const objects = [job("load", "2.0"), configMapManifest("app", {}, { annotations })];
     stack.commit(...objects);
@@ -157,8 +164,8 @@ describe("a stack", () => {
     ]);
   });
 
-  test("does not count a rejected commit as good when a revert needs no write", async () => {
-    const stack = await installed();
+  test("keeps a rejected commit recorded as failed when a Git revert of it needs no write", async () => {
+    const stack = await openInstalled();
     reject(stack.cluster, /^dry-run ConfigMap\/shop/);
     stack.commit(app(2));
     await stack.sync(OUT_OF_SYNC);
@@ -166,11 +173,11 @@ describe("a stack", () => {
     stack.commit(app(1));
     await stack.sync();
     expect(outcomes(stack.cluster).slice(0, 2)).toEqual(["3 commit succeeded", "2 commit failed"]);
-    expect(stored(stack.cluster)[1]?.cause).toContain("denied by policy");
+    expect(storedRollouts(stack.cluster)[1]?.cause).toContain("denied by policy");
   });
 
   test("keeps the last good rollout through more failures than the history holds", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     reject(stack.cluster, /^dry-run ConfigMap\/shop/);
     for (let version = 2; version <= 25; version += 1) {
       stack.commit(app(version));
@@ -189,22 +196,23 @@ describe("a stack", () => {
     };
     stack.commit(job("load", "1.0.0-${TOKEN}"));
     await stack.sync(OUT_OF_SYNC);
-    expect(stored(stack.cluster)).toMatchObject([
+    expect(storedRollouts(stack.cluster)).toMatchObject([
       { cause: expect.stringContaining("bad tag"), versions: [{ id: "Job.batch/shop/load" }] },
     ]);
-    expect(JSON.stringify(stored(stack.cluster))).not.toContain(secret);
+    expect(JSON.stringify(storedRollouts(stack.cluster))).not.toContain(secret);
   });
 
   test("records the current revision as a baseline if the state, from an earlier release, has no rollouts", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     stack.patchState({ data: { rollouts: "" } });
     stack.restart();
     expect(await stack.sync()).toEqual([]);
+    // The trigger `found` means that the stack was already in sync when the history began.
     expect(outcomes(stack.cluster)).toEqual(["1 found succeeded"]);
   });
 
   test("records nothing while it is suspended or only observes", async () => {
-    const stack = await installed();
+    const stack = await openInstalled();
     await suspendStack(stack.reconciler, { reason: "", since: "", until: "" });
     stack.commit(app(2));
     await stack.sync(OUT_OF_SYNC);
@@ -228,12 +236,12 @@ describe("a parent", () => {
     await agent.push({ "apps/a/x.yaml": `# A comment\n${configMapText("x", "2")}` });
     await agent.restart({ "README.md": "" });
     expect(outcomes(agent.cluster, "prod")).toEqual(["2 commit succeeded", "1 commit succeeded"]);
-    expect(stored(agent.cluster, "prod")[0]).toMatchObject({ commit, subject: "Raise a" });
+    expect(storedRollouts(agent.cluster, "prod")[0]).toMatchObject({ commit, subject: "Raise a" });
     expect(outcomes(agent.cluster, "a")).toHaveLength(2);
     expect(outcomes(agent.cluster, "b")).toHaveLength(1);
   });
 
-  test("records a failed rollout when its child fails, and does not count that commit as good after a revert", async () => {
+  test("records a failed rollout when its child fails, and does not count that commit as good after a Git revert", async () => {
     const agent = await runParent(APPS);
     reject(agent.cluster, /^dry-run ConfigMap\/a\//);
     await agent.push({ "apps/a/x.yaml": configMapText("x", "2") });
@@ -245,7 +253,7 @@ describe("a parent", () => {
       "3 commit failed",
       "2 commit failed",
     ]);
-    expect(stored(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
+    expect(storedRollouts(agent.cluster, "prod")[2]?.cause).toMatch(/^stack a: .*denied by policy/);
   });
 
   test("names the commit that changed its own failing object, not a later commit for a child", async () => {
@@ -253,7 +261,7 @@ describe("a parent", () => {
     reject(agent.cluster, /^(dry-run|apply) ConfigMap\/\w+\/own/);
     const bad = await agent.push({ "clusters/prod/own.yaml": configMapText("own", "1") });
     const commit = await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
-    expect(stored(agent.cluster, "prod")[0]).toMatchObject({
+    expect(storedRollouts(agent.cluster, "prod")[0]).toMatchObject({
       commit,
       cause: expect.stringContaining(`the change of ${bad.slice(0, 7)} failed again`),
     });
@@ -264,7 +272,7 @@ describe("a parent", () => {
     const hook = JSON.stringify(hookJob("migrate", argoHook("PreSync")));
     await agent.push({ "apps/a/hook.yaml": hook, "apps/b/j.yaml": JSON.stringify(job("j", "3")) });
     await agent.push({ "apps/b/x.yaml": configMapText("x", "2") });
-    const [next, first] = stored(agent.cluster, "prod");
+    const [next, first] = storedRollouts(agent.cluster, "prod");
     expect(first).toMatchObject({
       outcome: "superseded",
       startedHooks: true,

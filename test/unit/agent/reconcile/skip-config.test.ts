@@ -6,14 +6,19 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const KEY = keyFrom("ConfigMap/shop/a");
-const SKIP = "lockstep.dev/skip-reconciliation";
-const CUSTOM = "example.org/hands-off";
+const SKIP_LABEL = "lockstep.dev/skip-reconciliation";
+const CUSTOM_LABEL = "example.org/hands-off";
 
 test.each([
-  { config: [], label: SKIP, isReverted: false, keepsLabel: true },
-  { config: ["allowSkip: false"], label: SKIP, isReverted: true, keepsLabel: true },
-  { config: [], label: CUSTOM, isReverted: true, keepsLabel: false },
-  { config: [`skipLabels: [${CUSTOM}]`], label: CUSTOM, isReverted: false, keepsLabel: true },
+  { config: [], label: SKIP_LABEL, isReverted: false, keepsLabel: true },
+  { config: ["allowSkip: false"], label: SKIP_LABEL, isReverted: true, keepsLabel: true },
+  { config: [], label: CUSTOM_LABEL, isReverted: true, keepsLabel: false },
+  {
+    config: [`skipLabels: [${CUSTOM_LABEL}]`],
+    label: CUSTOM_LABEL,
+    isReverted: false,
+    keepsLabel: true,
+  },
 ])(
   "with config $config, an edit that sets $label is reverted: $isReverted",
   async ({ config, label, isReverted, keepsLabel }) => {

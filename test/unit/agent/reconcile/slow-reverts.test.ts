@@ -11,11 +11,11 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
   fake.source.commit({ "a.yaml": configMapText("a", "1") });
   const running = run(fake);
   await fake.clock.advance(10_000);
-  function countOf(line: string): number {
-    return fake.cluster.writes().filter((each) => each.endsWith(line)).length;
+  function countWrites(objectName: string): number {
+    return fake.cluster.writes().filter((each) => each.endsWith(objectName)).length;
   }
-  const before = { object: countOf(A), state: countOf("lockstep-shop") };
-  const contestedValues = new Set<string>();
+  const writesBefore = { object: countWrites(A), state: countWrites("lockstep-shop") };
+  const contestedFlags = new Set<string>();
   for (let second = 0; second < 600; second += 1) {
     const data = fake.cluster.objects.get(keyFrom(A))?.["data"];
     if (JSON.stringify(data) === '{"x":"1"}') {
@@ -24,11 +24,11 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
     }
     await fake.clock.advance(1_000);
     const contested = running.statuses.at(-1)?.fights.some((each) => each.contested);
-    if (second > 10) contestedValues.add(String(contested));
+    if (second > 10) contestedFlags.add(String(contested));
   }
   // Five reverts in the first seconds, then one each at about 1, 3 and 8 minutes.
-  expect(countOf(A) - before.object).toBe(8);
-  expect(contestedValues).toEqual(new Set(["true"]));
+  expect(countWrites(A) - writesBefore.object).toBe(8);
+  expect(contestedFlags).toEqual(new Set(["true"]));
   expect(running.statuses.at(-1)?.fights).toMatchObject([
     { id: A, path: "/data/x", managers: ["rival"], count: 8, contested: true },
   ]);
@@ -38,7 +38,7 @@ test("a persistent writer is reverted five times at once, then after 1, 2 and ev
     "rival changed data.x 8 times: further reverts are rate-limited",
   );
   // The state ConfigMap is written only for each foreign change and each revert.
-  expect(countOf("lockstep-shop") - before.state).toBeLessThanOrEqual(3 * 8);
+  expect(countWrites("lockstep-shop") - writesBefore.state).toBeLessThanOrEqual(3 * 8);
 
   await fake.clock.advance(4 * 60_000);
   await fake.clock.advance(11 * 60_000);

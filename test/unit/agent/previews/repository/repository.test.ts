@@ -12,15 +12,15 @@ const CHANGE = { "a.yaml": configMapText("a", "new") };
 
 /** One repository with a forge that records its requests. Each stack has a cluster of its own. */
 function openRepository() {
-  const first = openFakeStack();
-  const { source, clock } = first;
+  const sharedPorts = openFakeStack();
+  const { source, clock } = sharedPorts;
   const mergeBase = source.commit(FILES);
   const repositories = new PreviewRepositories();
   const requests: string[] = [];
   const pulls = [];
   const comments = [];
   const stacks = new Set<Awaited<ReturnType<typeof addStack>>>();
-  const state = { isWatched: false, isDown: false };
+  const state = { mayLoseStatus: false, isDown: false };
   function record<Result>(name: string, result: Result): Result {
     requests.push(name);
     return result;
@@ -42,7 +42,7 @@ function openRepository() {
       editComment: async (_, { id, body }) =>
         record("write", Object.assign(comments[id], { body })),
       ensureStatus: async (_, __, status) =>
-        record(`status ${status.state}: ${status.description}`, state.isWatched),
+        record(`status ${status.state}: ${status.description}`, state.mayLoseStatus),
     },
   };
   async function addStack(name: string, { key = "shared", config = [] } = {}) {
@@ -86,7 +86,7 @@ function openRepository() {
     comments,
     state,
     addStack,
-    propose: (files: Record<string, string>) => {
+    openPullRequest: (files: Record<string, string>) => {
       const { tip } = source;
       pulls.push({ number: pulls.length + 1, headCommit: source.commit({ ...FILES, ...files }) });
       source.tip = tip;
@@ -95,6 +95,7 @@ function openRepository() {
       source.commit({ ...FILES, ...files });
       for (const stack of stacks) await stack.sync();
     },
+    /** Triggers every stack as its schedule (`poll`) or a webhook (`refresh`) does. */
     send: (event: "poll" | "refresh") => {
       for (const { publisher } of stacks) publisher[event]();
     },
@@ -115,9 +116,13 @@ async function openWithStacks(...names: string[]) {
 }
 
 test("a pull request that touches no stack is read once for all stacks, and not again while it is unchanged", async () => {
-  const { propose, commit, send, wait, pulls, source } = await openWithStacks("a", "b", "c");
-  propose({ "one.md": "1" });
-  propose({ "two.md": "2" });
+  const { openPullRequest, commit, send, wait, pulls, source } = await openWithStacks(
+    "a",
+    "b",
+    "c",
+  );
+  openPullRequest({ "one.md": "1" });
+  openPullRequest({ "two.md": "2" });
   send("poll");
   expect(await wait()).toEqual(["list", "compare", "comments", "compare", "comments"]);
   send("poll");
@@ -128,7 +133,7 @@ test("a pull request that touches no stack is read once for all stacks, and not 
   expect(source.requests).not.toContain(`tree ${pulls[0].headCommit.slice(0, 7)}`);
 });
 
-test("webhooks cause one listing at once, and then one in ten seconds", async () => {
+test("webhooks cause one listing of the pull requests at once, and then one every ten seconds", async () => {
   const { send, wait } = await openWithStacks("a", "b", "c");
   const listedAtMs: number[] = [];
   for (let nowMs = 0; nowMs < 40_000; nowMs += 500) {
@@ -140,8 +145,8 @@ test("webhooks cause one listing at once, and then one in ten seconds", async ()
 });
 
 test("a merged pull request keeps its preview, although the last listing still has it", async () => {
-  const { propose, commit, send, wait, pulls, comments } = await openWithStacks("a");
-  propose(CHANGE);
+  const { openPullRequest, commit, send, wait, pulls, comments } = await openWithStacks("a");
+  openPullRequest(CHANGE);
   send("refresh");
   await wait(2_000);
   pulls.length = 0;
@@ -152,19 +157,19 @@ test("a merged pull request keeps its preview, although the last listing still h
 });
 
 test("a stack with other credentials shares nothing", async () => {
-  const { addStack, propose, send, wait } = await openWithStacks("a");
-  propose({ "one.md": "1" });
+  const { addStack, openPullRequest, send, wait } = await openWithStacks("a");
+  openPullRequest({ "one.md": "1" });
   send("poll");
   await wait();
   await addStack("tenant", { key: "other" });
   expect(await wait()).toEqual(["list", "compare", "comments"]);
 });
 
-test("stacks come and go, and the last one closes the connection", async () => {
-  const { stacks, addStack, propose, send, wait, comments } = await openWithStacks("a");
+test("the connection to the forge is closed when the last stack is removed, and reopened for a new stack", async () => {
+  const { stacks, addStack, openPullRequest, send, wait, comments } = await openWithStacks("a");
   const b = await addStack("b");
   await stacks[0].remove();
-  propose(CHANGE);
+  openPullRequest(CHANGE);
   send("poll");
   expect(await wait()).not.toContain("close");
   expect(comments).toMatchObject([{ body: expect.stringContaining("/b/preview ") }]);
@@ -174,12 +179,12 @@ test("stacks come and go, and the last one closes the connection", async () => {
   expect(await wait()).toEqual(["list", "compare", "comments"]);
 });
 
-test("a new leader does not trust the comments that were read before", async () => {
-  const { stacks, propose, send, wait, comments } = await openWithStacks("a", "b");
+test("a stack that leads again rereads the comments, which another leader may have written", async () => {
+  const { stacks, openPullRequest, send, wait, comments } = await openWithStacks("a", "b");
   const { fake, publisher } = stacks[1];
   setLeader(fake.reconciler, false);
   publisher.onPassEnded();
-  propose({ "one.md": "1" });
+  openPullRequest({ "one.md": "1" });
   send("poll");
   await wait();
   const context = `lockstep/${fake.reconciler.setup.clusterName}/b/preview`;
@@ -200,10 +205,10 @@ test("a failed listing is repeated after a minute, once for all stacks", async (
 });
 
 test("a commit status that a new CI pipeline may lack is posted again on the schedule, even after a restart", async () => {
-  const { stacks, addStack, state, propose, send, wait } = await openWithStacks("a");
+  const { stacks, addStack, state, openPullRequest, send, wait } = await openWithStacks("a");
   const status = "status failure: 1 error";
-  state.isWatched = true;
-  propose({ "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
+  state.mayLoseStatus = true;
+  openPullRequest({ "a.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
   send("poll");
   expect(await wait()).toContain(status);
   send("refresh");
@@ -211,7 +216,7 @@ test("a commit status that a new CI pipeline may lack is posted again on the sch
   await stacks[0].remove();
   await addStack("a");
   expect(await wait()).not.toContain("write");
-  state.isWatched = false;
+  state.mayLoseStatus = false;
   send("poll");
   expect(await wait()).toEqual(["list", status]);
   send("poll");
@@ -219,8 +224,8 @@ test("a commit status that a new CI pipeline may lack is posted again on the sch
 });
 
 test("commitStatus: false posts only the comment", async () => {
-  const { addStack, propose, wait } = openRepository();
-  propose(CHANGE);
+  const { addStack, openPullRequest, wait } = openRepository();
+  openPullRequest(CHANGE);
   await addStack("a", {
     config: ["previews: { enabled: true, commitStatus: false, forge: gitea, tokenFile: /token }"],
   });

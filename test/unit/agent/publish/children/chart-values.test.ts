@@ -11,13 +11,13 @@ import { REPORT_INTERVAL_MS } from "../../../../support/agent/proposal-fixture.t
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 
 const VALUES = { "values/db/prod.yaml": "# Production\nx: old\n" };
-const FROM_FILE = {
+const SPEC_WITH_VALUES_FILE = {
   source: { path: "values/db" },
   helm: { chart: CHART, valuesFiles: ["prod.yaml"] },
 };
 
 /** Declares the children, and edits the ConfigMap that the chart of `db` renders. */
-async function editChart(specs: Readonly<Record<string, JsonObject>>) {
+async function runAndEditDb(specs: Readonly<Record<string, JsonObject>>) {
   const documents = Object.entries(specs).map(([name, spec]) => [
     `clusters/prod/${name}.yaml`,
     stackDocument(name, spec),
@@ -37,32 +37,41 @@ async function editChart(specs: Readonly<Record<string, JsonObject>>) {
 }
 
 test("a change to a child's chart is proposed as an edit of that child's values file", async () => {
-  const { edits, forge } = await editChart({ db: FROM_FILE });
+  const { edits, forge } = await runAndEditDb({ db: SPEC_WITH_VALUES_FILE });
   expect(edits).toEqual([["values/db/prod.yaml", "# Production\nx: edited\n"]]);
   expect(forge.pulls[0]?.body).toContain("`values/db/prod.yaml:2` of stack `db`");
 });
 
 test("a values file that another child reads too is not edited", async () => {
-  const { edits, forge } = await editChart({ db: FROM_FILE, cache: FROM_FILE });
+  const { edits, forge } = await runAndEditDb({
+    db: SPEC_WITH_VALUES_FILE,
+    cache: SPEC_WITH_VALUES_FILE,
+  });
   expect([edits, forge.pulls[0]?.title]).toEqual([[], expect.stringMatching(/^Report 1 change/)]);
 });
 
 test.each([
-  ["alone", { helm: { chart: CHART, values: { x: "inline" } } }],
-  ["over a file", { ...FROM_FILE, helm: { ...FROM_FILE.helm, values: { x: "inline" } } }],
-])("a value that is inline, %s, is reported with its declaration", async (_, db) => {
-  const { edits, forge } = await editChart({ db });
-  expect(edits).toEqual([]);
-  expect(forge.pulls[0]?.body).toMatch(/declaration are never edited.*`clusters\/prod\/db.yaml`/);
-});
+  ["without a values file", { helm: { chart: CHART, values: { x: "inline" } } }],
+  [
+    "overriding a values file",
+    { ...SPEC_WITH_VALUES_FILE, helm: { ...SPEC_WITH_VALUES_FILE.helm, values: { x: "inline" } } },
+  ],
+])(
+  "drift of an inline value, %s, is only reported, with the path of the declaration",
+  async (_, db) => {
+    const { edits, forge } = await runAndEditDb({ db });
+    expect(edits).toEqual([]);
+    expect(forge.pulls[0]?.body).toMatch(/declaration are never edited.*`clusters\/prod\/db.yaml`/);
+  },
+);
 
 test.each([
   ["a file", {}],
   ["the declaration", { x: "inline" }],
 ])("a chart of another repository publishes no value from %s", async (_, values) => {
   const source = { url: "https://git.example/team/other", path: "values/db" };
-  const { forge, notifications, reportBranch } = await editChart({
-    db: { source, helm: { ...FROM_FILE.helm, values } },
+  const { forge, notifications, reportBranch } = await runAndEditDb({
+    db: { source, helm: { ...SPEC_WITH_VALUES_FILE.helm, values } },
   });
   const text = JSON.stringify([...reportBranch.files, notifications, forge.statuses]);
   expect(text).toContain("ConfigMap/shop/db");

@@ -17,9 +17,12 @@ import { kustomization } from "../../../../support/stack/flux-objects.ts";
 
 type Files = Readonly<Record<string, string>>;
 
-const OLD = { values: { x: "old" } };
-const RELEASE = yamlOf(helmRelease("db", OLD)).replace("x: old", "x: old # Stays.");
-const BROKEN = {
+const OLD_VALUES_SPEC = { values: { x: "old" } };
+const HELM_RELEASE_TEXT = yamlOf(helmRelease("db", OLD_VALUES_SPEC)).replace(
+  "x: old",
+  "x: old # Stays.",
+);
+const BROKEN_KUSTOMIZATIONS = {
   "clusters/prod/broken.yaml": yamlOf(
     kustomization("missing"),
     kustomization("unknown", { colour: "red" }),
@@ -32,53 +35,57 @@ async function editDb(files: Files, mode = "enforce") {
   const agent = await runReportingParent(files, settings, ({ hooks }) => {
     hooks.renderers = [CHART_RENDERER, ...PLAIN_RENDERERS];
   });
-  async function wait(): Promise<void> {
+  async function waitForReport(): Promise<void> {
     await agent.clock.advance(REPORT_INTERVAL_MS + 10_000);
   }
   await agent.clock.advance(10_000);
   await agent.install({ prod: { ...agent.prod, mode } });
   await agent.clock.advance(10_000);
   agent.edit("shop/db", "edited");
-  await wait();
+  await waitForReport();
   return {
     ...agent,
-    wait,
+    waitForReport,
     edits: () =>
       [...(agent.forge.branchTip?.files ?? [])].filter(([path]) => path.endsWith(".yaml")),
   };
 }
 
 describe("in observe mode, a drift pull request edits", () => {
-  const root = "clusters/prod/db.yaml";
-  const inFile = { "values/db.yaml": "x: old\n" };
+  const applicationPath = "clusters/prod/db.yaml";
+  const valuesFile = { "values/db.yaml": "x: old\n" };
   const valueFiles = ["$values/values/db.yaml"];
   test.each<[string, string, Files]>([
     [
       "a HelmRelease beside broken applications",
       "apps/db.yaml",
-      { ...fluxFiles(), ...BROKEN, "apps/db.yaml": RELEASE },
+      { ...fluxFiles(), ...BROKEN_KUSTOMIZATIONS, "apps/db.yaml": HELM_RELEASE_TEXT },
     ],
     [
-      "valuesObject",
-      root,
-      { [root]: yamlOf(chartApplication("db", { valuesObject: OLD.values })) },
+      "an Application's valuesObject",
+      applicationPath,
+      {
+        [applicationPath]: yamlOf(chartApplication("db", { valuesObject: OLD_VALUES_SPEC.values })),
+      },
     ],
     [
-      "the text of values",
-      root,
-      { [root]: yamlOf(chartApplication("db", { values: "# Stays.\nx: old\nz: 1\n" })) },
+      "the YAML text in an Application's values",
+      applicationPath,
+      { [applicationPath]: yamlOf(chartApplication("db", { values: "# Stays.\nx: old\nz: 1\n" })) },
     ],
     [
       "a $values file",
       "values/db.yaml",
-      { ...inFile, [root]: yamlOf(chartApplication("db", { valueFiles })) },
+      { ...valuesFile, [applicationPath]: yamlOf(chartApplication("db", { valueFiles })) },
     ],
     [
       "the inline value that overrides a file",
-      root,
+      applicationPath,
       {
-        ...inFile,
-        [root]: yamlOf(chartApplication("db", { valueFiles, valuesObject: OLD.values })),
+        ...valuesFile,
+        [applicationPath]: yamlOf(
+          chartApplication("db", { valueFiles, valuesObject: OLD_VALUES_SPEC.values }),
+        ),
       },
     ],
     [
@@ -89,7 +96,7 @@ describe("in observe mode, a drift pull request edits", () => {
     [
       "a manifest of an Application",
       "db/db.yaml",
-      { [root]: application("db"), "db/db.yaml": configMapText("db", "old") },
+      { [applicationPath]: application("db"), "db/db.yaml": configMapText("db", "old") },
     ],
   ])("%s", async (_, path, files) => {
     const { edits } = await editDb(files, "observe");
@@ -108,20 +115,26 @@ test("a HelmRelease without values gets them added, and another HelmRelease in t
 });
 
 test("the proposed edit preserves a later commit to the same file", async () => {
-  const agent = await editDb({ ...fluxFiles(), "apps/db.yaml": RELEASE }, "observe");
-  await agent.push({ "apps/db.yaml": `# New.\n${RELEASE}` });
-  await agent.wait();
-  expect(agent.edits()).toEqual([["apps/db.yaml", `# New.\n${RELEASE.replace("old", "edited")}`]]);
+  const agent = await editDb({ ...fluxFiles(), "apps/db.yaml": HELM_RELEASE_TEXT }, "observe");
+  await agent.push({ "apps/db.yaml": `# New.\n${HELM_RELEASE_TEXT}` });
+  await agent.waitForReport();
+  expect(agent.edits()).toEqual([
+    ["apps/db.yaml", `# New.\n${HELM_RELEASE_TEXT.replace("old", "edited")}`],
+  ]);
 });
 
 test("the proposal for a removed application is closed, although other applications are broken", async () => {
-  const files = { ...fluxFiles(), ...BROKEN, "apps/other.yaml": configMapText("other", "1") };
-  const agent = await editDb({ ...files, "apps/db.yaml": RELEASE });
+  const files = {
+    ...fluxFiles(),
+    ...BROKEN_KUSTOMIZATIONS,
+    "apps/other.yaml": configMapText("other", "1"),
+  };
+  const agent = await editDb({ ...files, "apps/db.yaml": HELM_RELEASE_TEXT });
   expect(agent.forge.pulls).toMatchObject([{ state: "open" }]);
   await agent.uninstall();
   agent.cluster.objects.delete(keyFrom("ConfigMap/agents/lockstep-shop-db-helm"));
   await agent.restart({ "apps/db.yaml": null });
-  await agent.wait();
+  await agent.waitForReport();
   expect(agent.forge.pulls).toMatchObject([{ state: "closed" }]);
   expect(agent.stackOf("prod").state.current?.content.offers).not.toContain("shop-db-helm");
 });
@@ -132,7 +145,7 @@ test.each<[string, RegExp, Files]>([
     /variable/,
     {
       ...fluxFiles({ postBuild: { substitute: { X: "old" } } }),
-      "apps/db.yaml": RELEASE.replace("old", "${X}"),
+      "apps/db.yaml": HELM_RELEASE_TEXT.replace("old", "${X}"),
     },
   ],
   [
@@ -140,7 +153,7 @@ test.each<[string, RegExp, Files]>([
     /shared with other stacks.*`apps\/db.yaml`/,
     {
       ...fluxFiles(),
-      "apps/db.yaml": RELEASE,
+      "apps/db.yaml": HELM_RELEASE_TEXT,
       "clusters/staging/apps.yaml": yamlOf(kustomization("apps")),
     },
   ],
@@ -152,7 +165,7 @@ test.each<[string, RegExp, Files]>([
         generators: [list({ name: "db" })],
         template: {
           metadata: { name: "{{name}}" },
-          spec: chartApplication("db", { valuesObject: OLD.values })["spec"] ?? {},
+          spec: chartApplication("db", { valuesObject: OLD_VALUES_SPEC.values })["spec"] ?? {},
         },
       }),
     },

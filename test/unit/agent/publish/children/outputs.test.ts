@@ -6,13 +6,13 @@ import { configMapText } from "../../../../support/agent/fake-stack.ts";
 import { runReportingParent } from "../../../../support/agent/reporting-parent.ts";
 
 const NAMES = ["a", "b", "c"];
-const INVALID = "apiVersion: v1\nkind: ConfigMap\n";
+const INVALID_MANIFEST = "apiVersion: v1\nkind: ConfigMap\n";
 
-function apps(textOf: (name: string) => string): Record<string, string> {
+function appFiles(textOf: (name: string) => string): Record<string, string> {
   return Object.fromEntries(NAMES.map((name) => [`apps/${name}/x.yaml`, textOf(name)]));
 }
 
-const APPS = apps((name) => configMapText(name, "1"));
+const APPS = appFiles((name) => configMapText(name, "1"));
 
 describe("the report branch", () => {
   test("is read once for the parent, and gets the reports of all children in one commit", async () => {
@@ -30,7 +30,7 @@ describe("the report branch", () => {
     ]);
   });
 
-  test("gets a child's closing report after a restart", async () => {
+  test("gets a 'No drift' report for a child whose drift ended while the agent was down", async () => {
     const agent = await runReportingParent(APPS);
     await agent.install({ prod: { ...agent.prod, mode: "observe" } });
     agent.edit("a/a", "edited");
@@ -61,10 +61,10 @@ describe("the report branch", () => {
 });
 
 describe("a commit", () => {
-  test("of many children gets one notification and one final status", async () => {
+  test("that changes many children gets one notification and one final status", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
-    const commit = await agent.push(apps((name) => configMapText(name, "2")));
+    const commit = await agent.push(appFiles((name) => configMapText(name, "2")));
     expect(agent.notifications).toMatchObject([{ event: "rolled-out", stack: "prod", commit }]);
     const statuses = agent.forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7)));
     expect(statuses.filter((each) => !each.includes(" pending "))).toEqual([
@@ -72,10 +72,10 @@ describe("a commit", () => {
     ]);
   });
 
-  test("that breaks a deeper descendant never gets a success status, and names that stack", async () => {
+  test("that breaks two children gets a failure status and one notification, which name both", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
-    await agent.push({ "apps/a/x.yaml": INVALID, "apps/c/x.yaml": INVALID });
+    await agent.push({ "apps/a/x.yaml": INVALID_MANIFEST, "apps/c/x.yaml": INVALID_MANIFEST });
     expect(agent.forge.statuses.at(-1)).toMatch(/ failure 2 of 3 children not in sync: a, c$/);
     expect(agent.notifications).toMatchObject([
       {
@@ -87,13 +87,13 @@ describe("a commit", () => {
     ]);
   });
 
-  test("that breaks a stack further down is never green, and names that stack", async () => {
+  test("that breaks a deeper descendant never gets a success status, and its failure status names that stack", async () => {
     const agent = await runReportingParent({
       ...child("team", PARENT),
       ...child("unit", PARENT, "team"),
       ...child("db", {}, "unit"),
     });
-    const commit = await agent.push({ "db/a.yaml": INVALID });
+    const commit = await agent.push({ "db/a.yaml": INVALID_MANIFEST });
     const statuses = agent.forge.statuses.filter((each) => each.startsWith(commit.slice(0, 7)));
     expect(statuses.filter((each) => !each.includes(" pending "))).toEqual([
       expect.stringMatching(/ failure 1 of 1 children not in sync: team \(db, unit\)$/),
@@ -132,7 +132,7 @@ describe("a commit", () => {
     expect(agent.forge.statuses.at(-1)).toMatch(/ success rolled out; 1 of 3 children not in sync/);
   });
 
-  test("with a rejected name fails, and is reported once", async () => {
+  test("that declares a child with a name already in use fails, and is reported once", async () => {
     const agent = await runReportingParent(APPS);
     agent.notifications.length = 0;
     await agent.push({ "clusters/prod/x.yaml": stackDocument("prod", {}) });
@@ -143,30 +143,33 @@ describe("a commit", () => {
 
 test.each([
   ["rolled out", {}, undefined],
-  ["invalid", { "apps/b/x.yaml": INVALID }, "stack b has not applied its newest commit"],
+  ["invalid", { "apps/b/x.yaml": INVALID_MANIFEST }, "stack b has not applied its newest commit"],
   [
     "skipped",
     { "clusters/prod/b.yaml": stackDocument("b", { source: { path: "apps/b" }, mode: "off" }) },
     "stack b has skipped objects",
   ],
-])("a promotion waits for all children: one is %s", async (_, files, reason) => {
-  const pushed: string[] = [];
-  const agent = await runReportingParent(
-    { ...APPS, ...files },
-    { promote: { branch: "production", after: "1m" } },
-    ({ hooks }) => {
-      hooks.promotion = {
-        contains: async () => false,
-        fastForward: async (_branch, commit, mayPush) => mayPush() && pushed.push(commit) > 0,
-        close: async () => undefined,
-      };
-    },
-  );
-  const commit = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
-  await agent.clock.advance(80_000);
-  expect(pushed).toEqual(reason === undefined ? [commit] : []);
-  expect(agent.statusOf("prod")?.promotion?.reason).toBe(reason);
-});
+])(
+  "a commit is promoted only if all children have rolled it out (one child is %s)",
+  async (_, files, reason) => {
+    const pushed: string[] = [];
+    const agent = await runReportingParent(
+      { ...APPS, ...files },
+      { promote: { branch: "production", after: "1m" } },
+      ({ hooks }) => {
+        hooks.promotion = {
+          contains: async () => false,
+          fastForward: async (_branch, commit, mayPush) => mayPush() && pushed.push(commit) > 0,
+          close: async () => undefined,
+        };
+      },
+    );
+    const commit = await agent.push({ "apps/a/x.yaml": configMapText("a", "2") });
+    await agent.clock.advance(80_000);
+    expect(pushed).toEqual(reason === undefined ? [commit] : []);
+    expect(agent.statusOf("prod")?.promotion?.reason).toBe(reason);
+  },
+);
 
 describe("a removed child", () => {
   const WITHOUT_A = { "apps/a/x.yaml": null };

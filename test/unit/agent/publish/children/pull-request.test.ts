@@ -20,7 +20,7 @@ const CHILD_LEASES = ["lockstep.children.prod.0", "lockstep.children.prod.1"];
 
 type Agent = Awaited<ReturnType<typeof runReportingParent>>;
 
-async function settle({ clock }: Agent): Promise<void> {
+async function waitForReport({ clock }: Agent): Promise<void> {
   await clock.advance(REPORT_INTERVAL_MS + 10_000);
 }
 
@@ -28,11 +28,11 @@ function editedFiles({ forge }: Agent): readonly string[] {
   return [...(forge.branchTip?.files.keys() ?? [])].filter((each) => each.endsWith(".yaml"));
 }
 
-test("one pull request has the changes of the parent and of all levels, at the newest commit", async () => {
+test("one pull request, based on the newest commit, has the changes of the parent, a child and a grandchild", async () => {
   const agent = await runReportingParent(FILES);
   const base = await agent.push({ "README.md": "touches no child" });
   for (const id of ["shop/own", "a/a", "shop/deep"]) agent.edit(id, "edited");
-  await settle(agent);
+  await waitForReport(agent);
   expect(agent.forge.pulls).toMatchObject([{ title: expect.stringMatching(/^Adopt 3 changes/) }]);
   expect(agent.forge.pulls[0]?.body).toContain("`deep/deep.yaml:4` of stack `deep`");
   expect(agent.forge.branchTip?.base).toBe(base);
@@ -46,16 +46,16 @@ test("closing and reopening the pull request affect a child that another replica
   });
   const replica = await agent.startReplica(["lockstep-prod"]);
   agent.edit("a/a", "edited");
-  await settle(agent);
+  await waitForReport(agent);
   expect(editedFiles(agent)).toEqual(["apps/a/a.yaml"]);
   agent.forge.editPullRequest(1, { state: "closed" });
-  await settle(agent);
+  await waitForReport(agent);
   expect(replica.statusOf("a")?.declined).toMatchObject([{ pullRequest: 1, live: "edited" }]);
   agent.edit("a/a", "edited");
-  await settle(agent);
+  await waitForReport(agent);
   expect(agent.forge.pulls).toHaveLength(1);
   agent.forge.editPullRequest(1, { state: "open" });
-  await settle(agent);
+  await waitForReport(agent);
   expect(replica.statusOf("a")?.declined ?? []).toEqual([]);
   expect(agent.forge.pulls).toMatchObject([{ state: "open" }]);
 });
@@ -63,11 +63,11 @@ test("closing and reopening the pull request affect a child that another replica
 test("a merged change is not proposed again when a later commit undoes it", async () => {
   const agent = await runReportingParent(FILES);
   agent.edit("a/a", "edited");
-  await settle(agent);
+  await waitForReport(agent);
   agent.forge.editPullRequest(1, { state: "merged" });
   for (const value of ["edited", "1"]) {
     await agent.push({ "apps/a/a.yaml": configMapText("a", value) });
-    await settle(agent);
+    await waitForReport(agent);
   }
   expect(agent.forge.pulls).toHaveLength(1);
 });
@@ -75,18 +75,18 @@ test("a merged change is not proposed again when a later commit undoes it", asyn
 test("a restart leaves the pull request as it is", async () => {
   const agent = await runReportingParent(FILES);
   agent.edit("shop/deep", "edited");
-  await settle(agent);
+  await waitForReport(agent);
   await agent.stop();
   await agent.startReplica();
-  await settle(agent);
+  await waitForReport(agent);
   expect(agent.forge.writes).toEqual(["push deep/deep.yaml", expect.stringMatching(/^create 1/)]);
 });
 
-test("a broken child does not hold another child's change", async () => {
+test("a child with an invalid manifest does not prevent the proposal of another child's drift", async () => {
   const agent = await runReportingParent(FILES);
   await agent.push({ "apps/a/bad.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
   for (const id of ["a/a", "shop/deep"]) agent.edit(id, "edited");
-  await settle(agent);
+  await waitForReport(agent);
   expect(editedFiles(agent)).toEqual(["deep/deep.yaml"]);
 });
 
@@ -99,7 +99,7 @@ test("a value from a child's own variables is reported, and stays out of Git", a
     "db/db.yaml": configMapText("db", "1"),
   });
   agent.edit("shop/db", "https://internal.example");
-  await settle(agent);
+  await waitForReport(agent);
   const { branchTip, pulls } = agent.forge;
   expect(pulls).toMatchObject([{ title: expect.stringMatching(/^Report 1 change/) }]);
   expect([...(branchTip?.files.values() ?? [])]).toEqual([expect.stringContaining("stack `db`")]);
@@ -112,12 +112,12 @@ test.each([
 ])("the changes of a removed child that %s leave the pull request", async (_, files) => {
   const agent = await runReportingParent({ ...FILES, ...files });
   for (const id of ["a/a", "shop/deep"]) agent.edit(id, "edited");
-  await settle(agent);
+  await waitForReport(agent);
   await agent.push({ "apps/a/a.yaml": null, "apps/a/claim.yaml": null });
-  await settle(agent);
+  await waitForReport(agent);
   expect(editedFiles(agent)).toEqual(["deep/deep.yaml"]);
   expect(agent.forge.pulls[0]?.body).not.toContain("stack `a`");
   await agent.push({ "clusters/prod/team.yaml": null });
-  await settle(agent);
+  await waitForReport(agent);
   expect(agent.forge.pulls).toMatchObject([{ state: "closed" }]);
 });

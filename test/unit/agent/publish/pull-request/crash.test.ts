@@ -29,18 +29,18 @@ function killAfter(fake: FakeStack, requestCount: number): void {
 const CRASH_POINTS = [0, 1, 2, 3, 4, 5, 6, 7];
 
 test.each(CRASH_POINTS)(
-  "after a crash at request %i of opening, updating or closing, one pull request is open and has the latest value",
+  "after a crash at request %i of opening, updating or closing, one pull request is open while there is drift, and none otherwise",
   async (requestCount) => {
     let fake = openFakeStack({ config: PROPOSAL_CONFIG });
     fake.source.commit({ "a.yaml": configMapText("a", "1") });
     await pass(fake);
-    const rounds: readonly (readonly ProposedDrift[])[] = [
+    const driftsByRound: readonly (readonly ProposedDrift[])[] = [
       [proposedDrift("x")],
       [proposedDrift("x", { live: "3" })],
       [],
       [proposedDrift("x", { live: "4" })],
     ];
-    for (const drifts of rounds) {
+    for (const drifts of driftsByRound) {
       killAfter(fake, requestCount);
       await publishObserved(fake, ...drifts);
       fake = await restartAgent(fake);
@@ -48,8 +48,8 @@ test.each(CRASH_POINTS)(
       // Closing after a restart counts towards the rate limit, so the next pull request is delayed.
       await fake.clock.advance(20 * REPORT_INTERVAL_MS);
       await publishObserved(fake, ...drifts);
-      const open = fake.forge.pulls.filter(({ state }) => state === "open");
-      expect(open).toHaveLength(drifts.length);
+      const openPullRequests = fake.forge.pulls.filter(({ state }) => state === "open");
+      expect(openPullRequests).toHaveLength(drifts.length);
     }
     expect(fake.forge.branchTip?.files.get("a.yaml")).toBe(configMapText("a", "4"));
   },
@@ -71,24 +71,27 @@ describe("a pull request whose creation was not confirmed", () => {
   test.each([
     ["after a crash", restartAgent],
     ["after a lost response", async (fake: FakeStack) => await Promise.resolve(fake)],
-  ])("%s: once a user closes it, no other is opened until the drift changes", async (_, resume) => {
-    const fake = await openProposalStack();
-    loseResponse(fake);
-    await publishReverted(fake, "2");
-    fake.forge.onRequest = () => undefined;
-    fake.forge.editPullRequest(1, { state: "closed" });
-    const restarted = await resume(fake);
-    await restarted.clock.advance(REPORT_INTERVAL_MS);
-    await restarted.reconciler.pullRequests.settle();
-    expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
-      { pullRequest: 1, isDeclined: true },
-    ]);
-    expect(restarted.forge.pulls).toHaveLength(1);
-    await publishReverted(restarted, "3");
-    await restarted.clock.advance(REPORT_INTERVAL_MS);
-    await restarted.reconciler.pullRequests.settle();
-    expect(restarted.forge.pulls).toHaveLength(2);
-  });
+  ])(
+    "%s: once a user closes it, no other is opened until the drift changes",
+    async (_, resumeAgent) => {
+      const fake = await openProposalStack();
+      loseResponse(fake);
+      await publishReverted(fake, "2");
+      fake.forge.onRequest = () => undefined;
+      fake.forge.editPullRequest(1, { state: "closed" });
+      const restarted = await resumeAgent(fake);
+      await restarted.clock.advance(REPORT_INTERVAL_MS);
+      await restarted.reconciler.pullRequests.settle();
+      expect(restarted.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
+        { pullRequest: 1, isDeclined: true },
+      ]);
+      expect(restarted.forge.pulls).toHaveLength(1);
+      await publishReverted(restarted, "3");
+      await restarted.clock.advance(REPORT_INTERVAL_MS);
+      await restarted.reconciler.pullRequests.settle();
+      expect(restarted.forge.pulls).toHaveLength(2);
+    },
+  );
 
   test("an earlier closed pull request is not mistaken for this one", async () => {
     const fake = await openProposalStack();

@@ -65,7 +65,7 @@ describe("a declined proposal", () => {
     expect(fake.reconciler.status.declined).toBeUndefined();
   });
 
-  test("the text output lists at most ten, and describes a removed field as removed", () => {
+  test("the text output lists at most ten declined proposals, and describes a removed field as removed", () => {
     const declined = Array.from({ length: 12 }, (_, index) => ({
       ...DECLINED,
       path: `/data/k${index}`,

@@ -55,12 +55,13 @@ describe("the drift pull request", () => {
     expect(fake.reconciler.pullRequests.pullRequestState.pullRequest).toBeUndefined();
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x"));
+    // The branch still has this edit, so the push is left out.
     expect(fake.forge.writes.slice(4)).toEqual(
       ["push a.yaml", "create 2: Adopt 1 change made in demo into stack shop"].slice(1),
     );
   });
 
-  test("after a user closes it, the same drift does not reopen it, but another value does", async () => {
+  test("after a user closes it, the same drift opens no new one, but another value does", async () => {
     const fake = await openProposalStack();
     await publishObserved(fake, proposedDrift("x"));
     fake.forge.editPullRequest(1, { state: "closed" });

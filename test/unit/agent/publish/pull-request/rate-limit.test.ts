@@ -69,10 +69,14 @@ test("drift that comes and goes twenty times, with a restart each time, opens at
 });
 
 describe("a drift that comes and goes for a day opens at most ten pull requests", () => {
-  test("while a declined pull request is polled for a reopening", async () => {
+  test("while the agent polls a declined pull request to see whether it is reopened", async () => {
     const fake = await openProposalStack();
-    const declined = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
-    await publishObserved(fake, declined);
+    const declinedDrift = proposedDrift("y", {
+      path: "/data/y",
+      class: "added",
+      desired: undefined,
+    });
+    await publishObserved(fake, declinedDrift);
     fake.forge.editPullRequest(1, { state: "closed" });
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.pullRequests.settle();
@@ -80,7 +84,7 @@ describe("a drift that comes and goes for a day opens at most ten pull requests"
       { isDeclined: true },
     ]);
     await simulateFlappingDrift(fake, async (drifts) => {
-      await publishObserved(fake, declined, ...drifts);
+      await publishObserved(fake, declinedDrift, ...drifts);
     });
     expect(fake.forge.pulls.length).toBeLessThanOrEqual(1 + 10);
     fake.forge.editPullRequest(1, { state: "open" });
@@ -132,12 +136,12 @@ async function simulateFlappingDrift(
 test("after a webhook, the agent notices that a user closed the pull request, even while an update is deferred", async () => {
   const fake = await openProposalStack();
   await publishObserved(fake, proposedDrift("x"));
-  const other = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
+  const otherDrift = proposedDrift("y", { path: "/data/y", class: "added", desired: undefined });
   fake.reconciler.pullRequests.refresh();
-  await publishObserved(fake, proposedDrift("x"), other);
+  await publishObserved(fake, proposedDrift("x"), otherDrift);
   fake.forge.editPullRequest(1, { state: "closed" });
   fake.reconciler.pullRequests.refresh();
-  await publishObserved(fake, proposedDrift("x"), other);
+  await publishObserved(fake, proposedDrift("x"), otherDrift);
   expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
     { isDeclined: true },
     { isDeclined: false },

@@ -11,17 +11,17 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-const WITH_PASSWORD = "https://anna:hunter2@db.example/";
+const URL_WITH_PASSWORD = "https://anna:hunter2@db.example/";
 
-async function poll(fake: FakeStack): Promise<void> {
+async function waitForNextPoll(fake: FakeStack): Promise<void> {
   await fake.clock.advance(REPORT_INTERVAL_MS);
   await fake.reconciler.pullRequests.settle();
 }
 
 test("drift with a credential is reported and stored without its value", async () => {
   const fake = await openProposalStack();
-  await publishReverted(fake, WITH_PASSWORD);
-  await poll(fake);
+  await publishReverted(fake, URL_WITH_PASSWORD);
+  await waitForNextPoll(fake);
   const { storedText } = fake.reconciler.pullRequests;
   expect(fake.forge.pulls).toMatchObject([
     { state: "open", body: expect.stringContaining("holds a credential") },
@@ -33,20 +33,21 @@ test("drift with a credential is reported and stored without its value", async (
   );
 });
 
+// A report-only pull request describes drift that cannot be adopted, and edits no manifest.
 test.each(["closed", "merged"] as const)(
   "a %s report-only pull request is not opened again after a restart, until there is new drift",
   async (state) => {
     const first = await openProposalStack();
-    await publishReverted(first, WITH_PASSWORD);
+    await publishReverted(first, URL_WITH_PASSWORD);
     first.forge.editPullRequest(1, { state });
-    await poll(first);
+    await waitForNextPoll(first);
     await pass(first);
     const fake = await restartAgent(first);
-    await publishReverted(fake, WITH_PASSWORD);
-    await poll(fake);
+    await publishReverted(fake, URL_WITH_PASSWORD);
+    await waitForNextPoll(fake);
     expect(fake.forge.pulls).toHaveLength(1);
 
-    await publishObserved(fake, proposedDrift("y", { live: WITH_PASSWORD }));
+    await publishObserved(fake, proposedDrift("y", { live: URL_WITH_PASSWORD }));
     expect(fake.forge.pulls[1]?.title).toMatch(/^Report 2 changes/);
   },
 );
@@ -59,6 +60,6 @@ test("a report-only pull request is closed when its drift is gone", async () => 
   );
   expect(fake.forge.pulls[0]?.body).toContain("the object was deleted");
   await publishObserved(fake);
-  await poll(fake);
+  await waitForNextPoll(fake);
   expect(fake.forge.pulls).toMatchObject([{ state: "closed" }]);
 });

@@ -9,7 +9,7 @@ import {
 } from "../../../../support/agent/proposal-fixture.ts";
 import { proposedDrift } from "../../../../support/documents/proposal-builder.ts";
 
-const OPENED = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
+const OPENING_WRITES = ["push a.yaml", "create 1: Adopt 1 change made in demo into stack shop"];
 
 /** A stack whose pull request a user has retargeted to the branch `release`. */
 async function openRetargeted(): Promise<FakeStack> {
@@ -29,7 +29,7 @@ describe("a pull request that a user retargeted to another branch", () => {
     await publishObserved(fake);
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await fake.reconciler.pullRequests.settle();
-    expect(fake.forge.writes).toEqual(OPENED);
+    expect(fake.forge.writes).toEqual(OPENING_WRITES);
     await publishObserved(fake, proposedDrift("x"));
     await pass(fake);
     const { pullRequest } = fake.reconciler.status;
@@ -63,7 +63,7 @@ describe("a pull request that a user retargeted to another branch", () => {
       await publishObserved(fake, proposedDrift("x"));
       await fake.clock.advance(REPORT_INTERVAL_MS);
       await fake.reconciler.pullRequests.settle();
-      expect(fake.forge.writes).toEqual(OPENED);
+      expect(fake.forge.writes).toEqual(OPENING_WRITES);
       expect(fake.reconciler.pullRequests.pullRequestState.proposals).toMatchObject([
         { isDeclined: true },
       ]);

@@ -71,7 +71,7 @@ describe("more drift than fits in one pull request", () => {
     expect(fake.forge.pulls[0]?.body).toContain(`${overflowNote}: they are deferred until`);
   });
 
-  test("long values are proposed only as far as they can be stored, so declined ones are not proposed again", async () => {
+  test("no more long values are proposed than can be stored, so all are remembered as declined after a restart", async () => {
     const fake = await openLargeStack(PROPOSALS_MAX);
     const drifts = driftsOf("a", PROPOSALS_MAX).map((each) => ({
       ...each,

@@ -8,6 +8,7 @@ import { yaml } from "../../../../support/plan/graph-builders.ts";
 
 const POLL_MS = 30_000;
 
+// An external target is a server outside the stack, here an Elasticsearch, that a Secret points to.
 describe("polling of external targets", () => {
   test("a target that holds a write is polled once per interval, and its gate opens at the next poll", async () => {
     const fake = openHeld(["cloud"]);
@@ -37,11 +38,13 @@ describe("polling of external targets", () => {
     runFakeStack(fake);
     fake.external.setVersion("9.1.0");
     await fake.clock.advance(10_000);
-    const reads = fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud")).length;
+    const secretReadCount = fake.cluster.requests.filter((line) =>
+      line.endsWith("Secret/shop/cloud"),
+    ).length;
     await fake.clock.advance(100 * POLL_MS);
     expect(fake.external.queriedSecrets).toHaveLength(1);
     expect(fake.cluster.requests.filter((line) => line.endsWith("Secret/shop/cloud"))).toHaveLength(
-      reads,
+      secretReadCount,
     );
   });
 
@@ -56,7 +59,7 @@ describe("polling of external targets", () => {
 
   test("a polled result opens the gate without a second request", async () => {
     const fake = openHeld(["cloud"]);
-    fake.external.respond = versionSequence(["8.19.2", "9.1.0", "8.19.2"]);
+    fake.external.respond = respondWithVersions(["8.19.2", "9.1.0", "8.19.2"]);
     runFakeStack(fake);
     await fake.clock.advance(1_000);
     expect(fake.external.queriedSecrets).toHaveLength(1);
@@ -65,8 +68,8 @@ describe("polling of external targets", () => {
   });
 
   test("polls at most 100 targets, 16 at a time, and reports the others as too many", async () => {
-    const names = Array.from({ length: 103 }, (_, index) => `cloud-${index}`);
-    const fake = openHeld(names);
+    const secretNames = Array.from({ length: 103 }, (_, index) => `cloud-${index}`);
+    const fake = openHeld(secretNames);
     let runningPolls = 0;
     let maxRunningPolls = 0;
     fake.external.respond = async () => {
@@ -139,13 +142,20 @@ describe("polling of external targets", () => {
  * A stack with one Kibana at 9.1.0 for each named Secret, held by external targets that are still
  * unreachable.
  */
-function openHeld(names: readonly string[], allow: readonly string[] = ["es.example"]): FakeStack {
-  const fake = openFakeStack({ config: [`external: { allow: [${allow.join(", ")}], poll: 30s }`] });
-  for (const [index, name] of names.entries()) {
+function openHeld(
+  secretNames: readonly string[],
+  allowedHosts: readonly string[] = ["es.example"],
+): FakeStack {
+  const fake = openFakeStack({
+    config: [`external: { allow: [${allowedHosts.join(", ")}], poll: 30s }`],
+  });
+  for (const [index, name] of secretNames.entries()) {
     const metadata = `{name: ${name}, namespace: shop, uid: u-${index}, resourceVersion: "${index + 1}"}`;
     fake.cluster.put(yaml(`{apiVersion: v1, kind: Secret, metadata: ${metadata}}`));
   }
-  fake.source.commit(Object.fromEntries(names.map((name) => [`${name}.yaml`, kibanaText(name)])));
+  fake.source.commit(
+    Object.fromEntries(secretNames.map((name) => [`${name}.yaml`, kibanaText(name)])),
+  );
   return fake;
 }
 
@@ -169,7 +179,7 @@ function versionResult(text: string): ExternalResult {
 }
 
 /** Returns the versions in turn, and then repeats the last one. */
-function versionSequence(versions: readonly string[]): () => ExternalResult {
+function respondWithVersions(versions: readonly string[]): () => ExternalResult {
   let next = 0;
   return () => {
     const text = versions[Math.min(next, versions.length - 1)] ?? "";

@@ -96,7 +96,7 @@ describe("a self-signed certificate", () => {
     ["another host", "web", ["a", "c"]],
     ["one host more", "web", ["a", "b", "c"]],
     ["one host less", "web", ["a"]],
-  ])("is replaced with its key for %s", async (_, name, hosts) => {
+  ])("is replaced, and matches its key, when the chart asks for %s", async (_, name, hosts) => {
     const release = await install(selfSignedChart(() => "web", ["a", "b"]));
     const chart = selfSignedChart(() => name, hosts);
     expect(await release.sync(chart)).toEqual({ written: ["web"], held: {} });
@@ -189,7 +189,7 @@ describe("without the CA's key", () => {
     },
   );
 
-  test("a wrong copy of the CA is corrected from the one that signed the leaf", async () => {
+  test("a wrong CA certificate is restored from the copy in the leaf's Secret", async () => {
     const release = await install(caSignedChart({ web: "w" }));
     release.edit("ca", "cert", (await generateCertificate("ca")).cert);
     expect(await release.sync(caSignedChart({ web: "w" }))).toEqual({ written: ["ca"], held: {} });
@@ -206,19 +206,22 @@ describe("without the CA's key", () => {
 });
 
 test.each([
-  ["in the render", (secrets: object) => ({ ...secrets })],
+  ["in the rendered Secrets", (secrets: object) => ({ ...secrets })],
   ["only in the values", ({ web }: Awaited<ReturnType<Chart>>) => ({ web: { ...web, ca: "" } })],
-])("a leaf is reissued when a user-supplied CA changes that is %s", async (_, select) => {
-  function chartOf(ca: CertificateAndKey): Chart {
-    return async () => select(await caSignedChart({ web: "w" }, { ca })());
-  }
-  const release = await install(chartOf(await generateCertificate("ca")));
-  const ca = await generateCertificate("ca");
-  await release.sync(chartOf(ca));
-  const leaf = new X509Certificate(release.read("web", "cert"));
-  expect(leaf.verify(new X509Certificate(ca.cert).publicKey)).toBe(true);
-  expect(await release.sync(chartOf(ca))).toEqual(UNCHANGED);
-});
+])(
+  "a leaf is reissued after a change of a user-supplied CA that is %s",
+  async (_, selectSecrets) => {
+    function chartOf(ca: CertificateAndKey): Chart {
+      return async () => selectSecrets(await caSignedChart({ web: "w" }, { ca })());
+    }
+    const release = await install(chartOf(await generateCertificate("ca")));
+    const ca = await generateCertificate("ca");
+    await release.sync(chartOf(ca));
+    const leaf = new X509Certificate(release.read("web", "cert"));
+    expect(leaf.verify(new X509Certificate(ca.cert).publicKey)).toBe(true);
+    expect(await release.sync(chartOf(ca))).toEqual(UNCHANGED);
+  },
+);
 
 function bundleChart(...names: string[]): Chart {
   return async () => {
@@ -227,7 +230,7 @@ function bundleChart(...names: string[]): Chart {
   };
 }
 
-test("a bundle grows and shrinks, and keeps the CAs that stay", async () => {
+test("when CAs are added to a bundle or removed, the others keep their certificates", async () => {
   const release = await install(bundleChart("ca-b"));
   const original = release.read("trust", "bundle");
   await release.sync(bundleChart("ca-a", "ca-b"));

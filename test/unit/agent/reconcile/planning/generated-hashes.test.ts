@@ -74,21 +74,24 @@ test("a hash is not replaced while its generated password cannot be read", async
 test.each([
   ["is replaced", () => ({}), WRITTEN],
   [
-    "is held beside a kept password",
+    "is held if its Secret also has a generated token",
     () => ({ token: randomUUID() }),
     { written: [], held: { login: expect.stringContaining("data.auth is a salted hash") } },
   ],
-])("when the inputs change, the hash of a computed password %s", async (_, others, outcome) => {
-  const release = new GeneratedRelease();
-  async function sync(prefix: string) {
-    return release.sync(
-      () => ({ login: { auth: htpasswd("robot", `${prefix}-1`), ...others() } }),
-      {
-        hashInputs: [["prefix", prefix]],
-      },
-    );
-  }
-  await sync("old");
-  expect([await sync("old"), await sync("new")]).toEqual([UNCHANGED, outcome]);
-  expect(acceptsPassword(release, "robot", outcome === WRITTEN ? "new-1" : "old-1")).toBe(true);
-});
+])(
+  "when the inputs change, the hash of a computed password %s",
+  async (_, otherFields, outcome) => {
+    const release = new GeneratedRelease();
+    async function sync(prefix: string) {
+      return release.sync(
+        () => ({ login: { auth: htpasswd("robot", `${prefix}-1`), ...otherFields() } }),
+        {
+          hashInputs: [["prefix", prefix]],
+        },
+      );
+    }
+    await sync("old");
+    expect([await sync("old"), await sync("new")]).toEqual([UNCHANGED, outcome]);
+    expect(acceptsPassword(release, "robot", outcome === WRITTEN ? "new-1" : "old-1")).toBe(true);
+  },
+);

@@ -27,12 +27,12 @@ async function passwordsAfterUserChange(
   if (first === undefined || second === undefined) return undefined;
   const release = new GeneratedRelease();
   await release.sync(first);
-  const original: string[] = release.read("login", "passwords").match(PASSWORD) ?? [];
+  const originalPasswords: string[] = release.read("login", "passwords").match(PASSWORD) ?? [];
   const { held } = await release.sync(second);
   expect(await release.sync(second)).toEqual({ ...UNCHANGED, held });
   if (Object.keys(held).length > 0) return `held: ${Object.keys(held).join(" ")}`;
   const passwords = release.read("login", "passwords").match(PASSWORD) ?? [];
-  return passwords.map((each) => before[original.indexOf(each)] ?? "+").join("");
+  return passwords.map((each) => before[originalPasswords.indexOf(each)] ?? "+").join("");
 }
 
 describe.each<[string, (items: string[]) => string]>([
@@ -173,14 +173,14 @@ function chartCopyingFirstPassword(users: string[]): Chart {
   };
 }
 
-test("a copy of the first item is held when another item becomes the first", async () => {
+test("a Secret with a copy of its first password is held when another password becomes the first", async () => {
   expect([
     await passwordsAfterUserChange(chartCopyingFirstPassword, "ab", "abc"),
     await passwordsAfterUserChange(chartCopyingFirstPassword, "ab", "b"),
   ]).toEqual(["ab+", "held: login"]);
 });
 
-test("editing a copy of a password does not change the password, whose object is held", async () => {
+test("after a copy of a password is edited, the Secret with the original is held, not changed", async () => {
   const release = new GeneratedRelease();
   await release.sync(chartWithUrl);
   release.edit("app", "url", "pg://app:another@database/shop");

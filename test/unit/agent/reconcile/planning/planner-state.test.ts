@@ -9,7 +9,7 @@ test("other work runs during the plan of a large stack", async () => {
   const texts = Array.from({ length: 250 }, (_, index) => configMapText(`c${index}`, "1"));
   fake.source.commit({ "all.yaml": texts.join("\n---\n") });
   const order: string[] = [];
-  class ObservedPlanner extends Planner {
+  class RecordingPlanner extends Planner {
     override *planInSteps(snapshot, changed) {
       setImmediate(() => order.push("other work"));
       const plan = yield* super.planInSteps(snapshot, changed);
@@ -18,7 +18,7 @@ test("other work runs during the plan of a large stack", async () => {
     }
   }
   const stack = new Reconciler(fake.reconciler.setup, new StackRegistry(), {
-    planner: new ObservedPlanner(),
+    planner: new RecordingPlanner(),
   });
   await stack.source.fetch();
   const { status } = await stack.pass({ isPreview: true });

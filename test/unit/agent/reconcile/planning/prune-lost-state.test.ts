@@ -100,13 +100,13 @@ describe("after the state ConfigMap is lost", () => {
       expect.stringContaining(`hold ${CONFIG_MAP_A}: *.sea.example cannot be`),
     ]);
     expect(listInventoryKinds(fake)).toEqual(["*.sea.example", "ConfigMap"]);
-    const later = openFakeStack({ reuseFrom: fake });
-    await runPasses(later, 2);
-    expect(listDeleteRequests(later)).toEqual([]);
+    const restarted = openFakeStack({ reuseFrom: fake });
+    await runPasses(restarted, 2);
+    expect(listDeleteRequests(restarted)).toEqual([]);
     restoreBoatApi(fake);
-    await runPasses(later, 6);
-    expect(listDeleteRequests(later)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
-    expect(listInventoryKinds(later)).toEqual(["ConfigMap"]);
+    await runPasses(restarted, 6);
+    expect(listDeleteRequests(restarted)).toEqual([`delete ${BOAT}`, `delete ${CONFIG_MAP_A}`]);
+    expect(listInventoryKinds(restarted)).toEqual(["ConfigMap"]);
   });
 
   test("a forbidden kind of a recovered API group does not hold other prunes", async () => {

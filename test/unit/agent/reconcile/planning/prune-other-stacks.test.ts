@@ -56,7 +56,7 @@ describe("with another configured stack that does not run in this process", () =
     expect(billing.requests).toHaveLength(requestCount);
   });
 
-  test("an object that moved there is kept, and not checked again before this stack's next commit", async () => {
+  test("an object that moved to the other stack is kept, and not checked again before this stack's next commit", async () => {
     const { fake, billing, running } = await installWithOtherStack(A_ONLY);
     fake.source.commit(C_ONLY);
     await fake.clock.advance(10_000);
@@ -118,16 +118,23 @@ describe("with another configured stack that does not run in this process", () =
   test("a preview checks the other stack too, and agrees with a sync", async () => {
     const { fake, running } = await installWithOtherStack({ "readme.md": "nothing" });
     await running.stop();
-    const later = openFakeStack({
+    const withUnreadableSibling = openFakeStack({
       reuseFrom: fake,
       sibling: { name: "billing", source: new FakeSource() },
     });
-    later.source.commit(C_ONLY);
-    expect((await previewStack(later.reconciler)).orphans).toMatchObject([{ action: "hold" }]);
+    withUnreadableSibling.source.commit(C_ONLY);
+    expect((await previewStack(withUnreadableSibling.reconciler)).orphans).toMatchObject([
+      { action: "hold" },
+    ]);
     const empty = new FakeSource();
     empty.commit({ "readme.md": "nothing" });
-    const last = openFakeStack({ reuseFrom: fake, sibling: { name: "billing", source: empty } });
-    expect((await previewStack(last.reconciler)).orphans).toMatchObject([{ action: "prune" }]);
+    const withEmptySibling = openFakeStack({
+      reuseFrom: fake,
+      sibling: { name: "billing", source: empty },
+    });
+    expect((await previewStack(withEmptySibling.reconciler)).orphans).toMatchObject([
+      { action: "prune" },
+    ]);
     await fake.clock.advance(10_000);
   });
 
@@ -165,7 +172,7 @@ describe("with another configured stack that does not run in this process", () =
 async function installBoth(): Promise<{
   readonly shop: FakeStack;
   readonly billing: FakeStack;
-  readonly passes: () => number;
+  readonly countPasses: () => number;
 }> {
   const registry = new StackRegistry();
   const sources = { shop: new FakeSource(), billing: new FakeSource() };
@@ -186,7 +193,11 @@ async function installBoth(): Promise<{
   const runs = [run(shop), run(billing)];
   await shop.clock.advance(20_000);
   expect([shop.reconciler.status.inSync, billing.reconciler.status.inSync]).toEqual([true, true]);
-  return { shop, billing, passes: () => runs.reduce((sum, each) => sum + each.passCount(), 0) };
+  return {
+    shop,
+    billing,
+    countPasses: () => runs.reduce((sum, each) => sum + each.passCount(), 0),
+  };
 }
 
 describe("with another stack that runs in this process", () => {
@@ -200,16 +211,16 @@ describe("with another stack that runs in this process", () => {
   });
 
   test("a held prune names the dependent, and the two stacks do not keep requeueing each other", async () => {
-    const { shop, billing, passes } = await installBoth();
+    const { shop, billing, countPasses } = await installBoth();
     shop.source.commit(C_ONLY);
     await shop.clock.advance(10_000);
     expect(describeOrphans(shop)).toEqual([
       `hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}, which depends on it in Git (annotation:lockstep.dev/after)`,
     ]);
-    const before = passes();
+    const before = countPasses();
     const requestCount = billing.source.requests.length;
     await shop.clock.advance(300_000);
-    expect(passes() - before).toBeLessThan(3);
+    expect(countPasses() - before).toBeLessThan(3);
     expect(billing.source.requests).toHaveLength(requestCount);
     billing.source.commit({ "u.yaml": INDEPENDENT_TEXT });
     await shop.clock.advance(20_000);
@@ -219,19 +230,19 @@ describe("with another stack that runs in this process", () => {
   test("an API error of the other stack holds only this stack's prunes", async () => {
     const registry = new StackRegistry();
     const sharedPorts = openFakeStack();
-    const broken = new FakeSource();
-    broken.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
+    const invalidSource = new FakeSource();
+    invalidSource.commit({ "broken.yaml": "apiVersion: v1\nkind: [\n" });
     sharedPorts.cluster.onRequest = (line) => {
       if (line !== "read ConfigMap/agents/lockstep-billing") return;
       throw new ClusterError("forbidden", "no");
     };
     const shop = openFakeStack({
       reuseFrom: sharedPorts,
-      sibling: { name: "billing", source: broken },
+      sibling: { name: "billing", source: invalidSource },
       registry,
     });
     openFakeStack({
-      reuseFrom: { ...sharedPorts, source: broken },
+      reuseFrom: { ...sharedPorts, source: invalidSource },
       name: "billing",
       sibling: { name: "shop", source: sharedPorts.source },
       registry,
@@ -252,7 +263,7 @@ describe("with another stack that runs in this process", () => {
   });
 
   test("two stacks that wait for each other stop requeueing", async () => {
-    const { shop, billing, passes } = await installBoth();
+    const { shop, billing, countPasses } = await installBoth();
     billing.source.commit({ "u.yaml": DEPENDENT_TEXT, "b.yaml": configMapText("b", "1") });
     const dependentOfBText = configMapText(
       "v",
@@ -268,8 +279,8 @@ describe("with another stack that runs in this process", () => {
       expect.stringContaining(`hold ${CONFIG_MAP_A}: waits for ${DEPENDENT}`),
       expect.stringContaining("hold ConfigMap/shop/b: waits for ConfigMap/shop/v"),
     ]);
-    const before = passes();
+    const before = countPasses();
     await shop.clock.advance(60_000);
-    expect(passes() - before).toBeLessThan(3);
+    expect(countPasses() - before).toBeLessThan(3);
   });
 });

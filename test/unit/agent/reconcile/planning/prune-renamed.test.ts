@@ -15,9 +15,9 @@ const OLD_STATE = "ConfigMap/agents/lockstep-store";
 const C_ONLY = { "c.yaml": configMapText("c", "1") };
 const SECRET_TEXT =
   "apiVersion: v1\nkind: Secret\nmetadata: { name: s, annotations: { lockstep.dev/after: ConfigMap/shop/a@exists } }\n";
-const ALL = { ...C_ONLY, "a.yaml": configMapText("a", "1"), "s.yaml": SECRET_TEXT };
+const ALL_FILES = { ...C_ONLY, "a.yaml": configMapText("a", "1"), "s.yaml": SECRET_TEXT };
 const WITH_PRUNE_DISABLED = {
-  ...ALL,
+  ...ALL_FILES,
   "a.yaml": configMapText("a", "1", "{ lockstep.dev/prune: disabled }"),
 };
 
@@ -44,8 +44,8 @@ async function runRenamed(store: FakeStack): Promise<FakeStack> {
 }
 
 describe("a stack that is renamed", () => {
-  test("prunes orphans with the old name in order, and then deletes the old state ConfigMap", async () => {
-    const store = await installStore(ALL);
+  test("prunes orphans that are marked with the old stack name in order, and then deletes the old state ConfigMap", async () => {
+    const store = await installStore(ALL_FILES);
     store.source.commit(C_ONLY);
     const shop = await runRenamed(store);
     expect(listDeleteRequests(shop)).toEqual([
@@ -58,7 +58,7 @@ describe("a stack that is renamed", () => {
   });
 
   test("prunes them even if it ran under the new name before renamedFrom was set", async () => {
-    const store = await installStore(ALL);
+    const store = await installStore(ALL_FILES);
     store.source.commit(C_ONLY);
     const withoutRenamedFrom = openFakeStack({ reuseFrom: store });
     const running = run(withoutRenamedFrom);
@@ -73,7 +73,7 @@ describe("a stack that is renamed", () => {
   });
 
   test("prunes them even if the old state ConfigMap was lost", async () => {
-    const store = await installStore(ALL);
+    const store = await installStore(ALL_FILES);
     store.cluster.remove(OLD_STATE);
     store.source.commit(C_ONLY);
     expect(listDeleteRequests(await runRenamed(store))).toEqual([
@@ -95,7 +95,7 @@ describe("a stack that is renamed", () => {
     expect(shop.reconciler.status).toMatchObject({ inSync: true, orphans: [] });
   });
 
-  test("applies the prune limit to orphans with the old name", async () => {
+  test("applies the prune limit to orphans that are marked with the old stack name", async () => {
     const names = Array.from({ length: 12 }, (_, index) => `m${index + 10}`);
     const store = await installStore({
       ...C_ONLY,

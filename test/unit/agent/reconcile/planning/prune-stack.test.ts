@@ -17,19 +17,19 @@ const A = "ConfigMap/shop/a";
 const B = "ConfigMap/shop/b";
 
 /** Three ConfigMaps: `b` depends on `a`, and `c` is independent. */
-const ALL = {
+const ALL_FILES = {
   "a.yaml": configMapText("a", "1"),
   "b.yaml": configMapText("b", "1", "{ lockstep.dev/after: ConfigMap/shop/a@exists }"),
   "c.yaml": configMapText("c", "1"),
 };
-const { "c.yaml": C_TEXT } = ALL;
+const { "c.yaml": C_TEXT } = ALL_FILES;
 
 function orphans({ statuses }: RunningStack): readonly string[] {
   return (statuses.at(-1)?.orphans ?? []).map(({ id, action }) => `${action} ${id}`);
 }
 
 async function install(
-  files: Record<string, string> = ALL,
+  files: Record<string, string> = ALL_FILES,
 ): Promise<FakeStack & { running: RunningStack }> {
   const fake = openFakeStack();
   fake.source.commit(files);
@@ -39,7 +39,7 @@ async function install(
 }
 
 describe("an object that was removed from Git", () => {
-  test("is deleted after its dependents, and stays in the inventory until then", async () => {
+  test("is deleted after its dependents", async () => {
     const fake = await install();
     fake.source.commit({ "c.yaml": C_TEXT });
     await fake.clock.advance(60_000);
@@ -58,9 +58,9 @@ describe("an object that was removed from Git", () => {
 
   test("is planned again after a conflict, and waits after a rejected delete", async () => {
     const fake = await install();
-    const codes: ("conflict" | "forbidden")[] = ["conflict", "forbidden"];
+    const errorCodes: ("conflict" | "forbidden")[] = ["conflict", "forbidden"];
     fake.cluster.onRequest = (line) => {
-      const code = line === `delete ${B}` ? codes.shift() : undefined;
+      const code = line === `delete ${B}` ? errorCodes.shift() : undefined;
       if (code !== undefined) throw new ClusterError(code, `${code}!`);
     };
     fake.source.commit({ "c.yaml": C_TEXT });

@@ -25,7 +25,7 @@ import {
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
-const DEFINITION = yaml(`
+const BOAT_CRD = yaml(`
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata: {name: boats.sea.example}
@@ -39,7 +39,7 @@ describe("a kind that is not served", () => {
     readonly forbiddenRequest?: string;
   }>([
     { title: "an aggregated API server has its group", provider: BOAT_API_SERVICE },
-    { title: "a CRD defines it", provider: DEFINITION },
+    { title: "a CRD defines it", provider: BOAT_CRD },
     { title: "CRDs may not be listed", forbiddenRequest: "list CustomResourceDefinition" },
     { title: "APIServices may not be listed", forbiddenRequest: "list APIService" },
   ])("may still have managed objects if $title", async ({ provider, forbiddenRequest }) => {
@@ -89,7 +89,7 @@ describe("a kind that was unknown at checkout", () => {
     expect(listDeleteRequests(fake)).toEqual([`delete ${CONFIG_MAP_A}`]);
   });
 
-  test("an orphan of that kind may be moving to the other stack, so that stack's objects count as unknown", async () => {
+  test("in another stack makes that stack's objects count as unknown, but only for an orphan of that kind", async () => {
     const [shop, other] = [await installStack(C_ONLY), openFakeStack()];
     other.cluster.unservedKinds.add("Boat.sea.example");
     await commitAndRunPasses(other, WITH_BOAT);

@@ -16,7 +16,7 @@ import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 const A = keyFrom("ConfigMap/shop/a");
 const STATE = keyFrom("ConfigMap/agents/lockstep-shop");
 const SECRET = "{ apiVersion: v1, kind: Secret, metadata: { name: db }, data: { pin: MTIzNA== } }";
-const ALLOW = ['ownership: { allow: [{ manager: tuner, paths: ["/data/x"] }] }'];
+const ALLOW_TUNER = ['ownership: { allow: [{ manager: tuner, paths: ["/data/x"] }] }'];
 
 async function settle(fake: FakeStack): Promise<void> {
   for (let pass = 0; pass < 3; pass += 1) {
@@ -41,7 +41,7 @@ async function install(
 }
 
 /** Restarts the agent, and returns the names of the objects that it dry-runs. */
-async function restart(
+async function restartAndListDryRuns(
   previous: FakeStack,
   config: string[] = [],
 ): Promise<readonly (string | undefined)[]> {
@@ -63,7 +63,11 @@ function edit(
 
 test("restarts with nothing changed make no dry run and no write", async () => {
   const fake = await install();
-  expect([await restart(fake), fake.cluster.writes(), await restart(fake)]).toEqual([[], [], []]);
+  expect([
+    await restartAndListDryRuns(fake),
+    fake.cluster.writes(),
+    await restartAndListDryRuns(fake),
+  ]).toEqual([[], [], []]);
 });
 
 test.each<[string, (fake: FakeStack) => void]>([
@@ -78,16 +82,16 @@ test.each<[string, (fake: FakeStack) => void]>([
 ])("%s while the agent was down is reverted", async (_, change) => {
   const fake = await install();
   change(fake);
-  expect(await restart(fake)).not.toContain("b");
+  expect(await restartAndListDryRuns(fake)).not.toContain("b");
   expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
 });
 
 test("the removal of a field that an allowed manager owned is reverted", async () => {
-  const fake = await install({}, ALLOW);
+  const fake = await install({}, ALLOW_TUNER);
   edit(fake, A, "data: { x: '9' }", "tuner");
   await settle(fake);
   edit(fake, A, "data: { x: null }");
-  await restart(fake, ALLOW);
+  await restartAndListDryRuns(fake, ALLOW_TUNER);
   expect(fake.cluster.objects.get(A)?.["data"]).toEqual({ x: "1" });
 });
 
@@ -97,19 +101,22 @@ test.each(["null", "not receipts"])(
   async (value) => {
     const fake = await install();
     edit(fake, STATE, `data: { receipts: ${value} }`);
-    expect([await restart(fake), await restart(fake)]).toEqual([["a", "b"], []]);
+    expect([await restartAndListDryRuns(fake), await restartAndListDryRuns(fake)]).toEqual([
+      ["a", "b"],
+      [],
+    ]);
   },
 );
 
-test("changed rules invalidate the receipts", async () => {
-  expect(await restart(await install(), ALLOW)).toEqual(["a", "b"]);
+test("changed ownership rules invalidate the receipts", async () => {
+  expect(await restartAndListDryRuns(await install(), ALLOW_TUNER)).toEqual(["a", "b"]);
 });
 
 test("without a digest key, nothing derived from a Secret is stored", async () => {
   const fake = await install({ "db.yaml": SECRET });
   // Ten characters for each of the two ConfigMaps.
   expect(textAt(fake.cluster.objects.get(STATE), "data", "receipts")).toHaveLength(20);
-  expect(await restart(fake)).toEqual(["db"]);
+  expect(await restartAndListDryRuns(fake)).toEqual(["db"]);
 });
 
 test("a hook's Job gets no receipt, which the next process would have to remove", async () => {
@@ -127,9 +134,9 @@ test("the receipt of a Secret matches only with the digest key that created it",
     spec: "template: { spec: { containers: [{ name: web, image: web, envFrom: [{ secretRef: { name: db } }] }] } }",
   });
   const fake = await install({ "db.yaml": SECRET, "web.yaml": JSON.stringify(web.body) });
-  expect(await restart(fake)).toEqual([]);
+  expect(await restartAndListDryRuns(fake)).toEqual([]);
   fake.cluster.remove("Secret/agents/lockstep-digest-keys");
-  expect(await restart(fake)).toEqual(["db"]);
+  expect(await restartAndListDryRuns(fake)).toEqual(["db"]);
 });
 
 test.each([

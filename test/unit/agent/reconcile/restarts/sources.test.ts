@@ -20,7 +20,7 @@ const WEB = consumer("web", "db");
 const NO_LABELS = {};
 
 /** A workload that reads the Secret `db`, and the optional Secret `late`. */
-function optionalConsumer(hostname = "first"): JsonObject {
+function consumerWithOptionalSecret(hostname = "first"): JsonObject {
   const pod = podWithEnv(fromSecret("db"), fromSecret("late", { optional: true }));
   return workload("web", { ...pod, hostname });
 }
@@ -88,7 +88,7 @@ describe("references that restart a pod", () => {
 });
 
 describe("changes that restart nothing, and do not hide the next change", () => {
-  const KEYS = "Secret/agents/lockstep-digest-keys";
+  const DIGEST_KEYS = "Secret/agents/lockstep-digest-keys";
 
   test.each<[string, (stack: FakeRestartStack) => Promise<void> | void]>([
     [
@@ -115,9 +115,9 @@ describe("changes that restart nothing, and do not hide the next change", () => 
     ["the agent restarts", async (stack) => stack.restartAgent()],
     [
       "a newer digest key is added",
-      (stack) => stack.edit(KEYS, { data: { k2: Buffer.alloc(32, 7).toString("base64") } }),
+      (stack) => stack.edit(DIGEST_KEYS, { data: { k2: Buffer.alloc(32, 7).toString("base64") } }),
     ],
-    ["the digest keys are deleted", (stack) => stack.cluster.remove(KEYS)],
+    ["the digest keys are deleted", (stack) => stack.cluster.remove(DIGEST_KEYS)],
   ])("%s", async (_, change) => {
     const stack = await openRestartStack();
     await change(stack);
@@ -153,7 +153,7 @@ describe("changes that restart nothing, and do not hide the next change", () => 
   });
 
   test("one commit labels an optional Secret and annotates its consumer", async () => {
-    const web = optionalConsumer();
+    const web = consumerWithOptionalSecret();
     const stack = await openRestartStack(undefined, [web, secret("late", { a: "one" }, NO_LABELS)]);
     const annotated = withMetadata(web, { annotations: { note: "x" } });
     await stack.commit(annotated, secret("late", { a: "one" }));
@@ -199,14 +199,14 @@ test("restart: off keeps the content annotation until Git changes the pod templa
 
 describe("an optional Secret that is missing when the pods start", () => {
   test("its creation restarts them once", async () => {
-    const stack = await openRestartStack(undefined, [optionalConsumer()]);
+    const stack = await openRestartStack(undefined, [consumerWithOptionalSecret()]);
     expect([stack.rollouts(), stack.status.inSync]).toEqual([0, true]);
     await stack.changeSecret("late", "one");
     expect(stack.rollouts()).toBe(1);
   });
 
   test("if it is created without the label, they restart once it is labelled", async () => {
-    const stack = await openRestartStack(undefined, [optionalConsumer()]);
+    const stack = await openRestartStack(undefined, [consumerWithOptionalSecret()]);
     await stack.changeSecret("late", "one", NO_LABELS);
     expect(stack.rollouts()).toBe(0);
     await stack.changeSecret("late", "one");
@@ -214,12 +214,12 @@ describe("an optional Secret that is missing when the pods start", () => {
   });
 
   test.each<[string, (stack: FakeRestartStack) => Promise<void>]>([
-    ["a commit", async (stack) => stack.commit(optionalConsumer("second"))],
-    ["another Secret", async (stack) => stack.changeSecret("db", "two")],
+    ["a commit", async (stack) => stack.commit(consumerWithOptionalSecret("second"))],
+    ["a change of another Secret", async (stack) => stack.changeSecret("db", "two")],
   ])(
-    "pods that %s replaced after its creation do not restart when it is labelled",
+    "pods that were replaced because of %s after its creation do not restart when it is labelled",
     async (_, replace) => {
-      const stack = await openRestartStack(undefined, [optionalConsumer()]);
+      const stack = await openRestartStack(undefined, [consumerWithOptionalSecret()]);
       stack.putSecret("late", "one", NO_LABELS);
       await replace(stack);
       await stack.changeSecret("late", "one");
@@ -230,7 +230,7 @@ describe("an optional Secret that is missing when the pods start", () => {
   );
 
   test("it is read once when the pods are replaced while it is missing, and its creation restarts them", async () => {
-    const stack = await openRestartStack(undefined, [optionalConsumer()]);
+    const stack = await openRestartStack(undefined, [consumerWithOptionalSecret()]);
     stack.cluster.requests.length = 0;
     await stack.changeSecret("db", "two");
     expect([stack.rollouts(), countReads(stack, "late")]).toEqual([1, 1]);
@@ -264,7 +264,7 @@ describe("a Secret that cannot be read", () => {
   test("an optional Secret is reported, and not requested on every pass", async () => {
     const stack = await openRestartStack(undefined, []);
     forbidReads(stack, "late");
-    await stack.commit(optionalConsumer());
+    await stack.commit(consumerWithOptionalSecret());
     const readCount = countReads(stack, "late");
     await stack.settle();
     expect(countReads(stack, "late")).toBe(readCount);

@@ -12,7 +12,7 @@ import {
 const MINUTE_MS = 60_000;
 const WEB = consumer("web", "db");
 
-test("Secrets that change within the window cause one rollout", async () => {
+test("Secrets that change within secrets.window cause one rollout", async () => {
   const stack = await openRestartStack(["secrets: { window: 10s }"], []);
   const names = ["a", "b", "c"];
   for (const name of names) stack.putSecret(name, "one");
@@ -100,7 +100,7 @@ describe("rollAtOnce: 1", () => {
     expect(NAMES.map((name) => stack.rollouts(name))).toEqual([1, 1, 1]);
   });
 
-  test("stalled consumers of another Secret do not count, whether they sort first or last", async () => {
+  test("stalled consumers of another Secret do not count towards the limit, whether they sort first or last", async () => {
     const stack = await openRestartStack(CONFIG);
     stack.putSecret("other", "one");
     stack.arePodsStuck = true;
@@ -182,7 +182,7 @@ describe("a Secret that keeps changing, with a budget of 3 restarts", () => {
   });
 });
 
-test("a change during a skip restarts the pods once when the skip ends", async () => {
+test("a Secret that changes while its workload is skipped restarts the pods once when the skip ends", async () => {
   const stack = await openRestartStack();
   const label = "lockstep.dev/skip-reconciliation";
   stack.edit("StatefulSet.apps/shop/web", { metadata: { labels: { [label]: "true" } } });
