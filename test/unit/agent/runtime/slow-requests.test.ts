@@ -60,7 +60,7 @@ function edit(fake: FakeStack, name: string) {
 }
 
 /** Whether the stack is in sync: first in memory, then in the state ConfigMap. */
-async function inSync({ reconciler }: FakeStack) {
+async function readInSyncFlags({ reconciler }: FakeStack) {
   return [reconciler.status.inSync, (await reconciler.state.readStatus())?.inSync];
 }
 
@@ -70,15 +70,15 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     delayRequests(fake, request, 30_000);
     edit(fake, "x");
     await fake.clock.advance(1_500);
-    expect(await inSync(fake)).toEqual([false, false]);
+    expect(await readInSyncFlags(fake)).toEqual([false, false]);
     edit(fake, "y");
     await fake.clock.advance(2_500);
     expect(liveValues(fake)).toBe("911");
-    expect(await inSync(fake)).toEqual([false, false]);
+    expect(await readInSyncFlags(fake)).toEqual([false, false]);
     expect(fake.reconciler.hasFinished).toBe(false);
     await fake.clock.advance(30_000);
     expect(liveValues(fake)).toBe("111");
-    expect(await inSync(fake)).toEqual([true, true]);
+    expect(await readInSyncFlags(fake)).toEqual([true, true]);
     expect(fake.reconciler.status.drift).toContainEqual(
       expect.objectContaining({ id: X, action: "reverted" }),
     );
@@ -92,7 +92,7 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     await fake.clock.advance(29_000);
     expect(liveValues(fake)).toBe("121");
     await fake.clock.advance(40_000);
-    expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["222", true, true]);
+    expect([liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual(["222", true, true]);
   });
 
   test("that always times out is reported, and the stack is never in sync", async () => {
@@ -111,7 +111,7 @@ describe.each([`dry-run ${X}`, `apply ${X}`])("a slow %s", (request) => {
     expect(fake.reconciler.watchdog.stuckLoops).toEqual([]);
     fake.cluster.onRequest = () => undefined;
     await fake.clock.advance(130_000);
-    expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["111", true, true]);
+    expect([liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual(["111", true, true]);
   });
 });
 
@@ -135,7 +135,7 @@ test("an object that leaves Git during its slow create is pruned", async () => {
   await fake.clock.advance(5_000);
   fake.source.commit(files("1"));
   await fake.clock.advance(10_000);
-  expect(await inSync(fake)).toEqual([false, false]);
+  expect(await readInSyncFlags(fake)).toEqual([false, false]);
   await fake.clock.advance(30_000);
   expect(fake.cluster.writes()).toContain("delete Secret/shop/s");
 });
@@ -147,15 +147,15 @@ test("a slow delete is sent once and delays no revert", async () => {
   await fake.clock.advance(1_000);
   edit(fake, "y");
   await fake.clock.advance(5_000);
-  expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["111", false, false]);
+  expect([liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual(["111", false, false]);
   await fake.clock.advance(30_000);
-  expect([liveValues(fake), ...(await inSync(fake))]).toEqual(["11-", true, true]);
+  expect([liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual(["11-", true, true]);
   expect(fake.cluster.writes().filter((line) => line.startsWith("delete"))).toHaveLength(1);
 });
 
 test.each([
   ["is pruned", {}, "11-"],
-  ["has moved there and stays", { "z.yaml": configMapText("z", "1") }, "111"],
+  ["stays if it has moved to that stack", { "z.yaml": configMapText("z", "1") }, "111"],
 ])(
   "a slow repository of another stack delays no revert, and the orphan %s",
   async (_, otherStackFiles, finalValues) => {
@@ -171,7 +171,7 @@ test.each([
     await fake.clock.advance(1_000);
     edit(fake, "y");
     await fake.clock.advance(12_000);
-    const earlyState = [liveValues(fake), ...(await inSync(fake))];
+    const earlyState = [liveValues(fake), ...(await readInSyncFlags(fake))];
     await fake.clock.advance(60_000);
     expect([...earlyState, liveValues(fake)]).toEqual(["111", false, false, finalValues]);
   },
@@ -222,7 +222,7 @@ test("a slow Event write delays no revert", async () => {
   expect(liveValues(fake)).toBe("111");
 });
 
-test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", async () => {
+test("while a pass hangs, the stack is not in sync, and after 15 minutes the pass counts as stuck", async () => {
   const fake = await openSynced();
   const readCommit = fake.source.readCommit.bind(fake.source);
   fake.source.readCommit = async (commit) => {
@@ -232,14 +232,20 @@ test("a pass that hangs is not in sync, and counts as stuck after 15 minutes", a
   };
   fake.source.commit(files("2"));
   await fake.clock.advance(899_000);
-  expect([await inSync(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([[false, false], []]);
+  expect([await readInSyncFlags(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([
+    [false, false],
+    [],
+  ]);
   await fake.clock.advance(2_000);
   expect(fake.reconciler.watchdog.stuckLoops).toEqual(["reconcile"]);
   await fake.clock.advance(3_600_000);
-  expect([await inSync(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([[true, true], []]);
+  expect([await readInSyncFlags(fake), fake.reconciler.watchdog.stuckLoops]).toEqual([
+    [true, true],
+    [],
+  ]);
 });
 
-test("a slow render is not in sync, and drift is reverted meanwhile", async () => {
+test("during a slow render, the stack is not in sync, and drift is still reverted", async () => {
   const fake = await openSynced();
   fake.source.onRequest = async (line) => {
     if (line !== "blob") return;
@@ -249,31 +255,31 @@ test("a slow render is not in sync, and drift is reverted meanwhile", async () =
   fake.source.commit(files("2"));
   edit(fake, "y");
   await fake.clock.advance(10_000);
-  const during = [liveValues(fake), await inSync(fake)];
+  const stateDuringRender = [liveValues(fake), await readInSyncFlags(fake)];
   await fake.clock.advance(30_000);
-  expect(during).toEqual(["111", [false, false]]);
-  expect([liveValues(fake), await inSync(fake)]).toEqual(["222", [true, true]]);
+  expect(stateDuringRender).toEqual(["111", [false, false]]);
+  expect([liveValues(fake), await readInSyncFlags(fake)]).toEqual(["222", [true, true]]);
 });
 
 test("a stack whose watch has failed is not in sync", async () => {
   const fake = await openSynced();
   fake.cluster.unlistableKinds.add("ConfigMap");
   await fake.clock.advance(2_000);
-  expect(await inSync(fake)).toEqual([false, false]);
+  expect(await readInSyncFlags(fake)).toEqual([false, false]);
   fake.cluster.unlistableKinds.clear();
   await fake.clock.advance(2_000);
-  expect(await inSync(fake)).toEqual([true, true]);
+  expect(await readInSyncFlags(fake)).toEqual([true, true]);
 });
 
 test("a slow read of an earlier commit holds only the objects that were applied from it", async () => {
   const before = await openSynced();
-  const first = before.source.tip;
+  const firstCommit = before.source.tip;
   before.source.commit({ ...files("2"), "x.yaml": configMapText("x", "1") });
   await before.clock.advance(10_000);
   await before.running.stop();
   const fake = openFakeStack({ reuseFrom: before });
   fake.source.onRequest = async (line) => {
-    if (line === `tree ${first.slice(0, 7)}`) await pause(fake.clock, 30_000);
+    if (line === `tree ${firstCommit.slice(0, 7)}`) await pause(fake.clock, 30_000);
   };
   edit(fake, "x");
   edit(fake, "y");
@@ -281,7 +287,7 @@ test("a slow read of an earlier commit holds only the objects that were applied 
   await fake.clock.advance(11_000);
   const earlyState = liveValues(fake);
   await fake.clock.advance(120_000);
-  expect([earlyState, liveValues(fake), ...(await inSync(fake))]).toEqual([
+  expect([earlyState, liveValues(fake), ...(await readInSyncFlags(fake))]).toEqual([
     "922",
     "122",
     true,
@@ -312,25 +318,25 @@ test("a stack that watches single namespaces is not in sync while a watch has fa
   for (isDown of [false, true, false]) {
     for (const onChange of handlers) onChange(undefined);
     await fake.clock.advance(10_000);
-    expect(await inSync(fake)).toEqual([!isDown, !isDown]);
+    expect(await readInSyncFlags(fake)).toEqual([!isDown, !isDown]);
   }
 });
 
-test("a slow read among many holds only its object", async () => {
+test("when many objects are created, a slow read holds only its own object", async () => {
   const fake = await openSynced();
   const names = Array.from({ length: 30 }, (_, index) => `new-${index}`);
   delayRequests(fake, "read ConfigMap/shop/new-7", 30_000);
   const added = names.map((name) => [`${name}.yaml`, configMapText(name, "1")]);
   fake.source.commit({ ...files("2"), ...Object.fromEntries(added) });
-  function missing() {
+  function missingNames() {
     return names.filter((name) => textAt(live(fake, name), "data", "x") === undefined);
   }
   await fake.clock.advance(10_000);
-  expect([liveValues(fake), missing(), fake.reconciler.status.inSync]).toEqual([
+  expect([liveValues(fake), missingNames(), fake.reconciler.status.inSync]).toEqual([
     "222",
     ["new-7"],
     false,
   ]);
   await fake.clock.advance(120_000);
-  expect([missing(), fake.reconciler.status.inSync]).toEqual([[], true]);
+  expect([missingNames(), fake.reconciler.status.inSync]).toEqual([[], true]);
 });

@@ -17,7 +17,7 @@ import { editObject } from "../../../support/agent/server-side-apply.ts";
 const OUTAGE = new SourceError("unreachable", "the registry is down");
 const RENDER_ERROR = new RenderError({ where: "helm.chart", what: "it is invalid", expected: "" });
 const CLOSED_GATE = "{ lockstep.dev/after: ConfigMap/shop/missing@exists }";
-const SETTINGS = {
+const SETTINGS_REF = {
   id: { group: "", kind: "ConfigMap", namespace: "shop", name: "settings" },
   apiVersion: "v1",
 };
@@ -61,20 +61,20 @@ async function startChartStack(registry: FakeRegistry, version?: string, reuseFr
   const running = runFakeStack(fake);
   await fake.clock.advance(3_000);
   async function readLive() {
-    const observation = await fake.cluster.read(SETTINGS);
+    const observation = await fake.cluster.read(SETTINGS_REF);
     return observation.kind === "present" ? textAt(observation.object, "data", "x") : undefined;
   }
   return {
     ...fake,
     running,
     readLive,
-    async check(newest: FakeRegistry["newest"]) {
+    async checkWithNewest(newest: FakeRegistry["newest"]) {
       registry.newest = newest;
       running.fireSchedule();
       await fake.clock.advance(1_000);
     },
     /** Deletes the ConfigMap, and returns the version that it comes back with. */
-    async drift() {
+    async deleteAndReadRestored() {
       fake.cluster.remove("ConfigMap/shop/settings");
       await fake.clock.advance(1_000);
       return readLive();
@@ -82,7 +82,11 @@ async function startChartStack(registry: FakeRegistry, version?: string, reuseFr
   };
 }
 
-async function restart(registry: FakeRegistry, newest: FakeRegistry["newest"], version?: string) {
+async function restartWithNewest(
+  registry: FakeRegistry,
+  newest: FakeRegistry["newest"],
+  version?: string,
+) {
   const before = await startChartStack(registry);
   await before.running.stop();
   registry.newest = newest;
@@ -93,10 +97,10 @@ test("a version range is checked on the schedule, not in other passes, and a new
   const registry = new FakeRegistry();
   const agent = await startChartStack(registry);
   registry.newest = "1.2.0";
-  expect(await agent.drift()).toBe("1.1.0");
+  expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
   expect(registry.checkCount).toBe(1);
   const { drift } = agent.reconciler.status;
-  await agent.check("1.2.0");
+  await agent.checkWithNewest("1.2.0");
   expect(await agent.readLive()).toBe("1.2.0");
   expect(agent.reconciler.status).toMatchObject({
     inSync: true,
@@ -108,19 +112,19 @@ test("a version range is checked on the schedule, not in other passes, and a new
 test("an exact version is never checked", async () => {
   const registry = new FakeRegistry();
   const agent = await startChartStack(registry, "1.0.0");
-  await agent.check("1.2.0");
+  await agent.checkWithNewest("1.2.0");
   expect([registry.checkCount, await agent.readLive()]).toEqual([0, "1.0.0"]);
 });
 
 test("an outage is reported and retried, and drift is still reverted", async () => {
   const registry = new FakeRegistry();
   const agent = await startChartStack(registry);
-  await agent.check(OUTAGE);
+  await agent.checkWithNewest(OUTAGE);
   expect(agent.reconciler.status).toMatchObject({
     inSync: false,
     refusals: [{ service: "chart", code: "unreachable" }],
   });
-  expect(await agent.drift()).toBe("1.1.0");
+  expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
   registry.newest = "1.1.0";
   await agent.clock.advance(10_000);
   expect(agent.reconciler.status).toMatchObject({ inSync: true, refusals: [] });
@@ -134,11 +138,11 @@ test.each([
   async (range, rollout) => {
     const registry = new FakeRegistry();
     const timeout = new AbortController();
-    const hang = once(timeout.signal, "abort").then(async () => Promise.reject(OUTAGE));
-    const agent = await restart(registry, hang, range);
+    const hangingResponse = once(timeout.signal, "abort").then(async () => Promise.reject(OUTAGE));
+    const agent = await restartWithNewest(registry, hangingResponse, range);
     agent.source.commit({ "README.md": "changed" });
     agent.running.fireSchedule();
-    expect(await agent.drift()).toBe("1.1.0");
+    expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
     expect(agent.reconciler.status).toMatchObject({
       inSync: false,
       reconciling: true,
@@ -146,7 +150,7 @@ test.each([
     });
     expect([agent.reconciler.hasFinished, registry.checkCount]).toEqual([false, 2]);
     timeout.abort();
-    expect(await agent.drift()).toBe("1.1.0");
+    expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
     expect(agent.reconciler.status).toMatchObject({
       inSync: false,
       rollout,
@@ -157,29 +161,29 @@ test.each([
 );
 
 test("an older matching version is reported and not applied, even after a restart", async () => {
-  const agent = await restart(new FakeRegistry(), "1.0.0");
-  expect(await agent.drift()).toBe("1.1.0");
+  const agent = await restartWithNewest(new FakeRegistry(), "1.0.0");
+  expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
   expect(agent.reconciler.status.refusals[0]?.message).toContain("no longer lists web 1.1.0");
-  await agent.check("1.1.0");
+  await agent.checkWithNewest("1.1.0");
   expect(agent.reconciler.status.inSync).toBe(true);
-  await agent.check("1.0.0");
+  await agent.checkWithNewest("1.0.0");
   expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.1.0", false]);
 });
 
 test("a range that excludes the applied version downgrades", async () => {
-  const agent = await restart(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");
+  const agent = await restartWithNewest(new FakeRegistry(), "1.0.0", ">=1.0.0, <1.1.0");
   expect([await agent.readLive(), agent.reconciler.status.inSync]).toEqual(["1.0.0", true]);
 });
 
 test("a matching version that fails to render stays pending until the repository withdraws it", async () => {
-  const agent = await restart(new FakeRegistry(), "1.1.9");
-  expect(await agent.drift()).toBe("1.1.0");
+  const agent = await restartWithNewest(new FakeRegistry(), "1.1.9");
+  expect(await agent.deleteAndReadRestored()).toBe("1.1.0");
   expect(agent.reconciler.status).toMatchObject({
     problems: [RENDER_ERROR.problem],
     rollout: "incomplete",
     chart: { version: "1.1.0", pending: "1.1.9" },
   });
-  await agent.check("1.1.0");
+  await agent.checkWithNewest("1.1.0");
   expect(agent.reconciler.status.inSync).toBe(true);
 });
 
@@ -211,8 +215,8 @@ test("a plan waits for a slow repository, and shows the new matching version as 
 });
 
 test("while a gate holds a new chart version, edits are reverted to the applied version", async () => {
-  const agent = await restart(new FakeRegistry(), "1.1.8");
-  const live = agent.cluster.objects.get(objectKey(SETTINGS.id)) ?? {};
+  const agent = await restartWithNewest(new FakeRegistry(), "1.1.8");
+  const live = agent.cluster.objects.get(objectKey(SETTINGS_REF.id)) ?? {};
   agent.cluster.put(editObject(live, "kubectl-edit", { data: { x: "edited" } }));
   await agent.clock.advance(1_000);
   expect(await agent.readLive()).toBe("1.1.0");

@@ -4,12 +4,12 @@ import { openSourceCache } from "../../../../src/agent/source/render/source-cach
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { PLAIN_RENDERERS } from "../../../support/agent/plain-renderers.ts";
 
-interface Meta {
+interface NameAndDependency {
   readonly name: string;
   readonly after?: string;
 }
 
-function objectText(type: string, { name, after }: Meta): string {
+function objectText(type: string, { name, after }: NameAndDependency): string {
   const annotations = after === undefined ? "{}" : `{lockstep.dev/after: "${after}"}`;
   return `{${type}, metadata: {name: ${name}, annotations: ${annotations}}}\n`;
 }
@@ -24,7 +24,7 @@ function configMap(name: string, after?: string): string {
  */
 async function problemsOf(files: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const source = new FakeSource();
-  const checked = await checkOut(source.commit(files), {
+  const result = await checkOut(source.commit(files), {
     source,
     cache: openSourceCache(),
     renderers: PLAIN_RENDERERS,
@@ -39,10 +39,10 @@ async function problemsOf(files: Readonly<Record<string, string>>): Promise<read
     ownObjects: new Set(),
     findScopes: async () => Promise.resolve(() => undefined),
   });
-  if (checked.ok) return ["no problem"];
+  if (result.ok) return ["no problem"];
   return [
-    ...checked.problems.map(({ where, what }) => `${where} ${what}`),
-    ...checked.skippedInputs.map(({ where }) => `skipped ${where}`),
+    ...result.problems.map(({ where, what }) => `${where} ${what}`),
+    ...result.skippedInputs.map(({ where }) => `skipped ${where}`),
   ];
 }
 

@@ -6,15 +6,18 @@ import { openFakeStack } from "../../../support/agent/fake-stack.ts";
 test.each([
   { what: "from before the stack's folder moved", isInGit: true, warnings: 0 },
   { what: "of a repository that is gone", isInGit: false, warnings: 1 },
-])("a commit $what is lost, with $warnings warnings", async ({ isInGit, warnings }) => {
-  const fake = openFakeStack();
-  const { setup, source } = fake.reconciler;
-  const commit = isInGit ? fake.source.commit({}) : "a".repeat(40);
-  vi.spyOn(setup.ports.source, "readTree").mockRejectedValue(
-    new SourceError("not-found", "no folder"),
-  );
+])(
+  "the manifests of a commit $what count as lost, with $warnings warnings",
+  async ({ isInGit, warnings }) => {
+    const fake = openFakeStack();
+    const { setup, source } = fake.reconciler;
+    const commit = isInGit ? fake.source.commit({}) : "a".repeat(40);
+    vi.spyOn(setup.ports.source, "readTree").mockRejectedValue(
+      new SourceError("not-found", "no folder"),
+    );
 
-  const reader = { setup, inputs: source.inputs, readManifests: async () => [] };
-  expect(await readEarlierManifests(commit, new Map(), reader)).toBe("lost");
-  expect(fake.warnings).toHaveLength(warnings);
-});
+    const reader = { setup, inputs: source.inputs, readManifests: async () => [] };
+    expect(await readEarlierManifests(commit, new Map(), reader)).toBe("lost");
+    expect(fake.warnings).toHaveLength(warnings);
+  },
+);

@@ -7,7 +7,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 test("after a force-push and a restart, a held object reports that its edits are not reverted", async () => {
   const before = openFakeStack();
   const { cluster, clock, source } = before;
-  const first = source.commit({ "x.yaml": configMapText("x", "1") });
+  const appliedCommit = source.commit({ "x.yaml": configMapText("x", "1") });
   const running = runFakeStack(before);
   await clock.advance(5_000);
   source.commit({
@@ -16,7 +16,7 @@ test("after a force-push and a restart, a held object reports that its edits are
   source.relation = "diverged";
   await clock.advance(5_000);
   await running.stop();
-  source.removeCommit(first);
+  source.removeCommit(appliedCommit);
 
   const fake = openFakeStack({ reuseFrom: before });
   runFakeStack(fake);

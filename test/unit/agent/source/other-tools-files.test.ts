@@ -12,7 +12,7 @@ const WITH_EXCLUDED_FILES = {
 };
 
 const URL = "https://git.example.com/deploy.git";
-const EXPORTS = {
+const EXPORTED_OBJECTS_BY_TOOL = {
   flux: `
 apiVersion: source.toolkit.fluxcd.io/v1
 kind: GitRepository
@@ -58,7 +58,7 @@ test.each([
   const { stdout } = await runFakeCommand(
     openFakeStack(),
     `init --from ${tool} -f export.yaml --dry-run`,
-    { files: { "export.yaml": EXPORTS[tool] } },
+    { files: { "export.yaml": EXPORTED_OBJECTS_BY_TOOL[tool] } },
   );
   expect((await syncWith(parse(stdout).stacks[0].source)).names).toEqual(names);
 });

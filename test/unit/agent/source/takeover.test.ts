@@ -27,11 +27,11 @@ async function openReplicas(settings = {}) {
     each.source.commit(OLD_FILES);
     await sync(each);
   }
-  const newer = { "x.yaml": configMapText("x", "2") };
-  const recorded = leader.source.commit(newer);
+  const newerFiles = { "x.yaml": configMapText("x", "2") };
+  const recordedCommit = leader.source.commit(newerFiles);
   await sync(leader);
   leader.cluster.requests.length = 0;
-  return { ...standby, newer, recorded };
+  return { ...standby, newerFiles, recordedCommit };
 }
 
 function objectWrites({ cluster }: FakeStack) {
@@ -42,15 +42,15 @@ test("a new leader writes no object until it can read the recorded commit", asyn
   const standby = await openReplicas();
   const readCommit = standby.source.readCommit.bind(standby.source);
   standby.source.readCommit = async (commit) =>
-    commit === standby.recorded ? Promise.reject(DOWN) : readCommit(commit);
+    commit === standby.recordedCommit ? Promise.reject(DOWN) : readCommit(commit);
   setLeader(standby.reconciler, true);
   await sync(standby);
   expect(objectWrites(standby)).toEqual([]);
-  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recorded);
+  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recordedCommit);
   // `refusals` are the errors from the API server, Git or the forge.
   expect(standby.reconciler.status.refusals[0]?.message).toContain("which the cluster records");
   standby.source.readCommit = readCommit;
-  standby.source.commit(standby.newer);
+  standby.source.commit(standby.newerFiles);
   await sync(standby);
   expect([standby.reconciler.status.inSync, objectWrites(standby)]).toEqual([true, []]);
 });
@@ -61,7 +61,7 @@ test("a pass that began before the Lease was acquired writes nothing", async () 
   standby.cluster.onRequest = () => setLeader(standby.reconciler, true);
   await sync(standby);
   expect([standby.reconciler.elector.isLeader, objectWrites(standby)]).toEqual([true, []]);
-  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recorded);
+  expect(standby.reconciler.state.current?.content.revision).toBe(standby.recordedCommit);
 });
 
 test("a tip that was fetched before the Lease was acquired is dropped", async () => {
@@ -81,11 +81,12 @@ test("a new leader waits for a mirror that lacks the recorded commit, and warns 
     refusals: [{ code: "behind-cluster" }],
   });
   expect(standby.warnings.filter((line) => line.includes("--confirm-reset"))).toHaveLength(1);
-  standby.source.commit(standby.newer);
+  standby.source.commit(standby.newerFiles);
   await sync(standby);
   expect([standby.reconciler.status.inSync, objectWrites(standby)]).toEqual([true, []]);
 });
 
+// `relation` is what the recorded commit, which was made at 1 ms, is to the mirror's tip.
 test.each([
   { relation: "descendant", tipCommittedAtMs: 2, isApplied: false },
   { relation: "diverged", tipCommittedAtMs: 1, isApplied: false },
@@ -97,18 +98,18 @@ test.each([
   "a new leader applies a mirror's tip only if it is newer than the recorded commit: %j",
   async ({ relation, tipCommittedAtMs, isApplied }) => {
     const standby = await openReplicas({ mirror: true });
-    const { source, reconciler, recorded } = standby;
-    source.commit(standby.newer);
+    const { source, reconciler, recordedCommit } = standby;
+    source.commit(standby.newerFiles);
     source.commit(OLD_FILES);
     source.relation = relation;
     source.readCommit = async (commit) => ({
       message: "",
       author: "",
-      committedAtMs: commit === recorded ? 1 : tipCommittedAtMs,
+      committedAtMs: commit === recordedCommit ? 1 : tipCommittedAtMs,
     });
     setLeader(reconciler, true);
     await reconciler.pass();
-    expect(reconciler.status.revision).toBe(recorded);
+    expect(reconciler.status.revision).toBe(recordedCommit);
     await sync(standby);
     expect([reconciler.status.inSync, objectWrites(standby).length > 0]).toEqual([
       isApplied,
@@ -117,12 +118,12 @@ test.each([
   },
 );
 
-test("only a valid tip can be confirmed", async () => {
-  const { source, reconciler, recorded } = await openReplicas();
-  expect(await confirmReset(reconciler, recorded)).toBe(false);
+test("--confirm-reset changes the recorded commit only for a valid tip", async () => {
+  const { source, reconciler, recordedCommit } = await openReplicas();
+  expect(await confirmReset(reconciler, recordedCommit)).toBe(false);
   await confirmReset(reconciler, source.commit({ "x.yaml": "kind: [" }));
   reconciler.state.invalidate();
-  expect((await reconciler.state.read()).content.revision).toBe(recorded);
+  expect((await reconciler.state.read()).content.revision).toBe(recordedCommit);
 });
 
 test.each(["descendant", "diverged", "unknown"])(

@@ -69,18 +69,18 @@ describe("SourceTracker.fetch", () => {
 describe("SourceTracker.activate", () => {
   test("a valid tip becomes active", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(VALID_FILES);
+    const goodCommit = fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(short(good));
+    expect(describeSource(fake)).toBe(short(goodCommit));
   });
 
   test("an invalid tip leaves the last good revision active", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(VALID_FILES);
+    const goodCommit = fake.source.commit(VALID_FILES);
     await activateTip(fake);
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, 1 problem`);
+    expect(describeSource(fake)).toBe(`${short(goodCommit)}, 1 problem`);
   });
 
   test("an invalid tip is parsed once", async () => {
@@ -104,13 +104,13 @@ describe("SourceTracker.activate", () => {
 
   test("the errors of an invalid tip are cleared when the branch is reset to the good commit", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(VALID_FILES);
+    const goodCommit = fake.source.commit(VALID_FILES);
     await activateTip(fake);
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
     fake.source.commit(VALID_FILES);
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(short(good));
+    expect(describeSource(fake)).toBe(short(goodCommit));
   });
 
   test("no revision is active if none was valid", async () => {
@@ -122,51 +122,51 @@ describe("SourceTracker.activate", () => {
 
   test("the active revision stays while the remote is down", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(VALID_FILES);
+    const goodCommit = fake.source.commit(VALID_FILES);
     await activateTip(fake);
     fake.source.commit(NEWER_FILES);
     fake.source.error = REMOTE_DOWN;
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(goodCommit)}, error: unreachable`);
   });
 
   test("the active revision stays if the remote fails between fetching the tip and reading its files", async () => {
     const fake = openFakeStack();
-    const good = fake.source.commit(VALID_FILES);
+    const goodCommit = fake.source.commit(VALID_FILES);
     await activateTip(fake);
     fake.source.commit(NEWER_FILES);
     await fake.reconciler.source.fetch();
     fake.source.error = REMOTE_DOWN;
     await fake.reconciler.source.activate();
-    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(goodCommit)}, error: unreachable`);
   });
 });
 
-/** A restarted stack whose state ConfigMap records the valid commit `good`. */
-async function openRestarted(): Promise<{ readonly fake: FakeStack; readonly good: string }> {
+/** A restarted stack whose state ConfigMap records the valid commit `goodCommit`. */
+async function openRestarted(): Promise<{ readonly fake: FakeStack; readonly goodCommit: string }> {
   const before = openFakeStack();
-  const good = before.source.commit(VALID_FILES);
+  const goodCommit = before.source.commit(VALID_FILES);
   await activateTip(before);
-  await before.reconciler.state.write(() => ({ revision: good }));
-  return { fake: openFakeStack({ reuseFrom: before }), good };
+  await before.reconciler.state.write(() => ({ revision: goodCommit }));
+  return { fake: openFakeStack({ reuseFrom: before }), goodCommit };
 }
 
 describe("SourceTracker.activate after a restart", () => {
   test("an invalid tip activates the recorded revision", async () => {
-    const { fake, good } = await openRestarted();
+    const { fake, goodCommit } = await openRestarted();
     fake.source.commit(INVALID_FILES);
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, 1 problem`);
+    expect(describeSource(fake)).toBe(`${short(goodCommit)}, 1 problem`);
   });
 
   test("a failed fetch activates the recorded revision if its commit is still readable", async () => {
-    const { fake, good } = await openRestarted();
+    const { fake, goodCommit } = await openRestarted();
     fake.source.onRequest = (line) => {
       // "tip" is the request for the newest commit of the branch.
       if (line === "tip") throw REMOTE_DOWN;
     };
     await activateTip(fake);
-    expect(describeSource(fake)).toBe(`${short(good)}, error: unreachable`);
+    expect(describeSource(fake)).toBe(`${short(goodCommit)}, error: unreachable`);
   });
 
   test("nothing is active if the recorded commit is lost too, and the error reports that", async () => {
@@ -195,13 +195,13 @@ describe("a tip that does not descend from the active revision", () => {
     "relation of the previous revision to the tip: $relation; warnings: $warnings",
     async ({ relation, warnings }) => {
       const fake = openFakeStack();
-      const good = fake.source.commit(VALID_FILES);
+      const goodCommit = fake.source.commit(VALID_FILES);
       await pass(fake);
       const newerCommit = fake.source.commit(NEWER_FILES);
       fake.source.relation = relation;
       await pass(fake);
       await pass(fake);
-      const [next, previous] = [short(newerCommit), short(good)];
+      const [next, previous] = [short(newerCommit), short(goodCommit)];
       expect(describeSource(fake)).toBe(next);
       expect(fake.warnings).toEqual(
         warnings.map(
@@ -213,8 +213,8 @@ describe("a tip that does not descend from the active revision", () => {
   );
 
   test("causes a warning after a restart with a different repository", async () => {
-    const { fake, good } = await openRestarted();
-    fake.source.removeCommit(good);
+    const { fake, goodCommit } = await openRestarted();
+    fake.source.removeCommit(goodCommit);
     fake.source.commit(NEWER_FILES);
     await pass(fake);
     expect(fake.warnings).toEqual([

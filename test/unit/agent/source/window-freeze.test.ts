@@ -32,13 +32,13 @@ async function startBeforeFreeze() {
     return commit;
   }
   await advanceTo("2026-10-24T22:59:00Z");
-  const first = await push("1");
+  const firstCommit = await push("1");
   let running = runFakeStack(fake);
   await clock.advance(5000);
   return {
     clock,
     cluster,
-    first,
+    firstCommit,
     advanceTo,
     push,
     stack: () => fake.reconciler,
@@ -66,12 +66,12 @@ test("a freeze holds a change across a restart and a daylight-saving change, and
   const agent = await startBeforeFreeze();
   await agent.advanceTo("2026-10-24T23:00:00Z");
   await agent.push("2");
-  const held = { inSync: false, revision: agent.first, window: { opensAt: OPENS_AT } };
-  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", held]);
+  const heldStatus = { inSync: false, revision: agent.firstCommit, window: { opensAt: OPENS_AT } };
+  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", heldStatus]);
 
   await agent.restart();
   await agent.editA();
-  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", held]);
+  expect([agent.values(), agent.stack().status]).toMatchObject(["1 1", heldStatus]);
 
   await agent.advanceTo("2026-10-25T02:59:59Z");
   expect(agent.values()).toBe("1 1");
@@ -98,7 +98,7 @@ test("a rollout that has begun finishes in a freeze, after a restart and despite
   expect(agent.stack().status.window).toMatchObject({ opensAt: OPENS_AT });
 });
 
-test("a freeze allows an override and a rollback, but not the resume after it", async () => {
+test("a freeze allows an override and a rollback, but a resume applies the tip only after the freeze", async () => {
   const agent = await startBeforeFreeze();
   await agent.advanceTo("2026-10-25T00:30:00Z");
   await agent.push("2", "Fix it\n\nLockstep-Override-Window: shop");

@@ -12,7 +12,7 @@ import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 const WEB = keyFrom("ConfigMap/shop/web");
 
 /** Runs two stacks. `apps` depends on `infra`, which notices commits only on its schedule. */
-async function startStacks(where: string) {
+async function startStacks(infraLocation: string) {
   const registry = new StackRegistry();
   const source = new FakeSource();
   const infra = openFakeStack({
@@ -20,13 +20,16 @@ async function startStacks(where: string) {
     registry,
     sibling: { name: "apps", source },
   });
-  const options = {
+  const appsOptions = {
     name: "apps",
     config: ["dependsOn: [infra]"],
     reuseFrom: { ...infra, source },
     sibling: { name: "infra", source: infra.source },
   };
-  const apps = openFakeStack({ ...options, ...(where === "this process" && { registry }) });
+  const apps = openFakeStack({
+    ...appsOptions,
+    ...(infraLocation === "this process" && { registry }),
+  });
   const { cluster, clock } = infra;
   infra.source.watch = () => () => undefined;
   cluster.put({
@@ -58,9 +61,9 @@ async function startStacks(where: string) {
     clock,
     commit,
     loops,
-    options,
+    appsOptions,
     writes: () => cluster.writes().filter((line) => line.includes("/shop/")),
-    reasons: () =>
+    webBlockers: () =>
       apps.reconciler.status.objects
         .find(({ id }) => id === WEB)
         ?.blockers.map(({ to, reason }) => `${to} ${reason}`),
@@ -69,9 +72,9 @@ async function startStacks(where: string) {
 
 describe.each(["this process", "another replica"])(
   "a stack's dependsOn target that runs in %s",
-  (where) => {
+  (infraLocation) => {
     test("rolls out first, even if the dependent fetches the commit earlier", async () => {
-      const { apps, clock, commit, loops, writes } = await startStacks(where);
+      const { apps, clock, commit, loops, writes } = await startStacks(infraLocation);
       commit("2");
       await clock.advance(10_000);
       loops.infra.fireSchedule();
@@ -90,8 +93,8 @@ describe.each(["this process", "another replica"])(
     ])(
       "holds changes and prunes, but not reverts, while its commit is %s",
       async (fault, reason) => {
-        const { apps, infra, cluster, clock, commit, loops, reasons, writes } =
-          await startStacks(where);
+        const { apps, infra, cluster, clock, commit, loops, webBlockers, writes } =
+          await startStacks(infraLocation);
         commit("2");
         if (fault === "invalid") {
           infra.source.commit({ "db.yaml": "apiVersion: v1\nkind: ConfigMap\n" });
@@ -107,7 +110,7 @@ describe.each(["this process", "another replica"])(
         loops.infra.fireSchedule();
         await clock.advance(10_000);
         expect(writes()).toEqual([]);
-        expect(reasons()).toEqual([`Stack/infra ${reason}`]);
+        expect(webBlockers()).toEqual([`Stack/infra ${reason}`]);
         expect(apps.reconciler.hasFinished).toBe(fault !== "slow");
 
         cluster.put(editObject(cluster.objects.get(WEB) ?? {}, "person", { data: { x: "edit" } }));
@@ -125,7 +128,7 @@ describe.each(["this process", "another replica"])(
     );
 
     test("is not read while the dependent has nothing to write", async () => {
-      const { cluster, clock, infra, loops } = await startStacks(where);
+      const { cluster, clock, infra, loops } = await startStacks(infraLocation);
       infra.source.requests.length = 0;
       loops.apps.fireSchedule();
       await clock.advance(120_000);
@@ -134,18 +137,18 @@ describe.each(["this process", "another replica"])(
   },
 );
 
-test("a dependency that waits for a held object is reported as a cycle", async () => {
-  const { infra, clock, commit, reasons } = await startStacks("this process");
+test("a dependency that waits for an object of its dependent is reported as a cycle", async () => {
+  const { infra, clock, commit, webBlockers } = await startStacks("this process");
   commit("2");
   infra.source.commit({
     "db.yaml": configMapText("db", "2", "{ lockstep.dev/after: ConfigMap/shop/only-2 }"),
   });
   await clock.advance(10_000);
-  expect(reasons()).toEqual(["Stack/infra Cycle"]);
+  expect(webBlockers()).toEqual(["Stack/infra Cycle"]);
 });
 
 test("a status that the dependency's new leader has not checked yet is not trusted", async () => {
-  const { apps, cluster, clock, loops, reasons } = await startStacks("another replica");
+  const { apps, cluster, clock, loops, webBlockers } = await startStacks("another replica");
   await loops.infra.stop();
   cluster.remove("ConfigMap/shop/db");
   const time = "2100-01-01T00:00:00Z";
@@ -155,30 +158,30 @@ test("a status that the dependency's new leader has not checked yet is not trust
   });
   apps.source.commit({ "web.yaml": configMapText("web", "2") });
   await clock.advance(5_000);
-  expect(reasons()).toEqual(["Stack/infra RollingOut"]);
+  expect(webBlockers()).toEqual(["Stack/infra RollingOut"]);
 });
 
 test("the stored status of a dependency without a leader is not trusted", async () => {
-  const { apps, cluster, clock, loops, reasons } = await startStacks("another replica");
+  const { apps, cluster, clock, loops, webBlockers } = await startStacks("another replica");
   await loops.infra.stop();
   cluster.remove("Lease.coordination.k8s.io/agents/lockstep-infra");
   cluster.remove("ConfigMap/shop/db");
   apps.source.commit({ "web.yaml": configMapText("web", "2") });
   await clock.advance(5_000);
-  expect(reasons()).toEqual(["Stack/infra Stalled"]);
+  expect(webBlockers()).toEqual(["Stack/infra Stalled"]);
 });
 
 test.each([
   ["1", "apply"],
   ["2", "hold"],
 ])(
-  "a plan of a commit that changes the dependency's value from 1 to %s has the action %s",
+  "if the dependency has the value 1 live and %s in Git, the dependent's plan has the action %s",
   async (value, action) => {
-    const { commit, infra, loops, options, cluster } = await startStacks("another replica");
+    const { commit, infra, loops, appsOptions, cluster } = await startStacks("another replica");
     await Promise.all([loops.apps.stop(), loops.infra.stop()]);
     commit("2");
     infra.source.commit({ "renamed.yaml": configMapText("db", value) });
-    const { objects } = await previewStack(openFakeStack(options).reconciler);
+    const { objects } = await previewStack(openFakeStack(appsOptions).reconciler);
     expect(objects.map((each) => each.action)).toEqual([action, action]);
     expect(cluster.writes()).toEqual([]);
   },
@@ -190,14 +193,14 @@ test.each([
 ])(
   "%i ms after the rollout, a one-shot sync still waits for an unserved kind: %s",
   async (delayMs, isWaiting) => {
-    const { apps, cluster, clock, reasons } = await startStacks("this process");
+    const { apps, cluster, clock, webBlockers } = await startStacks("this process");
     cluster.unservedKinds.add("Boat.sea.example");
     apps.source.commit({
       "web.yaml": configMapText("web", "1"),
       "boat.yaml": "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }",
     });
     await clock.advance(delayMs);
-    expect(reasons()).toEqual([]);
+    expect(webBlockers()).toEqual([]);
     expect(apps.reconciler.hasFinished).toBe(!isWaiting);
   },
 );

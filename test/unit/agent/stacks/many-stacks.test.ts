@@ -40,7 +40,7 @@ test("a first sync, a new image and a revert do not list the other stacks", asyn
   expect(all).not.toHaveBeenCalled();
 });
 
-test("a prune costs an untouched child no pass", async () => {
+test("a prune in one child causes no pass of another child", async () => {
   const agent = await runParent(APPS);
   await agent.push({ "apps/a/old.yaml": null });
   expect(agent.cluster.objects.has(keyFrom("ConfigMap/a/old"))).toBe(false);
@@ -52,6 +52,7 @@ test("a Git error during one child's prune is not reported on an untouched child
   const source = agent.repository("prod");
   let fetches = 0;
   source.onRequest = (line) => {
+    // "tip" is the request for the newest commit of the branch.
     if (line === "tip") fetches += 1;
     source.error =
       line === "tip" && fetches > 1 ? new SourceError("unreachable", "down") : undefined;

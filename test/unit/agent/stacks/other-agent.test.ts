@@ -38,12 +38,12 @@ function filesWith(object: JsonObject): Record<string, string> {
 
 async function runBesideTool(
   live: readonly JsonObject[],
-  keys: JsonObject = {},
+  stackSettings: JsonObject = {},
   files = filesWith(settingsConfigMap("a")),
 ) {
   const agent = runFakeManager();
   for (const each of live) agent.cluster.put(each);
-  const parent = await runParent(files, { children: { from: ["flux"] }, ...keys }, agent);
+  const parent = await runParent(files, { children: { from: ["flux"] }, ...stackSettings }, agent);
   async function put(object: JsonObject): Promise<void> {
     agent.cluster.put(object);
     await agent.clock.advance(1_000);
@@ -57,7 +57,7 @@ async function runBesideTool(
 }
 
 describe("a stack that reads Flux's objects", () => {
-  test("observes while Flux runs, starts when it stops, and observes again when it returns", async () => {
+  test("observes while Flux runs, is enforced when Flux stops, and observes again when Flux returns", async () => {
     const { has, live, push, put, statusOf } = await runBesideTool([
       ROOT_KUSTOMIZATION,
       RUNNING_CONTROLLER,
@@ -107,7 +107,7 @@ describe("a stack that reads Flux's objects", () => {
     expect(has("ConfigMap/shop/settings")).toBe(true);
   });
 
-  test("while Flux runs, writes nothing for a mode annotation or a child", async () => {
+  test("while Flux runs, writes neither an object annotated with mode: enforce nor the objects of a child", async () => {
     const { has } = await runBesideTool(
       [ROOT_KUSTOMIZATION, fluxController("kustomize-controller-shard1", 1)],
       { children: { from: ["flux"], folders: ["/apps/*"] } },
@@ -233,7 +233,7 @@ test.each([
   ["true", true],
   ["false", false],
 ])(
-  "skip-reconcile: %s on its Application decides whether a stack is enforced",
+  "with skip-reconcile: %s on its Application, a stack is enforced: %s",
   async (value, isEnforced) => {
     const application = {
       apiVersion: "argoproj.io/v1",
@@ -304,10 +304,10 @@ describe("a Kustomization's child", () => {
     "releases, and does not delete, the Flux objects that it applied before, if Git %s",
     async (_, changes) => {
       const labels = { "app.kubernetes.io/part-of": "flux" };
-      const installation = JSON.stringify(settingsConfigMap("a", { name: "flux", labels }));
+      const fluxInstallationText = JSON.stringify(settingsConfigMap("a", { name: "flux", labels }));
       const agent = runFakeManager();
       agent.cluster.namespaces.add("flux-system");
-      const files = { ...FILES, "clusters/prod/own.yaml": installation };
+      const files = { ...FILES, "clusters/prod/own.yaml": fluxInstallationText };
       const parent = await runParent(files, { children: { from: ["lockstep"] } }, agent);
       const ids = [
         "GitRepository.source.toolkit.fluxcd.io/flux-system/flux-system",
@@ -336,11 +336,12 @@ describe("a Kustomization's child", () => {
   );
 });
 
+// Git has the value "a". In the writes, `+` is a create and `~` an update.
 test.each([
   ["a", ["~configmaps/settings"]],
   ["older", ["+jobs/migrate", "~configmaps/settings"]],
 ])(
-  "a take-over runs hooks only for content that the tool has not applied (%s)",
+  "a take-over runs hooks only for content that the other tool has not applied (live value: %s)",
   async (value, writes) => {
     const stack = new FakeHookStack(["children: { from: [flux] }"]);
     const annotations = { "meta.helm.sh/release-name": "shop" };
@@ -374,9 +375,15 @@ test("the status shows a hook as done only once it has run", async () => {
 test("Flux's Namespace has no drift after the take-over, and is never pruned", async () => {
   const labels = { "app.kubernetes.io/part-of": "flux" };
   const namespace = { apiVersion: "v1", kind: "Namespace", metadata: { name: "gitops", labels } };
-  const marked = withMetadata(namespace, { labels: FLUX_LABELS });
+  const labelledNamespace = withMetadata(namespace, { labels: FLUX_LABELS });
   const { has, push, statusOf } = await runBesideTool(
-    [applyObject(applyObject(undefined, namespace, "flux"), marked, "kustomize-controller")],
+    [
+      applyObject(
+        applyObject(undefined, namespace, "flux"),
+        labelledNamespace,
+        "kustomize-controller",
+      ),
+    ],
     { prune: { allowKinds: ["Namespace"] } },
     {
       ...filesWith(settingsConfigMap("a")),

@@ -70,17 +70,17 @@ describe("a prune confirmation", () => {
 
   test("in a commit message applies only to that commit", async () => {
     const fake = openFakeStack();
-    const confirmed = fake.source.commit(A_FILES);
+    const confirmedCommit = fake.source.commit(A_FILES);
     fake.source.readCommit = async (commit) => ({
       author: "someone",
-      message: commit === confirmed ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
+      message: commit === confirmedCommit ? "Drop\n\nLockstep-Confirm-Prune: shop" : "Change",
     });
     const confirmedPlan = await planOnce(fake);
     fake.source.commit({ "a.yaml": configMapText("a", "2") });
     const laterPlan = await planOnce(fake);
     expect([laterPlan.snapshot.confirmedPrune, confirmedPlan.snapshot.confirmedPrune]).toEqual([
       "",
-      confirmed,
+      confirmedCommit,
     ]);
   });
 });
@@ -154,7 +154,7 @@ describe("the state ConfigMap of a stack's previous name", () => {
   test.each(["labels", "annotations"])(
     "is neither used nor deleted if it lacks our %s",
     async (key) => {
-      const fake = await openRenamed(without(key));
+      const fake = await openRenamed(withoutMetadataField(key));
       await fake.reconciler.state.deleteEarlierStates(() => true);
       expect(fake.cluster.writes()).toEqual([]);
       expect(fake.reconciler.state.current?.content.revision).toBe("");
@@ -174,22 +174,22 @@ describe("SourceTracker.activate", () => {
     const fake = openFakeStack();
     const first = fake.source.commit(A_FILES);
     await fake.reconciler.source.fetch();
-    let running = 0;
-    let maxRunning = 0;
+    let runningReads = 0;
+    let maxRunningReads = 0;
     fake.source.onRequest = async (line) => {
       if (!line.startsWith("tree")) return;
-      running += 1;
-      maxRunning = Math.max(maxRunning, running);
+      runningReads += 1;
+      maxRunningReads = Math.max(maxRunningReads, runningReads);
       await Promise.resolve();
       await Promise.resolve();
-      running -= 1;
+      runningReads -= 1;
     };
     const activations = [fake.reconciler.source.activate()];
     const second = fake.source.commit({ "a.yaml": configMapText("a", "2") });
     fake.reconciler.source.observeTip(second);
     activations.push(fake.reconciler.source.activate());
     await Promise.all(activations);
-    expect([maxRunning, first === second, fake.reconciler.source.desired?.revision]).toEqual([
+    expect([maxRunningReads, first === second, fake.reconciler.source.desired?.revision]).toEqual([
       1,
       false,
       second,
@@ -230,6 +230,6 @@ async function openRenamed(change: (live: JsonObject) => JsonObject): Promise<Fa
   return fake;
 }
 
-function without(key: string): (live: JsonObject) => JsonObject {
+function withoutMetadataField(key: string): (live: JsonObject) => JsonObject {
   return (live) => ({ ...live, metadata: { ...metadataOf(live), [key]: {} } });
 }

@@ -66,7 +66,7 @@ describe("writeAhead", () => {
     expect(cluster.writes()).toEqual([APPLY, APPLY]);
   });
 
-  test("records the commit before it is applied, and clears the previous commit's confirmation", async () => {
+  test("records the commit before it is applied, and clears the previous commit's prune confirmation", async () => {
     const { reconciler, cluster } = openFakeStack();
     const ids = [idFrom("ConfigMap/shop/a")];
     await writeAhead(reconciler, { ids, revision: "c0ffee" });

@@ -9,14 +9,14 @@ import { type FakeStack, openFakeStack } from "../../../support/agent/fake-stack
 import { runFakeCommand } from "../../../support/cli/fake-command.ts";
 import { rolloutRecords } from "../../../support/rollout/records.ts";
 
-const HISTORY = { config: ["reports: { history: true }"] };
-const FORGE = {
+const WITH_HISTORY = { config: ["reports: { history: true }"] };
+const WITH_FORGE = {
   config: [
     "reports: { pullRequest: { forge: gitea, api: https://git.example/api/v1, tokenFile: /t } }",
   ],
 };
 
-async function withRecords(records: readonly RolloutRecord[]): Promise<FakeStack> {
+async function openStackWithRecords(records: readonly RolloutRecord[]): Promise<FakeStack> {
   const fake = openFakeStack();
   await fake.reconciler.state.write(() => ({ rollouts: serializeRollouts(records) }));
   await openHistoryBranch(fake.reconciler.setup).append(records, fake.reconciler.setup.config);
@@ -24,7 +24,7 @@ async function withRecords(records: readonly RolloutRecord[]): Promise<FakeStack
   return fake;
 }
 
-async function readJson(fake: FakeStack, limit: number, options = HISTORY) {
+async function readJson(fake: FakeStack, limit: number, options = WITH_HISTORY) {
   const { code, stdout } = await runFakeCommand(fake, `history -o json --limit ${limit}`, options);
   expect(code).toBe(0);
   return historyDocumentSchema.parse(JSON.parse(stdout)).stacks[0];
@@ -37,13 +37,13 @@ test("the text names the newest and the last good commit, and why a rollout fail
     cause: "Deployment.apps/shop/api: pod api-1: ImagePullBackOff",
     held: ["Deployment.apps/shop/web"],
   } as const;
-  const fake = await withRecords([
+  const fake = await openStackWithRecords([
     { ...fourth, ...failure, subject: "Release \u001B[2J" },
     { ...first, number: 3, start: third.start, end: third.end, trigger: "rollback", versions: [] },
     { ...second, startedHooks: true },
     { ...first, trigger: "found", versions: [] },
   ]);
-  const { stdout } = await runFakeCommand(fake, "history shop", FORGE);
+  const { stdout } = await runFakeCommand(fake, "history shop", WITH_FORGE);
   expect(stdout).toMatchInlineSnapshot(`
     "shop
       newest:    4b22777 failed 0s ago: Release \\u001b[2J
@@ -68,7 +68,7 @@ test("the text names the newest and the last good commit, and why a rollout fail
 });
 
 test("`history` reads the report branch only if more rollouts are requested than the state ConfigMap holds", async () => {
-  const fake = await withRecords(rolloutRecords(130));
+  const fake = await openStackWithRecords(rolloutRecords(130));
   expect((await readJson(fake, 20))?.rollouts).toHaveLength(20);
   expect(fake.reportBranch.requests).toEqual([]);
   expect(await readJson(fake, 125)).toMatchObject({ rollouts: rolloutRecords(130).slice(0, 125) });
@@ -77,11 +77,11 @@ test("`history` reads the report branch only if more rollouts are requested than
 });
 
 test("`history` says why older rollouts are missing", async () => {
-  const fake = await withRecords(rolloutRecords(30));
+  const fake = await openStackWithRecords(rolloutRecords(30));
   expect((await readJson(fake, 21, { config: [] }))?.incomplete?.code).toBe("not-recorded");
   fake.reportBranch.error = new SourceError("unreachable", "connection refused");
   expect((await readJson(fake, 21))?.rollouts).toHaveLength(20);
-  expect((await runFakeCommand(fake, "history --limit 21", HISTORY)).stdout).toContain(
+  expect((await runFakeCommand(fake, "history --limit 21", WITH_HISTORY)).stdout).toContain(
     "warning: only the cluster's records are shown; cannot read the report branch: connection refused",
   );
 });
@@ -91,8 +91,11 @@ test("a stack without rollouts says so", async () => {
   expect(stdout).toBe("shop: no rollout is recorded yet\n");
 });
 
-test.each(["0", "-1", "1.5", "all", "", "100001"])("--limit %j is one error", (limit) => {
-  expect(parseArguments(["history", "--limit", limit], "")).toMatchObject({
-    problems: [{ where: "--limit" }],
-  });
-});
+test.each(["0", "-1", "1.5", "all", "", "100001"])(
+  "--limit %j is rejected with one error",
+  (limit) => {
+    expect(parseArguments(["history", "--limit", limit], "")).toMatchObject({
+      problems: [{ where: "--limit" }],
+    });
+  },
+);

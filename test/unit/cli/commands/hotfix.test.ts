@@ -45,12 +45,12 @@ test.each([
   ["--for soon", "--for"],
   ["--end --for 2h", "--for"],
   ["--end --reason x", "--reason"],
-])("hotfix %s is one error", (options, where) => {
+])("hotfix %s is rejected with one error", (options, where) => {
   const parsed = parseArguments(`hotfix deploy/web ${options}`.split(" "), "0.0.0");
   expect(parsed).toMatchObject({ ok: false, problems: [{ where }] });
 });
 
-test("an object that the user may not read in any namespace is forbidden, not missing", async () => {
+test("an object that the user may not read is reported as forbidden, not as missing", async () => {
   const fake = await openSyncedStack(FILES);
   const denied = { kind: "unreadable", reason: "cannot get configmaps" };
   fake.cluster.readMany = async () => new Map([["ConfigMap/shop/a", denied]]);

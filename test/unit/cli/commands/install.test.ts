@@ -8,12 +8,12 @@ const config = ['children: { folders: ["/apps/*"] }'];
 function openWithInvalidChild() {
   const fake = openFakeStack();
   const files = { "apps/web/a.yaml": configMapText("a", "1") };
-  const good = fake.source.commit({ ...files, "apps/db/b.yaml": configMapText("b", "1") });
+  const validCommit = fake.source.commit({ ...files, "apps/db/b.yaml": configMapText("b", "1") });
   fake.source.commit({ ...files, "apps/db/b.yaml": "kind: [" });
-  return { fake, good };
+  return { fake, validCommit };
 }
 
-test("an invalid child that has never run leaves the others their roles", async () => {
+test("if an invalid child has never run, install warns and prints the roles of the other stacks", async () => {
   const { fake } = openWithInvalidChild();
   const { code, stdout, stderr } = await runFakeCommand(fake, "install", { config });
   expect(code).toBe(0);
@@ -21,11 +21,13 @@ test("an invalid child that has never run leaves the others their roles", async 
   expect(stderr).toMatch(/do not cover stack db.*apps\/db\/b.yaml/);
 });
 
-test("an invalid child that has run stops install, unless --ref covers it", async () => {
-  const { fake, good } = openWithInvalidChild();
-  fake.cluster.put(configMapManifest("lockstep-db", { revision: good }, { namespace: "agents" }));
+test("if an invalid child has run, install fails, unless --ref names a commit where the child is valid", async () => {
+  const { fake, validCommit } = openWithInvalidChild();
+  fake.cluster.put(
+    configMapManifest("lockstep-db", { revision: validCommit }, { namespace: "agents" }),
+  );
   const { code, stdout, stderr } = await runFakeCommand(fake, "install", { config });
   expect([code, stdout]).toEqual([2, ""]);
   expect(stderr).toMatch(/stack db .* would lose its rights; expected a fix .* --ref/);
-  expect((await runFakeCommand(fake, `install --ref ${good}`, { config })).code).toBe(0);
+  expect((await runFakeCommand(fake, `install --ref ${validCommit}`, { config })).code).toBe(0);
 });

@@ -5,10 +5,11 @@ import { stackStatus } from "../../../support/documents/status-builder.ts";
 test.each([
   ["working-tree", "working-tree"],
   ["committed", stackStatus().revision],
-] as const)("the plan of a %s folder names the revision %s", (adHoc, revision) => {
+] as const)("the plan of a folder that is read as %s shows the revision %s", (adHoc, revision) => {
   expect(rewordAdHocPlan(stackStatus(), { adHoc }, false).revision).toBe(revision);
 });
 
+// The last argument of `rewordAdHocPlan` says whether --from was given.
 test.each([
   ["a.example:5000 in the stack's source.allowHosts", "--allow-host a.example:5000"],
   ["its URL in children.allow.repositories, in the agent's configuration", "--allow-host"],

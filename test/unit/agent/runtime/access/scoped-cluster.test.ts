@@ -19,6 +19,7 @@ import {
   namesIn,
 } from "../../../../support/cluster/config-maps.ts";
 
+/** Parses a configuration with one stack for each argument, which holds that stack's settings in YAML. */
 function configOf(...stacks: string[]) {
   const entries = stacks.map(
     (keys, index) => `{ name: s${index}, source: { url: s${index}.git }, ${keys} }`,
@@ -85,10 +86,10 @@ test("a cluster-wide selection covers only the allowed namespaces", async () => 
 });
 
 test("the watch of each namespace catches up with a write independently", () => {
-  const [fast, slow] = [new FakeCluster(), new FakeCluster()];
+  const [upToDateCluster, laggingCluster] = [new FakeCluster(), new FakeCluster()];
   const fake = new FakeCluster();
   fake.watch = (selection, onChange) =>
-    (selection.namespace === "a" ? fast : slow).watch(selection, onChange);
+    (selection.namespace === "a" ? upToDateCluster : laggingCluster).watch(selection, onChange);
   const watch = new ScopedCluster(fake, policyOf("allow: { namespaces: [a, b] }"), []).watch(
     CONFIG_MAPS,
     () => {},
@@ -98,7 +99,7 @@ test("the watch of each namespace catches up with a write independently", () => 
     kind: "ConfigMap",
     metadata: { namespace, name: "x", resourceVersion: "7" },
   }));
-  fast.put(inA);
+  upToDateCluster.put(inA);
   expect([hasCaughtUp(watch.state(), inA), hasCaughtUp(watch.state(), inB)]).toEqual([true, false]);
 });
 
@@ -155,13 +156,20 @@ test.each([
   ["stack", "allow: { namespaces: [shop] }", []],
   ["child", "", []],
   ["child", "serviceAccount: a", ["permissions"]],
-])("a %s with `%s` that may list only in its namespace warns about %j", (kind, keys, subjects) => {
-  const parent = kind === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
-  const [fake, allowing, denying] = [new FakeCluster(), new FakeCluster(), new FakeCluster()];
-  denying.unlistableKinds.add("ConfigMap");
-  fake.watch = (selection, onChange) =>
-    (selection.namespace === "" ? denying : allowing).watch(selection, onChange);
-  const cluster = new ScopedCluster(fake, policyOf(keys, parent), ["shop"]);
-  expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
-  expect(cluster.findWarnings().map(({ where }) => where)).toEqual(subjects);
-});
+])(
+  "a %s with `%s` that may list only in its namespace warns about %j",
+  (kind, keys, warningSubjects) => {
+    const parent = kind === "child" ? { name: "prod", lineage: ["prod"] } : undefined;
+    const [fake, allowingCluster, denyingCluster] = [
+      new FakeCluster(),
+      new FakeCluster(),
+      new FakeCluster(),
+    ];
+    denyingCluster.unlistableKinds.add("ConfigMap");
+    fake.watch = (selection, onChange) =>
+      (selection.namespace === "" ? denyingCluster : allowingCluster).watch(selection, onChange);
+    const cluster = new ScopedCluster(fake, policyOf(keys, parent), ["shop"]);
+    expect(cluster.watch(CONFIG_MAPS, () => {}).state().kind).toBe("synced");
+    expect(cluster.findWarnings().map(({ where }) => where)).toEqual(warningSubjects);
+  },
+);

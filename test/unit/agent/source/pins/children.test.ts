@@ -47,7 +47,7 @@ async function runFamily() {
 
 const ROLLED_BACK_VALUES = ["1.0.0", "good", undefined];
 
-test("a parent's rollback also rolls back its children and their declarations, until it is resumed", async () => {
+test("a parent's rollback also rolls back its children and their declarations, until the parent is resumed", async () => {
   const agent = await runFamily();
   await agent.rollBack("prod");
   expect(agent.values()).toEqual(ROLLED_BACK_VALUES);

@@ -127,7 +127,7 @@ test("a parent's commit fails if its declaration breaks a child in another repos
   ]);
 });
 
-test("a deny window keeps the declarations from before it began", async () => {
+test("during a deny window, a child keeps the declaration that it had before the window began", async () => {
   const prod = await runProd({ windows: [FREEZE] });
   await prod.push(declareWeb("a"));
   await prod.clock.advance(CLOSES_AT_MS - prod.clock.now());
@@ -135,7 +135,7 @@ test("a deny window keeps the declarations from before it began", async () => {
   expect([prod.value(), prod.statusOf("prod")?.window]).toEqual(["one a", expect.anything()]);
 });
 
-test("a parent that only observes records no declaration", async () => {
+test("a parent that only observes records no rollout for a new declaration", async () => {
   const prod = await runProd();
   await prod.install({ prod: { ...prod.prod, mode: "observe" } });
   await prod.push(declareWeb("a"));
@@ -154,24 +154,27 @@ test("a parent whose state has no rollouts, as from an earlier release, records 
 test.each([
   ["a grandchild", { "db/a.yaml": configMapText("db", "2") }],
   ["a child in another repository", declareWeb("a")],
-])("the ancestors' records are stored before the first write of %s", async (_, change) => {
-  const prod = await runProd({}, { ...child("team", PARENT), ...child("db", {}, "team") });
-  const seen: unknown[] = [];
-  // The parent's own pass is slower than its children's.
-  const { planning } = prod.stackOf("prod") ?? assert.fail();
-  const plan = planning.plan.bind(planning);
-  planning.plan = async (...parameters) => {
-    await new Promise<void>((resolve) => {
-      prod.clock.after(2_000, resolve);
-    });
-    return plan(...parameters);
-  };
-  prod.cluster.onRequest = (line) => {
-    if (line.startsWith("apply ConfigMap/shop/")) seen.push(prod.records()[0]?.commit);
-  };
-  const commit = await prod.push(change);
-  expect([seen, prod.records().length]).toEqual([[commit], 2]);
-});
+])(
+  "the top-level stack's rollout record is stored before the first write of %s",
+  async (_, change) => {
+    const prod = await runProd({}, { ...child("team", PARENT), ...child("db", {}, "team") });
+    const storedCommits: unknown[] = [];
+    // The parent's own pass is slower than its children's.
+    const { planning } = prod.stackOf("prod") ?? assert.fail();
+    const plan = planning.plan.bind(planning);
+    planning.plan = async (...parameters) => {
+      await new Promise<void>((resolve) => {
+        prod.clock.after(2_000, resolve);
+      });
+      return plan(...parameters);
+    };
+    prod.cluster.onRequest = (line) => {
+      if (line.startsWith("apply ConfigMap/shop/")) storedCommits.push(prod.records()[0]?.commit);
+    };
+    const commit = await prod.push(change);
+    expect([storedCommits, prod.records().length]).toEqual([[commit], 2]);
+  },
+);
 
 const TEAMS = {
   ...child("old", PARENT),
@@ -229,16 +232,16 @@ test("a parent whose pinned commit is lost removes no child, and is not in sync"
   ]);
 });
 
-test("a parent's leader records a declaration for a child that another replica leads", async () => {
+test("a parent's leader records a rollout for the changed declaration of a child that another replica leads", async () => {
   const prod = await runProd();
   await prod.push(declareWeb("a"));
-  const other = runFakeManager(prod.world);
+  const otherReplica = runFakeManager(prod.world);
   for (const name of prod.heldLeases) {
-    (name === "lockstep-prod" || name === "prod" ? other : prod).foreignLeases.add(name);
+    (name === "lockstep-prod" || name === "prod" ? otherReplica : prod).foreignLeases.add(name);
   }
-  await other.install({ prod: prod.prod });
+  await otherReplica.install({ prod: prod.prod });
   await prod.clock.advance(20_000);
-  const leaders = [prod.stackOf("prod"), other.stackOf("web"), prod.stackOf("web")];
+  const leaders = [prod.stackOf("prod"), otherReplica.stackOf("web"), prod.stackOf("web")];
   expect(leaders.map((each) => each?.elector.isLeader)).toEqual([true, true, false]);
   const commit = await prod.push(declareWeb("b"));
   await prod.clock.advance(20_000);

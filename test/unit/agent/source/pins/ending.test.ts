@@ -14,7 +14,7 @@ import { PLAIN_RENDERERS } from "../../../../support/agent/plain-renderers.ts";
 
 const VARS_SECRET = { kind: "Secret", name: "vars" };
 
-/** Runs `prod` with a Secret in the cluster, and a chart that obeys `helm.versionSuffix`. */
+/** Runs `prod` with a Secret and a ConfigMap `vars` in the cluster, and a chart that obeys `helm.versionSuffix`. */
 async function runProd(files: Record<string, string>, settings: JsonObject = {}) {
   const manager = runFakeManager();
   const { clock, cluster } = manager;
@@ -32,7 +32,7 @@ async function runProd(files: Record<string, string>, settings: JsonObject = {})
   };
   manager.hooks.renderers = [renderer, ...PLAIN_RENDERERS];
   let version = 0;
-  async function rotate(value: string): Promise<void> {
+  async function rotateVars(value: string): Promise<void> {
     version += 1;
     const metadata = {
       name: "vars",
@@ -44,13 +44,13 @@ async function runProd(files: Record<string, string>, settings: JsonObject = {})
     cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata, data: { X: value } });
     await clock.advance(20_000);
   }
-  await rotate("first");
+  await rotateVars("first");
   const agent = await runParent(files, { source: SOURCE_WITH_CHARTS, ...settings }, manager);
   return {
     ...agent,
-    rotate,
+    rotateVars,
     value: (name: string) => liveValue(cluster, `shop/${name}`),
-    async publish(newest: string): Promise<void> {
+    async publishChartVersion(newest: string): Promise<void> {
       registry.newest = newest;
       await agent.restart();
     },
@@ -74,11 +74,11 @@ async function runRolledBackAndRotated() {
   const prod = await runProd(parentFilesWith("good ${X}"), { substitute: { from: [VARS_SECRET] } });
   await prod.push(parentFilesWith("bad ${X}"));
   await prod.rollBack("prod");
-  await prod.rotate("second");
+  await prod.rotateVars("second");
   return prod;
 }
 
-describe("a rotated Secret", () => {
+describe("a rotated Secret or ConfigMap", () => {
   test("does not end a rollback, and neither does a later change that has no effect on the stack", async () => {
     const prod = await runRolledBackAndRotated();
     expect(prod.value("a")).toBe("good first");
@@ -103,14 +103,14 @@ describe("a rotated Secret", () => {
     expect(prod.value("a")).toBe("bad set");
   });
 
-  test("does not end a child's rollback through its declaration, but a commit does", async () => {
+  test("that a child's declaration uses does not end the child's rollback, but a commit does", async () => {
     const prod = await runProd(dbChartWith({ values: { x: "good ${X}" } }), {
       substitute: { from: [{ ...VARS_SECRET, kind: "ConfigMap" }] },
     });
     await prod.push(dbChartWith({ values: { x: "bad ${X}" } }));
     await prod.rollBack("db");
     await prod.push({ "README.md": "" });
-    await prod.rotate("second");
+    await prod.rotateVars("second");
     await prod.restart({ "README.md": "again" });
     expect(prod.value("db")).toBe("good first");
     await prod.push(dbChartWith({ values: { x: "fixed ${X}" } }));
@@ -123,9 +123,9 @@ describe("a rotated Secret", () => {
       { kind: "ConfigMap", name: "a", valuesKey: "z", targetPath: "x", optional: true },
     ];
     const prod = await runProd({ ...parentFilesWith("1"), ...dbChartWith({ valuesFrom }) });
-    await prod.rotate("bad");
+    await prod.rotateVars("bad");
     await prod.rollBack("db");
-    await prod.rotate("worse");
+    await prod.rotateVars("worse");
     expect(prod.value("db")).toBe("first");
     await prod.push({ "clusters/prod/a.yaml": configMapText("a", "fixed").replace("x:", "z:") });
     expect(prod.value("db")).toBe("fixed");
@@ -134,18 +134,18 @@ describe("a rotated Secret", () => {
 
 test("with a version range, only a chart version newer than the failed one ends a rollback", async () => {
   const prod = await runProd(dbChartWith({ values: { x: "{{version}}" } }, "1.x"));
-  await prod.publish("1.2.0");
+  await prod.publishChartVersion("1.2.0");
   await prod.rollBack("db");
   for (const version of ["1.2.0", "1.1.0", "1.2.0"]) {
-    await prod.publish(version);
+    await prod.publishChartVersion(version);
     expect([version, prod.value("db")]).toEqual([version, "1.0.0"]);
   }
-  await prod.publish("1.2.1");
+  await prod.publishChartVersion("1.2.1");
   expect([prod.value("db"), prod.statusOf("db")?.inSync]).toEqual(["1.2.1", true]);
 });
 
 test.each(["db", "prod"])(
-  "with a version suffix, another commit leaves %s rolled back",
+  "with helm.versionSuffix: commit, an unrelated commit does not end the rollback of %s",
   async (stack) => {
     const helm = { versionSuffix: "commit" };
     const prod = await runProd(dbChartWith(helm));
@@ -153,18 +153,18 @@ test.each(["db", "prod"])(
     await prod.rollBack(stack);
     await prod.push({ "README.md": "" });
     expect(prod.value("db")).toBe(`1.0.0+${prod.firstCommit}`);
-    const fix = await prod.push(dbChartWith(helm, "2.0.1"));
-    expect(prod.value("db")).toBe(`2.0.1+${fix}`);
+    const fixCommit = await prod.push(dbChartWith(helm, "2.0.1"));
+    expect(prod.value("db")).toBe(`2.0.1+${fixCommit}`);
   },
 );
 
-test("a child with its own repository keeps its commit in the parent's rollback, and can be rolled back on its own", async () => {
+test("a child with its own repository still follows that repository during the parent's rollback, and can be rolled back on its own", async () => {
   const url = "https://git.example/team/other";
   const children = { from: ["lockstep"], allow: { repositories: [url] } };
   const prod = await runProd(parentFilesWith("good"), { children });
-  const other = prod.repository("other");
-  async function pushOther(value: string, more = {}): Promise<void> {
-    other.commit({ "b.yaml": configMapText("b", value), ...more });
+  const otherRepository = prod.repository("other");
+  async function pushOther(value: string, otherFiles = {}): Promise<void> {
+    otherRepository.commit({ "b.yaml": configMapText("b", value), ...otherFiles });
     await prod.clock.advance(10_000);
   }
   function declare(X: string) {

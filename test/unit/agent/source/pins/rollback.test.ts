@@ -16,8 +16,8 @@ async function runShop(settings: JsonObject = {}) {
   const agent = runFakeManager();
   const { clock, cluster } = agent;
   const source = agent.repository("shop");
-  async function push(value: string, others: Record<string, string> = {}): Promise<string> {
-    const commit = source.commit({ "a.yaml": configMapText("a", value), ...others });
+  async function push(value: string, otherFiles: Record<string, string> = {}): Promise<string> {
+    const commit = source.commit({ "a.yaml": configMapText("a", value), ...otherFiles });
     await clock.advance(10_000);
     return commit;
   }
@@ -88,10 +88,10 @@ describe("a commit after a rollback", () => {
     ["changes another file", "bad", { "README.md": "" }, "good"],
     ["adds a comment", "bad", { "a.yaml": `# why\n${configMapText("a", "bad")}` }, "good"],
     ["is invalid", "bad", { "a.yaml": "kind: [" }, "good"],
-  ])("that %s does not end the rollback", async (_, value, others, expected) => {
+  ])("that %s does not end the rollback", async (_, value, otherFiles, expected) => {
     const shop = await runShop();
     await shop.rollBack();
-    await shop.push(value, others);
+    await shop.push(value, otherFiles);
     await shop.restart();
     expect([shop.value(), shop.status()?.rollback?.to]).toEqual([expected, shop.good]);
   });
@@ -128,6 +128,7 @@ describe("a commit after a rollback", () => {
 test("with source.mirror, only a descendant of the bad commit ends a rollback", async () => {
   const shop = await runShop({ source: { url: "https://git.example/team/shop", mirror: true } });
   await shop.rollBack();
+  // `relation` is what the bad commit is to the new tip.
   shop.source.relation = "descendant";
   await shop.push("older");
   expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["good", shop.good]);
@@ -224,14 +225,14 @@ test("a preview shows the branch tip, unless it is asked to preview a rollback",
   expect((await stack?.pass({ isPreview: true }))?.status.revision).toBe(shop.good);
 });
 
-function withValue(X: string) {
+function settingsWithVariable(X: string) {
   return { substitute: { vars: { X } } };
 }
 
 async function runWithVariables() {
-  const shop = await runShop(withValue("1"));
+  const shop = await runShop(settingsWithVariable("1"));
   await shop.push("${X}");
-  await shop.restart(withValue("2"));
+  await shop.restart(settingsWithVariable("2"));
   return shop;
 }
 
@@ -239,11 +240,11 @@ describe("variables in a rollback", () => {
   test("return to their earlier values, until they change again", async () => {
     const shop = await runWithVariables();
     await shop.rollBack();
-    await shop.restart(withValue("2"));
+    await shop.restart(settingsWithVariable("2"));
     expect(shop.value()).toBe("1");
     await shop.restart({ substitute: { vars: { X: "2", UNUSED: "1" } } });
     expect(shop.value()).toBe("1");
-    await shop.restart(withValue("3"));
+    await shop.restart(settingsWithVariable("3"));
     expect([shop.value(), shop.status()?.inSync]).toEqual(["3", true]);
   });
 
@@ -261,7 +262,7 @@ describe("variables in a rollback", () => {
     await shop.stopShop();
     shop.cluster.objects.delete(keyFrom("Secret/agents/lockstep-shop-inputs"));
     await shop.rollBack();
-    await shop.restart(withValue("2"));
+    await shop.restart(settingsWithVariable("2"));
     expect(shop.status()?.refusals[0]?.message).toMatch(/no longer stored/);
   });
 });

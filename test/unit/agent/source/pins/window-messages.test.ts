@@ -11,7 +11,7 @@ import { runReportingParent } from "../../../../support/agent/reporting-parent.t
 
 /** The fake clock starts at 00:16:40. */
 const FREEZE = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
-const WAITS = "waits for the deployment window at 1970-01-01 00:25 UTC";
+const WAITING_TEXT = "waits for the deployment window at 1970-01-01 00:25 UTC";
 
 function app(name: string, value: string) {
   return { [`apps/${name}/a.yaml`]: configMapText("a", value) };
@@ -34,10 +34,10 @@ async function runProd(settings: JsonObject = { windows: [FREEZE] }, files = {})
     stack,
     values: () => ["db/a", "web/a"].map((id) => liveValue(cluster, id)),
     notes: () => listIncidentNotes(stack().status).map((note) => noteText(note)),
-    close: async () => clock.advance(20 * 60_000 - clock.now()),
-    open: async () => clock.advance(25.5 * 60_000 - clock.now()),
+    advanceToFreeze: async () => clock.advance(20 * 60_000 - clock.now()),
+    advancePastFreeze: async () => clock.advance(25.5 * 60_000 - clock.now()),
     /** The notifications since the last call. */
-    take: () => notifications.splice(0),
+    takeNotifications: () => notifications.splice(0),
     async setRollback(isRolledBack: boolean): Promise<void> {
       if (isRolledBack) requestRollback(cluster, "prod", clock.now());
       else setStateText(cluster, "prod", "rollback", "");
@@ -49,48 +49,54 @@ async function runProd(settings: JsonObject = { windows: [FREEZE] }, files = {})
 async function runRolledBackWithHeldFix() {
   const prod = await runProd();
   await prod.push(app("web", "bad"));
-  await prod.close();
-  const fix = await prod.push(app("web", "fixed"));
-  prod.take();
+  await prod.advanceToFreeze();
+  const fixCommit = await prod.push(app("web", "fixed"));
+  prod.takeNotifications();
   await prod.setRollback(true);
-  return { ...prod, fix };
+  return { ...prod, fixCommit };
 }
 
 describe("a fix that a window holds when the stack is rolled back", () => {
-  test("is still reported as waiting, and deploys at the opening", async () => {
+  test("is still reported as waiting, and deploys when the window opens", async () => {
     const prod = await runRolledBackWithHeldFix();
-    const waits = `${prod.fix.slice(0, 7)} ${WAITS}`;
-    expect(prod.take()).toMatchObject([
-      { event: "rollback", next: expect.stringContaining(waits) },
+    const fixWaitingText = `${prod.fixCommit.slice(0, 7)} ${WAITING_TEXT}`;
+    expect(prod.takeNotifications()).toMatchObject([
+      { event: "rollback", next: expect.stringContaining(fixWaitingText) },
     ]);
     await prod.restart();
     const { status } = prod.stack();
     expect(prod.values()).toEqual(["1", "1"]);
-    expect(describeState(status).text).toMatch(new RegExp(`^rolled back to .*; ${waits}$`));
+    expect(describeState(status).text).toMatch(
+      new RegExp(`^rolled back to .*; ${fixWaitingText}$`),
+    );
     expect(describeCommits(status, 140)).toContainEqual(
-      expect.objectContaining({ commit: prod.fix, state: "pending" }),
+      expect.objectContaining({ commit: prod.fixCommit, state: "pending" }),
     );
     prod.cluster.requests.length = 0;
     await prod.clock.advance(30_000);
     expect(prod.cluster.requests).toEqual([]);
-    await prod.open();
+    await prod.advancePastFreeze();
     expect([prod.values(), prod.stack().status.inSync]).toEqual([["1", "fixed"], true]);
   });
 
-  test("does not end the rollback if it is reverted before the opening", async () => {
+  test("does not end the rollback if it is reverted in Git before the window opens", async () => {
     const prod = await runRolledBackWithHeldFix();
     await prod.push(app("web", "bad"));
     expect(prod.stack().status.window).toBeUndefined();
-    await prod.open();
+    await prod.advancePastFreeze();
     expect(prod.values()).toEqual(["1", "1"]);
   });
 
   test("is not announced as deploying after a resume", async () => {
     const prod = await runRolledBackWithHeldFix();
-    prod.take();
+    prod.takeNotifications();
     await prod.setRollback(false);
-    expect(prod.take()).toMatchObject([
-      { event: "resumed", commit: prod.firstCommit, summary: expect.stringContaining(WAITS) },
+    expect(prod.takeNotifications()).toMatchObject([
+      {
+        event: "resumed",
+        commit: prod.firstCommit,
+        summary: expect.stringContaining(WAITING_TEXT),
+      },
     ]);
   });
 });
@@ -103,7 +109,7 @@ test("the end of a suspension says that a rollback remains", async () => {
     await suspendStack(prod.stack(), suspension);
     await prod.clock.advance(10_000);
   }
-  expect(prod.take().at(-1)?.summary).toMatch(/^resumed; it stays rolled back to /);
+  expect(prod.takeNotifications().at(-1)?.summary).toMatch(/^resumed; it stays rolled back to /);
 });
 
 test("a rollout that finishes while a newer commit is held is announced at once", async () => {
@@ -113,15 +119,17 @@ test("a rollout that finishes while a newer commit is held is announced at once"
     ...app("db", "2"),
     "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
   });
-  await prod.close();
+  await prod.advanceToFreeze();
   await prod.push(app("web", "3"));
-  prod.take();
+  prod.takeNotifications();
   const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
   prod.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
   await prod.clock.advance(30_000);
-  expect(prod.take().filter(({ event }) => event === "rolled-out")).toMatchObject([{ commit }]);
+  expect(prod.takeNotifications().filter(({ event }) => event === "rolled-out")).toMatchObject([
+    { commit },
+  ]);
   await prod.restart();
-  expect(prod.take().filter(({ event }) => event === "rolled-out")).toEqual([]);
+  expect(prod.takeNotifications().filter(({ event }) => event === "rolled-out")).toEqual([]);
 });
 
 test("a new leader is not in sync in a closed window until it has fetched", async () => {
@@ -129,7 +137,7 @@ test("a new leader is not in sync in a closed window until it has fetched", asyn
     { windows: [FREEZE], children: undefined },
     { "clusters/prod/a.yaml": configMapText("a", "1") },
   );
-  await prod.close();
+  await prod.advanceToFreeze();
   await prod.push({ "clusters/prod/a.yaml": configMapText("a", "2") });
   prod.repository("prod").findTip = async () => new Promise(() => undefined);
   prod.stack().source.reset();
@@ -139,27 +147,30 @@ test("a new leader is not in sync in a closed window until it has fetched", asyn
 test.each([
   ["web", true, "stack prod holds the commit for all its children; name prod instead"],
   ["prod", false, "a window that holds the commit lacks allowOverride"],
-])("the status says why a trailer for %s has no effect", async (name, allowOverride, why) => {
-  const prod = await runProd({ windows: [{ ...FREEZE, allowOverride }] });
-  await prod.close();
-  await prod.push(app("web", "2"), `Fix\n\nLockstep-Override-Window: ${name}`);
-  expect(prod.values()).toEqual(["1", "1"]);
-  expect(prod.notes().at(-1)).toContain(`${name} has no effect, because ${why}`);
-});
+])(
+  "the status says why the trailer Lockstep-Override-Window: %s has no effect",
+  async (name, allowOverride, why) => {
+    const prod = await runProd({ windows: [{ ...FREEZE, allowOverride }] });
+    await prod.advanceToFreeze();
+    await prod.push(app("web", "2"), `Fix\n\nLockstep-Override-Window: ${name}`);
+    expect(prod.values()).toEqual(["1", "1"]);
+    expect(prod.notes().at(-1)).toContain(`${name} has no effect, because ${why}`);
+  },
+);
 
-test("a child's own window puts its parent on hold, and its sibling's release is announced", async () => {
+test("a child's own window puts its parent on hold, and its sibling's rollout is announced", async () => {
   const web = stackDocument("web", { source: { path: "apps/web" }, windows: [FREEZE] });
   const prod = await runProd({}, { "clusters/prod/web.yaml": web });
-  await prod.close();
-  prod.take();
+  await prod.advanceToFreeze();
+  prod.takeNotifications();
   const commit = await prod.push({ ...app("db", "2"), ...app("web", "2") });
   await prod.restart();
   expect(describeState(prod.stack().status).text).toMatch(/^on hold at .* 1 waiting for a window$/);
-  expect(prod.take()).toMatchObject([
+  expect(prod.takeNotifications()).toMatchObject([
     { commit, summary: expect.stringContaining("except"), details: ["not in sync: web"] },
   ]);
-  await prod.open();
-  const [last, ...others] = prod.take();
+  await prod.advancePastFreeze();
+  const [last, ...others] = prod.takeNotifications();
   expect([last?.summary, last?.unchanged, others]).toEqual([
     `rolled out commit ${commit.slice(0, 7)}`,
     undefined,
@@ -170,7 +181,7 @@ test("a child's own window puts its parent on hold, and its sibling's release is
 test("a parent's record says that a child overrode its own window", async () => {
   const web = stackDocument("web", { source: { path: "apps/web" }, windows: [FREEZE] });
   const prod = await runProd({}, { "clusters/prod/web.yaml": web });
-  await prod.close();
+  await prod.advanceToFreeze();
   await prod.push(app("web", "2"), "Fix\n\nLockstep-Override-Window: web");
   expect(prod.stack().rollouts.records[0]).toMatchObject({
     outcome: "succeeded",

@@ -26,11 +26,11 @@ async function runShop(settings: JsonObject = {}) {
     await clock.advance(10_000);
     return commit;
   }
-  const first = await push("1");
+  const firstCommit = await push("1");
   await agent.install(stacks);
   return {
     ...agent,
-    first,
+    firstCommit,
     push,
     value: (name = "a") => liveValue(cluster, `shop/${name}`),
     status: () => agent.statusOf("shop"),
@@ -46,8 +46,8 @@ async function runShop(settings: JsonObject = {}) {
 test("a deny window holds a change across a restart, still reverts drift, and applies the change when it ends", async () => {
   const shop = await runShop();
   await shop.until(CLOSES_AT_MS);
-  const harmless = await shop.push("1", { "README.md": "" });
-  expect(shop.status()).toMatchObject({ inSync: true, revision: harmless });
+  const readmeCommit = await shop.push("1", { "README.md": "" });
+  expect(shop.status()).toMatchObject({ inSync: true, revision: readmeCommit });
   const tip = await shop.push("2");
   await shop.restart();
   shop.cluster.remove("ConfigMap/shop/a");
@@ -55,7 +55,7 @@ test("a deny window holds a change across a restart, still reverts drift, and ap
   expect(shop.value()).toBe("1");
   expect(shop.status()).toMatchObject({
     inSync: false,
-    revision: harmless,
+    revision: readmeCommit,
     tip,
     window: WINDOW_STATUS,
   });
@@ -107,7 +107,7 @@ test("a rollback proceeds in a deny window, and the commit that would end the ro
   await shop.push("held");
   requestRollback(shop.cluster, "shop", shop.clock.now());
   await shop.clock.advance(10_000);
-  expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["1", shop.first]);
+  expect([shop.value(), shop.status()?.rollback?.to]).toEqual(["1", shop.firstCommit]);
   await shop.push("fixed");
   expect([shop.value(), shop.status()?.rollback?.reason, shop.status()?.window]).toEqual([
     "1",
@@ -119,7 +119,7 @@ test("a rollback proceeds in a deny window, and the commit that would end the ro
   expect([shop.value(), shop.stackOf("shop")?.source.pins.isRollback]).toEqual(["fixed", false]);
 });
 
-async function runHeld() {
+async function runWithHeldCommit() {
   const shop = await runShop();
   await shop.until(CLOSES_AT_MS);
   const commit = await shop.push("2");
@@ -132,24 +132,24 @@ describe("during a deny window", () => {
   test.each([
     [60_000, { isRolledOut: false, isHeld: true }],
     [600_000, { isRolledOut: true }],
-  ])("a wait of %i ms ends with %j", async (timeoutMs, expected) => {
-    const { stack, commit, signal, until } = await runHeld();
-    const seen: WaitProgress[] = [];
+  ])("`lockstep wait` with a timeout of %i ms ends with %j", async (timeoutMs, expected) => {
+    const { stack, commit, signal, until } = await runWithHeldCommit();
+    const progressUpdates: WaitProgress[] = [];
     const wait = waitForCommit(stack.setup, {
       commit,
       timeoutMs,
       signal,
-      onProgress: (each) => seen.push(each),
+      onProgress: (each) => progressUpdates.push(each),
     });
     await until(OPENS_AT_MS + 10_000);
     await wait;
-    expect(seen.at(-1)).toMatchObject(expected);
+    expect(progressUpdates.at(-1)).toMatchObject(expected);
   });
 
   test.each([true, false])(
     "`lockstep sync` ends at once and applies nothing (with a running agent: %s)",
     async (hasAgent) => {
-      const shop = await runHeld();
+      const shop = await runWithHeldCommit();
       const { clock, signal } = shop;
       if (!hasAgent) await shop.stop();
       const { reconciler } = openFakeStack({
@@ -186,7 +186,7 @@ describe("during a deny window", () => {
   );
 });
 
-async function runWithOther(other: JsonObject) {
+async function runWithOtherStack(other: JsonObject) {
   const shop = await runShop();
   const files = {
     "b.yaml": configMapText("b", "1"),
@@ -201,7 +201,7 @@ async function runWithOther(other: JsonObject) {
 
 describe("another stack", () => {
   test("that depends on the held stack waits for the held change, and says why", async () => {
-    const shop = await runWithOther({ dependsOn: ["shop"] });
+    const shop = await runWithOtherStack({ dependsOn: ["shop"] });
     await shop.push("2");
     shop.repository("other").commit({ ...shop.files, "b.yaml": configMapText("b", "2") });
     await shop.clock.advance(10_000);
@@ -211,8 +211,8 @@ describe("another stack", () => {
     expect(shop.stackOf("other")?.hasFinished).toBe(true);
   });
 
-  test("does not prune an object that moves to the held commit, but prunes others", async () => {
-    const shop = await runWithOther({});
+  test("does not prune an object that the held commit moves to the held stack, but prunes others", async () => {
+    const shop = await runWithOtherStack({});
     await shop.push("1", { "b.yaml": configMapText("b", "1") });
     shop.repository("other").commit({ "d.yaml": configMapText("d", "1") });
     await shop.clock.advance(30_000);
@@ -220,7 +220,7 @@ describe("another stack", () => {
   });
 });
 
-function change(value: string) {
+function bothChildrenWith(value: string) {
   const text = configMapText("a", value);
   return { "apps/db/a.yaml": text, "apps/web/a.yaml": text };
 }
@@ -234,7 +234,7 @@ describe("the children of a parent in a deny window", () => {
       dependsOn: ["db"],
     }),
   };
-  test("stay at their parent's held commit, and only the changed child is out of sync", async () => {
+  test("stay at their parent's pinned commit, and only the changed child reports the window", async () => {
     const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
     await agent.push({ "apps/db/README.md": "" });
@@ -270,7 +270,7 @@ describe("the children of a parent in a deny window", () => {
       const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
       await suspendWeb(when === "before");
       await agent.push({
-        ...change("2"),
+        ...bothChildrenWith("2"),
         "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
       });
       await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
@@ -292,7 +292,8 @@ describe("the children of a parent in a deny window", () => {
   test("finish their parent's failed rollout in a closed window once the cause is gone", async () => {
     const files = { ...FILES, "apps/db/db.yaml": workload("db", "1") };
     const agent = await runWorkloadParent(files, { windows: [DENY_WINDOW], onFailure: {} });
-    await agent.deploy({ ...change("2"), "apps/db/db.yaml": workload("db", "9") });
+    // The pod of a workload whose tag ends in 9 does not become ready.
+    await agent.deploy({ ...bothChildrenWith("2"), "apps/db/db.yaml": workload("db", "9") });
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
     expect(parseRollouts(stateText(agent.cluster, "prod", "rollouts"))[0]).toMatchObject({
       outcome: "failed",
@@ -309,7 +310,7 @@ describe("the children of a parent in a deny window", () => {
     const agent = await runParent(FILES, { windows: [DENY_WINDOW] });
     const gate = { "config.kubernetes.io/depends-on": "/namespaces/db/ConfigMap/gate" };
     await agent.push({
-      ...change("2"),
+      ...bothChildrenWith("2"),
       "apps/db/b.yaml": configMapText("b", "2", JSON.stringify(gate)),
     });
     expect([liveValue(agent.cluster, "db/a"), liveValue(agent.cluster, "web/a")]).toEqual([
@@ -317,7 +318,7 @@ describe("the children of a parent in a deny window", () => {
       "1",
     ]);
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());
-    await agent.restart(change("3"));
+    await agent.restart(bothChildrenWith("3"));
     const metadata = { name: "gate", namespace: "db", uid: "gate", resourceVersion: "1" };
     agent.cluster.put({ apiVersion: "v1", kind: "ConfigMap", metadata });
     await agent.clock.advance(30_000);

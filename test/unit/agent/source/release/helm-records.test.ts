@@ -4,7 +4,7 @@ import { childOf } from "../../../../support/stack/stack-tree.ts";
 
 const SPEC = { namespace: "shop", helm: { storageNamespace: "flux-system" } };
 
-test("Helm's record is read from the storage namespace", async () => {
+test("Helm's release record is read from helm.storageNamespace", async () => {
   const record = { metadata: { labels: { version: "3" } } };
   const found = await readHelmRecord(childOf({}, SPEC).child, {
     list: async ({ namespace }) => (namespace === "flux-system" ? [record] : []),
@@ -15,6 +15,6 @@ test("Helm's record is read from the storage namespace", async () => {
 test.each([
   [["shop"], ["spec.helm.storageNamespace may not be flux-system"]],
   [["shop", "flux-system"], []],
-])("a child that is limited to %j has the errors %j", (namespaces, errors) => {
+])("a child that is limited to the namespaces %j has the errors %j", (namespaces, errors) => {
   expect(childOf({ allow: { namespaces } }, SPEC).errors).toEqual(errors);
 });

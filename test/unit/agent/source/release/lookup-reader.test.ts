@@ -27,13 +27,13 @@ function findSecrets({ namespace, name }) {
 /** Looks up `Kind/namespace/name`, and returns the names found or the denial. */
 async function lookUp(target: string, settings = {}, mayListAll = true) {
   const stacks = [{ name: "shop", namespace: "shop", source: { url: "git" }, ...settings }];
-  const text = {
+  const configDocument = {
     cluster: { name: "a", connect: "kubeconfig" },
     agent: { namespace: "agents" },
     stacks,
   };
-  const { config } = parseConfig(JSON.stringify(text), "test.yaml").value;
-  const port = {
+  const { config } = parseConfig(JSON.stringify(configDocument), "test.yaml").value;
+  const unscopedCluster = {
     findKind: async ({ kind }) => ({
       group: "",
       plural: "secrets",
@@ -46,7 +46,7 @@ async function lookUp(target: string, settings = {}, mayListAll = true) {
     },
   };
   const [stack] = config.stacks;
-  const cluster = new ScopedCluster(port, new AccessPolicy(config, stack), ["shop"]);
+  const cluster = new ScopedCluster(unscopedCluster, new AccessPolicy(config, stack), ["shop"]);
   const [kind, namespace, name] = target.split("/");
   const { objects, denial } = await new LookupReader(stack, cluster).read({
     apiVersion: "v1",
@@ -84,6 +84,6 @@ test.each([
   expect(await lookUp("Secret//", settings, false)).toContain(`is denied: ${advice}, or add`);
 });
 
-test("a forbidden list of all namespaces is denied, not narrowed", async () => {
+test("a forbidden lookup in all namespaces is denied, not retried in the stack's own namespaces", async () => {
   expect(await lookUp("Secret//", {}, false)).toContain("verbs: [list]} to a ClusterRole");
 });

@@ -35,6 +35,7 @@ test("the list lookup of an applied revision is refreshed when other objects cha
   const { cluster, lookups } = openLookups([object("a"), object("own-old")]);
   await lookups.read(LIST_REQUEST);
   cluster.objects = [object("a"), object("own-new"), object("own-old", "2")];
+  // `true`: the revision is applied. `refresh` returns the same object if no response has changed.
   expect(await lookups.refresh(true)).toBe(lookups);
   cluster.objects.push(object("b"));
   const refreshed = await lookups.refresh(true);

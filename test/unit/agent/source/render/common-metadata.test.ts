@@ -19,8 +19,8 @@ test("a child's objects get its commonMetadata, which its state ConfigMap does n
   function live(id: string) {
     return parent.cluster.objects.get(keyFrom(id));
   }
-  const first = { labels: { team: "shop" }, annotations: { owner: "first-owner" } };
-  expect(objectAt(live("ConfigMap/shop/a"), "metadata")).toMatchObject(first);
+  const firstMetadata = { labels: { team: "shop" }, annotations: { owner: "first-owner" } };
+  expect(objectAt(live("ConfigMap/shop/a"), "metadata")).toMatchObject(firstMetadata);
   expect(JSON.stringify(live("ConfigMap/agents/lockstep-web")?.["data"])).not.toContain(
     "first-owner",
   );
@@ -28,13 +28,13 @@ test("a child's objects get its commonMetadata, which its state ConfigMap does n
   await parent.restart(declareWeb({ labels: 1 }));
   parent.cluster.objects.delete(keyFrom("ConfigMap/shop/a"));
   await parent.restart();
-  expect(objectAt(live("ConfigMap/shop/a"), "metadata")).toMatchObject(first);
+  expect(objectAt(live("ConfigMap/shop/a"), "metadata")).toMatchObject(firstMetadata);
   await parent.push(declareWeb({ labels: { team: "store" } }));
   expect(live("ConfigMap/shop/a")).toHaveProperty("metadata.labels.team", "store");
   expect(live("ConfigMap/shop/a")).not.toHaveProperty("metadata.annotations.owner");
 });
 
-test("a chart's crds/ get no commonMetadata, and unchanged objects keep their identity", () => {
+test("a chart's crds/ get no commonMetadata, and unchanged objects and settings return the cached result", () => {
   const objects = [true, false].map((isChartCrd) => ({
     ...manifest("ConfigMap/shop/a"),
     rendering: { generated: [], isSensitive: false, isInRelease: true, isChartCrd },

@@ -18,7 +18,7 @@ async function select(files: Readonly<Record<string, FakeEntry>>, options: objec
   });
 }
 
-test("a component that is named only in the settings does not hold prunes", async () => {
+test("a component that only the stack's kustomize settings name counts as used, so it does not hold pruning", async () => {
   const { unread } = await select({
     "app/kustomization.yaml": "resources: []",
     "app/extra/kustomization.yaml": "kind: Component",
@@ -36,14 +36,14 @@ test("a file that cannot be parsed is left out of the build, and holds pruning",
   expect(unread).toMatchObject([{ fault: expect.any(String) }]);
 });
 
-test("the settings are rejected for a chart", async () => {
+test("kustomize settings are rejected for a chart", async () => {
   expect(await select({ "app/Chart.yaml": "name: web" })).toMatchObject({
     builds: [],
     problems: [{ where: "app/Chart.yaml", what: expect.stringContaining("chart") }],
   });
 });
 
-test("empty settings leave plain files and charts as they are", async () => {
+test("empty kustomize settings leave plain files and charts as they are", async () => {
   const kustomize = { components: [], patches: [], images: [], ignoreMissingComponents: true };
   const files = { "app/a.yaml": configMapText("a", "1"), "app/web/Chart.yaml": "name: web" };
   expect(await select(files, { kustomize })).toMatchObject({

@@ -32,6 +32,7 @@ test.each([
   "extraObjects:\n  - { apiVersion: v1, kind: Secret, metadata: { name: a } }\n",
   '---\n{ "replicas": 2 }\n---\n',
 ])("the values of another environment are skipped without holding pruning: %j", async (text) => {
+  // `fault: null` marks a skipped file that certainly defines no object.
   expect(await select({ "app/staging.yaml": text })).toMatchObject({
     plain: [],
     unread: [{ where: "app/staging.yaml", fault: null }],
