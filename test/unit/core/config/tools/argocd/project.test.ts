@@ -266,6 +266,7 @@ describe("an Application in a restricted project", () => {
     const namespaceResourceBlacklist = [{ group: "argoproj.io", kind: "*" }];
     const agent = await runInProject({ namespaceResourceBlacklist }, application("inner"));
     expect(agent.values()).toEqual({});
+    expect(agent.statusText("web")).toContain("project team does not permit this Application");
   });
 
   test.each([
