@@ -6,7 +6,7 @@ import { EmbeddedError } from "./base/embedded-error.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { startEmbeddedCluster } from "./embedded-cluster.ts";
 
-/** The embedded cluster of a work directory (`agent.workDir`), which this process or another one runs. */
+/** The embedded cluster of a work directory (`agent.workDir`), run by this process or by another. */
 export interface EmbeddedClusterHandle {
   readonly kubeconfig: string;
   /** Whether this process runs the cluster, as opposed to using the cluster of another process. */

@@ -17,7 +17,7 @@ const ALLOW_ALL_RULES: JsonObject = {
   incomplete: false,
 };
 
-/** There is only one user, the holder of the token. */
+/** The embedded cluster's only user: every client that sends its bearer token. */
 const USER: JsonObject = { username: "admin", groups: ["system:masters", "system:authenticated"] };
 
 const HANDLERS: ReadonlyMap<string, ReviewHandler> = new Map<string, ReviewHandler>([

@@ -62,7 +62,7 @@ const CHECKS: ReadonlyMap<string, Check> = new Map<string, Check>([
   ["IngressClass.networking.k8s.io", immutableField("spec.controller")],
   ["Job.batch", revalidatedJobErrors],
   ["Node", nodeUpdateErrors],
-  ["PersistentVolume", volumeErrors],
+  ["PersistentVolume", persistentVolumeErrors],
   ["PersistentVolumeClaim", claimUpdateErrors],
   ["Pod", podUpdateErrors],
   ["PriorityClass.scheduling.k8s.io", priorityClassErrors],
@@ -150,7 +150,7 @@ function statefulSetErrors(next: JsonObject, live: JsonObject): readonly FieldEr
   return isUnchanged ? [] : [forbidden("spec", STATEFUL_SET_MESSAGE)];
 }
 
-function volumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
+function persistentVolumeErrors(next: JsonObject, live: JsonObject): readonly FieldError[] {
   const spec = objectAt(next, "spec") ?? {};
   const liveSpec = objectAt(live, "spec") ?? {};
   const isUnchanged = isJsonEqual(

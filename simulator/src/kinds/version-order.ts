@@ -11,17 +11,17 @@ const STAGES = ["", "beta", "alpha"];
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definition-versioning/#version-priority
  */
 export function compareVersions(a: string, b: string): number {
-  const ranks = [rankOf(a), rankOf(b)];
-  const [rankA = [], rankB = []] = ranks;
-  for (const [index, each] of rankA.entries()) {
-    const difference = each - (rankB[index] ?? 0);
+  const sortKeys = [sortKeyOf(a), sortKeyOf(b)];
+  const [keyA = [], keyB = []] = sortKeys;
+  for (const [index, each] of keyA.entries()) {
+    const difference = each - (keyB[index] ?? 0);
     if (difference !== 0) return difference;
   }
   return compareUtf16(a, b);
 }
 
 /** The sort key of a version: its stage, then its major and minor numbers in descending order. */
-function rankOf(version: string): readonly number[] {
+function sortKeyOf(version: string): readonly number[] {
   const parts = VERSION.exec(version)?.groups;
   if (parts === undefined) return [STAGES.length, 0, 0];
   return [

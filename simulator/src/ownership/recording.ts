@@ -54,19 +54,19 @@ interface ApplyResult {
  * Merges an applied configuration and computes the new ownership.
  * @throws {StatusError} 500 if a custom resource has an entry of an unknown version.
  */
-export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
+export function recordApply(liveManagers: Managers, apply: ApplyInput): ApplyResult {
   const { live, config, resource, now } = apply;
-  const managers = requireReconciledManagers(before, resource);
+  const managers = requireReconciledManagers(liveManagers, resource);
   const writerIdentity = identityOf(apply, "Apply");
-  const identity = managerIdentity(writerIdentity);
-  const previousEntry = managers.get(identity);
+  const applierKey = managerIdentity(writerIdentity);
+  const previousEntry = managers.get(applierKey);
   const fields = ownableFieldsOf(toFieldSet(config, resource.schema), apply);
   const managersWithApplier = new Map<string, Manager>([
     ...managers,
-    [identity, { ...writerIdentity, timeSeconds: previousEntry?.timeSeconds, fields }],
+    [applierKey, { ...writerIdentity, timeSeconds: previousEntry?.timeSeconds, fields }],
   ]);
   const otherFieldSets = [...managers].flatMap(([otherIdentity, each]) =>
-    otherIdentity === identity ? [] : [each.fields],
+    otherIdentity === applierKey ? [] : [each.fields],
   );
   const merged = mergeValues(live, config, resource.schema);
   const object = pruneDroppedFields(
@@ -77,17 +77,17 @@ export function recordApply(before: Managers, apply: ApplyInput): ApplyResult {
   const comparison = compareValues(live, object, resource.schema);
   const changes = trackedChanges(comparison, apply);
   const changedFields = unionSets(changes.added, changes.modified);
-  const remainingManagers = new Map(removeChangedFields(managersWithApplier, changes, identity));
+  const remainingManagers = new Map(removeChangedFields(managersWithApplier, changes, applierKey));
   const ownableFields = withoutNeverOwned(fields);
   const timeSeconds = isJsonEqual(live, object)
     ? previousEntry?.timeSeconds
     : Math.floor(now / 1000);
-  if (isEmptySet(ownableFields)) remainingManagers.delete(identity);
-  else remainingManagers.set(identity, { ...writerIdentity, timeSeconds, fields: ownableFields });
+  if (isEmptySet(ownableFields)) remainingManagers.delete(applierKey);
+  else remainingManagers.set(applierKey, { ...writerIdentity, timeSeconds, fields: ownableFields });
   return {
     object,
     managers: remainingManagers,
-    conflicts: findConflicts(managersWithApplier, { identity, changedFields }),
+    conflicts: findConflicts(managersWithApplier, { identity: applierKey, changedFields }),
   };
 }
 
@@ -132,8 +132,9 @@ export function recordUpdate(managers: Managers, update: UpdateInput): Managers 
   if (isEmptySet(gainedFields)) return capUpdateManagers(remainingManagers);
   const writerIdentity = identityOf(update, "Update");
   const identity = managerIdentity(writerIdentity);
-  const before = remainingManagers.get(identity);
-  const fields = before === undefined ? gainedFields : unionSets(gainedFields, before.fields);
+  const previousEntry = remainingManagers.get(identity);
+  const fields =
+    previousEntry === undefined ? gainedFields : unionSets(gainedFields, previousEntry.fields);
   const timeSeconds = Math.floor(now / 1000);
   return capUpdateManagers(
     new Map([...remainingManagers, [identity, { ...writerIdentity, timeSeconds, fields }]]),
@@ -201,7 +202,7 @@ const SYSTEM_METADATA_FIELDS = [
   "resourceVersion",
 ];
 
-/** Identity fields and server-set metadata, which no entry ever owns. */
+/** The fields that identify an object, and server-set metadata, which no entry ever owns. */
 const NEVER_OWNED = fieldSetOf([
   ...["apiVersion", "kind", "metadata"].map((name) => fieldPathOf(name)),
   ...SYSTEM_METADATA_FIELDS.map((name) => fieldPathOf("metadata", name)),

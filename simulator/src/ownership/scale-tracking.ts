@@ -81,7 +81,7 @@ export function trackScaleUpdate(update: ScaleUpdate): JsonObject {
           live: scaleOf(live, resource),
           next: scaleOf(next, resource),
         });
-  return withManagers(next, ownersAfterScale({ objectManagers, scaleManagers }, resource));
+  return withManagers(next, managersAfterScale({ objectManagers, scaleManagers }, resource));
 }
 
 /**
@@ -115,7 +115,7 @@ export function trackScaleApply(apply: ScaleApply): JsonObject {
   }
   const next = withReplicas(live, resource, valueAt(applyResult.object, "spec", "replicas") ?? 0);
   const scaleManagers = applyResult.managers;
-  return withManagers(next, ownersAfterScale({ objectManagers, scaleManagers }, resource));
+  return withManagers(next, managersAfterScale({ objectManagers, scaleManagers }, resource));
 }
 
 /** All managers of the scaled object, and those among them that own its replica count. */
@@ -146,6 +146,7 @@ function conversionFailure(config: JsonObject): string {
   return `failed to convert new object (${namespace}/${name}; autoscaling/v1, Kind=Scale)`;
 }
 
+/** Throws the real server's 500 for a custom kind, whose `Scale` it cannot convert during an apply. */
 function rejectCustomKind({ isCustom }: TrackedResource, failure: string): void {
   if (!isCustom) return;
   const detail = "request to convert CR to an invalid group/version: autoscaling/v1";
@@ -172,7 +173,7 @@ function scaleOwners(objectManagers: Managers, resource: TrackedResource): Manag
  * on the real server, new entries have no time, and an Update entry that keeps the replica count is
  * split in two.
  */
-function ownersAfterScale(
+function managersAfterScale(
   {
     objectManagers,
     scaleManagers,
@@ -180,21 +181,21 @@ function ownersAfterScale(
   resource: TrackedResource,
 ): readonly Manager[] {
   const path = replicasPath(resource);
-  const replicas = fieldSetOf([path]);
+  const replicasFieldSet = fieldSetOf([path]);
   const unmatchedScaleManagers = new Map(scaleManagers);
   const existingManagers = managersOfKnownVersions(objectManagers, resource).flatMap((manager) => {
     if (!hasPath(manager.fields, path)) return [manager];
     // The identity of an Update entry includes its API version, which differs for a `Scale`. So only
     // Apply entries are found here, and stay unchanged.
     if (unmatchedScaleManagers.delete(managerIdentity(manager))) return [manager];
-    const fields = differenceSets(manager.fields, replicas);
+    const fields = differenceSets(manager.fields, replicasFieldSet);
     return isEmptySet(fields) ? [] : [{ ...manager, fields }];
   });
   const newManagers = [...unmatchedScaleManagers.values()]
     .filter(({ fields }) => hasPath(fields, SCALE_REPLICAS_PATH))
     .map((manager): Manager => {
       const apiVersion = apiVersionOf(resource);
-      return { ...manager, apiVersion, timeSeconds: undefined, fields: replicas };
+      return { ...manager, apiVersion, timeSeconds: undefined, fields: replicasFieldSet };
     });
   return [...existingManagers, ...newManagers];
 }

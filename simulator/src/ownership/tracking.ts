@@ -125,7 +125,7 @@ function blockingConflicts(
   conflicts: readonly Conflict[],
 ): readonly Conflict[] {
   if (manager !== KUBECTL_APPLIER || live === undefined) return conflicts;
-  const lastAppliedFields = lastAppliedSet(live, resource);
+  const lastAppliedFields = unchangedLastAppliedFields(live, resource);
   if (lastAppliedFields === undefined) return conflicts;
   return conflicts
     .map((conflict) => ({
@@ -152,21 +152,21 @@ export function trackUpdate(update: UpdateRequest): JsonObject {
   const { live, resource, subresource } = update;
   if (subresource === "scale" && live !== undefined) return trackScaleUpdate({ ...update, live });
   const next = withManagers(update.next, []);
-  const managers = chooseManagers(update);
+  const managers = managersBeforeUpdate(update);
   if (managers.size === 0 && live !== undefined) return next;
   const before = live === undefined ? zeroObject(resource) : withManagers(live, []);
-  const owners = recordUpdate(managers, { ...update, live: before, next });
-  return withManagers(next, [...owners.values()]);
+  const nextManagers = recordUpdate(managers, { ...update, live: before, next });
+  return withManagers(next, [...nextManagers.values()]);
 }
 
 /**
  * The managers to which an update is applied: those in the request's own `managedFields`, or those of
  * the live object if the request has no valid ones or is for a subresource.
  */
-function chooseManagers({ live, next, subresource, resource }: UpdateRequest): Managers {
+function managersBeforeUpdate({ live, next, subresource, resource }: UpdateRequest): Managers {
   const requestedFields = valueAt(next, "metadata", "managedFields");
   if (subresource === "") {
-    if (isReset(requestedFields, resource)) return NO_MANAGERS;
+    if (clearsManagedFields(requestedFields, resource)) return NO_MANAGERS;
     const managers = decodeManagedFields(requestedFields);
     if (managers !== undefined && managers.size > 0) return managers;
   }
@@ -178,7 +178,10 @@ function chooseManagers({ live, next, subresource, resource }: UpdateRequest): M
  * kind.
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
-function isReset(requestedFields: Json | undefined, { isCustom }: TrackedResource): boolean {
+function clearsManagedFields(
+  requestedFields: Json | undefined,
+  { isCustom }: TrackedResource,
+): boolean {
   if (!isJsonList(requestedFields)) return false;
   const [first, ...otherEntries] = requestedFields;
   if (first === undefined) return !isCustom;
@@ -211,7 +214,10 @@ const KUBECTL_APPLIER = "kubectl";
  * @see
  * https://kubernetes.io/docs/reference/using-api/server-side-apply/#upgrading-from-client-side-apply-to-server-side-apply
  */
-function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet | undefined {
+function unchangedLastAppliedFields(
+  live: JsonObject,
+  resource: TrackedResource,
+): FieldSet | undefined {
   const lastApplied = objectAt(parseJson(lastAppliedAnnotation(live)));
   if (lastApplied === undefined || textAt(lastApplied, "apiVersion") !== apiVersionOf(resource)) {
     return undefined;
@@ -226,7 +232,7 @@ function lastAppliedSet(live: JsonObject, resource: TrackedResource): FieldSet |
 /** Updates the last-applied annotation as a client-side apply would, if the object has one. */
 function updateLastApplied(object: JsonObject, config: JsonObject): JsonObject {
   if (lastAppliedAnnotation(object) === "") return object;
-  const serializedConfig = `${marshalGoJson(withoutAnnotation(config))}\n`;
+  const serializedConfig = `${marshalGoJson(withoutLastAppliedAnnotation(config))}\n`;
   const metadata = objectAt(object, "metadata") ?? {};
   const { [LAST_APPLIED_ANNOTATION]: _, ...otherEntries } = objectAt(metadata, "annotations") ?? {};
   const annotations = { ...otherEntries, [LAST_APPLIED_ANNOTATION]: serializedConfig };
@@ -241,7 +247,7 @@ function lastAppliedAnnotation(object: JsonObject): string {
   return textAt(object, "metadata", "annotations", LAST_APPLIED_ANNOTATION) ?? "";
 }
 
-function withoutAnnotation(config: JsonObject): JsonObject {
+function withoutLastAppliedAnnotation(config: JsonObject): JsonObject {
   const metadata = objectAt(config, "metadata");
   const annotations = objectAt(metadata, "annotations");
   if (annotations === undefined) return config;

@@ -13,7 +13,7 @@ import {
   required,
 } from "../../base/field-error.ts";
 
-const SCALARS = ["string", "integer", "number", "boolean"];
+const SCALAR_TYPES = ["string", "integer", "number", "boolean"];
 
 const LIST_TYPE = "x-kubernetes-list-type";
 
@@ -58,9 +58,9 @@ function listErrors(
     case "atomic":
       return typeErrors;
     case "set":
-      return [...typeErrors, ...setErrors(objectAt(schema, "items"), `${fieldPath}.items`)];
+      return [...typeErrors, ...setItemErrors(objectAt(schema, "items"), `${fieldPath}.items`)];
     case "map":
-      return [...typeErrors, ...mapErrors(schema, fieldPath)];
+      return [...typeErrors, ...mapListErrors(schema, fieldPath)];
     default:
       return [
         ...typeErrors,
@@ -73,7 +73,7 @@ function listErrors(
  * Validates the items of a list with `x-kubernetes-list-type: set`. They must be scalars, or atomic
  * lists or maps.
  */
-function setErrors(items: JsonObject | undefined, fieldPath: string): readonly FieldError[] {
+function setItemErrors(items: JsonObject | undefined, fieldPath: string): readonly FieldError[] {
   if (items === undefined) return [];
   const type = textAt(items, "type") ?? "";
   const isGranularObject = type === "object" && textAt(items, MAP_TYPE) !== "atomic";
@@ -93,7 +93,7 @@ function setErrors(items: JsonObject | undefined, fieldPath: string): readonly F
 }
 
 /** The keys of a map list must be scalar properties that are required or have a default. */
-function mapErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
+function mapListErrors(schema: JsonObject, fieldPath: string): readonly FieldError[] {
   const keys = listAt(schema, LIST_MAP_KEYS).map((each) => (typeof each === "string" ? each : ""));
   const items = objectAt(schema, "items");
   const type = textAt(items, "type") ?? "";
@@ -125,14 +125,14 @@ function mapErrors(schema: JsonObject, fieldPath: string): readonly FieldError[]
     ...keys.flatMap((key) => {
       const property = objectAt(properties, key);
       if (property === undefined) return [];
-      return keyErrors(property, `${fieldPath}.items.properties[${key}]`, {
+      return keyPropertyErrors(property, `${fieldPath}.items.properties[${key}]`, {
         isRequired: requiredNames.includes(key),
       });
     }),
   ];
 }
 
-function keyErrors(
+function keyPropertyErrors(
   property: JsonObject,
   fieldPath: string,
   { isRequired }: { readonly isRequired: boolean },
@@ -147,7 +147,7 @@ function keyErrors(
             `this property is in ${LIST_MAP_KEYS}, so it must have a default or be a required property`,
           ),
         ]),
-    ...(SCALARS.includes(type)
+    ...(SCALAR_TYPES.includes(type)
       ? []
       : [
           invalid(

@@ -24,7 +24,7 @@ const NAME_SEGMENTS_MIN = 3;
 
 const TIMEOUT_SECONDS_MAX = 30;
 
-/** Validates both kinds of webhook configuration. The webhooks are never called. */
+/** Validates a mutating or validating webhook configuration. The embedded cluster calls no webhooks. */
 export function webhooksErrors(object: JsonObject): readonly FieldError[] {
   return itemErrors(object, "webhooks", webhookErrors);
 }
@@ -41,7 +41,7 @@ export function clientConfigErrors(
   }
   return service === undefined
     ? urlErrors(url ?? "", `${fieldPath}.url`)
-    : serviceErrors(service, `${fieldPath}.service`);
+    : serviceReferenceErrors(service, `${fieldPath}.service`);
 }
 
 function webhookErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
@@ -68,7 +68,7 @@ function webhookErrors(webhook: JsonObject, fieldPath: string): readonly FieldEr
     ),
     ...selectorErrors(objectAt(webhook, "objectSelector") ?? {}, `${fieldPath}.objectSelector`),
     ...clientConfigErrors(objectAt(webhook, "clientConfig") ?? {}, `${fieldPath}.clientConfig`),
-    ...versionErrors(webhook, `${fieldPath}.admissionReviewVersions`),
+    ...reviewVersionErrors(webhook, `${fieldPath}.admissionReviewVersions`),
     ...enumErrors(webhook, `${fieldPath}.reinvocationPolicy`, ["IfNeeded", "Never"]),
   ];
 }
@@ -91,7 +91,7 @@ function sideEffectErrors(webhook: JsonObject, fieldPath: string): readonly Fiel
   return supported.includes(effects) ? [] : [notSupported(fieldPath, effects, supported)];
 }
 
-function versionErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
+function reviewVersionErrors(webhook: JsonObject, fieldPath: string): readonly FieldError[] {
   const versions = listAt(webhook, "admissionReviewVersions");
   const supported = REVIEW_VERSIONS.join(", ");
   if (versions.length === 0) return [required(fieldPath, `must specify one of ${supported}`)];
@@ -125,6 +125,7 @@ function ruleErrors(rule: JsonObject, fieldPath: string): readonly FieldError[] 
   ];
 }
 
+/** Validates a rule's list that must not be empty, and may contain `*` only as its single item. */
 function wildcardListErrors(
   rule: JsonObject,
   fieldPath: string,
@@ -172,7 +173,7 @@ function urlErrors(urlText: string, fieldPath: string): readonly FieldError[] {
   ];
 }
 
-function serviceErrors(service: JsonObject, fieldPath: string): readonly FieldError[] {
+function serviceReferenceErrors(service: JsonObject, fieldPath: string): readonly FieldError[] {
   const port = numberAt(service, "port");
   const path = textAt(service, "path");
   const isValidPort = port === undefined || (port >= 1 && port <= PORT_MAX);

@@ -7,8 +7,8 @@ import { nanosOf, parseQuantity, splitQuantity } from "../../schema/scalars/quan
 export function quantityNanos(quantity: string): bigint {
   const parts = splitQuantity(quantity);
   if (parts.kind === "invalid") return 0n;
-  const size = nanosOf(parts.digits, parts.suffix);
-  return parts.isNegative ? -size : size;
+  const absoluteNanos = nanosOf(parts.digits, parts.suffix);
+  return parts.isNegative ? -absoluteNanos : absoluteNanos;
 }
 
 /**

@@ -55,7 +55,7 @@ export function withTimeLimit<T>(compute: () => T, timeMsMax = TIME_MS_MAX): T {
 function runWithin<T>(compute: () => T, timeMsMax: number): T {
   if (timeMsMax < 1) throw timeoutError();
   let result: { readonly value: T } | undefined;
-  const { globals, context } = openSandbox();
+  const { globals, context } = getOrCreateSandbox();
   globals.run = () => {
     result = { value: compute() };
   };
@@ -73,7 +73,7 @@ function runWithin<T>(compute: () => T, timeMsMax: number): T {
 }
 
 /** Returns the VM context. It is reused, because creating it costs more than most computations. */
-function openSandbox(): NonNullable<typeof sandbox> {
+function getOrCreateSandbox(): NonNullable<typeof sandbox> {
   if (sandbox !== undefined) return sandbox;
   const globals: SandboxGlobals = { run: doNothing };
   sandbox = { globals, context: createContext(globals) };

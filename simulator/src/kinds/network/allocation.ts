@@ -44,7 +44,7 @@ export function reallocateService(
   context: ClusterContext,
 ): JsonObject {
   checkDuplicateNodePorts(next);
-  const withOldAllocations = keepAllocated(syncClusterIps(next, live), live);
+  const withOldAllocations = keepAllocatedValues(syncClusterIps(next, live), live);
   return withNodePorts(withClusterIp(dropUnusedFields(withOldAllocations, live), context), {
     context,
     sharesNodePorts: false,
@@ -71,14 +71,14 @@ function checkDuplicateNodePorts(service: JsonObject): void {
 function withClusterIp(service: JsonObject, context: ClusterContext): JsonObject {
   if (!needsClusterIp(service)) return service;
   const spec = { ...objectAt(service, "spec"), ...ipFamilyDefaults(service) };
-  const requested = textAt(spec, "clusterIP");
+  const requestedClusterIp = textAt(spec, "clusterIP");
   const clusterIps = listAt(spec, "clusterIPs");
   // Allocate nothing if `clusterIPs` is set, so that validation sees it unchanged. IPv6 addresses
   // are never allocated.
   if (clusterIps.length > 0 || listAt(spec, "ipFamilies")[0] === "IPv6") {
     return { ...service, spec };
   }
-  const clusterIP = requested ?? freeAddress(context);
+  const clusterIP = requestedClusterIp ?? freeAddress(context);
   return { ...service, spec: { ...spec, clusterIP, clusterIPs: [clusterIP] } };
 }
 
@@ -143,7 +143,7 @@ function syncClusterIps(next: JsonObject, live: JsonObject): JsonObject {
   return isClusterIpUnchanged && clusterIPs === undefined ? { ...next, spec } : next;
 }
 
-function keepAllocated(next: JsonObject, live: JsonObject): JsonObject {
+function keepAllocatedValues(next: JsonObject, live: JsonObject): JsonObject {
   if (!needsClusterIp(next) || !needsClusterIp(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
   const liveSpec = objectAt(live, "spec") ?? {};
@@ -187,7 +187,7 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   if (serviceType(next) === serviceType(live)) return next;
   const spec = objectAt(next, "spec") ?? {};
   const liveSpec = objectAt(live, "spec") ?? {};
-  const unusedFields = FIELDS_BY_TYPE.filter(
+  const unusedFields = TYPE_SPECIFIC_FIELDS.filter(
     ([usesFields]) => usesFields(live) && !usesFields(next),
   ).flatMap(([, fields]) => fields);
   const remainingEntries = Object.entries(spec).filter(
@@ -195,7 +195,7 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
   );
   return {
     ...next,
-    spec: { ...Object.fromEntries(remainingEntries), ...dropUnusedPorts(next, live) },
+    spec: { ...Object.fromEntries(remainingEntries), ...portsWithoutOldNodePorts(next, live) },
   };
 }
 
@@ -203,22 +203,24 @@ function dropUnusedFields(next: JsonObject, live: JsonObject): JsonObject {
  * The spec fields that only some Services have, each with the predicate that says whether a Service has
  * them.
  */
-const FIELDS_BY_TYPE: readonly (readonly [(service: JsonObject) => boolean, readonly string[]])[] =
+const TYPE_SPECIFIC_FIELDS: readonly (readonly [
+  (service: JsonObject) => boolean,
+  readonly string[],
+])[] = [
   [
-    [
-      needsClusterIp,
-      ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
-    ],
-    [needsHealthCheckNodePort, ["healthCheckNodePort"]],
-    [mayHaveNodePorts, ["externalTrafficPolicy"]],
-    [isLoadBalancer, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
-  ];
+    needsClusterIp,
+    ["clusterIP", "clusterIPs", "ipFamilies", "ipFamilyPolicy", "internalTrafficPolicy"],
+  ],
+  [needsHealthCheckNodePort, ["healthCheckNodePort"]],
+  [mayHaveNodePorts, ["externalTrafficPolicy"]],
+  [isLoadBalancer, ["allocateLoadBalancerNodePorts", "loadBalancerClass"]],
+];
 
 function isLoadBalancer(service: JsonObject): boolean {
   return serviceType(service) === "LoadBalancer";
 }
 
-function dropUnusedPorts(next: JsonObject, live: JsonObject): JsonObject {
+function portsWithoutOldNodePorts(next: JsonObject, live: JsonObject): JsonObject {
   if (!mayHaveNodePorts(live) || mayHaveNodePorts(next)) return {};
   const liveNodePorts = new Set(servicePorts(live).map((each) => each["nodePort"]));
   const ports = servicePorts(next).map(({ nodePort, ...port }) =>
@@ -239,7 +241,7 @@ export function allocationErrors(
   const checks = [
     () => clusterAddressErrors(spec),
     () => ipFamilyErrors(service),
-    () => alreadyAllocatedErrors(service, spec, context),
+    () => unavailableAddressOrPortErrors(service, spec, context),
   ];
   for (const check of checks) {
     const errors = check();
@@ -260,7 +262,7 @@ function unavailableAddressErrors(
   });
 }
 
-function alreadyAllocatedErrors(
+function unavailableAddressOrPortErrors(
   service: JsonObject,
   spec: JsonObject,
   context: ClusterContext,
@@ -270,15 +272,18 @@ function alreadyAllocatedErrors(
   if (errors.length > 0 || !allocatesNodePorts(service)) return errors;
   const protocolByNodePort = new Map<number, JsonObject[string] | undefined>();
   return itemErrors(spec, "spec.ports", (port, path) => {
-    const number = numberAt(port, "nodePort") ?? 0;
+    const nodePort = numberAt(port, "nodePort") ?? 0;
     const protocol = port["protocol"];
-    const isShared = protocolByNodePort.has(number) && protocolByNodePort.get(number) !== protocol;
-    const isDuplicate = protocolByNodePort.has(number) && !isShared;
-    protocolByNodePort.set(number, protocol);
+    const isUsedByOtherProtocol =
+      protocolByNodePort.has(nodePort) && protocolByNodePort.get(nodePort) !== protocol;
+    const isDuplicate = protocolByNodePort.has(nodePort) && !isUsedByOtherProtocol;
+    protocolByNodePort.set(nodePort, protocol);
     const error = isDuplicate
       ? "provided port is already allocated"
-      : nodePortError(number, services);
-    return number === 0 || error === undefined ? [] : [invalid(`${path}.nodePort`, number, error)];
+      : nodePortError(nodePort, services);
+    return nodePort === 0 || error === undefined
+      ? []
+      : [invalid(`${path}.nodePort`, nodePort, error)];
   });
 }
 

@@ -27,7 +27,7 @@ const ADDRESS_TYPES = ["FQDN", "IPv4", "IPv6"];
 /** @see https://kubernetes.io/docs/concepts/services-networking/endpoint-slices/ */
 export function endpointSliceErrors(object: JsonObject): readonly FieldError[] {
   const type = textAt(object, "addressType") ?? "";
-  const names = new Set<string>();
+  const seenPortNames = new Set<string>();
   return [
     ...addressTypeErrors(type),
     ...itemErrors(object, "endpoints", (endpoint, path) => {
@@ -40,8 +40,8 @@ export function endpointSliceErrors(object: JsonObject): readonly FieldError[] {
     }),
     ...itemErrors(object, "ports", (port, path) => {
       const name = textAt(port, "name") ?? "";
-      const isDuplicate = names.has(name);
-      names.add(name);
+      const isDuplicate = seenPortNames.has(name);
+      seenPortNames.add(name);
       return [
         ...optionalStringErrors(port, `${path}.name`, dnsLabelErrors),
         ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
@@ -54,8 +54,8 @@ export function endpointSliceErrors(object: JsonObject): readonly FieldError[] {
 /** Validates the legacy Endpoints kind. */
 export function endpointsErrors(object: JsonObject): readonly FieldError[] {
   return itemErrors(object, "subsets", (subset, path) => {
-    const ready = listAt(subset, "addresses");
-    const isEmpty = ready.length + listAt(subset, "notReadyAddresses").length === 0;
+    const readyAddresses = listAt(subset, "addresses");
+    const isEmpty = readyAddresses.length + listAt(subset, "notReadyAddresses").length === 0;
     const requiresPortNames = listAt(subset, "ports").length > 1;
     return [
       ...(isEmpty ? [required(path, "must specify `addresses` or `notReadyAddresses`")] : []),

@@ -77,9 +77,11 @@ function peerErrors(peer: JsonObject, fieldPath: string): readonly FieldError[] 
   const block = objectAt(peer, "ipBlock");
   const podSelector = objectAt(peer, "podSelector");
   const namespaceSelector = objectAt(peer, "namespaceSelector");
-  const count = [block, podSelector, namespaceSelector].filter((each) => each !== undefined).length;
-  if (count === 0) return [required(fieldPath, "must specify a peer")];
-  if (block !== undefined && count > 1) {
+  const peerKindCount = [block, podSelector, namespaceSelector].filter(
+    (each) => each !== undefined,
+  ).length;
+  if (peerKindCount === 0) return [required(fieldPath, "must specify a peer")];
+  if (block !== undefined && peerKindCount > 1) {
     return [forbidden(fieldPath, "may not specify both ipBlock and another peer")];
   }
   return [

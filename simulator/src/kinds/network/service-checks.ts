@@ -40,7 +40,7 @@ const SERVICE_TYPES = ["ClusterIP", "ExternalName", "LoadBalancer", "NodePort"];
 
 const IP_FAMILY_POLICIES = ["PreferDualStack", "RequireDualStack", "SingleStack"];
 
-const DISTRIBUTIONS = ["PreferClose", "PreferSameZone", "PreferSameNode"];
+const TRAFFIC_DISTRIBUTIONS = ["PreferClose", "PreferSameZone", "PreferSameNode"];
 
 const LOAD_BALANCER_ONLY_MESSAGE = "may only be used when `type` is 'LoadBalancer'";
 const AFFINITY_SECONDS_MAX = 86_400;
@@ -61,13 +61,13 @@ export function serviceErrors(service: JsonObject): readonly FieldError[] {
     ...(spec["sessionAffinity"] === ""
       ? [required("spec.sessionAffinity")]
       : enumErrors(spec, "spec.sessionAffinity", ["ClientIP", "None"])),
-    ...affinityErrors(spec),
+    ...sessionAffinityErrors(spec),
     ...externalAddressErrors(spec),
     ...enumErrors(spec, "spec.type", SERVICE_TYPES),
     ...loadBalancerErrors(service, spec),
     ...enumErrors(spec, "spec.internalTrafficPolicy", ["Cluster", "Local"]),
     ...externalPolicyErrors(service, spec),
-    ...enumErrors(spec, "spec.trafficDistribution", DISTRIBUTIONS),
+    ...enumErrors(spec, "spec.trafficDistribution", TRAFFIC_DISTRIBUTIONS),
   ];
 }
 
@@ -100,9 +100,9 @@ export function ipFamilyErrors(service: JsonObject): readonly FieldError[] {
 function externalNameErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   if (serviceType(service) !== "ExternalName") return [];
   const name = (textAt(spec, "externalName") ?? "").replace(/\.$/, "");
-  const hasAddress = listAt(spec, "clusterIPs").length > 0 || textAt(spec, "clusterIP");
+  const hasClusterIp = listAt(spec, "clusterIPs").length > 0 || textAt(spec, "clusterIP");
   return [
-    ...(hasAddress
+    ...(hasClusterIp
       ? [forbidden("spec.clusterIPs", "may not be set for ExternalName services")]
       : []),
     ...(name === ""
@@ -113,14 +113,14 @@ function externalNameErrors(service: JsonObject, spec: JsonObject): readonly Fie
 
 function portsErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const requiresName = listAt(spec, "ports").length > 1;
-  const names = new Set<string>();
+  const seenNames = new Set<string>();
   const seenPorts = new Set<string>();
   const perPortErrors = itemErrors(spec, "spec.ports", (port, path) => {
     const name = textAt(port, "name") ?? "";
-    const isDuplicate = name !== "" && names.has(name);
-    if (dnsLabelErrors(name).length === 0) names.add(name);
+    const isDuplicate = name !== "" && seenNames.has(name);
+    if (dnsLabelErrors(name).length === 0) seenNames.add(name);
     return [
-      ...nameErrors(name, `${path}.name`, { requiresName, isDuplicate }),
+      ...servicePortNameErrors(name, `${path}.name`, { requiresName, isDuplicate }),
       ...portNumberErrors(`${path}.port`, port["port"] ?? 0),
       ...(port["protocol"] === ""
         ? [required(`${path}.protocol`)]
@@ -138,7 +138,7 @@ function portsErrors(service: JsonObject, spec: JsonObject): readonly FieldError
   return [...perPortErrors, ...nodePortErrors(service, spec), ...duplicatePortErrors];
 }
 
-function nameErrors(
+function servicePortNameErrors(
   name: string,
   fieldPath: string,
   { requiresName, isDuplicate }: { readonly requiresName: boolean; readonly isDuplicate: boolean },
@@ -181,7 +181,7 @@ function goPort(port: JsonObject): JsonObject {
   };
 }
 
-function affinityErrors(spec: JsonObject): readonly FieldError[] {
+function sessionAffinityErrors(spec: JsonObject): readonly FieldError[] {
   const fieldPath = "spec.sessionAffinityConfig.clientIP.timeoutSeconds";
   const seconds = numberAt(spec, "sessionAffinityConfig", "clientIP", "timeoutSeconds");
   if (textAt(spec, "sessionAffinity") !== "ClientIP" || seconds === undefined) return [];
@@ -253,9 +253,9 @@ function externalPolicyErrors(service: JsonObject, spec: JsonObject): readonly F
 function trafficPolicyValueErrors(service: JsonObject, spec: JsonObject): readonly FieldError[] {
   const policy = textAt(spec, "externalTrafficPolicy");
   const type = serviceType(service);
-  const hasAddresses = listAt(spec, "externalIPs").length > 0;
+  const hasExternalIps = listAt(spec, "externalIPs").length > 0;
   const field = "spec.externalTrafficPolicy";
-  if (type !== "NodePort" && type !== "LoadBalancer" && !hasAddresses) {
+  if (type !== "NodePort" && type !== "LoadBalancer" && !hasExternalIps) {
     const detail = "may only be set for externally-accessible services";
     return policy === undefined ? [] : [invalid(field, policy, detail)];
   }
@@ -279,6 +279,7 @@ function singleClusterIpErrors(
   return isWrongFamily ? [invalid(fieldPath, ip, wrongFamilyMessage)] : [];
 }
 
+/** Validates `clusterIP` and `clusterIPs`, but not whether the addresses are free. */
 export function clusterAddressErrors(spec: JsonObject): readonly FieldError[] {
   const addresses: readonly Json[] = listAt(spec, "clusterIPs");
   const clusterIp = textAt(spec, "clusterIP") ?? "";

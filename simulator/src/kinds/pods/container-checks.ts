@@ -30,13 +30,13 @@ import { containerSecurityErrors } from "./security-context-checks.ts";
 
 const PULL_POLICIES = ["Always", "IfNotPresent", "Never"];
 
-const MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
+const TERMINATION_MESSAGE_POLICIES = ["File", "FallbackToLogsOnError"];
 
 /**
  * Fields that an init container may have only if it is a sidecar, which means that it has
  * `restartPolicy: Always`.
  */
-const LONG_RUNNING_FIELDS = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
+const SIDECAR_ONLY_FIELDS = ["lifecycle", "livenessProbe", "readinessProbe", "startupProbe"];
 
 const SIDECARS_ONLY_MESSAGE = "may not be set for init containers without restartPolicy=Always";
 
@@ -54,20 +54,20 @@ export function containersErrors(
 ): readonly FieldError[] {
   const graceSeconds = numberAt(spec, "terminationGracePeriodSeconds") ?? 0;
   const podContext: PodContext = { volumeNames, graceSeconds };
-  const names = new Set<string>();
+  const seenNames = new Set<string>();
   const containers = listAt(spec, "containers").filter(isJsonObject);
   if (containers.length === 0) return [required(`${fieldPath}.containers`)];
   return [
     ...itemErrors(spec, `${fieldPath}.containers`, (container, path) => [
       ...commonErrors(container, path, podContext),
-      ...duplicateNameErrors(container, path, names),
+      ...duplicateNameErrors(container, path, seenNames),
       ...lifecycleErrors(container, path, graceSeconds),
       ...probesErrors(container, path),
     ]),
     ...hostPortConflicts(containers, `${fieldPath}.containers`),
     ...itemErrors(spec, `${fieldPath}.initContainers`, (container, path) => [
       ...commonErrors(container, path, podContext),
-      ...duplicateNameErrors(container, path, names),
+      ...duplicateNameErrors(container, path, seenNames),
       ...(textAt(container, "restartPolicy") === "Always"
         ? [...lifecycleErrors(container, path, graceSeconds), ...probesErrors(container, path)]
         : sidecarOnlyFieldErrors(container, path)),
@@ -86,7 +86,7 @@ function commonErrors(
   return [
     ...requiredStringErrors(container, `${fieldPath}.name`, dnsLabelErrors),
     ...imageErrors(container, fieldPath),
-    ...enumErrors(container, `${fieldPath}.terminationMessagePolicy`, MESSAGE_POLICIES),
+    ...enumErrors(container, `${fieldPath}.terminationMessagePolicy`, TERMINATION_MESSAGE_POLICIES),
     ...containerPortErrors(container, fieldPath),
     ...environmentErrors(container, fieldPath),
     ...mountErrors(container, fieldPath, podContext.volumeNames),
@@ -97,14 +97,15 @@ function commonErrors(
   ];
 }
 
+/** Reports a container whose name is in `seenNames`, and otherwise adds the name to that set. */
 function duplicateNameErrors(
   container: JsonObject,
   fieldPath: string,
-  names: Set<string>,
+  seenNames: Set<string>,
 ): readonly FieldError[] {
   const name = textAt(container, "name") ?? "";
-  if (name !== "" && names.has(name)) return [duplicate(`${fieldPath}.name`, name)];
-  names.add(name);
+  if (name !== "" && seenNames.has(name)) return [duplicate(`${fieldPath}.name`, name)];
+  seenNames.add(name);
   return [];
 }
 
@@ -116,17 +117,17 @@ function imageErrors(container: JsonObject, fieldPath: string): readonly FieldEr
 }
 
 function sidecarOnlyFieldErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
-  return LONG_RUNNING_FIELDS.filter((field) => objectAt(container, field) !== undefined).map(
+  return SIDECAR_ONLY_FIELDS.filter((field) => objectAt(container, field) !== undefined).map(
     (field) => forbidden(`${fieldPath}.${field}`, SIDECARS_ONLY_MESSAGE),
   );
 }
 
 function containerPortErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
-  const names = new Set<string>();
+  const seenNames = new Set<string>();
   return itemErrors(container, `${fieldPath}.ports`, (port, path) => {
     const name = textAt(port, "name") ?? "";
-    const isDuplicate = name !== "" && portNameErrors(name).length === 0 && names.has(name);
-    names.add(name);
+    const isDuplicate = name !== "" && portNameErrors(name).length === 0 && seenNames.has(name);
+    seenNames.add(name);
     return [
       ...optionalStringErrors(port, `${path}.name`, portNameErrors),
       ...(isDuplicate ? [duplicate(`${path}.name`, name)] : []),
@@ -168,7 +169,7 @@ function hostPortErrors(port: JsonObject, fieldPath: string): readonly FieldErro
     : portNumberErrors(`${fieldPath}.hostPort`, hostPort);
 }
 
-const PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
+const MOUNT_PROPAGATIONS = ["Bidirectional", "HostToContainer", "None"];
 
 /**
  * Validates volume mounts and devices.
@@ -180,13 +181,13 @@ function mountErrors(
   fieldPath: string,
   volumeNames: ReadonlySet<string>,
 ): readonly FieldError[] {
-  const paths = new Set<string>();
+  const usedPaths = new Set<string>();
   return [
     ...itemErrors(container, `${fieldPath}.volumeMounts`, (mount, path) => [
       ...volumeNameErrors(mount, path, volumeNames),
-      ...mountPathErrors(mount, path, paths),
+      ...mountPathErrors(mount, path, usedPaths),
       ...subPathErrors(mount, path, `${fieldPath}.volumeMounts`),
-      ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, PROPAGATIONS),
+      ...enumErrors(mount, `${fieldPath}.volumeMounts.mountPropagation`, MOUNT_PROPAGATIONS),
     ]),
     ...itemErrors(container, `${fieldPath}.volumeDevices`, (device, path) => [
       ...volumeNameErrors(device, path, volumeNames),

@@ -85,20 +85,20 @@ function envFromSourceErrors(
   fieldPath: string,
   listPath: string,
 ): readonly FieldError[] {
-  const references = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
+  const referenceFields = ["configMapRef", "secretRef"].filter((each) => objectAt(source, each));
   return [
     ...optionalStringErrors(source, `${fieldPath}.prefix`, envVarNameErrors),
-    ...references.flatMap((field) =>
+    ...referenceFields.flatMap((field) =>
       requiredStringErrors(
         objectAt(source, field) ?? {},
         `${fieldPath}.${field}.name`,
         dnsSubdomainErrors,
       ),
     ),
-    ...(references.length === 0
+    ...(referenceFields.length === 0
       ? [invalid(listPath, "", "must specify one of: `configMapRef` or `secretRef`")]
       : []),
-    ...(references.length > 1 ? [invalid(listPath, "", MORE_THAN_ONE_MESSAGE)] : []),
+    ...(referenceFields.length > 1 ? [invalid(listPath, "", MORE_THAN_ONE_MESSAGE)] : []),
   ];
 }
 

@@ -35,7 +35,7 @@ const PROBE_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
   ["grpc", grpcErrors],
 ];
 
-const HOOK_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
+const LIFECYCLE_HANDLERS: readonly (readonly [string, ObjectCheck])[] = [
   ["exec", execErrors],
   ["httpGet", httpGetErrors],
   ["tcpSocket", tcpSocketErrors],
@@ -51,7 +51,7 @@ export function probesErrors(container: JsonObject, fieldPath: string): readonly
     ...gracePeriodErrors(container, `${fieldPath}.livenessProbe`, "livenessProbe"),
     ...successThresholdErrors(container, `${fieldPath}.livenessProbe`, "livenessProbe"),
     ...probeErrors(container, `${fieldPath}.readinessProbe`, "readinessProbe"),
-    ...readinessErrors(container, `${fieldPath}.readinessProbe`),
+    ...readinessGracePeriodErrors(container, `${fieldPath}.readinessProbe`),
     ...probeErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
     ...gracePeriodErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
     ...successThresholdErrors(container, `${fieldPath}.startupProbe`, "startupProbe"),
@@ -74,7 +74,7 @@ export function lifecycleErrors(
     const path = `${fieldPath}.lifecycle.${hook}`;
     const sleep = objectAt(handler, "sleep");
     return [
-      ...handlerErrors(handler, path, HOOK_HANDLERS),
+      ...handlerErrors(handler, path, LIFECYCLE_HANDLERS),
       ...(sleep === undefined ? [] : sleepErrors(sleep, `${path}.sleep`, graceSeconds)),
     ];
   });
@@ -160,7 +160,10 @@ function successThresholdErrors(
   return [invalid(`${fieldPath}.successThreshold`, count, "must be 1")];
 }
 
-function readinessErrors(container: JsonObject, fieldPath: string): readonly FieldError[] {
+function readinessGracePeriodErrors(
+  container: JsonObject,
+  fieldPath: string,
+): readonly FieldError[] {
   const seconds = numberAt(container, "readinessProbe", "terminationGracePeriodSeconds");
   if (seconds === undefined) return [];
   const detail = "must not be set for readinessProbes";

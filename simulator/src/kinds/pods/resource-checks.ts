@@ -54,7 +54,10 @@ export function resourceErrors(resources: JsonObject, fieldPath: string): readon
       ...amountErrors(requests, `${fieldPath}.requests`, name),
       ...overLimitErrors(name, { limits, requests, fieldPath }),
     ]),
-    ...hugePageErrors([...Object.keys(limits), ...Object.keys(requests)], fieldPath),
+    ...hugePagesWithoutCpuOrMemoryErrors(
+      [...Object.keys(limits), ...Object.keys(requests)],
+      fieldPath,
+    ),
   ];
 }
 
@@ -131,14 +134,17 @@ function overLimitErrors(
 
 function pageSizeErrors(amount: string, fieldPath: string, name: string): readonly FieldError[] {
   if (!isHugePage(name)) return [];
-  const size = quantityNanos(name.slice("hugepages-".length));
-  const isMultiple = size > 0n && quantityNanos(amount) % size === 0n;
+  const pageSize = quantityNanos(name.slice("hugepages-".length));
+  const isMultiple = pageSize > 0n && quantityNanos(amount) % pageSize === 0n;
   return isMultiple
     ? []
     : [invalid(fieldPath, amount, `${amount} is not positive integer multiple of ${name}`)];
 }
 
-function hugePageErrors(names: readonly string[], fieldPath: string): readonly FieldError[] {
+function hugePagesWithoutCpuOrMemoryErrors(
+  names: readonly string[],
+  fieldPath: string,
+): readonly FieldError[] {
   const lacksCpuAndMemory =
     names.some(isHugePage) && !names.includes("cpu") && !names.includes("memory");
   return lacksCpuAndMemory ? [forbidden(fieldPath, "HugePages require cpu or memory")] : [];

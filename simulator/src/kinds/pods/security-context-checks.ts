@@ -47,14 +47,14 @@ export function containerSecurityErrors(
 ): readonly FieldError[] {
   const securityContext = objectAt(container, "securityContext");
   if (securityContext === undefined) return [];
-  const isContradictory =
+  const isPrivilegedWithoutEscalation =
     securityContext["privileged"] === true && securityContext["allowPrivilegeEscalation"] === false;
   return [
     ...userOrGroupIdErrors(`${fieldPath}.runAsUser`, securityContext["runAsUser"]),
     ...userOrGroupIdErrors(`${fieldPath}.runAsGroup`, securityContext["runAsGroup"]),
     ...enumErrors(securityContext, `${fieldPath}.procMount`, ["Default", "Unmasked"]),
     ...seccompErrors(securityContext, `${fieldPath}.seccompProfile`),
-    ...(isContradictory
+    ...(isPrivilegedWithoutEscalation
       ? [
           invalid(
             fieldPath,

@@ -43,9 +43,9 @@ const HOST_PATH_TYPES = [
   "Socket",
 ];
 
-const MODE_MAX = 0o777;
+const FILE_MODE_MAX = 0o777;
 
-const MODE_MESSAGE = "must be a number between 0 and 0777 (octal), both inclusive";
+const FILE_MODE_MESSAGE = "must be a number between 0 and 0777 (octal), both inclusive";
 
 const DOWNWARD_API_FIELDS = [
   "metadata.annotations",
@@ -96,11 +96,11 @@ const VOLUME_SOURCE_CHECKS: ReadonlyMap<string, ObjectCheck> = new Map<string, O
 
 /** @see https://kubernetes.io/docs/concepts/storage/volumes/ */
 export function volumeErrors(spec: JsonObject, fieldPath: string): readonly FieldError[] {
-  const names = new Set<string>();
+  const seenNames = new Set<string>();
   return itemErrors(spec, `${fieldPath}.volumes`, (volume, path) => {
     const name = textAt(volume, "name") ?? "";
-    const isDuplicate = name !== "" && names.has(name);
-    names.add(name);
+    const isDuplicate = name !== "" && seenNames.has(name);
+    seenNames.add(name);
     return [
       ...oneOfErrors(volume, path, VOLUME_SOURCE_CHECKS, "volume type"),
       ...requiredStringErrors(volume, `${path}.name`, dnsLabelErrors),
@@ -194,20 +194,20 @@ function downwardApiErrors(source: JsonObject, fieldPath: string): readonly Fiel
 
 function downwardApiFileErrors(file: JsonObject, fieldPath: string): readonly FieldError[] {
   const path = textAt(file, "path") ?? "";
-  const field = objectAt(file, "fieldRef");
+  const fieldRef = objectAt(file, "fieldRef");
   const resourceFieldRef = objectAt(file, "resourceFieldRef");
   return [
     ...(path === "" ? [required(`${fieldPath}.path`)] : []),
     ...relativePathErrors(path).map((each) => invalid(`${fieldPath}.path`, path, each)),
-    ...(field === undefined
+    ...(fieldRef === undefined
       ? []
-      : fieldReferenceErrors(field, `${fieldPath}.fieldRef`, DOWNWARD_API_FIELDS)),
-    ...(resourceFieldRef === undefined || field !== undefined
+      : fieldReferenceErrors(fieldRef, `${fieldPath}.fieldRef`, DOWNWARD_API_FIELDS)),
+    ...(resourceFieldRef === undefined || fieldRef !== undefined
       ? []
       : resourceReferenceErrors(resourceFieldRef, `${fieldPath}.resourceFieldRef`, {
           requiresContainerName: true,
         })),
-    ...(field === undefined && resourceFieldRef === undefined
+    ...(fieldRef === undefined && resourceFieldRef === undefined
       ? [required(fieldPath, "one of fieldRef and resourceFieldRef is required")]
       : []),
     ...fileModeErrors(file, `${fieldPath}.mode`),
@@ -261,6 +261,6 @@ function tokenErrors(
 
 function fileModeErrors(parent: JsonObject, fieldPath: string): readonly FieldError[] {
   const mode = parent[lastFieldName(fieldPath)];
-  if (typeof mode !== "number" || (mode >= 0 && mode <= MODE_MAX)) return [];
-  return [invalid(fieldPath, mode, MODE_MESSAGE)];
+  if (typeof mode !== "number" || (mode >= 0 && mode <= FILE_MODE_MAX)) return [];
+  return [invalid(fieldPath, mode, FILE_MODE_MESSAGE)];
 }

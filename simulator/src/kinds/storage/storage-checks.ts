@@ -77,11 +77,11 @@ export function claimUpdateErrors(next: JsonObject, live: JsonObject): readonly 
     immutablePart(spec, liveSpec, isBound),
     immutablePart(liveSpec, liveSpec, isBound),
   );
-  const isModeSame = isJsonEqual(spec["volumeMode"], liveSpec["volumeMode"]);
+  const isVolumeModeUnchanged = isJsonEqual(spec["volumeMode"], liveSpec["volumeMode"]);
   return [
     ...(isUnchanged ? [] : [forbidden("spec", IMMUTABLE_SPEC_MESSAGE)]),
     ...(isUnchanged && isBound ? shrinkErrors(spec, liveSpec) : []),
-    ...(isModeSame
+    ...(isVolumeModeUnchanged
       ? []
       : [invalid("volumeMode", spec["volumeMode"] ?? null, "field is immutable")]),
   ];
@@ -160,7 +160,7 @@ export function persistentVolumeErrors(object: JsonObject): readonly FieldError[
 function capacityErrors(capacity: JsonObject | undefined): readonly FieldError[] {
   const names = Object.keys(capacity ?? {});
   const storage = textAt(capacity, "storage");
-  const unsupported: FieldError = {
+  const unsupportedResourceError: FieldError = {
     kind: "not-supported",
     field: "spec.capacity",
     detail: "",
@@ -170,7 +170,7 @@ function capacityErrors(capacity: JsonObject | undefined): readonly FieldError[]
   const isPositive = storage !== undefined && quantityNanos(storage) > 0n;
   return [
     ...(names.length === 0 ? [required("spec.capacity")] : []),
-    ...(storage === undefined || names.length > 1 ? [unsupported] : []),
+    ...(storage === undefined || names.length > 1 ? [unsupportedResourceError] : []),
     ...(storage !== undefined && !isPositive
       ? [invalid("spec.capacity[storage]", storage, "must be greater than zero")]
       : []),
@@ -196,9 +196,9 @@ function sourceErrors(spec: JsonObject): readonly FieldError[] {
 
 function sourceFieldErrors(spec: JsonObject, field: string): readonly FieldError[] {
   const source = objectAt(spec, field) ?? {};
-  const requirements = REQUIRED_SOURCE_FIELDS.get(field) ?? [];
+  const requiredFields = REQUIRED_SOURCE_FIELDS.get(field) ?? [];
   return [
-    ...requirements.flatMap((each) => requiredStringErrors(source, `spec.${field}.${each}`)),
+    ...requiredFields.flatMap((each) => requiredStringErrors(source, `spec.${field}.${each}`)),
     ...(field === "local" && spec["nodeAffinity"] === undefined
       ? [required("spec.nodeAffinity", "Local volume requires node affinity")]
       : []),

@@ -83,13 +83,13 @@ export function topologySpreadErrors(spec: JsonObject, fieldPath: string): reado
     const key = textAt(constraint, "topologyKey") ?? "";
     const minDomains = numberAt(constraint, "minDomains");
     const pair = pairs[index] ?? "";
-    const isRepeated = pairs.slice(index + 1).includes(pair) && !seenPairs.includes(pair);
+    const isFirstOfDuplicates = pairs.slice(index + 1).includes(pair) && !seenPairs.includes(pair);
     seenPairs.push(pair);
     return [
       ...positiveErrors(constraint["maxSkew"] ?? 0, `${path}.maxSkew`),
       ...(key === "" ? [required(`${path}.topologyKey`, "can not be empty")] : []),
       ...enumErrors(constraint, `${path}.whenUnsatisfiable`, WHEN_UNSATISFIABLE),
-      ...(isRepeated ? [duplicate(`${path}.{topologyKey, whenUnsatisfiable}`, pair)] : []),
+      ...(isFirstOfDuplicates ? [duplicate(`${path}.{topologyKey, whenUnsatisfiable}`, pair)] : []),
       ...(minDomains === undefined ? [] : positiveErrors(minDomains, `${path}.minDomains`)),
       ...objectErrors(constraint, `${path}.labelSelector`, selectorErrors),
     ];

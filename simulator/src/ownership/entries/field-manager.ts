@@ -90,25 +90,25 @@ export function capUpdateManagers(managers: Managers): Managers {
   if (updateEntries.length <= UPDATE_ENTRIES_MAX) return managers;
   const cappedManagers = new Map(managers);
   const oldestByVersion = new Map<string, string>();
-  let count = updateEntries.length;
+  let updateEntryCount = updateEntries.length;
   for (const [identity, manager] of updateEntries) {
-    if (count <= UPDATE_ENTRIES_MAX) break;
+    if (updateEntryCount <= UPDATE_ENTRIES_MAX) break;
     const oldestIdentity = oldestByVersion.get(manager.apiVersion);
     if (oldestIdentity === undefined) {
       oldestByVersion.set(manager.apiVersion, identity);
       continue;
     }
-    moveToBucket(cappedManagers, { oldestIdentity, identity, manager });
-    count -= 1;
+    mergeIntoAncientChanges(cappedManagers, { oldestIdentity, identity, manager });
+    updateEntryCount -= 1;
   }
   return cappedManagers;
 }
 
 /**
- * Merges one entry into the `ancient-changes` entry of its API version (the bucket). If the bucket does
- * not exist yet, the entry `oldestIdentity` is merged into it too.
+ * Merges one entry into the `ancient-changes` entry of its API version. If there is no
+ * `ancient-changes` entry yet, the entry `oldestIdentity` is merged into it too.
  */
-function moveToBucket(
+function mergeIntoAncientChanges(
   managers: Map<string, Manager>,
   {
     oldestIdentity,
@@ -116,19 +116,19 @@ function moveToBucket(
     manager,
   }: { oldestIdentity: string; identity: string; manager: Manager },
 ): void {
-  const bucketIdentity: ManagerIdentity = {
+  const ancientIdentity: ManagerIdentity = {
     name: ANCIENT_CHANGES_MANAGER,
     operation: "Update",
     apiVersion: manager.apiVersion,
     subresource: "",
   };
-  const bucketKey = managerIdentity(bucketIdentity);
-  const baseEntry = managers.get(bucketKey) ?? managers.get(oldestIdentity);
-  if (!managers.has(bucketKey)) managers.delete(oldestIdentity);
+  const ancientKey = managerIdentity(ancientIdentity);
+  const baseEntry = managers.get(ancientKey) ?? managers.get(oldestIdentity);
+  if (!managers.has(ancientKey)) managers.delete(oldestIdentity);
   managers.delete(identity);
   const fields =
     baseEntry === undefined ? manager.fields : unionSets(manager.fields, baseEntry.fields);
-  managers.set(bucketKey, { ...manager, ...bucketIdentity, fields });
+  managers.set(ancientKey, { ...manager, ...ancientIdentity, fields });
 }
 
 function compareAge([a, first]: [string, Manager], [b, second]: [string, Manager]): number {

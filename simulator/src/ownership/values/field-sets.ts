@@ -100,13 +100,13 @@ export function excludePaths(set: FieldSet, excluded: FieldSet): FieldSet {
   if (isEmptySet(excluded)) return set;
   const nodes = new Map<string, FieldNode>();
   for (const [key, node] of set.nodes) {
-    const other = excluded.nodes.get(key);
-    if (other === undefined) {
+    const excludedNode = excluded.nodes.get(key);
+    if (excludedNode === undefined) {
       nodes.set(key, node);
       continue;
     }
-    if (other.isMember) continue;
-    const children = excludePaths(node.children, other.children);
+    if (excludedNode.isMember) continue;
+    const children = excludePaths(node.children, excludedNode.children);
     if (node.isMember || !isEmptySet(children)) nodes.set(key, { ...node, children });
   }
   return { nodes };

@@ -18,16 +18,16 @@ export function mergeValues(live: JsonObject, config: JsonObject, schema: Schema
 }
 
 function merge(live: Json, config: Json, schema: Schema | undefined): Json {
-  const before = classifyValue(live, schema);
-  const after = classifyValue(config, schema);
-  if (before.kind === "map" && after.kind === "map" && hasChildren(before)) {
-    return mergeFields(before.fields, after.fields, before.schema);
+  const typedLive = classifyValue(live, schema);
+  const typedConfig = classifyValue(config, schema);
+  if (typedLive.kind === "map" && typedConfig.kind === "map" && hasChildren(typedLive)) {
+    return mergeFields(typedLive.fields, typedConfig.fields, typedLive.schema);
   }
-  if (before.kind === "list" && after.kind === "list" && hasChildren(before)) {
-    const listSchema = before.schema;
+  if (typedLive.kind === "list" && typedConfig.kind === "list" && hasChildren(typedLive)) {
+    const listSchema = typedLive.schema;
     return mergeLists(
-      { live: before.items, config: after.items },
-      { listSchema, mergeItem: (item, other) => merge(item, other, listSchema.items) },
+      { live: typedLive.items, config: typedConfig.items },
+      { listSchema, mergeItem: (item, configItem) => merge(item, configItem, listSchema.items) },
     );
   }
   return config;
@@ -63,9 +63,10 @@ interface MergeOptions {
  * Merges two lists of unique items. The configuration decides the order of its own items. A
  * live-only item stays after the items that preceded it, as far as that order allows.
  *
- * The merge walks the live list and copies each live-only item. When it reaches the next shared
- * item in configuration order, it emits the configuration up to that item. Other shared items are
- * skipped until their turn. The rest of the configuration is appended.
+ * The merge walks the live list and copies each live-only item. A shared item is one that is in both
+ * lists. When the walk reaches the shared item that comes next in the configuration, it emits the
+ * configuration up to that item. It skips other shared items, which are emitted with a later part of the
+ * configuration. The rest of the configuration is appended.
  */
 function mergeLists({ live, config }: Lists, options: MergeOptions): readonly Json[] {
   const liveItemsByKey = groupBy(live, (item) => itemKey(item, options.listSchema));

@@ -76,13 +76,13 @@ function checkFields(
   const errors: string[] = [];
   for (const name of Object.keys(fields).toSorted(compareText)) {
     const childPath: FieldPath = [...path, { kind: "field", name }];
-    const type = fieldTypeOf(schema, name).schema;
+    const fieldSchema = fieldTypeOf(schema, name).schema;
     const value = fields[name] ?? null;
-    if (type === undefined) {
+    if (fieldSchema === undefined) {
       if (options.isLive) continue;
       return [...errors, `${formatFieldPath(childPath)}: field not declared in schema`];
     }
-    errors.push(...checkValue({ value, schema: type, path: childPath }, options));
+    errors.push(...checkValue({ value, schema: fieldSchema, path: childPath }, options));
   }
   return errors;
 }

@@ -29,7 +29,7 @@ interface FieldType {
 /** The schema of untyped content. Its maps are owned by key, and its lists whole. */
 const UNTYPED_SCHEMA: Schema = createSchema({ type: "any", preservesUnknownFields: true });
 const NO_FIELDS: JsonObject = {};
-const UNTYPED_KEY: FieldType = { schema: UNTYPED_SCHEMA, isDeclared: false };
+const UNTYPED_FIELD: FieldType = { schema: UNTYPED_SCHEMA, isDeclared: false };
 const UNKNOWN_FIELD: FieldType = { schema: undefined, isDeclared: false };
 
 /**
@@ -52,7 +52,7 @@ export function fieldTypeOf(schema: Schema, name: string): FieldType {
   const declared = schema.properties.get(name);
   if (declared !== undefined) return { schema: declared, isDeclared: true };
   if (schema.values !== undefined) return { schema: schema.values, isDeclared: false };
-  return isOpenMap(schema) ? UNTYPED_KEY : UNKNOWN_FIELD;
+  return isOpenMap(schema) ? UNTYPED_FIELD : UNKNOWN_FIELD;
 }
 
 /** Whether the schema allows any type, so that the structure is deduced from the value. */
@@ -97,7 +97,7 @@ function keyedElement(item: Json, listSchema: Schema): ItemElement {
   }
   const keys = new Map<string, Json>();
   for (const name of listSchema.mapKeys.toSorted(compareText)) {
-    const value = keyOf(item, name, listSchema);
+    const value = keyFieldValue(item, name, listSchema);
     if (value !== undefined) keys.set(name, value);
   }
   if (keys.size > 0) return elementOf({ kind: "key", keys });
@@ -107,10 +107,10 @@ function keyedElement(item: Json, listSchema: Schema): ItemElement {
   );
 }
 
-function keyOf(item: JsonObject, name: string, listSchema: Schema): Json | undefined {
-  const declared = Object.hasOwn(item, name) ? item[name] : undefined;
+function keyFieldValue(item: JsonObject, name: string, listSchema: Schema): Json | undefined {
+  const itemValue = Object.hasOwn(item, name) ? item[name] : undefined;
   return (
-    declared ?? (declared === null ? null : listSchema.items?.properties.get(name)?.defaultValue)
+    itemValue ?? (itemValue === null ? null : listSchema.items?.properties.get(name)?.defaultValue)
   );
 }
 
