@@ -69,16 +69,17 @@ function readTable(): JsonObject {
  */
 function buildTypes(table: JsonObject): KubernetesTypes {
   const types = new Map<string, Schema>();
-  const pendingTypes: { readonly properties: Map<string, Schema>; readonly row: Json }[] = [];
+  const typesAwaitingFields: { readonly properties: Map<string, Schema>; readonly row: Json }[] =
+    [];
   const kinds = new Map<string, Schema>();
   for (const [typeName, row] of Object.entries(table)) {
     const properties = new Map<string, Schema>();
     const type = schemaOfType(row, { typeName, properties });
     types.set(typeName, type);
-    pendingTypes.push({ properties, row });
+    typesAwaitingFields.push({ properties, row });
     for (const kind of listAt(row, "kinds")) kinds.set(JSON.stringify(kind), type);
   }
-  for (const { properties, row } of pendingTypes) {
+  for (const { properties, row } of typesAwaitingFields) {
     for (const [name, field] of Object.entries(objectAt(row, "fields") ?? {})) {
       properties.set(name, schemaOfField(field, types));
     }

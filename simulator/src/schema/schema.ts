@@ -53,7 +53,10 @@ export interface Schema {
    */
   readonly isEmbeddedObject: boolean;
   readonly isNullable: boolean;
-  /** Keywords of a CRD's schema that check values (`enum`, `minimum`, `pattern`, `oneOf` …) as they are written; empty for built-in kinds. */
+  /**
+   * The validation keywords of a CRD's schema, such as `enum`, `minimum`, `pattern` and `oneOf`,
+   * unparsed. Empty for built-in kinds.
+   */
   readonly rules: JsonObject;
   /**
    * How the real server's Go struct treats the field. It is set only for built-in types, so code also

@@ -98,10 +98,12 @@ function parseToken(token: string): Json {
   } catch {
     // The token does not contain JSON. Imitate Go's error message for the common case of text that is
     // not JSON at all.
-    const first = bytes.toString("latin1").trimStart().slice(0, 1);
-    if (first === "" || first === "{") throw invalidTokenError("unexpected end of JSON input");
+    const firstCharacter = bytes.toString("latin1").trimStart().slice(0, 1);
+    if (firstCharacter === "" || firstCharacter === "{") {
+      throw invalidTokenError("unexpected end of JSON input");
+    }
     throw invalidTokenError(
-      `invalid character '${goEscape(first)}' looking for beginning of value`,
+      `invalid character '${goEscape(firstCharacter)}' looking for beginning of value`,
     );
   }
 }

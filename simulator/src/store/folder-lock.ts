@@ -39,14 +39,14 @@ interface Holder {
 export function lockFolder(folder: string): () => void {
   const path = join(folder, "lock");
   const token = randomUUID();
-  const text = JSON.stringify({
+  const lockText = JSON.stringify({
     pid: process.pid,
     birth: processStartTime(process.pid) ?? "",
     token,
   });
   for (let tries = 0; tries < TRIES_MAX; tries += 1) {
-    if (createLock(path, text)) return () => removeLock(path, text);
-    clearStaleLock(path, token);
+    if (createLock(path, lockText)) return () => removeLock(path, lockText);
+    removeLockUnlessHeld(path, token);
   }
   throw inUseError(path, undefined);
 }
@@ -68,7 +68,7 @@ function createLock(path: string, text: string): boolean {
  * Removes the lock of a dead process.
  * @throws {EmbeddedError} If the holder is still running.
  */
-function clearStaleLock(path: string, token: string): void {
+function removeLockUnlessHeld(path: string, token: string): void {
   const lock = readLock(path);
   if (lock === undefined) return;
   const holder = parseHolder(lock.text);

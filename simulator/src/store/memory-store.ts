@@ -58,7 +58,7 @@ class Store implements ObjectStore {
   readonly #openedAtRevision: number;
   #revision = FIRST_REVISION;
   #objectCount = 0;
-  #bytes = 0;
+  #totalBytes = 0;
 
   constructor(options: StoreOptions) {
     const { folder, historyMax, limits, report = ignore } = options;
@@ -75,7 +75,7 @@ class Store implements ObjectStore {
     }
     this.#openedAtRevision = this.#revision;
     for (const { location, object, sizeBytes } of this.#file?.initialState.changes ?? []) {
-      this.#set(location, object, sizeBytes);
+      this.#setInMemory(location, object, sizeBytes);
     }
   }
 
@@ -115,12 +115,12 @@ class Store implements ObjectStore {
     checkLimits(this.#limits, {
       objects: this.#objectCount + (before === undefined ? 1 : 0),
       objectBytes: line.length,
-      bytes: this.#bytes + line.length - (before?.sizeBytes ?? 0),
+      bytes: this.#totalBytes + line.length - (before?.sizeBytes ?? 0),
     });
-    this.#write(line);
-    this.#set(location, stored, line.length);
+    this.#appendToFile(line);
+    this.#setInMemory(location, stored, line.length);
     const kind = before === undefined ? "added" : "modified";
-    this.#publish(
+    this.#recordAndPublish(
       { kind, location, object: stored, before: before?.object, revision },
       line.length,
     );
@@ -134,9 +134,12 @@ class Store implements ObjectStore {
     const removed = withRevision(before, revision);
     const line = encodeChange(revision, location, undefined);
     const sizeBytes = this.#findCollection(location)?.table.get(location)?.sizeBytes ?? 0;
-    this.#write(line);
-    this.#set(location, undefined, 0);
-    this.#publish({ kind: "deleted", location, object: removed, before, revision }, sizeBytes);
+    this.#appendToFile(line);
+    this.#setInMemory(location, undefined, 0);
+    this.#recordAndPublish(
+      { kind: "deleted", location, object: removed, before, revision },
+      sizeBytes,
+    );
     return removed;
   }
 
@@ -154,12 +157,12 @@ class Store implements ObjectStore {
     this.#file?.close();
   }
 
-  #write(line: Buffer): void {
-    if (this.#file?.needsCompaction === true) this.#file.replace(this.#snapshot());
+  #appendToFile(line: Buffer): void {
+    if (this.#file?.needsCompaction === true) this.#file.replace(this.#snapshotLines());
     this.#file?.append(line);
   }
 
-  *#snapshot(): Generator<Buffer> {
+  *#snapshotLines(): Generator<Buffer> {
     yield encodeHeader({ revision: this.#revision, objects: this.#objectCount });
     for (const { table } of this.#collections.values()) {
       for (const { location, object } of table.entries("")) {
@@ -168,16 +171,16 @@ class Store implements ObjectStore {
     }
   }
 
-  #set(location: ObjectLocation, object: JsonObject | undefined, sizeBytes: number): void {
+  #setInMemory(location: ObjectLocation, object: JsonObject | undefined, sizeBytes: number): void {
     const { table } = this.#ensureCollection(location);
     const before = table.get(location);
     if (object === undefined) table.delete(location);
     else table.set({ location, object, sizeBytes });
     this.#objectCount += (object === undefined ? 0 : 1) - (before === undefined ? 0 : 1);
-    this.#bytes += (object === undefined ? 0 : sizeBytes) - (before?.sizeBytes ?? 0);
+    this.#totalBytes += (object === undefined ? 0 : sizeBytes) - (before?.sizeBytes ?? 0);
   }
 
-  #publish(change: Change, sizeBytes: number): void {
+  #recordAndPublish(change: Change, sizeBytes: number): void {
     this.#revision = change.revision;
     this.#ensureCollection(change.location).history.add(change, sizeBytes);
     this.#feed.publish(change);
@@ -212,13 +215,13 @@ interface StoreLimits extends Omit<HistoryLimits, "historyMax"> {
  */
 function checkLimits(
   limits: StoreLimits,
-  next: { objects: number; objectBytes: number; bytes: number },
+  afterWrite: { objects: number; objectBytes: number; bytes: number },
 ): void {
-  if (next.objectBytes > limits.objectBytesMax) throw tooLargeToStore();
-  if (next.objects > limits.objectsMax) {
+  if (afterWrite.objectBytes > limits.objectBytesMax) throw tooLargeToStore();
+  if (afterWrite.objects > limits.objectsMax) {
     throw storeFullError(`more than ${String(limits.objectsMax)} objects`);
   }
-  if (next.bytes > limits.bytesMax) {
+  if (afterWrite.bytes > limits.bytesMax) {
     throw storeFullError(`more than ${String(limits.bytesMax)} bytes`);
   }
 }

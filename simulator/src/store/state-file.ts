@@ -25,8 +25,8 @@ const LOG_BYTES_MIN = 8 * 1024 * 1024;
 const LOG_GROWTH_FACTOR_MAX = 4;
 
 /**
- * The largest state file that is read. It exceeds a snapshot with the longest log, and is below
- * Node's limit for one read.
+ * The largest state file that is read. It is more than the largest snapshot plus the longest change
+ * log, and below Node's limit for one read.
  */
 const FILE_BYTES_MAX = 1024 * 1024 * 1024;
 
@@ -105,10 +105,10 @@ export class StateFile {
   replace(lines: Iterable<Buffer>): void {
     const oldDescriptor = this.#requireDescriptor();
     try {
-      const next = writeSnapshot(this.#path, lines);
-      this.#descriptor = next.file;
-      this.#snapshotBytes = next.sizeBytes;
-      this.#sizeBytes = next.sizeBytes;
+      const snapshot = writeSnapshot(this.#path, lines);
+      this.#descriptor = snapshot.descriptor;
+      this.#snapshotBytes = snapshot.sizeBytes;
+      this.#sizeBytes = snapshot.sizeBytes;
       this.#extraLogBytes = 0;
       closeSync(oldDescriptor);
     } catch (error) {
@@ -136,7 +136,7 @@ export class StateFile {
     const bytes = readBytes(this.#path);
     if (bytes === undefined) {
       const header = encodeHeader({ revision: firstRevision, objects: 0 });
-      this.#descriptor = writeSnapshot(this.#path, [header]).file;
+      this.#descriptor = writeSnapshot(this.#path, [header]).descriptor;
       return parseState(header, this.#path);
     }
     const contents = parseState(bytes, this.#path);
@@ -192,32 +192,35 @@ function readBytes(path: string): Buffer | undefined {
  * Writes a temporary file and renames it, so that a crash leaves either the old or the new
  * snapshot.
  */
-function writeSnapshot(path: string, lines: Iterable<Buffer>): { file: number; sizeBytes: number } {
+function writeSnapshot(
+  path: string,
+  lines: Iterable<Buffer>,
+): { descriptor: number; sizeBytes: number } {
   const temporaryPath = `${path}.new`;
   rmSync(temporaryPath, { force: true });
-  const file = openSync(temporaryPath, "wx+", 0o600);
+  const descriptor = openSync(temporaryPath, "wx+", 0o600);
   try {
     let sizeBytes = 0;
     for (const line of lines) {
-      writeFully(file, line, sizeBytes);
+      writeFully(descriptor, line, sizeBytes);
       sizeBytes += line.length;
     }
-    fsyncSync(file);
+    fsyncSync(descriptor);
     renameSync(temporaryPath, path);
-    return { file, sizeBytes };
+    return { descriptor, sizeBytes };
   } catch (error) {
-    closeSync(file);
+    closeSync(descriptor);
     rmSync(temporaryPath, { force: true });
     throw error;
   }
 }
 
 /** Writes the whole buffer. One system call may write only a part. */
-function writeFully(file: number, bytes: Buffer, position: number): void {
+function writeFully(descriptor: number, bytes: Buffer, position: number): void {
   let writtenBytes = 0;
   while (writtenBytes < bytes.length) {
     writtenBytes += writeSync(
-      file,
+      descriptor,
       bytes,
       writtenBytes,
       bytes.length - writtenBytes,

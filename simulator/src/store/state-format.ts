@@ -19,7 +19,7 @@ const STATE_VERSION = 1;
 
 /**
  * Encodes the first line of a state file. It is followed by one line for each object at `revision`,
- * and then by the change log. `objects` is their count.
+ * and then by the change log. `objects` is the number of those objects.
  */
 export function encodeHeader(state: { revision: number; objects: number }): Buffer {
   return encodeStateLine({ format: STATE_FORMAT, version: STATE_VERSION, ...state });
@@ -111,22 +111,22 @@ interface Line {
 export function parseState(bytes: Buffer, path: string): ParsedState {
   const allLines = linesOf(bytes);
   const header = readHeader(allLines[0], path);
-  const snapshotEnd = 1 + header.objects;
-  const lines = withoutCorruptTail(allLines, snapshotEnd);
-  if (lines.length < snapshotEnd) throw corruptStateError(path, bytes.length);
+  const firstLogLineIndex = 1 + header.objects;
+  const lines = withoutCorruptTail(allLines, firstLogLineIndex);
+  if (lines.length < firstLogLineIndex) throw corruptStateError(path, bytes.length);
   const changes: StoredChange[] = [];
   let { revision } = header;
   for (const [index, line] of lines.entries()) {
     if (index === 0) continue;
     const parsed = readRecord(line);
     if (parsed === undefined) throw corruptStateError(path, line.start);
-    if (index >= snapshotEnd) revision += 1;
-    if (index >= snapshotEnd && parsed.revision !== revision) {
+    if (index >= firstLogLineIndex) revision += 1;
+    if (index >= firstLogLineIndex && parsed.revision !== revision) {
       throw corruptStateError(path, line.start);
     }
     changes.push(parsed.change);
   }
-  const snapshotBytes = endOffset(lines.slice(0, snapshotEnd));
+  const snapshotBytes = endOffset(lines.slice(0, firstLogLineIndex));
   return { revision, changes, snapshotBytes, intactBytes: endOffset(lines) };
 }
 
@@ -134,9 +134,9 @@ export function parseState(bytes: Buffer, path: string): ParsedState {
  * Drops corrupt lines at the end of the log. Snapshot lines are never dropped, because a snapshot
  * is synced to disk before it is renamed into place.
  */
-function withoutCorruptTail(lines: readonly Line[], snapshotEnd: number): readonly Line[] {
+function withoutCorruptTail(lines: readonly Line[], firstLogLineIndex: number): readonly Line[] {
   let { length } = lines;
-  while (length > snapshotEnd && isCorrupt(lines[length - 1])) length -= 1;
+  while (length > firstLogLineIndex && isCorrupt(lines[length - 1])) length -= 1;
   return lines.slice(0, length);
 }
 

@@ -69,11 +69,11 @@ class ObjectTable {
 
   /** The entries of one namespace, or of all if `namespace` is empty, in order of namespace and name. */
   entries(namespace: string): readonly Entry[] {
-    const keys = namespace === "" ? this.#keys : this.#keysOf(namespace);
+    const keys = namespace === "" ? this.#keys : this.#keysInNamespace(namespace);
     return keys.flatMap((key) => this.#entries.get(key) ?? []);
   }
 
-  #keysOf(namespace: string): readonly string[] {
+  #keysInNamespace(namespace: string): readonly string[] {
     // "0" follows "/" in ASCII, so this is the end of the namespace's key range.
     return this.#keys.slice(this.#lowerBound(`${namespace}/`), this.#lowerBound(`${namespace}0`));
   }
@@ -140,7 +140,7 @@ class ChangeHistory {
   /** The changes after `revision`, oldest first. Returns `undefined` if some of them were dropped. */
   since(revision: number): readonly Change[] | undefined {
     if (revision < this.#compactedRevision) return undefined;
-    return this.#entries.slice(this.#firstAfter(revision)).map(({ change }) => change);
+    return this.#entries.slice(this.#firstIndexAfter(revision)).map(({ change }) => change);
   }
 
   #dropOldest(): void {
@@ -150,7 +150,7 @@ class ChangeHistory {
     this.#compactedRevision = oldest.change.revision;
   }
 
-  #firstAfter(revision: number): number {
+  #firstIndexAfter(revision: number): number {
     let low = 0;
     let high = this.#entries.length;
     while (low < high) {

@@ -19,7 +19,7 @@ import {
 
 /** The columns of configuration and RBAC kinds, by `Kind` or `Kind.group`. */
 export const CONFIG_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
-  ["ConfigMap", [NAME_COLUMN, column("Data", configMapSize), AGE_COLUMN]],
+  ["ConfigMap", [NAME_COLUMN, column("Data", configMapKeyCount), AGE_COLUMN]],
   [
     "Secret",
     [
@@ -60,7 +60,7 @@ function bindingColumns(): readonly Column[] {
   ];
 }
 
-function configMapSize(object: JsonObject): number {
+function configMapKeyCount(object: JsonObject): number {
   return keysAt(object, "data").length + keysAt(object, "binaryData").length;
 }
 

@@ -26,24 +26,26 @@ const DEFAULT_COLUMNS: readonly Column[] = [
  * @see https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/#additional-printer-columns
  */
 export function columnsOfCrd(versionEntry: JsonObject): readonly Column[] {
-  const source = listAt(versionEntry, "additionalPrinterColumns");
-  return source.length === 0 ? DEFAULT_COLUMNS : [NAME_COLUMN, ...source.map(columnOf)];
+  const printerColumns = listAt(versionEntry, "additionalPrinterColumns");
+  return printerColumns.length === 0
+    ? DEFAULT_COLUMNS
+    : [NAME_COLUMN, ...printerColumns.map(columnOf)];
 }
 
-function columnOf(source: Json): Column {
-  const path = textAt(source, "jsonPath") ?? "";
-  const type = textAt(source, "type") ?? "string";
+function columnOf(printerColumn: Json): Column {
+  const path = textAt(printerColumn, "jsonPath") ?? "";
+  const type = textAt(printerColumn, "type") ?? "string";
   const pathSteps = parseJsonPath(path);
-  const description = textAt(source, "description") ?? "";
+  const description = textAt(printerColumn, "description") ?? "";
   return {
-    name: textAt(source, "name") ?? "",
+    name: textAt(printerColumn, "name") ?? "",
     type,
-    format: textAt(source, "format") ?? "",
+    format: textAt(printerColumn, "format") ?? "",
     description:
       description === ""
         ? `Custom resource definition column (in JSONPath format): ${path}`
         : description,
-    priority: numberAt(source, "priority") ?? 0,
+    priority: numberAt(printerColumn, "priority") ?? 0,
     cell: (object, now) => {
       const [match] = pathSteps === undefined ? [] : findByPath(object, pathSteps);
       return match === undefined ? null : cellOf(match, { type, now });
@@ -140,8 +142,8 @@ function readStep(text: string): ParsedStep | undefined {
   return readSubscript(text);
 }
 
-function fieldStep(source: string, name: string): ParsedStep {
-  return { step: { kind: "field", name: unescapeText(name) }, length: source.length };
+function fieldStep(matchedText: string, name: string): ParsedStep {
+  return { step: { kind: "field", name: unescapeText(name) }, length: matchedText.length };
 }
 
 /** Parses an index, slice or filter. */
@@ -152,10 +154,10 @@ function readSubscript(text: string): ParsedStep | undefined {
   }
   const slice = SLICE.exec(text);
   if (slice !== null) {
-    const [source, from = "", to = ""] = slice;
+    const [matchedText, from = "", to = ""] = slice;
     return {
       step: { kind: "slice", from: parseBound(from), to: parseBound(to) },
-      length: source.length,
+      length: matchedText.length,
     };
   }
   const filterMatch = FILTER.exec(text);

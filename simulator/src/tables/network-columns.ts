@@ -21,7 +21,7 @@ import {
 import { formatLabels, formatSelector } from "./cells/label-format.ts";
 
 /** How many addresses, ports and hosts are shown. */
-const SHOWN_MAX = 3;
+const ITEMS_SHOWN_MAX = 3;
 
 /** The columns of networking kinds, by `Kind` or `Kind.group`. */
 export const NETWORK_COLUMNS: ReadonlyMap<string, readonly Column[]> = new Map([
@@ -55,7 +55,7 @@ function serviceColumns(): readonly Column[] {
 }
 
 function endpointSliceColumns(): readonly Column[] {
-  const truncation = { max: SHOWN_MAX, fallback: "<unset>" };
+  const truncation = { max: ITEMS_SHOWN_MAX, fallback: "<unset>" };
   return [
     NAME_COLUMN,
     column("AddressType", stringCell("addressType")),
@@ -135,7 +135,7 @@ function portsCell(service: JsonObject): string {
 
 function endpointsCell(endpoints: JsonObject): string {
   const all = listAt(endpoints, "subsets").flatMap(subsetAddresses);
-  return joinTruncated(all, { max: SHOWN_MAX, fallback: "<none>" });
+  return joinTruncated(all, { max: ITEMS_SHOWN_MAX, fallback: "<none>" });
 }
 
 function subsetAddresses(subset: Json): readonly string[] {
@@ -152,9 +152,11 @@ function bracketIpv6(address: string): string {
 function hostsCell(ingress: JsonObject): string {
   const hosts = listAt(ingress, "spec", "rules").map((rule) => textAt(rule, "host") ?? "");
   const namedHosts = hosts.filter((host) => host !== "");
-  if (namedHosts.length <= SHOWN_MAX) return namedHosts.length === 0 ? "*" : namedHosts.join(",");
+  if (namedHosts.length <= ITEMS_SHOWN_MAX) {
+    return namedHosts.length === 0 ? "*" : namedHosts.join(",");
+  }
   // The real server's `+ N more` also counts the rules without a host.
-  return `${namedHosts.slice(0, SHOWN_MAX).join(",")} + ${String(hosts.length - SHOWN_MAX)} more...`;
+  return `${namedHosts.slice(0, ITEMS_SHOWN_MAX).join(",")} + ${String(hosts.length - ITEMS_SHOWN_MAX)} more...`;
 }
 
 function parametersCell(ingressClass: JsonObject): string {

@@ -71,6 +71,7 @@ const EMPTY_TOTALS: ContainerTotals = { ready: 0, restarts: 0, restartedAt: unde
 interface InitSummary {
   /** The totals of the sidecars only. */
   readonly sidecars: ContainerTotals;
+  /** The totals of the init containers, including sidecars, up to the first that blocks the pod. */
   readonly all: ContainerTotals;
   /** The status of a pod that is being initialized, `undefined` when it is not. */
   readonly status: string | undefined;
@@ -86,12 +87,12 @@ function podSummary(pod: JsonObject): PodSummary {
     return { ...init.all, containers, status: withTerminating(pod, init.status) };
   }
   const statuses = listAt(pod, "status", "containerStatuses");
-  const runningStatuses = statuses.filter(isRunning);
+  const runningStatuses = statuses.filter(isRunningAndReady);
   const totals = {
     ...addRestarts(init.sidecars, statuses),
     ready: init.sidecars.ready + runningStatuses.length,
   };
-  const reason = firstReason(statuses) ?? init.status ?? podReason(pod);
+  const reason = firstContainerReason(statuses) ?? init.status ?? podReason(pod);
   const status = reason === "Completed" && runningStatuses.length > 0 ? runningStatus(pod) : reason;
   return { ...totals, containers, status: withTerminating(pod, status) };
 }
@@ -126,7 +127,7 @@ function initReason(status: Json): string | undefined {
 }
 
 /** The waiting or termination reason of the first container that has one. */
-function firstReason(statuses: readonly Json[]): string | undefined {
+function firstContainerReason(statuses: readonly Json[]): string | undefined {
   return statuses
     .map((status) => waitingReason(status) ?? terminationReason(status))
     .find((reason) => reason !== undefined);
@@ -149,7 +150,7 @@ function terminationReason(status: Json): string | undefined {
     : `Signal:${String(signal)}`;
 }
 
-function isRunning(status: Json): boolean {
+function isRunningAndReady(status: Json): boolean {
   const reason = waitingReason(status) ?? terminationReason(status);
   const hasRunningState = objectAt(status, "state", "running") !== undefined;
   return reason === undefined && hasRunningState && valueAt(status, "ready") === true;
@@ -159,12 +160,12 @@ function addRestarts(totals: ContainerTotals, statuses: readonly Json[]): Contai
   let { restarts, restartedAt } = totals;
   for (const status of statuses) {
     restarts += numberAt(status, "restartCount") ?? 0;
-    const terminated = textAt(status, "lastState", "terminated", "finishedAt");
+    const finishedAt = textAt(status, "lastState", "terminated", "finishedAt");
     if (
-      terminated !== undefined &&
-      Date.parse(terminated) > Date.parse(restartedAt ?? "1970-01-01")
+      finishedAt !== undefined &&
+      Date.parse(finishedAt) > Date.parse(restartedAt ?? "1970-01-01")
     ) {
-      restartedAt = terminated;
+      restartedAt = finishedAt;
     }
   }
   return { ...totals, restarts, restartedAt };

@@ -28,7 +28,7 @@ const ACCESS_MODES: readonly { readonly mode: string; readonly short: string }[]
 const CLASS_ANNOTATION = "volume.beta.kubernetes.io/storage-class";
 
 /** The annotations that mark the default storage class when set to `true`. */
-const DEFAULT_ANNOTATIONS = [
+const DEFAULT_CLASS_ANNOTATIONS = [
   "storageclass.kubernetes.io/is-default-class",
   "storageclass.beta.kubernetes.io/is-default-class",
 ];
@@ -149,15 +149,15 @@ function storageClassName(object: JsonObject): string {
 }
 
 function formatAccessModes(modes: Json | undefined): string {
-  const declared = new Set(listAt(modes));
-  return ACCESS_MODES.filter(({ mode }) => declared.has(mode))
+  const modeSet = new Set(listAt(modes));
+  return ACCESS_MODES.filter(({ mode }) => modeSet.has(mode))
     .map(({ short }) => short)
     .join(",");
 }
 
 function nameWithDefaultSuffix(object: JsonObject): string {
   const name = textAt(object, "metadata", "name") ?? "";
-  const isDefault = DEFAULT_ANNOTATIONS.some(
+  const isDefault = DEFAULT_CLASS_ANNOTATIONS.some(
     (annotation) => textAt(object, "metadata", "annotations", annotation) === "true",
   );
   return isDefault ? `${name} (default)` : name;

@@ -60,7 +60,7 @@ export function renderTable(input: TableInput): JsonObject {
   return {
     kind: "Table",
     apiVersion: `meta.k8s.io/${version}`,
-    metadata: listMetadata ?? versionOf(items[0]),
+    metadata: listMetadata ?? resourceVersionMetadataOf(items[0]),
     columnDefinitions: resource.columns.map(definitionOf),
     rows:
       items.length === 0 && areDefaultColumns(resource.columns)
@@ -77,7 +77,7 @@ function areDefaultColumns(columns: readonly Column[]): boolean {
   return columns[1]?.name === "Created At";
 }
 
-function versionOf(item: JsonObject | undefined): JsonObject {
+function resourceVersionMetadataOf(item: JsonObject | undefined): JsonObject {
   const version = textAt(item, "metadata", "resourceVersion");
   return version === undefined ? {} : { resourceVersion: version };
 }

@@ -233,7 +233,7 @@ function containersCell(path: readonly string[], field: "name" | "image"): Colum
       .join(",");
 }
 
-const METRICS_MAX = 2;
+const METRICS_SHOWN_MAX = 2;
 
 /** For each autoscaler metric type, the field of the metric that holds its settings. */
 const METRIC_FIELDS: ReadonlyMap<string, string> = new Map([
@@ -246,24 +246,24 @@ const METRIC_FIELDS: ReadonlyMap<string, string> = new Map([
 
 /** An autoscaler's current and target metrics: `cpu: <unknown>/80%`. */
 function formatMetrics(autoscaler: JsonObject): string {
-  const desired = listAt(autoscaler, "spec", "metrics");
-  if (desired.length === 0) return "<none>";
-  const currentStatus = listAt(autoscaler, "status", "currentMetrics");
-  const parts = desired.map((metric, index) => formatMetric(metric, currentStatus[index]));
-  const shown = parts.slice(0, METRICS_MAX).join(", ");
-  const hiddenCount = parts.length - METRICS_MAX;
+  const metrics = listAt(autoscaler, "spec", "metrics");
+  if (metrics.length === 0) return "<none>";
+  const currentMetrics = listAt(autoscaler, "status", "currentMetrics");
+  const parts = metrics.map((metric, index) => formatMetric(metric, currentMetrics[index]));
+  const shown = parts.slice(0, METRICS_SHOWN_MAX).join(", ");
+  const hiddenCount = parts.length - METRICS_SHOWN_MAX;
   return hiddenCount > 0 ? `${shown} + ${String(hiddenCount)} more...` : shown;
 }
 
-function formatMetric(desired: Json, currentStatus: Json | undefined): string {
-  const type = textAt(desired, "type") ?? "";
+function formatMetric(metric: Json, currentMetric: Json | undefined): string {
+  const type = textAt(metric, "type") ?? "";
   const field = METRIC_FIELDS.get(type);
   if (field === undefined) return "<unknown type>";
-  const target = objectAt(desired, field, "target");
-  const current = objectAt(currentStatus, field, "current");
+  const target = objectAt(metric, field, "target");
+  const current = objectAt(currentMetric, field, "current");
   const average = valueAt(target, "averageValue");
   const isResource = type === "Resource" || type === "ContainerResource";
-  const name = isResource ? `${textAt(desired, field, "name") ?? ""}: ` : "";
+  const name = isResource ? `${textAt(metric, field, "name") ?? ""}: ` : "";
   if (average !== undefined) {
     const averageSuffix = type === "External" || type === "Object" ? " (avg)" : "";
     return `${name}${formatCurrentValue(current, "averageValue")}/${formatScalar(average, "")}${averageSuffix}`;

@@ -50,8 +50,8 @@ export function typeMismatchError(
   const { kind, apiVersion } = typeMetaOf(sentValue);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
-  const unknown = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
-  if (isListKind({ group, version, kind }, catalogue)) return unknown;
+  const unknownConversionMessage = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
+  if (isListKind({ group, version, kind }, catalogue)) return unknownConversionMessage;
   const resource = catalogue.ofKind({ group, version, kind });
   if (resource === undefined || resource.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
@@ -59,7 +59,7 @@ export function typeMismatchError(
   // The real server first decodes the body as the type that it declares, so a decoding error takes
   // precedence over the mismatch.
   const { decodeError: error } = decodeObject(sentValue, resource.schema);
-  return error ?? unknown;
+  return error ?? unknownConversionMessage;
 }
 
 /** Whether the kind is `List`, or the list kind of a built-in kind, such as `PodList`. */
@@ -109,6 +109,7 @@ interface StrictViolations {
    */
   readonly body: string;
   readonly unknownFields: readonly string[];
+  /** The path of each repeated key, with its offset in `body`. */
   readonly duplicates: ReadonlyMap<string, number>;
   /**
    * Whether the body is a custom resource. Its unknown fields are found only after decoding, so they are
@@ -126,12 +127,12 @@ export function strictErrors(violations: StrictViolations): readonly string[] {
   const duplicates = violations.isCustom
     ? violations.duplicates
     : duplicatesInKnownFields(violations);
-  const unknown = unknownFields.map((field) => `unknown field "${field}"`);
+  const unknownMessages = unknownFields.map((field) => `unknown field "${field}"`);
   const duplicateMessages = duplicateErrors(duplicates);
-  if (unknown.length === 0) return duplicateMessages;
-  if (violations.isCustom) return [...duplicateMessages, ...unknown];
-  return duplicateMessages.length + unknown.length === 1 || violations.body === ""
-    ? [...unknown, ...duplicateMessages]
+  if (unknownMessages.length === 0) return duplicateMessages;
+  if (violations.isCustom) return [...duplicateMessages, ...unknownMessages];
+  return duplicateMessages.length + unknownMessages.length === 1 || violations.body === ""
+    ? [...unknownMessages, ...duplicateMessages]
     : sortByPosition({ ...violations, duplicates });
 }
 

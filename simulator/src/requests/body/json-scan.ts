@@ -1,7 +1,7 @@
 import type { Step } from "../../../../src/core/model/object/json.ts";
 
 /** The details of a JSON text that `JSON.parse` does not report. */
-interface JsonScan {
+interface ScanResult {
   /** The syntax error, in the words of Go's decoder. `undefined` for valid JSON. */
   readonly error: string | undefined;
   /** The paths of duplicate keys in document order, each with the offset of its repetition. */
@@ -35,7 +35,7 @@ const LITERALS: ReadonlyMap<string, string> = new Map([
   ["n", "null"],
 ]);
 
-interface Scan {
+interface ScanState {
   readonly text: string;
   readonly path: Step[];
   readonly duplicates: Map<string, number>;
@@ -49,10 +49,10 @@ interface Scan {
  * Finds duplicate keys, and reports syntax errors with Go's messages.
  * @see https://pkg.go.dev/encoding/json#SyntaxError
  */
-export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }): JsonScan {
+export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }): ScanResult {
   const offsets = withOffsets ? new Map<string, number>() : undefined;
   const duplicates = new Map<string, number>();
-  const scan: Scan = { text, path: [], duplicates, offsets, offset: 0, error: undefined };
+  const scan: ScanState = { text, path: [], duplicates, offsets, offset: 0, error: undefined };
   if (scanValue(scan)) {
     skip(scan, SPACE);
     if (scan.offset < text.length) fail(scan, "after top-level value");
@@ -61,7 +61,7 @@ export function scanJson(text: string, { withOffsets }: { withOffsets: boolean }
 }
 
 /** Scans one JSON value, and returns whether it is valid. If not, `scan.error` is set. */
-function scanValue(scan: Scan): boolean {
+function scanValue(scan: ScanState): boolean {
   skip(scan, SPACE);
   const first = scan.text[scan.offset] ?? "";
   if (first === "{") return scanObject(scan);
@@ -74,8 +74,8 @@ function scanValue(scan: Scan): boolean {
     : scanLiteral(scan, literal);
 }
 
-function scanObject(scan: Scan): boolean {
-  if (isTooDeep(scan)) return false;
+function scanObject(scan: ScanState): boolean {
+  if (failIfTooDeep(scan)) return false;
   scan.offset += 1;
   skip(scan, SPACE);
   if (consume(scan, "}")) return true;
@@ -100,15 +100,15 @@ function scanObject(scan: Scan): boolean {
   }
 }
 
-function recordKey({ path, duplicates, offsets, offset }: Scan, isRepeated: boolean): void {
+function recordKey({ path, duplicates, offsets, offset }: ScanState, isRepeated: boolean): void {
   if (!isRepeated && offsets === undefined) return;
   const field = formatPath(path);
   if (isRepeated && !duplicates.has(field)) duplicates.set(field, offset);
   if (offsets !== undefined && !offsets.has(field)) offsets.set(field, offset);
 }
 
-function scanList(scan: Scan): boolean {
-  if (isTooDeep(scan)) return false;
+function scanList(scan: ScanState): boolean {
+  if (failIfTooDeep(scan)) return false;
   scan.offset += 1;
   skip(scan, SPACE);
   if (consume(scan, "]")) return true;
@@ -123,7 +123,7 @@ function scanList(scan: Scan): boolean {
 }
 
 /** Returns the string's value, or `undefined` after an error. */
-function scanString(scan: Scan): string | undefined {
+function scanString(scan: ScanState): string | undefined {
   const start = scan.offset;
   scan.offset += 1;
   for (;;) {
@@ -139,7 +139,7 @@ function scanString(scan: Scan): string | undefined {
   return token.includes("\\") ? String(JSON.parse(token)) : token.slice(1, -1);
 }
 
-function scanEscape(scan: Scan): boolean {
+function scanEscape(scan: ScanState): boolean {
   const escape = scan.text[scan.offset] ?? "";
   if (escape === "" || !'"\\/bfnrtu'.includes(escape)) return fail(scan, "in string escape code");
   scan.offset += 1;
@@ -153,7 +153,7 @@ function scanEscape(scan: Scan): boolean {
   return true;
 }
 
-function scanNumber(scan: Scan): boolean {
+function scanNumber(scan: ScanState): boolean {
   consume(scan, "-");
   if (!isDigit(scan.text[scan.offset])) return fail(scan, "in numeric literal");
   if (!consume(scan, "0")) skip(scan, DIGITS);
@@ -165,13 +165,13 @@ function scanNumber(scan: Scan): boolean {
   return scanDigits(scan, "in exponent of numeric literal");
 }
 
-function scanDigits(scan: Scan, errorContext: string): boolean {
+function scanDigits(scan: ScanState, errorContext: string): boolean {
   if (!isDigit(scan.text[scan.offset])) return fail(scan, errorContext);
   skip(scan, DIGITS);
   return true;
 }
 
-function scanLiteral(scan: Scan, literal: string): boolean {
+function scanLiteral(scan: ScanState, literal: string): boolean {
   for (const expected of literal) {
     if (!consume(scan, expected)) {
       return fail(scan, `in literal ${literal} (expecting '${expected}')`);
@@ -180,13 +180,13 @@ function scanLiteral(scan: Scan, literal: string): boolean {
   return true;
 }
 
-function isTooDeep(scan: Scan): boolean {
+function failIfTooDeep(scan: ScanState): boolean {
   if (scan.path.length < DEPTH_MAX) return false;
   scan.error = "exceeded max depth";
   return true;
 }
 
-function fail(scan: Scan, errorContext: string): false {
+function fail(scan: ScanState, errorContext: string): false {
   // At the end of the input, Go's decoder acts as if it had read a space. Inside a token it reports that
   // space as an invalid character, and elsewhere it reports the unexpected end.
   const isInsideToken = INSIDE_TOKEN.test(errorContext);
@@ -210,12 +210,12 @@ function quoteCharacter(codePoint: number): string {
   return character === '"' ? `'"'` : `'${JSON.stringify(character).slice(1, -1)}'`;
 }
 
-function skip(scan: Scan, pattern: RegExp): void {
+function skip(scan: ScanState, pattern: RegExp): void {
   pattern.lastIndex = scan.offset;
   scan.offset += (pattern.exec(scan.text)?.[0] ?? "").length;
 }
 
-function consume(scan: Scan, character: string): boolean {
+function consume(scan: ScanState, character: string): boolean {
   if (scan.text[scan.offset] !== character) return false;
   scan.offset += 1;
   return true;

@@ -61,18 +61,18 @@ function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): Decod
   if (!parsed.ok) throw unrecognizedError(call, { type, reason: parsed.error });
   const typeError = typeMetaDecodeError(parsed.value);
   if (typeError !== undefined) throw unrecognizedError(call, { type, reason: typeError });
-  const declaredObject = type.isCustom
+  const sentObject = type.isCustom
     ? customObject(parsed.value, { call, type })
     : builtInObject(parsed.value, decodeOptions);
-  const { object, unknownFields, decodeError: error } = decodeFields(declaredObject, type.schema);
-  if (error !== undefined) throw cannotBeHandledError(type, { declaredObject, reason: error });
+  const { object, unknownFields, decodeError: error } = decodeFields(sentObject, type.schema);
+  if (error !== undefined) throw cannotBeHandledError(type, { sentObject, reason: error });
   const { duplicates, duplicateKeyErrors } = parsed;
   const body = call.contentType === "application/yaml" ? "" : call.body;
   const strictMessages = strictErrors({ body, unknownFields, duplicates, isCustom: type.isCustom });
   if (validation === "Strict" && strictMessages.length + duplicateKeyErrors.length > 0) {
     const reason = [...yamlErrors(duplicateKeyErrors), ...strictMessages].join(", ");
     throw cannotBeHandledError(type, {
-      declaredObject,
+      sentObject,
       reason: `strict decoding error: ${reason}`,
     });
   }
@@ -88,12 +88,12 @@ function decodeObjectBody(call: ObjectCall, decodeOptions: DecodeOptions): Decod
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#clearing-managedfields
  */
 export function decodeFields(
-  declaredObject: JsonObject,
+  sentObject: JsonObject,
   schema: Schema,
 ): ReturnType<typeof decodeObject> {
-  const decoded = decodeObject(declaredObject, schema);
-  const isReset = isJsonEqual(valueAt(declaredObject, "metadata", "managedFields"), []);
-  if (!isReset || decoded.decodeError !== undefined) return decoded;
+  const decoded = decodeObject(sentObject, schema);
+  const clearsManagedFields = isJsonEqual(valueAt(sentObject, "metadata", "managedFields"), []);
+  if (!clearsManagedFields || decoded.decodeError !== undefined) return decoded;
   const metadata = { ...objectAt(decoded.object, "metadata"), managedFields: [] };
   return { ...decoded, object: { ...decoded.object, metadata } };
 }
@@ -146,10 +146,10 @@ function builtInObject(value: Json, { type, catalogue }: DecodeOptions): JsonObj
   const { kind: _kind, apiVersion: _version, ...otherFields } = objectOrEmpty(value);
   const kind = nonEmptyStringAt(value, "kind") ?? type.kind;
   const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? apiVersionOf(type);
-  const declaredObject = { kind, apiVersion, ...otherFields };
-  const reason = typeMismatchError(declaredObject, { type, catalogue });
-  if (reason !== undefined) throw cannotBeHandledError(type, { declaredObject, reason });
-  return declaredObject;
+  const sentObject = { kind, apiVersion, ...otherFields };
+  const reason = typeMismatchError(sentObject, { type, catalogue });
+  if (reason !== undefined) throw cannotBeHandledError(type, { sentObject, reason });
+  return sentObject;
 }
 
 /** A custom object must declare its own apiVersion and kind. */
@@ -181,15 +181,15 @@ function nonEmptyStringAt(value: Json, field: string): string | undefined {
 
 function cannotBeHandledError(
   type: BodyType,
-  { declaredObject, reason }: { declaredObject: JsonObject; reason: string },
+  { sentObject, reason }: { sentObject: JsonObject; reason: string },
 ): StatusError {
-  const [version = ""] = (textAt(declaredObject, "apiVersion") ?? "").split("/").slice(-1);
+  const [version = ""] = (textAt(sentObject, "apiVersion") ?? "").split("/").slice(-1);
   return badRequest(
-    `${textAt(declaredObject, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
+    `${textAt(sentObject, "kind") ?? ""} in version "${version}" cannot be handled as a ${type.kind}: ${reason}`,
   );
 }
 
-interface ApplyExpectation {
+interface ApplyBodyOptions {
   readonly apiVersion: string;
   readonly kind: string;
   readonly validation: WriteOptions["fieldValidation"];
@@ -202,7 +202,7 @@ interface ApplyExpectation {
  */
 export function parseApplyBody(
   call: ObjectCall,
-  { apiVersion, kind, validation }: ApplyExpectation,
+  { apiVersion, kind, validation }: ApplyBodyOptions,
 ): { config: JsonObject; warnings: readonly string[] } {
   const parsed = parseYamlBody(call.body);
   if (!parsed.ok) {

@@ -97,12 +97,12 @@ const ETCD_PREFIXES: ReadonlyMap<string, string> = new Map([
 
 /** Checks the uid in an update's body as a precondition. @throws {StatusError} 409. */
 export function checkUid(call: ObjectCall, { uid, live }: { uid: string; live: JsonObject }): void {
-  const actual = textAt(live, "metadata", "uid") ?? "";
-  if (uid === "" || uid === actual) return;
+  const liveUid = textAt(live, "metadata", "uid") ?? "";
+  if (uid === "" || uid === liveUid) return;
   const { resource, name } = call;
   throw conflict(resource, {
     name,
-    detail: `StorageError: invalid object, Code: 4, Key: ${storageKey(call)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${actual}`,
+    detail: `StorageError: invalid object, Code: 4, Key: ${storageKey(call)}, ResourceVersion: 0, AdditionalErrorMsg: Precondition failed: UID in precondition: ${uid}, UID in object meta: ${liveUid}`,
   });
 }
 

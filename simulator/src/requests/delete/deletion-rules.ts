@@ -75,11 +75,11 @@ export function canBeRemoved(object: JsonObject): boolean {
 
 function markObject(live: JsonObject, deletion: DeletionContext): JsonObject {
   const { resource, options, now } = deletion;
-  const current = setPropagationFinalizer(live, deletion);
-  if (isTerminating(live)) return shortenGracePeriod(current, deletion);
+  const withFinalizer = setPropagationFinalizer(live, deletion);
+  if (isTerminating(live)) return shortenGracePeriod(withFinalizer, deletion);
   const graceSeconds = gracePeriodSeconds({ object: live, resource }, options.graceSeconds);
-  const generation = numberAt(current, "metadata", "generation") ?? 0;
-  return withMetadata(current, {
+  const generation = numberAt(withFinalizer, "metadata", "generation") ?? 0;
+  return withMetadata(withFinalizer, {
     deletionTimestamp: formatTimestamp(now + graceSeconds * 1_000),
     ...(generation > 0 ? { generation: generation + 1 } : {}),
     deletionGracePeriodSeconds: graceSeconds,
@@ -109,9 +109,11 @@ function shortenGracePeriod(object: JsonObject, { options, now }: DeletionContex
  * is empty.
  */
 function markNamespace(live: JsonObject, deletion: DeletionContext): JsonObject {
-  const current = setPropagationFinalizer(live, deletion);
-  if (isTerminating(live)) return current;
-  const markedObject = withMetadata(current, { deletionTimestamp: formatTimestamp(deletion.now) });
+  const withFinalizer = setPropagationFinalizer(live, deletion);
+  if (isTerminating(live)) return withFinalizer;
+  const markedObject = withMetadata(withFinalizer, {
+    deletionTimestamp: formatTimestamp(deletion.now),
+  });
   return { ...markedObject, status: { ...objectAt(markedObject, "status"), phase: "Terminating" } };
 }
 
@@ -128,7 +130,7 @@ function markCrd(live: JsonObject, { now }: DeletionContext): JsonObject {
     message:
       "CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon",
   };
-  const others = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
+  const otherConditions = conditionsOf(live).filter((each) => each["type"] !== "Terminating");
   const markedObject = withMetadata(live, {
     deletionTimestamp: formatTimestamp(now),
     finalizers: finalizers.includes(CRD_CLEANUP_FINALIZER)
@@ -137,7 +139,7 @@ function markCrd(live: JsonObject, { now }: DeletionContext): JsonObject {
   });
   return {
     ...markedObject,
-    status: { ...objectAt(live, "status"), conditions: [...others, condition] },
+    status: { ...objectAt(live, "status"), conditions: [...otherConditions, condition] },
   };
 }
 
@@ -147,10 +149,12 @@ function setPropagationFinalizer(
   { resource, options }: DeletionContext,
 ): JsonObject {
   const propagation = options.propagation ?? defaultPropagation(resource);
-  const current = textsAt(live, "metadata", "finalizers");
-  const others = current.filter((each) => each !== "orphan" && each !== "foregroundDeletion");
-  const nextFinalizers = [...others, ...FINALIZERS_BY_PROPAGATION[propagation]];
-  if (nextFinalizers.join() === current.join()) return live;
+  const liveFinalizers = textsAt(live, "metadata", "finalizers");
+  const otherFinalizers = liveFinalizers.filter(
+    (each) => each !== "orphan" && each !== "foregroundDeletion",
+  );
+  const nextFinalizers = [...otherFinalizers, ...FINALIZERS_BY_PROPAGATION[propagation]];
+  if (nextFinalizers.join() === liveFinalizers.join()) return live;
   const { finalizers: _, ...metadata } = objectAt(live, "metadata") ?? {};
   return {
     ...live,

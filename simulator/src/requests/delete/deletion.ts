@@ -33,8 +33,11 @@ import {
   returnsDeletedObject,
 } from "./deletion-rules.ts";
 
-/** Namespaces that cannot be deleted. */
-const IMMORTAL_NAMESPACES: ReadonlySet<string> = new Set(["default", "kube-system", "kube-public"]);
+const UNDELETABLE_NAMESPACES: ReadonlySet<string> = new Set([
+  "default",
+  "kube-system",
+  "kube-public",
+]);
 
 /**
  * Handles a `DELETE` of one object. @throws {StatusError} 404, or 409 for a failed precondition.
@@ -45,7 +48,7 @@ export function deleteObject(call: ObjectCall, context: ClusterContext): CallRes
   if (
     resource.group === "" &&
     resource.kind === "Namespace" &&
-    IMMORTAL_NAMESPACES.has(call.name)
+    UNDELETABLE_NAMESPACES.has(call.name)
   ) {
     throw forbidden(resource, { name: call.name, detail: "this namespace may not be deleted" });
   }
@@ -115,10 +118,10 @@ export function removeObject(removal: Removal): { object: JsonObject; isRemoved:
   const isRemoved = canBeRemoved(markedObject);
   // An object that is removed at once gets no `deletionTimestamp` first, unless its kind supports
   // graceful deletion.
-  const isMarked = markedObject !== live && (!isRemoved || isGraceful(resource));
-  const lastState = isMarked ? markedObject : live;
+  const shouldStoreMarked = markedObject !== live && (!isRemoved || isGraceful(resource));
+  const lastState = shouldStoreMarked ? markedObject : live;
   if (options.isDryRun) return { object: lastState, isRemoved };
-  const storedObject = isMarked ? context.store.put(locationOf(call), markedObject) : live;
+  const storedObject = shouldStoreMarked ? context.store.put(locationOf(call), markedObject) : live;
   const finalObject = isRemoved
     ? (context.store.remove(locationOf(call)) ?? storedObject)
     : storedObject;
@@ -163,7 +166,7 @@ function checkStoragePreconditions({ call, options, live }: Removal): void {
   }
 }
 
-const DELETE_OPTIONS = { group: "", version: "v1", kind: "DeleteOptions" };
+const DELETE_OPTIONS_TYPE = { group: "", version: "v1", kind: "DeleteOptions" };
 const PROPAGATIONS: readonly Propagation[] = ["Foreground", "Background", "Orphan"];
 
 /**
@@ -218,13 +221,16 @@ function rawOptionsFromBody(call: ObjectCall): JsonObject {
   if (typeError !== undefined) throw unclassifiedError(typeError);
   const value = objectOrEmpty(parsed.value);
   const kind = textAt(value, "kind") ?? "";
-  if (kind !== "" && kind !== DELETE_OPTIONS.kind) {
+  if (kind !== "" && kind !== DELETE_OPTIONS_TYPE.kind) {
     const version = textAt(value, "apiVersion") ?? "";
     throw unclassifiedError(
       `no kind "${kind}" is registered for version "${version}" in scheme "pkg/runtime/scheme.go:110"`,
     );
   }
-  const { object, decodeError: error } = decodeObject(value, bodyTypeOf(DELETE_OPTIONS).schema);
+  const { object, decodeError: error } = decodeObject(
+    value,
+    bodyTypeOf(DELETE_OPTIONS_TYPE).schema,
+  );
   if (error !== undefined) throw unclassifiedError(error);
   return object;
 }

@@ -149,7 +149,7 @@ const OWNERS_PATH = "metadata.ownerReferences";
 const OWNER_FIELDS = ["apiVersion", "kind", "name", "uid", "controller", "blockOwnerDeletion"];
 
 /** The kinds that cannot be owners. */
-const BANNED_OWNERS: ReadonlySet<string> = new Set(["v1/Event"]);
+const BANNED_OWNER_KINDS: ReadonlySet<string> = new Set(["v1/Event"]);
 
 /** Validates owner references. At most one may be the controller. */
 function ownerErrors(owners: readonly JsonObject[]): readonly FieldError[] {
@@ -167,7 +167,7 @@ function ownerReferenceErrors(owner: JsonObject): readonly FieldError[] {
   const apiVersion = textAt(owner, "apiVersion") ?? "";
   const kind = textAt(owner, "kind") ?? "";
   const isValidVersion = apiVersion !== "" && apiVersion.split("/").length <= 2;
-  const isBanned = BANNED_OWNERS.has(`${apiVersion}/${kind}`);
+  const isBanned = BANNED_OWNER_KINDS.has(`${apiVersion}/${kind}`);
   const bannedMessage = `/${apiVersion}, Kind=${kind} is disallowed from being an owner`;
   return [
     ...(isValidVersion ? [] : [ownerError("apiVersion", apiVersion, "version must not be empty")]),

@@ -53,14 +53,14 @@ export function checkMetadataUpdate(
   if (genericErrors.length === 0 && (resource.isCustom || hasValidMetadata(next, resource))) {
     return [];
   }
-  const unqualifiedErrors = unqualifiedFinalizerErrors(metadata, resource);
+  const unqualifiedNameErrors = unqualifiedFinalizerErrors(metadata, resource);
   const { updateCheckCount, createCheckCount } = metadataCheckCountsOf(call);
   const createErrors = checkMetadata(next, resource);
   return [
     ...genericErrors,
     ...Array.from({ length: updateCheckCount }, () => [
       ...updateErrors,
-      ...unqualifiedErrors,
+      ...unqualifiedNameErrors,
     ]).flat(),
     ...Array.from({ length: createCheckCount }, () => createErrors).flat(),
   ];
@@ -163,11 +163,11 @@ const KINDS_WITHOUT_METADATA_CHECK_ON_STATUS: ReadonlySet<string> = new Set(["Cr
 function metadataCheckCountsOf({ resource, subresource }: ObjectCall): MetadataCheckCounts {
   const kind = groupKind(resource);
   const isStatus = subresource === "status";
-  const isUnchecked =
+  const hasOnlyGenericChecks =
     KINDS_WITHOUT_METADATA_CHECK.has(kind) ||
     (isStatus && KINDS_WITHOUT_METADATA_CHECK_ON_STATUS.has(kind));
   return {
-    updateCheckCount: isUnchecked ? 0 : 1,
+    updateCheckCount: hasOnlyGenericChecks ? 0 : 1,
     createCheckCount: isStatus || resource.isCustom ? 0 : (CREATE_CHECK_COUNTS.get(kind) ?? 0),
   };
 }

@@ -83,14 +83,14 @@ function operationOf(raw: Json): PatchOperation {
     throw unmarshalError(nonObjectType(raw) ?? "object", "Go value of type handlers.jsonPatchOp");
   }
   return {
-    op: fieldOf(raw, "op") ?? "",
-    path: fieldOf(raw, "path"),
-    from: fieldOf(raw, "from"),
+    op: stringFieldOf(raw, "op") ?? "",
+    path: stringFieldOf(raw, "path"),
+    from: stringFieldOf(raw, "from"),
     value: raw?.["value"],
   };
 }
 
-function fieldOf(raw: JsonObject | null, field: string): string | undefined {
+function stringFieldOf(raw: JsonObject | null, field: string): string | undefined {
   const value = raw?.[field] ?? undefined;
   if (value === undefined || typeof value === "string") return value;
   const jsonType = nonObjectType(value) ?? "object";

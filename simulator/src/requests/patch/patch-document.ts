@@ -35,7 +35,7 @@ export class PatchDocument {
   #root: Json;
   readonly #mutableNodes = new Map<Json, MutableNode>();
   #workUnits = 0;
-  #copiedValues = 0;
+  #copiedValueCount = 0;
   #copiedSize = 0;
 
   constructor(root: Json) {
@@ -112,8 +112,8 @@ export class PatchDocument {
     const value = this.find(segments) ?? null;
     const stack = [value];
     for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
-      this.#copiedValues += 1;
-      if (this.#copiedValues > COPIED_VALUES_MAX) throw new PatchFailure();
+      this.#copiedValueCount += 1;
+      if (this.#copiedValueCount > COPIED_VALUES_MAX) throw new PatchFailure();
       this.#mutableNodes.delete(next);
       this.#copiedSize += shallowSize(next);
       if (this.#copiedSize > COPIED_SIZE_MAX) throw new PatchFailure();

@@ -88,24 +88,24 @@ export function runPatch(
   if (validation === "Strict" && strictMessages.length > 0) {
     throw toError(`strict decoding error: ${strictMessages.join(", ")}`);
   }
-  if (type.isCustom) checkType(object, type);
+  if (type.isCustom) checkTypeMetaUnchanged(object, type);
   return { next: decoded.object, warnings: validation === "Warn" ? strictMessages : [] };
 }
 
 function patchHandlerOf({ call }: PatchContext): PatchHandler {
   const { contentType, resource } = call;
-  const patch = PATCH_HANDLERS.get(contentType);
-  if (patch === undefined || !patchTypesOf(resource).includes(contentType)) {
+  const handler = PATCH_HANDLERS.get(contentType);
+  if (handler === undefined || !patchTypesOf(resource).includes(contentType)) {
     throw unsupportedPatchType(resource);
   }
-  return patch;
+  return handler;
 }
 
 function runJsonPatchFormat(live: JsonObject, { call }: Pick<PatchContext, "call">): PatchResult {
   const { object: changed, strictDecodingErrors } = runJsonPatch(live, call);
   // Sort the keys as the real server does, because their order decides which decoding error is reported
   // first.
-  const object = sortChangedKeys(changed, live);
+  const object = sortKeysOfChangedObjects(changed, live);
   return { object, strictDecodingErrors, toError: (reason) => invalidResultError(object, reason) };
 }
 
@@ -115,7 +115,7 @@ function runMergePatch(live: JsonObject, { call }: Pick<PatchContext, "call">): 
   const jsonType = nonObjectType(parsed.value);
   if (jsonType !== undefined) throw badRequest(`error decoding patch: ${notMapMessage(jsonType)}`);
   if (parsed.value === null) throw badRequest("Invalid JSON Patch");
-  const object = sortChangedKeys(objectOrEmpty(mergePatch(live, parsed.value)), live);
+  const object = sortKeysOfChangedObjects(objectOrEmpty(mergePatch(live, parsed.value)), live);
   const strictDecodingErrors = duplicateErrors(parsed.duplicates);
   return { object, strictDecodingErrors, toError: (reason) => invalidResultError(object, reason) };
 }
@@ -145,11 +145,11 @@ function notMapMessage(jsonType: string): string {
 
 function missingKindError(object: JsonObject, live: JsonObject): string | undefined {
   if (typeMetaOf(object).kind !== "") return undefined;
-  return missingKindMessage(JSON.stringify(sortChangedKeys(object, live)));
+  return missingKindMessage(JSON.stringify(sortKeysOfChangedObjects(object, live)));
 }
 
 /** A patch cannot change a custom object's apiVersion or kind. @throws {StatusError} 422. */
-function checkType(object: JsonObject, type: BodyType): void {
+function checkTypeMetaUnchanged(object: JsonObject, type: BodyType): void {
   const { kind, apiVersion } = typeMetaOf(object);
   if (kind !== type.kind) throw wrongKindError(object, { type, kind });
   const expected = apiVersionOf(type);
@@ -183,13 +183,13 @@ function invalidPatchError(value: string, reason: string): StatusError {
 /**
  * Sorts the keys of each object that the patch changed, as the real server's patch libraries do.
  */
-function sortChangedKeys(value: JsonObject, live: JsonObject | undefined): JsonObject {
+function sortKeysOfChangedObjects(value: JsonObject, live: JsonObject | undefined): JsonObject {
   if (value === live) return value;
   const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1));
   return Object.fromEntries(
     entries.map(([key, child]): [string, Json] => [
       key,
-      isJsonObject(child) ? sortChangedKeys(child, objectAt(live, key)) : child,
+      isJsonObject(child) ? sortKeysOfChangedObjects(child, objectAt(live, key)) : child,
     ]),
   );
 }

@@ -52,16 +52,18 @@ export function listObjects(call: ObjectCall, context: ClusterContext): ObjectLi
     )
     .filter(matchesSelectors);
   const page = options.limit === 0 ? selectedItems : selectedItems.slice(0, options.limit);
-  const last = page.at(-1);
+  const lastItem = page.at(-1);
   const remainingCount = selectedItems.length - page.length;
   const hasSelector = ["labelSelector", "fieldSelector"].some(
     (each) => (call.query.get(each) ?? "") !== "",
   );
   const pagination: JsonObject =
-    remainingCount === 0 || last === undefined
+    remainingCount === 0 || lastItem === undefined
       ? {}
       : {
-          continue: encodeContinueToken(positionAfter(revision, locationIn(last, listNamespace))),
+          continue: encodeContinueToken(
+            positionAfter(revision, locationIn(lastItem, listNamespace)),
+          ),
           ...(hasSelector ? {} : { remainingItemCount: remainingCount }),
         };
   const convertedItems = page.map((item) => convertToVersion(item, resource));
@@ -142,7 +144,7 @@ export function parseSelectors(
 interface ListOptions {
   /** 0 means no limit. */
   readonly limit: number;
-  /** Where the page begins; `undefined` for the first one. */
+  /** Where the page begins; `undefined` for the first page. */
   readonly continueFrom: ListPosition | undefined;
   /** The revision to list at, or `undefined` for the current one. */
   readonly exactRevision: number | undefined;
@@ -155,7 +157,7 @@ const RESOURCE_VERSION_MATCH_VALUES = ["Exact", "NotOlderThan", ""];
 /**
  * The options of a list, from its query.
  *
- * @throws {StatusError} 400, 422, or 504 for a resourceVersion of the future.
+ * @throws {StatusError} 400, 422, or 504 for a future resourceVersion.
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-versions
  */
 function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOptions {
@@ -169,13 +171,13 @@ function readListOptions({ query }: ObjectCall, context: ClusterContext): ListOp
   }
   const version = query.get("resourceVersion") ?? "";
   const continueFrom = continuePositionOf(query.get("continue") ?? "", version);
-  checkVersion(version);
+  checkResourceVersionSyntax(version);
   checkNotInFuture(version, context);
   return {
     // The real server answers `resourceVersion=0` from its watch cache, which ignores `limit`.
     limit: version === "0" ? 0 : limit,
     continueFrom,
-    exactRevision: isExact(query, limit) ? Number(version) : undefined,
+    exactRevision: requiresExactRevision(query, limit) ? Number(version) : undefined,
     expiredError: new StatusError(410, {
       reason: "Expired",
       message: "The resourceVersion for the provided list is too old.",
@@ -190,7 +192,7 @@ function continuePositionOf(token: string, version: string): ListPosition | unde
   throw badRequest("specifying resource version is not allowed when using continue");
 }
 
-function checkVersion(version: string): void {
+function checkResourceVersionSyntax(version: string): void {
   const error = resourceVersionError(version);
   if (error === undefined) return;
   throw badRequest(
@@ -202,7 +204,7 @@ function checkVersion(version: string): void {
  * Whether to list at exactly the requested resourceVersion. A paged list does so by default, so
  * that its pages are consistent.
  */
-function isExact(query: URLSearchParams, limit: number): boolean {
+function requiresExactRevision(query: URLSearchParams, limit: number): boolean {
   const version = query.get("resourceVersion") ?? "";
   const match = query.get("resourceVersionMatch") ?? "";
   return match === "Exact" || (match === "" && limit > 0 && version !== "" && version !== "0");

@@ -71,8 +71,10 @@ function withNodeBinding(
   pod: JsonObject,
   { node, now }: { node: string; now: number },
 ): JsonObject {
-  const others = conditionsOf(pod).filter((condition) => condition["type"] !== "PodScheduled");
-  const scheduled: JsonObject = {
+  const otherConditions = conditionsOf(pod).filter(
+    (condition) => condition["type"] !== "PodScheduled",
+  );
+  const scheduledCondition: JsonObject = {
     type: "PodScheduled",
     status: "True",
     lastProbeTime: null,
@@ -81,7 +83,7 @@ function withNodeBinding(
   return {
     ...pod,
     spec: { ...objectAt(pod, "spec"), nodeName: node },
-    status: { ...objectAt(pod, "status"), conditions: [...others, scheduled] },
+    status: { ...objectAt(pod, "status"), conditions: [...otherConditions, scheduledCondition] },
   };
 }
 

@@ -149,11 +149,11 @@ function writeScale(scale: JsonObject, scaleRequest: ScaleRequest): WriteResult 
   const { resource } = call;
   const replicas = numberAt(scale, "spec", "replicas") ?? 0;
   checkReplicas(replicas, call);
-  const withPrecondition = withResourceVersion(
+  const liveWithRequestedVersion = withResourceVersion(
     live,
     textAt(scale, "metadata", "resourceVersion") ?? "",
   );
-  checkResourceVersion({ ...scaleRequest, next: withPrecondition });
+  checkResourceVersion({ ...scaleRequest, next: liveWithRequestedVersion });
   const next = trackUpdate({
     ...writerOf(scaleRequest),
     live,
@@ -199,8 +199,8 @@ function checkReplicas(replicas: number, { name, resource }: ObjectCall): void {
 }
 
 /**
- * Returns the live object with the resourceVersion of the `Scale`, if that has one, so that it is
- * checked as the write's precondition.
+ * Returns the live object with the resourceVersion that the request's `Scale` has, if any, so that
+ * `checkResourceVersion` checks that version as the write's precondition.
  */
 function withResourceVersion(live: JsonObject, resourceVersion: string): JsonObject {
   if (resourceVersion === "") return live;

@@ -69,12 +69,12 @@ export function storeReplacement(replacement: Replacement): WriteResult {
   const { resource } = call;
   const { strategy } = resource;
   const isCustomStatus = resource.isCustom && call.subresource === "status";
-  const writableObject = restoreProtectedFields(replacement.next, live, call);
-  const withProtectedFieldsRestored = isCustomStatus
-    ? restoreLiveMetadata(writableObject, live)
-    : writableObject;
+  const withProtectedFieldsRestored = restoreProtectedFields(replacement.next, live, call);
+  const restoredObject = isCustomStatus
+    ? restoreLiveMetadata(withProtectedFieldsRestored, live)
+    : withProtectedFieldsRestored;
   const prepare = replacement.prepare ?? strategy.prepareUpdate;
-  const withLiveMetadata = withSystemFields(withProtectedFieldsRestored, live);
+  const withLiveMetadata = withLiveSystemFields(restoredObject, live);
   const preparedObject = prepare(withLiveMetadata, live, context);
   const defaultedObject =
     preparedObject === withLiveMetadata ? withLiveMetadata : strategy.setDefaults(preparedObject);
@@ -82,7 +82,7 @@ export function storeReplacement(replacement: Replacement): WriteResult {
   const errors = updateErrors(next, replacement);
   if (errors.length > 0) throw invalidObject({ ...resource, name: call.name }, errors);
   const warnings = writeWarnings(next, live, call);
-  if (isEqualIgnoringTimes(next, live)) return { object: live, warnings };
+  if (isEqualIgnoringManagerTimes(next, live)) return { object: live, warnings };
   if (options.isDryRun) return { object: next, warnings };
   if (isTerminating(next) && canBeRemoved(next)) {
     context.store.remove(locationOf(call));
@@ -145,10 +145,10 @@ export function checkResourceVersion({ call, live, next }: Replacement): void {
  * Copies the metadata that the server manages from the live object. A uid, namespace or grace period is
  * copied only if the request omits it, so that validation can reject a changed one.
  */
-function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
+function withLiveSystemFields(next: JsonObject, live: JsonObject): JsonObject {
   const liveMetadata = objectAt(live, "metadata") ?? {};
   const metadata = objectAt(next, "metadata") ?? {};
-  const preservedFields = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
+  const omittedFields = ["uid", "namespace", "deletionGracePeriodSeconds"].filter(
     (field) => Object.hasOwn(liveMetadata, field) && isAbsent(metadata[field]),
   );
   const serverFields = ["creationTimestamp", "deletionTimestamp", "generation", "resourceVersion"];
@@ -157,7 +157,7 @@ function withSystemFields(next: JsonObject, live: JsonObject): JsonObject {
     ...next,
     metadata: {
       ...otherFields,
-      ...pickFields(liveMetadata, [...preservedFields, ...serverFields]),
+      ...pickFields(liveMetadata, [...omittedFields, ...serverFields]),
     },
   };
 }
@@ -167,7 +167,7 @@ function isAbsent(value: JsonObject[string] | undefined): boolean {
 }
 
 /** The metadata fields that a status update cannot change, by kind. */
-const STATUS_RESET_METADATA: ReadonlyMap<string, readonly string[]> = new Map([
+const METADATA_PROTECTED_FROM_STATUS: ReadonlyMap<string, readonly string[]> = new Map([
   ["Deployment.apps", ["labels"]],
   ["Pod", ["ownerReferences"]],
 ]);
@@ -195,7 +195,7 @@ function statusMetadata(next: JsonObject, live: JsonObject, { resource }: Object
   const liveMetadata = objectAt(live, "metadata") ?? {};
   const preservedFields = resource.isCustom
     ? []
-    : (STATUS_RESET_METADATA.get(groupKind(resource)) ?? []);
+    : (METADATA_PROTECTED_FROM_STATUS.get(groupKind(resource)) ?? []);
   return preservedFields.reduce<JsonObject>(
     (metadata, field) => withField(metadata, field, liveMetadata[field]),
     objectAt(next, "metadata") ?? {},
@@ -235,12 +235,13 @@ function withNextGeneration(
 }
 
 function isDesiredStateChanged(next: JsonObject, live: JsonObject, resource: Resource): boolean {
-  const { generation } = resource.strategy;
-  if (generation === "none") return false;
+  const generationRule = resource.strategy.generation;
+  if (generationRule === "none") return false;
   const hasStatus = resource.subresources.some(({ name }) => name === "status");
   if (!isJsonEqual(desiredState(next, hasStatus), desiredState(live, hasStatus))) return true;
   return (
-    generation === "spec-and-annotations" && !isJsonEqual(annotationsOf(next), annotationsOf(live))
+    generationRule === "spec-and-annotations" &&
+    !isJsonEqual(annotationsOf(next), annotationsOf(live))
   );
 }
 
@@ -257,7 +258,7 @@ function annotationsOf(object: JsonObject): JsonObject {
  * Whether two objects differ at most in the timestamps of managedFields. Such a change is not
  * stored.
  */
-function isEqualIgnoringTimes(a: JsonObject, b: JsonObject): boolean {
+function isEqualIgnoringManagerTimes(a: JsonObject, b: JsonObject): boolean {
   const { metadata: aMetadata, ...aRest } = a;
   const { metadata: bMetadata, ...bRest } = b;
   if (!isJsonEqual(aRest, bRest)) return false;

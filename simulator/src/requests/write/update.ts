@@ -65,10 +65,10 @@ export function finalizeNamespace(call: ObjectCall, context: ClusterContext): Ca
   const next = ensureIdentityMatches(object, call);
   const live = requireLive(call, context);
   checkUid(call, { uid: textAt(next, "metadata", "uid") ?? "", live });
-  const result = replaceObject({ call, context, options, live, next, prepare: keepUnchanged });
+  const result = replaceObject({ call, context, options, live, next, prepare: skipPrepareUpdate });
   return { code: 200, body: result.object, warnings: [...warnings, ...result.warnings] };
 }
 
-function keepUnchanged(next: JsonObject): JsonObject {
+function skipPrepareUpdate(next: JsonObject): JsonObject {
   return next;
 }

@@ -30,7 +30,7 @@ export function typeError(value: Json, schema: Schema, position: DecodePosition)
   const actualType = isFraction ? `number ${value}` : jsonTypeName(value);
   return {
     message: cannotUnmarshal(actualType, goType, position),
-    patchMessage: cannotConvert(value, schema, goType),
+    patchMessage: strategicPatchMessage(value, schema, goType),
     isFatal: false,
   };
 }
@@ -40,7 +40,7 @@ export function fatalError(message: string, patchMessage = message): DecodeError
   return { message, patchMessage, isFatal: true };
 }
 
-function cannotConvert(value: Json, schema: Schema, goType: string): string {
+function strategicPatchMessage(value: Json, schema: Schema, goType: string): string {
   const actualType = reflectKindOf(value);
   const isList = schema.type === "array" || schema.format === "byte";
   if (isList) return `cannot restore slice from ${actualType}`;

@@ -76,7 +76,7 @@ function pruneField(name: string, value: Json, walk: WalkContext): Json | undefi
   const { schema, findings, isResource } = walk;
   const path = childPath(walk.path, name);
   if (isResource && name === "metadata") return decodeMetadata(value, walk);
-  if (isResource && TYPE_META_FIELDS.has(name)) return checkTypeField(value, path, findings);
+  if (isResource && TYPE_META_FIELDS.has(name)) return checkTypeMetaField(value, path, findings);
   const fieldSchema = schema.properties.get(name) ?? schema.values;
   if (fieldSchema !== undefined) {
     const isPruned = isPrunableNull(value, fieldSchema) && fieldSchema.defaultValue === undefined;
@@ -128,7 +128,7 @@ function decodeMetadata(value: Json, { schema, path, findings }: WalkContext): J
   return object;
 }
 
-function checkTypeField(value: Json, path: string, findings: DecodeFindings): Json {
+function checkTypeMetaField(value: Json, path: string, findings: DecodeFindings): Json {
   if (typeof value !== "string") {
     findings.errors.push(`${path}: Invalid value: ${JSON.stringify(value)}: must be a string`);
   }

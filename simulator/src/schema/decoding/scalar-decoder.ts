@@ -38,9 +38,17 @@ const DECODERS: Readonly<Partial<Record<Schema["type"], Decode>>> = {
 /**
  * Schemas for Go's `uint8` and `int32`. `zero: "kept"` means that a zero is serialized if it was sent.
  */
-const BYTE = { type: "integer", format: "uint8", go: { type: "uint8", zero: "kept" } } as const;
+const UINT8_SCHEMA = {
+  type: "integer",
+  format: "uint8",
+  go: { type: "uint8", zero: "kept" },
+} as const;
 const BYTE_MAX = 255;
-const INT32 = { type: "integer", format: "int32", go: { type: "int32", zero: "kept" } } as const;
+const INT32_SCHEMA = {
+  type: "integer",
+  format: "int32",
+  go: { type: "int32", zero: "kept" },
+} as const;
 
 /** Decodes and normalizes a scalar of a built-in kind. `value` must not be null. */
 export function decodeScalar(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
@@ -63,9 +71,9 @@ function decodeAs(
 /** `IntOrString` has its own `UnmarshalJSON`, so an error aborts decoding. */
 function decodeIntOrString(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   if (typeof value === "string") return decodedScalar(value);
-  const scalar = decodeInteger(value, { ...schema, ...INT32 }, position);
+  const scalar = decodeInteger(value, { ...schema, ...INT32_SCHEMA }, position);
   if (scalar.kind === "decoded") return scalar;
-  const patchMessage = typeError(value, { ...schema, ...INT32 }, NO_POSITION).message;
+  const patchMessage = typeError(value, { ...schema, ...INT32_SCHEMA }, NO_POSITION).message;
   return decodeError(fatalError(scalar.error.message, patchMessage));
 }
 
@@ -117,9 +125,11 @@ function decodeTime(value: Json, format: string, position: DecodePosition): Scal
 function decodeBytes(value: Json, schema: Schema, position: DecodePosition): ScalarResult {
   if (isJsonList(value)) return decodeByteList(value, schema, position);
   if (typeof value !== "string") return decodeError(typeError(value, schema, position));
-  const error = findBase64Error(value);
-  if (error === undefined) return decodedScalar(Buffer.from(value, "base64").toString("base64"));
-  const message = `illegal base64 data at input byte ${error}`;
+  const errorOffset = findBase64Error(value);
+  if (errorOffset === undefined) {
+    return decodedScalar(Buffer.from(value, "base64").toString("base64"));
+  }
+  const message = `illegal base64 data at input byte ${errorOffset}`;
   return decodeError({
     message,
     patchMessage: `error decoding from json: ${message}`,
@@ -135,7 +145,7 @@ function decodeByteList(
 ): ScalarResult {
   const invalidItem = list.find((each) => typeof each !== "number" || !isByte(each));
   if (invalidItem !== undefined) {
-    return decodeError(typeError(invalidItem, { ...schema, ...BYTE }, position));
+    return decodeError(typeError(invalidItem, { ...schema, ...UINT8_SCHEMA }, position));
   }
   const bytes = list.filter((each) => typeof each === "number");
   return decodedScalar(Buffer.from(bytes).toString("base64"));
@@ -193,11 +203,11 @@ function findPaddingError(
   if (bytes[offsets[firstNonBase64Index] ?? -1] !== "=" || indexInGroup < 2) {
     return offsets[firstNonBase64Index];
   }
-  const end = firstNonBase64Index - indexInGroup + BASE64_GROUP_LENGTH;
+  const groupEndIndex = firstNonBase64Index - indexInGroup + BASE64_GROUP_LENGTH;
   if (indexInGroup === 2) {
     const secondPaddingOffset = offsets[firstNonBase64Index + 1];
     if (secondPaddingOffset === undefined) return bytes.length;
     if (bytes[secondPaddingOffset] !== "=") return secondPaddingOffset;
   }
-  return offsets[end];
+  return offsets[groupEndIndex];
 }

@@ -126,8 +126,10 @@ function structNameOf(schema: Schema): string {
   return schema.typeName.split(".").at(-1) ?? "";
 }
 
+/** The result of `decodeSchemaUnion`. */
 interface UnionResult {
   readonly value: Json | undefined;
+  /** Set if decoding failed. Returns the error message, with the position in it if one is given. */
   readonly formatError: ((position: DecodePosition | undefined) => string) | undefined;
 }
 
@@ -163,9 +165,9 @@ function decodeSchemaUnion(value: Json, schema: Schema, decode: Decode): UnionRe
 }
 
 function decodeNestedSchema(value: JsonObject, decode: Decode): UnionResult {
-  const type = loadKubernetesTypes().byName(SCHEMA_PROPS_TYPE);
-  if (type === undefined) return { value, formatError: undefined };
-  const { object, decodeError } = decode(value, type);
+  const propsSchema = loadKubernetesTypes().byName(SCHEMA_PROPS_TYPE);
+  if (propsSchema === undefined) return { value, formatError: undefined };
+  const { object, decodeError } = decode(value, propsSchema);
   if (decodeError === undefined) return { value: object, formatError: undefined };
   // Go reports an error inside a nested schema at the position of the union field, so replace the
   // position in the message.

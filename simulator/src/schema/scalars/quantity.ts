@@ -11,8 +11,8 @@ type ParsedQuantity =
  * If a quantity already looks canonical and has at most this many digits, the real server stores its
  * original text.
  */
-const KEPT_DIGITS_MAX = 18;
-const KEPT_BINARY_DIGITS_MAX = 15;
+const VERBATIM_DIGITS_MAX = 18;
+const VERBATIM_BINARY_DIGITS_MAX = 15;
 
 /**
  * Parses a quantity, and returns the text that the real server would store.
@@ -37,12 +37,12 @@ export function parseQuantity(raw: string): ParsedQuantity {
 function looksCanonical({ whole, fraction }: Digits, { notation, exponent }: Suffix): boolean {
   const length = whole.length + fraction.length;
   if (notation === "binary") {
-    const digitsMax = KEPT_BINARY_DIGITS_MAX - Math.trunc((exponent * 3) / 10) - 1;
+    const digitsMax = VERBATIM_BINARY_DIGITS_MAX - Math.trunc((exponent * 3) / 10) - 1;
     return fraction === "" && length <= digitsMax && BigInt(whole) % 8n !== 0n;
   }
   const allDigits = (whole === "" ? "0" : whole) + fraction;
   const scale = exponent - fraction.length;
-  const isShort = length <= KEPT_DIGITS_MAX && scale >= NANO_EXPONENT;
+  const isShort = length <= VERBATIM_DIGITS_MAX && scale >= NANO_EXPONENT;
   return isShort && scale % 3 === 0 && !allDigits.endsWith("000") && !allDigits.startsWith("0");
 }
 
@@ -69,17 +69,19 @@ function formatBinary(amount: bigint): string {
 
 /**
  * Formats a quantity with a decimal suffix or exponent, in powers of 1000. There is no suffix above `E`.
- * The real server then writes the number without one, which changes its value, and so does this
- * function.
+ * For a larger quantity the real server omits the suffix, which changes the value. This function does
+ * the same.
  */
-function formatDecimal(nanos: bigint, isExponent: boolean): string {
+function formatDecimal(nanos: bigint, usesExponentNotation: boolean): string {
   let mantissa = nanos;
   let exponent = NANO_EXPONENT;
   while (mantissa % 1000n === 0n) {
     mantissa /= 1000n;
     exponent += 3;
   }
-  if (!isExponent) return `${mantissa}${DECIMAL_SUFFIXES[(exponent - NANO_EXPONENT) / 3] ?? ""}`;
+  if (!usesExponentNotation) {
+    return `${mantissa}${DECIMAL_SUFFIXES[(exponent - NANO_EXPONENT) / 3] ?? ""}`;
+  }
   return exponent === 0 ? `${mantissa}` : `${mantissa}e${exponent}`;
 }
 

@@ -58,10 +58,15 @@ function isDateTime(text: string): boolean {
 }
 
 function isCidr(text: string): boolean {
-  const [address = "", bits = "", ...extra] = text.split("/");
+  const [address = "", prefixLength = "", ...extra] = text.split("/");
   const version = isIP(withoutLeadingZeros(address));
-  const max = version === 4 ? 32 : 128;
-  return version !== 0 && extra.length === 0 && /^\d+$/.test(bits) && Number(bits) <= max;
+  const prefixLengthMax = version === 4 ? 32 : 128;
+  return (
+    version !== 0 &&
+    extra.length === 0 &&
+    /^\d+$/.test(prefixLength) &&
+    Number(prefixLength) <= prefixLengthMax
+  );
 }
 
 /** Strips leading zeros, because the real server reads `1.2.3.04` as `1.2.3.4`. */

@@ -9,6 +9,7 @@ type TimePrecision = "seconds" | "micros";
 interface ParseState {
   /** The unparsed input. */
   readonly remaining: string;
+  /** The text that each layout element has matched so far, in order. */
   readonly parts: readonly string[];
   readonly error: string | undefined;
 }
@@ -89,9 +90,9 @@ export function parseTime(raw: string, precision: TimePrecision): ParsedTime {
     const layoutPhrase = error.startsWith("cannot parse") ? ` as "${layout.text}"` : "";
     return { kind: "invalid", message: `${messagePrefix}${layoutPhrase}: ${error}` };
   }
-  const trailingError = trailingErrorOf(parts, remaining);
-  if (trailingError !== undefined) {
-    return { kind: "invalid", message: `${messagePrefix}: ${trailingError}` };
+  const finalError = errorAfterParsing(parts, remaining);
+  if (finalError !== undefined) {
+    return { kind: "invalid", message: `${messagePrefix}: ${finalError}` };
   }
   return { kind: "parsed", text: formatUtc(parts, precision) };
 }
@@ -117,8 +118,8 @@ function readElement({ remaining, parts, error }: ParseState, element: LayoutEle
 }
 
 /** The errors that Go reports only after parsing every element. */
-function trailingErrorOf(parts: readonly string[], remaining: string): string | undefined {
-  const [zoneHours = 0, zoneMinutes = 0] = zoneOf(parts);
+function errorAfterParsing(parts: readonly string[], remaining: string): string | undefined {
+  const [zoneHours = 0, zoneMinutes = 0] = zoneHoursAndMinutes(parts);
   if (zoneHours > ZONE_HOURS_MAX) return "time zone offset hour out of range";
   if (zoneMinutes >= MINUTES_PER_HOUR) return "time zone offset minute out of range";
   if (remaining !== "") return `extra text: ${JSON.stringify(remaining)}`;
@@ -132,13 +133,13 @@ function isValidDayOfMonth(parts: readonly string[]): boolean {
   return day >= 1 && day <= lastDayOfMonth.getUTCDate();
 }
 
-function zoneOf(parts: readonly string[]): readonly number[] {
+function zoneHoursAndMinutes(parts: readonly string[]): readonly number[] {
   const zone = parts.at(-1) ?? "Z";
   return zone === "Z" ? [] : zone.slice(1).split(":").map(Number);
 }
 
 function formatUtc(parts: readonly string[], precision: TimePrecision): string {
-  const [hours = 0, minutes = 0] = zoneOf(parts);
+  const [hours = 0, minutes = 0] = zoneHoursAndMinutes(parts);
   const sign = parts.at(-1)?.startsWith("-") === true ? -1 : 1;
   const time = new Date(0);
   time.setUTCFullYear(partAsNumber(parts, 0), partAsNumber(parts, 2) - 1, partAsNumber(parts, 4));

@@ -23,7 +23,7 @@ export function mergeItems(
 ): readonly Json[] {
   if (live.length === 0 && patch.length === 0) return live;
   checkTypes(live, patch);
-  const objects = patch.filter(isJsonObject);
+  const patchObjects = patch.filter(isJsonObject);
   if (!isJsonObject(live[0] ?? patch[0])) {
     const allItems = [...live, ...patch];
     const seenKeys = new Set<string>();
@@ -36,7 +36,11 @@ export function mergeItems(
   if (mergeKey === undefined) {
     throw patchError("cannot merge lists without merge key for struct");
   }
-  const { keptItems, changedItems } = applyDirectives(live.filter(isJsonObject), objects, mergeKey);
+  const { keptItems, changedItems } = applyDirectives(
+    live.filter(isJsonObject),
+    patchObjects,
+    mergeKey,
+  );
   const merged = mergeObjects(keptItems, changedItems, { mergeKey, merge });
   return orderItems(merged, { mergeKey, patchOrder: changedItems, serverOrder: keptItems });
 }
@@ -96,17 +100,17 @@ function mergeObjects(
   { mergeKey, merge }: MergeOptions & { readonly mergeKey: string },
 ): readonly JsonObject[] {
   const merged = [...live];
-  const indices = new Map<string, number>();
+  const indexByKey = new Map<string, number>();
   for (const [index, { [mergeKey]: key }] of live.entries()) {
     const keyString = key === undefined ? undefined : canonicalText(key);
-    if (keyString !== undefined && !indices.has(keyString)) indices.set(keyString, index);
+    if (keyString !== undefined && !indexByKey.has(keyString)) indexByKey.set(keyString, index);
   }
   for (const change of patch) {
     const keyString = canonicalText(keyOf(change, mergeKey));
-    const index = indices.get(keyString) ?? merged.length;
+    const index = indexByKey.get(keyString) ?? merged.length;
     const liveItem = merged[index];
     merged[index] = liveItem === undefined ? change : merge(liveItem, change);
-    indices.set(keyString, index);
+    indexByKey.set(keyString, index);
   }
   return merged;
 }
@@ -137,20 +141,20 @@ interface Orders extends ItemIdentity {
 export function orderItems(merged: readonly Json[], orders: Orders): readonly Json[] {
   const { mergeKey, patchOrder } = orders;
   const patchIndex = new ItemIndex(patchOrder, mergeKey);
-  const serverIndex = new ItemIndex(orders.serverOrder, mergeKey);
-  const indices = merged.map((item) => patchIndex.indexOf(item));
-  const patchItems = sortByIndex(
+  const liveIndex = new ItemIndex(orders.serverOrder, mergeKey);
+  const patchPositions = merged.map((item) => patchIndex.indexOf(item));
+  const itemsInPatch = sortByIndex(
     merged.flatMap((item, index) => {
-      const position = indices[index] ?? -1;
+      const position = patchPositions[index] ?? -1;
       return position < 0 ? [] : [{ item, index: position }];
     }),
   );
-  const serverItems = sortByIndex(
+  const liveOnlyItems = sortByIndex(
     merged
-      .filter((_, index) => (indices[index] ?? -1) < 0)
-      .map((item) => ({ item, index: serverIndex.indexOf(item) })),
+      .filter((_, index) => (patchPositions[index] ?? -1) < 0)
+      .map((item) => ({ item, index: liveIndex.indexOf(item) })),
   );
-  return interleave(serverItems, patchItems, serverIndex);
+  return interleave(liveOnlyItems, itemsInPatch, liveIndex);
 }
 
 /** @throws {StatusError} if the patch's items contradict its `$setElementOrder`. */
@@ -187,26 +191,30 @@ interface IndexedItem {
   readonly index: number;
 }
 
+/**
+ * Joins the two sorted lists. Before each item of the patch, it puts the remaining live-only items that
+ * preceded that item in the live list.
+ */
 function interleave(
-  serverItems: readonly IndexedItem[],
-  patchItems: readonly IndexedItem[],
-  serverIndex: ItemIndex,
+  liveOnlyItems: readonly IndexedItem[],
+  itemsInPatch: readonly IndexedItem[],
+  liveIndex: ItemIndex,
 ): readonly Json[] {
   const allItems: Json[] = [];
-  let serverPosition = 0;
-  for (const { item } of patchItems) {
-    const index = serverIndex.indexOf(item);
+  let liveOnlyPosition = 0;
+  for (const { item } of itemsInPatch) {
+    const index = liveIndex.indexOf(item);
     for (
-      let next = serverItems[serverPosition];
+      let next = liveOnlyItems[liveOnlyPosition];
       next !== undefined && next.index >= 0 && next.index < index;
-      next = serverItems[serverPosition]
+      next = liveOnlyItems[liveOnlyPosition]
     ) {
       allItems.push(next.item);
-      serverPosition += 1;
+      liveOnlyPosition += 1;
     }
     allItems.push(item);
   }
-  return [...allItems, ...serverItems.slice(serverPosition).map(({ item }) => item)];
+  return [...allItems, ...liveOnlyItems.slice(liveOnlyPosition).map(({ item }) => item)];
 }
 
 /**
@@ -295,12 +303,12 @@ export function serverOrder(
   if (mergeKey === undefined) return live;
   const items = patch.filter(isJsonObject);
   const deleted = items.filter((item) => item[PATCH_DIRECTIVE] === "delete");
-  const { backingArray, length } = afterDeletes(live, {
+  const { backingArray, length } = deleteInPlace(live, {
     deleted: deleted.map((item) => mergeKeyString(item, mergeKey)),
     mergeKey,
   });
   if (items.some((item) => item[PATCH_DIRECTIVE] === "replace")) return backingArray;
-  return afterAdditions(backingArray, length, {
+  return appendInPlace(backingArray, length, {
     addedItems: items.filter((item) => item[PATCH_DIRECTIVE] === undefined),
     mergeKey,
   });
@@ -310,34 +318,34 @@ export function serverOrder(
  * Imitates deleting from a Go slice in place: later items shift down, and the old last item stays
  * in the backing array.
  */
-function afterDeletes(
+function deleteInPlace(
   live: readonly Json[],
   { deleted, mergeKey }: { readonly deleted: readonly string[]; readonly mergeKey: string },
 ): { readonly backingArray: readonly Json[]; readonly length: number } {
-  const indices = new Map<string, number[]>();
+  const indicesByKey = new Map<string, number[]>();
   for (const [index, item] of live.entries()) {
-    if (isJsonObject(item)) addTo(indices, mergeKeyString(item, mergeKey), index);
+    if (isJsonObject(item)) addTo(indicesByKey, mergeKeyString(item, mergeKey), index);
   }
   const deletedIndices = new Set<number>();
   const staleTail: Json[] = [];
   let last = live.length - 1;
   for (const key of deleted) {
-    for (const index of indices.get(key) ?? []) {
+    for (const index of indicesByKey.get(key) ?? []) {
       while (deletedIndices.has(last)) last -= 1;
       staleTail.push(live[last] ?? null);
       deletedIndices.add(index);
     }
-    indices.delete(key);
+    indicesByKey.delete(key);
   }
   const keptItems = live.filter((_, index) => !deletedIndices.has(index));
   return { backingArray: [...keptItems, ...staleTail.toReversed()], length: keptItems.length };
 }
 
 /**
- * Imitates appending to the Go slice that `afterDeletes` left. New items overwrite the stale ones at the
+ * Imitates appending to the Go slice that `deleteInPlace` left. New items overwrite the stale ones at the
  * end of the backing array, and those that do not fit are not seen.
  */
-function afterAdditions(
+function appendInPlace(
   backingArray: readonly Json[],
   initialLength: number,
   {

@@ -32,9 +32,11 @@ const SET_ELEMENT_ORDER = "$setElementOrder";
 export function strategicMerge(live: JsonObject, patch: JsonObject, schema: Schema): JsonObject {
   if (Object.hasOwn(patch, PATCH_DIRECTIVE)) return applyDirective(patch);
   const fields = new Map(Object.entries(retainKeys(live, patch)));
-  const orderedKeys = orderLists(fields, patch, schema);
+  const alreadyMergedKeys = mergeListsWithElementOrder(fields, patch, schema);
   for (const [key, value] of Object.entries(patch)) {
-    if (key === RETAIN_KEYS || key.startsWith(SET_ELEMENT_ORDER) || orderedKeys.has(key)) continue;
+    if (key === RETAIN_KEYS || key.startsWith(SET_ELEMENT_ORDER) || alreadyMergedKeys.has(key)) {
+      continue;
+    }
     if (key.startsWith(DELETE_FROM_LIST)) deleteItems(fields, { key, value, schema });
     else mergeField(fields, { key, value, schema });
   }
@@ -79,7 +81,7 @@ interface FieldPatch {
  * Merges and orders each list for which the patch has a `$setElementOrder/…` directive. Returns the
  * names of those fields, so that the caller does not merge them again.
  */
-function orderLists(
+function mergeListsWithElementOrder(
   fields: Map<string, Json>,
   patch: JsonObject,
   schema: Schema,
@@ -89,7 +91,7 @@ function orderLists(
     if (!directive.startsWith(SET_ELEMENT_ORDER)) continue;
     if (!isJsonList(elementOrder)) throw badTypeError("[]interface {}", elementOrder);
     const key = fieldNameOfDirective(directive, SET_ELEMENT_ORDER, "setElementOrder list");
-    const merged = orderList(expectList(fields.get(key)), expectList(patch[key]), {
+    const merged = mergeAndOrderList(expectList(fields.get(key)), expectList(patch[key]), {
       elementOrder,
       field: fieldSchemaOf(schema, key),
     });
@@ -105,7 +107,7 @@ function expectList(value: Json | undefined): readonly Json[] | undefined {
   throw badTypeError("[]interface {}", value);
 }
 
-function orderList(
+function mergeAndOrderList(
   live: readonly Json[] | undefined,
   patch: readonly Json[] | undefined,
   { elementOrder, field }: { readonly elementOrder: readonly Json[]; readonly field: Schema },

@@ -42,9 +42,9 @@ export function validateCustomResource(object: JsonObject, schema: Schema): read
     ...checkEmbedded(object, schema, ""),
     ...checkListKeys(object, schema, ""),
   ];
-  const isBlocked =
+  const skipsCelRules =
     errors.some((error) => BLOCKING_ERROR_KINDS.has(error.kind)) && hasCelRules(schema);
-  return isBlocked ? [...errors, CEL_RULES_SKIPPED_ERROR] : errors;
+  return skipsCelRules ? [...errors, CEL_RULES_SKIPPED_ERROR] : errors;
 }
 
 /**
@@ -69,11 +69,11 @@ const INVALID_KIND_MESSAGE =
 function checkEmbedded(value: Json, schema: Schema, path: string): readonly FieldError[] {
   if (schema.go !== undefined) return [];
   const directErrors =
-    isJsonObject(value) && schema.isEmbeddedObject ? checkTypeFields(value, path) : [];
+    isJsonObject(value) && schema.isEmbeddedObject ? checkTypeMeta(value, path) : [];
   return [...directErrors, ...checkChildren(value, schema, path, checkEmbedded)];
 }
 
-function checkTypeFields(object: JsonObject, path: string): readonly FieldError[] {
+function checkTypeMeta(object: JsonObject, path: string): readonly FieldError[] {
   const fields = ["apiVersion", "kind"] as const;
   const missing = fields.filter((name) => !Object.hasOwn(object, name));
   return [

@@ -52,13 +52,18 @@ function formatOf(value: Json): string {
  */
 export function checkNumber(value: number, { rules }: Schema, path: string): readonly FieldError[] {
   const isIntegral = isInteger(value);
-  const factor = boundOf("multipleOf");
+  const factor = numericRule("multipleOf");
   return [
     ...(factor === undefined ? [] : checkMultipleOf(value, factor, { path, isIntegral })),
-    ...checkBounds(value, { min: boundOf("minimum"), max: boundOf("maximum"), rules, path }),
+    ...checkBounds(value, {
+      min: numericRule("minimum"),
+      max: numericRule("maximum"),
+      rules,
+      path,
+    }),
   ];
 
-  function boundOf(keyword: string): number | undefined {
+  function numericRule(keyword: string): number | undefined {
     const raw = numberAt(rules, keyword);
     return raw === undefined || !isIntegral ? raw : Math.trunc(raw);
   }

@@ -22,7 +22,7 @@ export function checkValue(value: Json, schema: Schema, path: string): CheckResu
     checkValue(value, fromOpenApiSchema(branch), path),
   );
   const contentResult = checkByType(value, schema, path);
-  const typeMatchCount = schema.type === "any" ? 0 : 1;
+  const typeCheckCount = schema.type === "any" ? 0 : 1;
   return {
     errors: [
       ...typeErrors,
@@ -32,7 +32,7 @@ export function checkValue(value: Json, schema: Schema, path: string): CheckResu
       ...(isJsonObject(value) ? contentResult.errors : []),
     ],
     checkCount:
-      typeMatchCount +
+      typeCheckCount +
       (typeErrors.length === 0 ? 1 : 0) +
       branches.checkCount +
       contentResult.checkCount,
@@ -61,8 +61,8 @@ function checkList(list: readonly Json[], { items, rules }: Schema, path: string
   const max = numberAt(rules, "maxItems") ?? Number.POSITIVE_INFINITY;
   return mergeResults([
     ...itemResults,
-    tooFew(list.length < min, { path, size: list.length, min, noun: "items" }),
-    tooMany(list.length > max, { path, size: list.length, max }),
+    tooFewResult(list.length < min, { path, size: list.length, min, noun: "items" }),
+    tooManyResult(list.length > max, { path, size: list.length, max }),
   ]);
 }
 
@@ -73,8 +73,8 @@ function checkObject(object: JsonObject, schema: Schema, path: string): CheckRes
   const max = numberAt(rules, "maxProperties") ?? Number.POSITIVE_INFINITY;
   const missingFields = schema.required.filter((name) => !Object.hasOwn(object, name));
   return mergeResults([
-    tooFew(size < min, { path, size, min, noun: "properties" }),
-    tooMany(size > max, { path, size, max }),
+    tooFewResult(size < min, { path, size, min, noun: "properties" }),
+    tooManyResult(size > max, { path, size, max }),
     ...Object.entries(object).map(([name, value]) =>
       properties.has(name) || schema.values === undefined
         ? NOTHING_CHECKED
@@ -118,7 +118,7 @@ function mergeResults(parts: readonly CheckResult[]): CheckResult {
   };
 }
 
-function tooFew(
+function tooFewResult(
   isViolated: boolean,
   { path, size, min, noun }: { path: string; size: number; min: number; noun: string },
 ): CheckResult {
@@ -126,7 +126,7 @@ function tooFew(
   return isViolated ? { errors: [invalid(path, size, detail)], checkCount: 0 } : NOTHING_CHECKED;
 }
 
-function tooMany(
+function tooManyResult(
   isViolated: boolean,
   { path, size, max }: { path: string; size: number; max: number },
 ): CheckResult {

@@ -9,8 +9,10 @@ import { badRequest, groupKind } from "../../base/status-error.ts";
 
 /** One term of a field selector. */
 interface FieldRequirement {
+  /** The path of the field, such as `spec.nodeName`. */
   readonly label: string;
   readonly read: ReadField;
+  /** True for `=` and `==`, false for `!=`. */
   readonly isEqual: boolean;
   readonly value: string;
 }
@@ -157,30 +159,33 @@ const FIELDS_BY_KIND: ReadonlyMap<string, Readonly<Record<string, ReadField>>> =
  * @see https://kubernetes.io/docs/concepts/overview/working-with-objects/field-selectors/#list-of-supported-fields
  */
 function fieldLabelsOf(kind: SelectableKind): FieldLabels {
-  if (kind.isCustom) return customLabels(kind);
+  if (kind.isCustom) return customKindFieldLabels(kind);
   const name = groupKind(kind);
   const kindFields = FIELDS_BY_KIND.get(name);
   if (kindFields === undefined) {
-    return { fields: mapOf(METADATA_FIELDS), describeUnsupported: unsupportedMetadataLabel };
+    return { fields: toFieldMap(METADATA_FIELDS), describeUnsupported: unsupportedMetadataLabel };
   }
   return {
-    fields: mapOf(kindFields),
+    fields: toFieldMap(kindFields),
     describeUnsupported: name === "Job.batch" ? unsupportedJobLabel : unsupportedLabel,
   };
 }
 
-function customLabels({ isNamespaced, selectableFields = [] }: SelectableKind): FieldLabels {
+function customKindFieldLabels({
+  isNamespaced,
+  selectableFields = [],
+}: SelectableKind): FieldLabels {
   const kindFields = selectableFields.map((path): [string, ReadField] => {
     const label = path.replace(/^\./, "");
     return [label, scalarField(...label.split("."))];
   });
   return {
-    fields: new Map([...mapOf(isNamespaced ? METADATA_FIELDS : NAME_ONLY), ...kindFields]),
+    fields: new Map([...toFieldMap(isNamespaced ? METADATA_FIELDS : NAME_ONLY), ...kindFields]),
     describeUnsupported: unsupportedLabel,
   };
 }
 
-function mapOf(fields: Readonly<Record<string, ReadField>>): ReadonlyMap<string, ReadField> {
+function toFieldMap(fields: Readonly<Record<string, ReadField>>): ReadonlyMap<string, ReadField> {
   return new Map(Object.entries(fields));
 }
 

@@ -148,11 +148,11 @@ function readComparison(reader: TokenReader, key: string): LabelRequirement {
   if (operator === undefined) {
     throw parseError(unexpectedToken(symbol, ", expected: in, notin, =, ==, !=, gt, lt"));
   }
-  const takesList = symbol.kind === "in" || symbol.kind === "notin";
+  const takesValueList = symbol.kind === "in" || symbol.kind === "notin";
   return validateRequirement({
     key,
     operator,
-    values: takesList ? readValues(reader) : [readValue(reader)],
+    values: takesValueList ? readValues(reader) : [readValue(reader)],
   });
 }
 
