@@ -27,7 +27,7 @@ export async function kubectl(
     const child = execFile(
       programPath("kubectl"),
       [`--kubeconfig=${kubeconfig}`, ...args],
-      { timeout: TIMEOUT_MS, maxBuffer: 64 * 1024 * 1024, ...editorOf(editor) },
+      { timeout: TIMEOUT_MS, maxBuffer: 64 * 1024 * 1024, ...editorEnvironment(editor) },
       (error, stdout, stderr) => {
         if (error !== null && typeof error.code !== "number") reject(error);
         else resolve({ code: typeof error?.code === "number" ? error.code : 0, stdout, stderr });
@@ -37,7 +37,7 @@ export async function kubectl(
   });
 }
 
-function editorOf(editor: string | undefined): { readonly env?: Record<string, string> } {
+function editorEnvironment(editor: string | undefined): { readonly env?: Record<string, string> } {
   if (editor === undefined) return {};
   return { env: { PATH: "/usr/local/bin:/usr/bin:/bin", HOME: "/nonexistent", EDITOR: editor } };
 }

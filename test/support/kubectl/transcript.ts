@@ -52,14 +52,16 @@ export function parseTranscript(text: string): readonly Step[] {
 }
 
 function parseStep(lines: readonly string[]): Step {
-  const first = lines.findIndex((line) => /^[$%] /.test(line));
-  const end = lines.findIndex((line, index) => index > first && !line.startsWith("> "));
-  const command = lines.slice(first, end === -1 ? undefined : end);
+  const commandIndex = lines.findIndex((line) => /^[$%] /.test(line));
+  const outputIndex = lines.findIndex(
+    (line, index) => index > commandIndex && !line.startsWith("> "),
+  );
+  const command = lines.slice(commandIndex, outputIndex === -1 ? undefined : outputIndex);
   return {
     command: command.map((line) => line.slice(2)).join("\n"),
     prompt: command[0]?.startsWith("%") === true ? "%" : "$",
-    comment: lines.slice(0, first),
-    output: parseOutput(end === -1 ? [] : lines.slice(end)),
+    comment: lines.slice(0, commandIndex),
+    output: parseOutput(outputIndex === -1 ? [] : lines.slice(outputIndex)),
   };
 }
 
@@ -89,12 +91,12 @@ export function outputFor(
     (lines) => lines.join("\n") === actual.join("\n"),
   );
   const [nearestVersionOutput = []] = [...step.output]
-    .toSorted(([a], [b]) => distance(a, version) - distance(b, version))
+    .toSorted(([a], [b]) => minorVersionDistance(a, version) - minorVersionDistance(b, version))
     .map(([, lines]) => lines);
   return matchingOutput ?? nearestVersionOutput;
 }
 
-function distance(a: string, b: string): number {
+function minorVersionDistance(a: string, b: string): number {
   return Math.abs(minorOf(a) - minorOf(b));
 }
 
@@ -109,13 +111,13 @@ export function renderTranscript(steps: readonly Step[]): string {
 
 function renderStep({ comment, prompt, command, output }: Step): string {
   const [first = "", ...continuationLines] = command.split("\n");
-  const parts = [...output].flatMap(([version, lines]) =>
+  const outputLinesWithVersions = [...output].flatMap(([version, lines]) =>
     version === ALL_VERSIONS ? lines : [`@${version}`, ...lines],
   );
   const stepLines = [
     `${prompt} ${first}`,
     ...continuationLines.map((line) => `> ${line}`),
-    ...parts,
+    ...outputLinesWithVersions,
   ];
   return [...comment, ...stepLines].map((line) => `${line}\n`).join("");
 }
@@ -148,7 +150,7 @@ export async function runStep(
 }
 
 function outputLines(text: string, { folder, names }: SessionContext): readonly string[] {
-  return linesOf(maskOutput(text.replaceAll(join(folder, TEMPORARY_FOLDER), "/tmp"), names));
+  return nonEmptyLines(maskOutput(text.replaceAll(join(folder, TEMPORARY_FOLDER), "/tmp"), names));
 }
 
 async function waitForExit(
@@ -166,17 +168,18 @@ async function waitForExit(
   });
 }
 
-/** The non-empty lines. */
-function linesOf(text: string): readonly string[] {
+function nonEmptyLines(text: string): readonly string[] {
   return text.split("\n").filter((line) => line !== "");
 }
 
-/** The output of each version for one step, merged if all are equal. */
+/** The output of each version for the step at `index`, as one entry if all are equal. */
 export function joinOutputs(
-  stepLines: ReadonlyMap<string, readonly (readonly string[])[]>,
+  outputsByVersion: ReadonlyMap<string, readonly (readonly string[])[]>,
   index: number,
 ): Step["output"] {
-  const outputs = [...stepLines].map(([version, steps]) => [version, steps[index] ?? []] as const);
+  const outputs = [...outputsByVersion].map(
+    ([version, steps]) => [version, steps[index] ?? []] as const,
+  );
   const texts = new Set(outputs.map(([, lines]) => lines.join("\n")));
   return texts.size === 1 ? new Map([[ALL_VERSIONS, outputs[0]?.[1] ?? []]]) : new Map(outputs);
 }

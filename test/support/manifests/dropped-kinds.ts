@@ -1,6 +1,8 @@
 import { configMapText, type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { yaml } from "../plan/graph-builders.ts";
 
+// Fixtures for tests of pruning while a kind cannot be listed, or after Git has dropped it.
+
 /** The object that `BOAT` (a custom resource) and `SECRET` depend on. */
 export const CONFIG_MAP_A = "ConfigMap/shop/a";
 export const BOAT = "Boat.sea.example/shop/b";

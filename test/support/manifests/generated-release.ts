@@ -36,14 +36,14 @@ interface SyncOptions {
   readonly unreadable?: string;
 }
 
-interface Outcome {
+interface SyncResult {
   /** The names of the written Secrets, in order. */
   readonly written: readonly string[];
   /** The messages of the held objects, by name. */
   readonly held: Readonly<Record<string, string>>;
 }
 
-export const UNCHANGED: Outcome = { written: [], held: {} };
+export const UNCHANGED: SyncResult = { written: [], held: {} };
 
 /**
  * An in-memory cluster for a chart that generates values, such as passwords. Each `sync` acts as a
@@ -83,19 +83,20 @@ export class GeneratedRelease {
   }
 
   /** Writes one object per pass, so that each later pass sees a partly written release. */
-  async sync(chart: Chart, options: SyncOptions = {}): Promise<Outcome> {
+  async sync(chart: Chart, options: SyncOptions = {}): Promise<SyncResult> {
     // The fields that differ between two renders are the generated ones.
-    const [first, second] = [await chart(), await chart()];
-    const gitManifests = Object.keys(first).map((name) =>
-      toManifest(name, [first, second], options),
+    const [firstRender, secondRender] = [await chart(), await chart()];
+    const gitManifests = Object.keys(firstRender).map((name) =>
+      toManifest(name, [firstRender, secondRender], options),
     );
-    const values = new GeneratedValues(this.#cryptography);
+    const generatedValues = new GeneratedValues(this.#cryptography);
     const written: string[] = [];
     for (;;) {
-      const { desired } = await values.withLiveValues(
+      const { desired } = await generatedValues.withLiveValues(
         this.#observe(gitManifests, options),
         new Set(),
       );
+      // `refused` has the objects that are held because of a problem.
       const nextManifest = desired.manifests.find(
         (each) => !desired.graph.refused.has(objectKey(each.id)) && this.#needsWrite(each, options),
       );

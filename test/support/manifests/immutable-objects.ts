@@ -76,7 +76,7 @@ export function objectWithBody(kind: string, apiVersion: string, body: JsonObjec
   return { apiVersion, kind, metadata: { name: "old" }, ...body };
 }
 
-/** A CRD in a group that only one test uses. */
+/** The CRD of `Thing` in `<group>.example.com`. Each test passes its own group. */
 export function crd(group: string, scope: "Namespaced" | "Cluster"): JsonObject {
   const schema = { openAPIV3Schema: { type: "object" } };
   return {

@@ -15,7 +15,7 @@ function fileNameOf(object: JsonObject): string {
   return `${kind}-${name.replaceAll(":", "-")}.yaml`.toLowerCase();
 }
 
-/** The API target of a manifest in this namespace. */
+/** The API address of a manifest in this namespace. */
 export function targetIn(namespace: string, object: JsonObject): ObjectAddress {
   return { ...objectAddressOf(object), namespace };
 }

@@ -56,7 +56,8 @@ function secretOf(keys: Readonly<Record<string, string>>): JsonObject {
 }
 
 /**
- * The version, or the error, from the local server under this host name. The name is not resolved.
+ * Queries the local server as if `name` resolved to it, without a DNS lookup. Returns the version,
+ * or the error.
  */
 export async function fetchWithHostName(
   { ca, port }: VersionServer,

@@ -40,14 +40,18 @@ export async function startFaultProxy(target: KubeAddress, folder: string): Prom
     else if (fault !== "hang") forward(incoming, outgoing, fault === "cut-response");
   });
 
-  function forward(incoming: IncomingMessage, outgoing: ServerResponse, isCut: boolean): void {
+  function forward(
+    incoming: IncomingMessage,
+    outgoing: ServerResponse,
+    cutsResponse: boolean,
+  ): void {
     const { host: _, ...headers } = incoming.headers;
     const { url, ca, token } = proxy.target;
     headers.authorization = `Bearer ${token}`;
     const options = { agent, ca, headers, method: incoming.method, path: incoming.url };
     const upstream = request(url, options, (response) => {
       outgoing.writeHead(response.statusCode ?? 502, response.headers).flushHeaders();
-      if (isCut) {
+      if (cutsResponse) {
         response.once("data", (chunk: Buffer) => {
           outgoing.write(chunk.subarray(0, chunk.length / 2), () => outgoing.destroy());
           response.destroy();

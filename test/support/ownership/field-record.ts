@@ -38,31 +38,31 @@ export function recordWrite(
   record: FieldRecord,
   write: { readonly by: string; readonly result: JsonObject },
 ): void {
-  const next = leavesOf(write.result);
-  for (const [path, value] of next) {
+  const nextLeaves = leavesOf(write.result);
+  for (const [path, value] of nextLeaves) {
     if (record.leaves.get(path) !== value) {
       record.written.set(path, { changer: write.by, atMs: Date.now() });
       record.removed.delete(path);
     }
   }
   for (const path of record.leaves.keys()) {
-    if (next.has(path)) continue;
+    if (nextLeaves.has(path)) continue;
     record.written.delete(path);
     record.removed.set(path, { remover: write.by });
   }
-  record.leaves = next;
+  record.leaves = nextLeaves;
 }
 
 /**
- * The errors in a drift's attribution. A `recorded` manager must be the last one that changed the
- * value, and `shared` managers must include it. Writing an unchanged value does not count. An
- * `unknown` attribution is never wrong.
+ * The errors in a drift's attribution. If it is `recorded`, the reported manager must be the last
+ * one that changed the value. If it is `shared`, one of the reported managers must be. Writing an
+ * unchanged value does not count. An `unknown` attribution is never wrong.
  */
 export function checkAttribution(record: FieldRecord, drift: DriftStatus): readonly string[] {
   // These classes describe ownership, not a write. `legacy` is ownership left over from a
   // client-side apply or from an earlier name of Lockstep's field manager.
-  const isOwnership = drift.class === "coowned" || drift.class === "legacy";
-  if (drift.attribution === "unknown" || isOwnership) return [];
+  const isOwnershipOnly = drift.class === "coowned" || drift.class === "legacy";
+  if (drift.attribution === "unknown" || isOwnershipOnly) return [];
   const reportedManagers = [drift.manager, ...(drift.sharedWith ?? [])];
   if (drift.class === "removed") {
     return entriesUnder(record.removed, drift.path)
@@ -70,15 +70,16 @@ export function checkAttribution(record: FieldRecord, drift: DriftStatus): reado
       .map(([path, { remover }]) => describeError(drift, `${remover} removed ${path}`));
   }
   return entriesUnder(record.written, drift.path).flatMap(([path, { changer, atMs }]) => {
-    const isRecorded = drift.attribution === "recorded";
-    const acceptedManagers = isRecorded ? [drift.manager] : reportedManagers;
+    const namesOneManager = drift.attribution === "recorded";
+    const acceptedManagers = namesOneManager ? [drift.manager] : reportedManagers;
     if (!acceptedManagers.includes(changer)) {
       return [describeError(drift, `${changer} wrote ${path}`)];
     }
     // An entry's time is that of the manager's last write to the object, so it cannot precede this
     // change.
-    const isEarlier = isRecorded && Date.parse(drift.at) + 1_000 < atMs - MAX_TIMESTAMP_LAG_MS;
-    return isEarlier
+    const isReportedTooEarly =
+      namesOneManager && Date.parse(drift.at) + 1_000 < atMs - MAX_TIMESTAMP_LAG_MS;
+    return isReportedTooEarly
       ? [describeError(drift, `${path} was written at ${new Date(atMs).toISOString()}`)]
       : [];
   });
@@ -109,7 +110,7 @@ const MERGE_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ["ports", ["port", "protocol"]],
 ]);
 
-/** Maps that the server owns as a whole. */
+/** Maps whose ownership the server tracks as a whole, not by key. */
 const ATOMIC_MAPS = ["selector", "nodeSelector"];
 
 /** Metadata that only the server writes. */
@@ -137,7 +138,7 @@ function addLeaves(value: Json, path: string, leaves: Map<string, string>): void
   const keys = MERGE_KEYS.get(name);
   if (isJsonList(value) && keys !== undefined) {
     for (const item of value) {
-      const fieldPath = `${path}/[${keys.map((key) => `${key}=${keyOf(item, key)}`).join(",")}]`;
+      const fieldPath = `${path}/[${keys.map((key) => `${key}=${mergeKeyValue(item, key)}`).join(",")}]`;
       leaves.set(fieldPath, "item");
       addLeaves(item, fieldPath, leaves);
     }
@@ -150,7 +151,7 @@ function addLeaves(value: Json, path: string, leaves: Map<string, string>): void
   }
 }
 
-function keyOf(item: Json, key: string): string {
+function mergeKeyValue(item: Json, key: string): string {
   const value = isJsonObject(item) ? item[key] : undefined;
   if (value === undefined) return key === "protocol" ? "TCP" : "";
   return typeof value === "string" ? value : JSON.stringify(value);

@@ -65,7 +65,7 @@ async function send(
       return;
     case "apply":
     case "co-own":
-      await client.apply(mergeAll([identityOf(target), body]), { as, force: true });
+      await client.apply(mergeAll([emptyManifestOf(target), body]), { as, force: true });
       return;
     case "scale":
       await client.patch(target, { merge: body }, { as, subresource: "scale" });
@@ -75,7 +75,7 @@ async function send(
   }
 }
 
-function identityOf({ apiVersion, kind, namespace = "", name }: ObjectAddress): JsonObject {
+function emptyManifestOf({ apiVersion, kind, namespace = "", name }: ObjectAddress): JsonObject {
   return { apiVersion, kind, metadata: { namespace, name } };
 }
 
@@ -93,7 +93,7 @@ function partBelow(
   steps: readonly string[],
 ): JsonObject | readonly JsonObject[] | string | number | boolean | undefined {
   const [step, ...remainingSteps] = steps;
-  if (step === undefined) return isPlain(value) ? value : undefined;
+  if (step === undefined) return isObjectOrScalar(value) ? value : undefined;
   if (Array.isArray(value)) {
     const keyValuePairs = step
       .slice(1, -1)
@@ -121,6 +121,6 @@ function equalsKeyValue(value: unknown, text: string): boolean {
   return value === text || (typeof value === "number" && `${value}` === text);
 }
 
-function isPlain(value: unknown): value is JsonObject | string | number | boolean {
+function isObjectOrScalar(value: unknown): value is JsonObject | string | number | boolean {
   return isJsonObject(value) || ["string", "number", "boolean"].includes(typeof value);
 }

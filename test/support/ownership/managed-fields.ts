@@ -28,7 +28,7 @@ export function entryOf(object: JsonObject, name: string): JsonObject | undefine
  */
 export function ownedPaths(object: JsonObject, name: string): readonly string[] {
   const fields = objectAt(entryOf(object, name), "fieldsV1");
-  return fields === undefined ? [] : walk(fields, "").toSorted();
+  return fields === undefined ? [] : leafPaths(fields, "").toSorted();
 }
 
 /** The entries that own a path. */
@@ -42,9 +42,9 @@ export function ownersOf(object: JsonObject, path: string): readonly string[] {
  */
 export function comparableText(object: JsonObject): string {
   const { status: _, metadata, ...otherFields } = object;
-  const volatile = new Set(["managedFields", "resourceVersion", "generation"]);
+  const volatileKeys = new Set(["managedFields", "resourceVersion", "generation"]);
   const stableMetadata = Object.entries(isJsonObject(metadata) ? metadata : {})
-    .filter(([key]) => !volatile.has(key))
+    .filter(([key]) => !volatileKeys.has(key))
     .map(([key, value]): [string, Json] => [
       key,
       key === "annotations" ? withoutRevision(value) : value,
@@ -58,8 +58,8 @@ export function comparableText(object: JsonObject): string {
 
 function withoutRevision(annotations: Json): Json {
   if (!isJsonObject(annotations)) return annotations;
-  const { "deployment.kubernetes.io/revision": _, ...otherFields } = annotations;
-  return otherFields;
+  const { "deployment.kubernetes.io/revision": _, ...otherAnnotations } = annotations;
+  return otherAnnotations;
 }
 
 function nameOf(entry: Json): string {
@@ -67,16 +67,16 @@ function nameOf(entry: Json): string {
   return parts.filter((part) => part !== "").join(" ");
 }
 
-function walk(fields: JsonObject, path: string): string[] {
+function leafPaths(fields: JsonObject, path: string): string[] {
   return Object.entries(fields).flatMap(([key, child]) => {
-    const childPath = key === "." ? path : `${path}${stepOf(key)}`.replace(/^\./, "");
-    const children = isJsonObject(child) ? walk(child, childPath) : [];
+    const childPath = key === "." ? path : `${path}${formatPathStep(key)}`.replace(/^\./, "");
+    const children = isJsonObject(child) ? leafPaths(child, childPath) : [];
     const isLeaf = key === "." || children.length === 0;
     return isLeaf ? [childPath] : children;
   });
 }
 
-function stepOf(key: string): string {
+function formatPathStep(key: string): string {
   const text = key.slice(2);
   return key.startsWith("f:") ? `.${text}` : `[${text}]`;
 }

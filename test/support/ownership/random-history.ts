@@ -27,7 +27,7 @@ const APPLIERS = ["kubectl", "helm-controller", "argocd-controller", "k9s"];
  */
 export function generateHistory(seed: number): RandomHistory {
   const rng = createRng(seed);
-  const { manifest, fields } = rng.pick(KINDS)(`h-${seed}`);
+  const { manifest, fields } = rng.pick(OBJECT_GENERATORS)(`h-${seed}`);
   const hasManyManagers = rng.below(10) === 0;
   const count = hasManyManagers ? 14 + rng.below(6) : 1 + rng.below(9);
   const writes = Array.from({ length: count }, (_, index) => {
@@ -62,20 +62,22 @@ function generateWrite(
   { rng, fields, isDeployment }: GeneratorContext,
   updater: string,
 ): RandomWrite {
-  const roll = rng.below(100);
-  if (roll < 2) return { kind: "reset", by: updater };
-  if (isDeployment && roll < 10) return { kind: "scale", by: updater, replicas: rng.below(4) };
-  if (roll < 25) return { kind: "apply", by: rng.pick(APPLIERS), fields: generateFields() };
-  if (roll < 40) {
+  const percentile = rng.below(100);
+  if (percentile < 2) return { kind: "reset", by: updater };
+  if (isDeployment && percentile < 10) {
+    return { kind: "scale", by: updater, replicas: rng.below(4) };
+  }
+  if (percentile < 25) return { kind: "apply", by: rng.pick(APPLIERS), fields: generateFields() };
+  if (percentile < 40) {
     const pointers = [rng.pick(fields).pointer, rng.pick(fields).pointer];
     return { kind: "co-own", by: rng.pick(APPLIERS), pointers };
   }
   const field = rng.pick(fields);
-  if (roll < 58 && field.removal !== undefined) {
+  if (percentile < 58 && field.removal !== undefined) {
     const extraFields = rng.below(2) === 0 ? {} : generateFields();
     return { kind: "merge", by: updater, patch: mergeAll([extraFields, field.removal]) };
   }
-  return { kind: roll < 80 ? "merge" : "put", by: updater, patch: generateFields() };
+  return { kind: percentile < 80 ? "merge" : "put", by: updater, patch: generateFields() };
 
   function generateFields(): JsonObject {
     const chosenFields = Array.from({ length: 1 + rng.below(3) }, () => rng.pick(fields));
@@ -108,20 +110,20 @@ function mapField(
   key: string,
   values = ["1", "2", "3"],
 ): WritableField {
-  function below(value: Json): JsonObject {
+  function patchWith(value: Json): JsonObject {
     return parentPath.reduceRight<JsonObject>((inner, step) => ({ [step]: inner }), {
       [key]: value,
     });
   }
   return {
-    set: below,
-    removal: below(null),
+    set: patchWith,
+    removal: patchWith(null),
     pointer: `/${[...parentPath, key].join("/")}`,
     values,
   };
 }
 
-function inPod(pod: (value: string) => JsonObject): (value: string) => JsonObject {
+function podSpecPatch(pod: (value: string) => JsonObject): (value: string) => JsonObject {
   return (value) => ({ spec: { template: { spec: pod(value) } } });
 }
 
@@ -132,7 +134,7 @@ function container(extraFields: JsonObject): JsonObject {
 
 const POD_SPEC_POINTER = "/spec/template/spec";
 
-const KINDS: readonly ((name: string) => {
+const OBJECT_GENERATORS: readonly ((name: string) => {
   readonly manifest: JsonObject;
   readonly fields: readonly WritableField[];
 })[] = [
@@ -154,27 +156,29 @@ const KINDS: readonly ((name: string) => {
       ...METADATA_FIELDS,
       mapField(["spec"], "paused", []),
       {
-        set: inPod((value) => ({ containers: [container({ image: `web:${value}` })] })),
+        set: podSpecPatch((value) => ({ containers: [container({ image: `web:${value}` })] })),
         pointer: `${POD_SPEC_POINTER}/containers/[name=web]/image`,
         values: ["1.0.0", "2.0.0", "3.0.0"],
       },
       ...["A", "B"].map((env) => ({
-        set: inPod((value) => ({ containers: [container({ env: [{ name: env, value }] })] })),
+        set: podSpecPatch((value) => ({
+          containers: [container({ env: [{ name: env, value }] })],
+        })),
         pointer: `${POD_SPEC_POINTER}/containers/[name=web]/env/[name=${env}]`,
         values: ["1", "2"],
-        removal: inPod(() => ({ containers: [container({})] }))(""),
+        removal: podSpecPatch(() => ({ containers: [container({})] }))(""),
       })),
       {
-        set: inPod((value) => ({ volumes: [{ name: `v${value}`, emptyDir: {} }] })),
+        set: podSpecPatch((value) => ({ volumes: [{ name: `v${value}`, emptyDir: {} }] })),
         pointer: `${POD_SPEC_POINTER}/volumes/[name=v1]`,
         values: ["1", "2"],
-        removal: inPod(() => ({ volumes: null }))(""),
+        removal: podSpecPatch(() => ({ volumes: null }))(""),
       },
       {
-        set: inPod((value) => ({ nodeSelector: { zone: value } })),
+        set: podSpecPatch((value) => ({ nodeSelector: { zone: value } })),
         pointer: `${POD_SPEC_POINTER}/nodeSelector`,
         values: ["a", "b"],
-        removal: inPod(() => ({ nodeSelector: null }))(""),
+        removal: podSpecPatch(() => ({ nodeSelector: null }))(""),
       },
     ].filter(({ values }) => values.length > 0),
   }),

@@ -36,12 +36,12 @@ import {
  * maps or lists.
  */
 export function applyAs(manager: string, live: JsonObject, config: JsonObject): JsonObject {
-  const before = setsOf(live);
+  const setsBefore = fieldSetsByEntry(live);
   const entryName = `${manager}/Apply`;
-  const previouslyApplied = before.get(entryName) ?? EMPTY_SET;
-  const newlyApplied = appliedSet(config);
-  const others = [...before].filter(([name]) => name !== entryName);
-  const stillOwnedFields = others.map(([, set]) => set).reduce(unionSets, newlyApplied);
+  const previouslyApplied = setsBefore.get(entryName) ?? EMPTY_SET;
+  const newlyApplied = fieldsOwnedByApply(config);
+  const otherEntries = [...setsBefore].filter(([name]) => name !== entryName);
+  const stillOwnedFields = otherEntries.map(([, set]) => set).reduce(unionSets, newlyApplied);
   const body = bodyOf(live);
   const merged = mergeJson(body, config);
   const removedFields = filterSet(
@@ -52,25 +52,27 @@ export function applyAs(manager: string, live: JsonObject, config: JsonObject): 
   const { added, modified, removed } = compare(body, after);
   const changedFields = unionSets(unionSets(added, modified), removed);
   // The other managers lose the fields that this apply changed.
-  const rest = others.map(([name, set]) => [name, differenceSets(set, changedFields)] as const);
-  return withSets(after, new Map([...rest, [entryName, newlyApplied]]));
+  const reducedEntries = otherEntries.map(
+    ([name, set]) => [name, differenceSets(set, changedFields)] as const,
+  );
+  return withManagedFields(after, new Map([...reducedEntries, [entryName, newlyApplied]]));
 }
 
 export function updateAs(manager: string, live: JsonObject, body: JsonObject): JsonObject {
   const after = withoutEmpty(body);
   const changes = compare(bodyOf(live), after);
   const entryName = `${manager}/Update`;
-  const set = unionSets(changes.added, changes.modified);
-  const changedFields = unionSets(set, changes.removed);
+  const writtenFields = unionSets(changes.added, changes.modified);
+  const changedFields = unionSets(writtenFields, changes.removed);
   const sets = new Map(
-    [...setsOf(live)].map(([name, ownedFields]) => [
+    [...fieldSetsByEntry(live)].map(([name, ownedFields]) => [
       name,
       differenceSets(ownedFields, changedFields),
     ]),
   );
   // The writer keeps its unchanged fields, and gains those that it added or modified.
-  const writerFields = unionSets(sets.get(entryName) ?? EMPTY_SET, set);
-  return withSets(after, sets.set(entryName, writerFields));
+  const writerFields = unionSets(sets.get(entryName) ?? EMPTY_SET, writtenFields);
+  return withManagedFields(after, sets.set(entryName, writerFields));
 }
 
 /** The object without `managedFields` and `resourceVersion`. */
@@ -89,10 +91,10 @@ export function bodyOf(live: JsonObject): JsonObject {
  * replaced. Unchanged parts are reused, not copied.
  */
 export function mergeJson(live: JsonObject, config: JsonObject): JsonObject {
-  const merged = Object.entries(config)
+  const changedEntries = Object.entries(config)
     .map(([name, value]): readonly [string, Json] => [name, mergeValue(valueAt(live, name), value)])
     .filter(([name, value]) => valueAt(live, name) !== value);
-  return merged.length === 0 ? live : { ...live, ...Object.fromEntries(merged) };
+  return changedEntries.length === 0 ? live : { ...live, ...Object.fromEntries(changedEntries) };
 }
 
 function mergeValue(live: Json | undefined, config: Json): Json {
@@ -116,11 +118,11 @@ function isNamedList(value: Json | undefined): value is readonly JsonObject[] {
 }
 
 /** The fields that an apply of this configuration owns: scalars, atomic lists and list items. */
-function appliedSet(config: Json): FieldSet {
+function fieldsOwnedByApply(config: Json): FieldSet {
   const nodes = new Map<string, FieldNode>();
   for (const [element, child] of childrenOf(config)) {
     const isMember = !isMapOrKeyedList(child) || element.kind === "key";
-    const children = isMapOrKeyedList(child) ? appliedSet(child) : EMPTY_SET;
+    const children = isMapOrKeyedList(child) ? fieldsOwnedByApply(child) : EMPTY_SET;
     if (isMember || !isEmptySet(children)) {
       nodes.set(elementKey(element), { element, isMember, children });
     }
@@ -128,16 +130,18 @@ function appliedSet(config: Json): FieldSet {
   return nodes.size === 0 ? EMPTY_SET : { nodes };
 }
 
-interface Member {
+interface Descendant {
   readonly path: FieldPath;
   readonly isCollection: boolean;
 }
 
-function membersOf(value: Json, path: FieldPath): readonly Member[] {
+function descendantsOf(value: Json, path: FieldPath): readonly Descendant[] {
   return childrenOf(value).flatMap(([element, child]) => {
     const childPath = [...path, element];
-    const member = { path: childPath, isCollection: isMapOrKeyedList(child) };
-    return member.isCollection ? [member, ...membersOf(child, childPath)] : [member];
+    const descendant = { path: childPath, isCollection: isMapOrKeyedList(child) };
+    return descendant.isCollection
+      ? [descendant, ...descendantsOf(child, childPath)]
+      : [descendant];
   });
 }
 
@@ -194,12 +198,12 @@ function collectChanges(
   // Fast path: an unchanged part is the same JavaScript object.
   if (before === after) return;
   // The children of `before`. Those that remain after the loop were removed.
-  const removedFields = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));
+  const unmatchedChildren = new Map(childrenOf(before).map((each) => [elementKey(each[0]), each]));
   for (const [element, child] of childrenOf(after)) {
     const key = elementKey(element);
     const childPath = [...path, element];
-    const previous = removedFields.get(key);
-    removedFields.delete(key);
+    const previous = unmatchedChildren.get(key);
+    unmatchedChildren.delete(key);
     if (previous === undefined) paths.added.push(childPath, ...pathsBelow(child, childPath));
     else {
       if (!isMapOrKeyedList(child) && !isJsonEqual(previous[1], child)) {
@@ -208,14 +212,14 @@ function collectChanges(
       collectChanges({ before: previous[1], after: child, path: childPath }, paths);
     }
   }
-  for (const [element, child] of removedFields.values()) {
+  for (const [element, child] of unmatchedChildren.values()) {
     const childPath = [...path, element];
     paths.removed.push(childPath, ...pathsBelow(child, childPath));
   }
 }
 
 function pathsBelow(value: Json, path: FieldPath): readonly FieldPath[] {
-  return membersOf(value, path).map((member) => member.path);
+  return descendantsOf(value, path).map((descendant) => descendant.path);
 }
 
 /**
@@ -277,20 +281,22 @@ function isEmptyCollection(value: Json): boolean {
 const parsedSets = new WeakMap<JsonObject, FieldSet>();
 const serializedSets = new WeakMap<FieldSet, JsonObject>();
 
-function setsOf(live: JsonObject): Map<string, FieldSet> {
+function fieldSetsByEntry(live: JsonObject): Map<string, FieldSet> {
   const sets = new Map<string, FieldSet>();
-  for (const raw of listAt(live, "metadata", "managedFields")) {
-    const fields = setOf(raw);
-    const entryName = `${textAt(raw, "manager") ?? ""}/${textAt(raw, "operation") ?? ""}`;
+  for (const entry of listAt(live, "metadata", "managedFields")) {
+    const fields = fieldSetOfEntry(entry);
+    const entryName = `${textAt(entry, "manager") ?? ""}/${textAt(entry, "operation") ?? ""}`;
     if (fields !== undefined) sets.set(entryName, fields);
   }
   return sets;
 }
 
-function setOf(raw: Json): FieldSet | undefined {
-  const fieldsV1 = objectAt(raw, "fieldsV1");
+function fieldSetOfEntry(entry: Json): FieldSet | undefined {
+  const fieldsV1 = objectAt(entry, "fieldsV1");
   const cachedSet = fieldsV1 && parsedSets.get(fieldsV1);
-  return cachedSet ?? readManagerEntries({ metadata: { managedFields: [raw] } }).entries[0]?.fields;
+  return (
+    cachedSet ?? readManagerEntries({ metadata: { managedFields: [entry] } }).entries[0]?.fields
+  );
 }
 
 function formatSet(set: FieldSet): JsonObject {
@@ -300,7 +306,7 @@ function formatSet(set: FieldSet): JsonObject {
   return fieldsV1;
 }
 
-function withSets(body: JsonObject, sets: ReadonlyMap<string, FieldSet>): JsonObject {
+function withManagedFields(body: JsonObject, sets: ReadonlyMap<string, FieldSet>): JsonObject {
   const managedFields = [...sets]
     .filter(([, set]) => !isEmptySet(set))
     .map(([entryName, set]) => {

@@ -47,7 +47,7 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     manifest: (name) =>
       thirdPartyObject("ScaledObject", name, { scaleTargetRef: { name: "none" } }),
     isNeverReady: true,
-    setField: async (target) => label(target, KEDA_LABEL),
+    setField: async (target) => labelWithOwnName(target, KEDA_LABEL),
     valueOf: (live) => valueAt(live, "metadata", "labels", KEDA_LABEL),
     foreignOwnedPaths: [`metadata.labels.${KEDA_LABEL}`],
   },
@@ -55,7 +55,7 @@ export const TOOL_FIELDS: readonly ProtectedField[] = [
     what: "the label of KEDA on an autoscaler that was handed over to it",
     manifest: (name) => autoscaler(name),
     isNeverReady: true,
-    setField: async (target) => label(target, KEDA_LABEL),
+    setField: async (target) => labelWithOwnName(target, KEDA_LABEL),
     valueOf: (live) => valueAt(live, "metadata", "labels", KEDA_LABEL),
     foreignOwnedPaths: [`metadata.labels.${KEDA_LABEL}`],
   },
@@ -91,7 +91,7 @@ async function injectCa(target: ObjectAddress, path: string): Promise<void> {
   );
 }
 
-async function label(target: ObjectAddress, key: string): Promise<void> {
+async function labelWithOwnName(target: ObjectAddress, key: string): Promise<void> {
   await patchAsForeignManager(target, { metadata: { labels: { [key]: target.name } } });
 }
 

@@ -49,7 +49,7 @@ function keyedList(
   };
 }
 
-const SPEC: JsonObject = {
+const WIDGET_SPEC_PROPERTIES: JsonObject = {
   replicas: { type: "integer" },
   title: STRING,
   flag: { type: "boolean" },
@@ -89,7 +89,7 @@ export const WIDGET: TrackedResource = {
   schema: schemaOfCrd({
     type: "object",
     properties: {
-      spec: { type: "object", properties: SPEC },
+      spec: { type: "object", properties: WIDGET_SPEC_PROPERTIES },
       status: { type: "object", properties: { phase: STRING } },
     },
   }),

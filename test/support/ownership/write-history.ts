@@ -28,7 +28,7 @@ export function runWrites(
   for (const [index, write] of writes.entries()) {
     statusError = undefined;
     try {
-      live = applyWrite(write, { live, resource, now: (index + 1) * 1000 });
+      live = trackWrite(write, { live, resource, now: (index + 1) * 1000 });
     } catch (error) {
       if (!(error instanceof StatusError)) throw error;
       statusError = error;
@@ -43,20 +43,20 @@ interface WriteContext {
   readonly now: number;
 }
 
-function applyWrite(write: Write, { live, resource, now }: WriteContext): JsonObject {
+function trackWrite(write: Write, { live, resource, now }: WriteContext): JsonObject {
   const { manager, subresource = "", force = false } = write;
   const group = resource.group === "" ? "" : `${resource.group}/`;
-  const identity = {
+  const emptyManifest = {
     apiVersion: `${group}${resource.version}`,
     kind: resource.kind,
     metadata: { name: "w" },
   };
   const common = { manager, subresource, resource, now, live };
   if (write.apply !== undefined) {
-    const config = { ...identity, ...write.apply };
+    const config = { ...emptyManifest, ...write.apply };
     return trackApply({ ...common, force, config });
   }
-  const before = live ?? identity;
+  const before = live ?? emptyManifest;
   const metadata = { ...objectAt(before, "metadata"), ...objectAt(write.update, "metadata") };
   return trackUpdate({ ...common, next: { ...before, ...write.update, metadata } });
 }

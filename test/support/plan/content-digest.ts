@@ -4,7 +4,7 @@ import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 
 /**
- * An independent implementation of the content digest, with the key `k1` of the digest key Secret.
+ * An independent implementation of the digest in a restart mark, with the key `k1` of `keySecret`.
  * It is an HMAC-SHA-256 over kind, type, the number of entries, each key and value, and the same
  * for `binaryData`. Each part has a four-byte length prefix.
  */

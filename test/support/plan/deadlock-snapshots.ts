@@ -23,7 +23,7 @@ export function configMapManifest(name: string, options: ManifestOptions = {}): 
   return manifest(`ConfigMap/shop/${name}`, { extraFields: "data: {x: '1'}", ...options });
 }
 
-interface CycleOverrides {
+interface DeadlockOverrides {
   readonly kb?: ManifestOptions;
   readonly newConfigMap?: ManifestOptions;
   readonly extraManifests?: readonly Manifest[];
@@ -34,7 +34,7 @@ interface CycleOverrides {
  * depends on a new object, which needs Elasticsearch in a range below its running version.
  */
 export function deadlockSnapshot(
-  overrides: CycleOverrides = {},
+  overrides: DeadlockOverrides = {},
   snapshot: Partial<SnapshotOptions> = {},
 ): SnapshotOptions {
   return {
@@ -94,8 +94,8 @@ function snapshotWithSecondPair(
 }
 
 /**
- * A deadlock in which Kibana depends on a second Elasticsearch that is also downgraded. That one
- * has its own Kibana, which runs 9.0.0 and has the given version in Git.
+ * A deadlock in which Kibana depends on a second Elasticsearch that is also downgraded. The second
+ * has its own Kibana, which runs 9.0.0 and has `kibanaVersion` in Git.
  */
 export function withSecondDowngrade(kibanaVersion: string): SnapshotOptions {
   return snapshotWithSecondPair("Elasticsearch/shop/es2", {

@@ -40,8 +40,8 @@ export interface ManifestOptions {
 }
 
 /** A manifest with this object id, located at `stack.yaml:1:1`. */
-export function manifest(text: string, options: ManifestOptions = {}): Manifest {
-  const id = idFrom(text);
+export function manifest(idText: string, options: ManifestOptions = {}): Manifest {
+  const id = idFrom(idText);
   const apiVersion = id.group === "" ? "v1" : `${id.group}/v1`;
   const after = options.after === undefined ? {} : { "lockstep.dev/after": options.after };
   const metadata = {
@@ -57,8 +57,8 @@ export function manifest(text: string, options: ManifestOptions = {}): Manifest 
 }
 
 /** Like `manifest`, but returns a graph object. */
-export function graphObject(text: string, options: ManifestOptions = {}): GraphObject {
-  const { id, body } = manifest(text, options);
+export function graphObject(idText: string, options: ManifestOptions = {}): GraphObject {
+  const { id, body } = manifest(idText, options);
   return { id, body, where: "stack.yaml:1:1" };
 }
 

@@ -29,7 +29,7 @@ export function formatQuery(query: Query): string {
  * (`<class> <path> by <manager> <action>`). `unsettled` means that drift is unknown.
  */
 function formatObjectPlan(plan: ObjectPlan): string {
-  const reasons = [
+  const details = [
     ...plan.blockers.map(
       ({ to, reason, have, want }) =>
         `${withoutElasticGroups(objectKey(to))} ${reason} ${have}<${want}`,
@@ -46,8 +46,8 @@ function formatObjectPlan(plan: ObjectPlan): string {
     ...(plan.takesOver.length === 0 ? [] : [`takes over from ${plan.takesOver.join(", ")}`]),
   ];
   const action = plan.isDriftUnknown ? `${formatAction(plan)}, unsettled` : formatAction(plan);
-  const head = reasons.length === 0 ? action : `${action}: `;
-  return `${head}${reasons.join(" + ")} [${plan.phase}]`;
+  const prefix = details.length === 0 ? action : `${action}: `;
+  return `${prefix}${details.join(" + ")} [${plan.phase}]`;
 }
 
 function formatAction({ ref, action, step }: ObjectPlan): string {

@@ -30,7 +30,7 @@ import {
   snapshotOf,
 } from "./snapshot-builder.ts";
 
-const IDS = [
+const OBJECT_IDS = [
   "ConfigMap/shop/settings",
   "Secret/shop/db",
   "Deployment.apps/shop/api",
@@ -39,7 +39,7 @@ const IDS = [
   "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy",
 ] as const;
 
-const CONTENT_KEYS = ["a", "b"].map((letter) =>
+const DIGEST_KEY_SETS = ["a", "b"].map((letter) =>
   contentKeys.open({ data: { k1: letter.repeat(44) } }),
 );
 
@@ -49,7 +49,7 @@ const AUTOSCALER = manifest("HorizontalPodAutoscaler.autoscaling/shop/web", {
 
 const WRITE_ERROR = { code: "invalid", message: "rejected", retry: "after-change" } as const;
 
-type Outcome = StepResult & { readonly object?: JsonObject };
+type WriteResult = StepResult & { readonly object?: JsonObject };
 
 /**
  * A small stack with the features that the simulation lacks: hooks, waves, restarts, modes, skips,
@@ -57,15 +57,16 @@ type Outcome = StepResult & { readonly object?: JsonObject };
  */
 export class RandomStack {
   readonly #random: Random;
-  readonly #git = new Map<string, Manifest>();
+  readonly #gitManifests = new Map<string, Manifest>();
   readonly #live = new Map<ObjectKey, JsonObject>();
   /** The rollout statuses of the other stack. The map is mutated in place, as in the agent. */
   readonly #otherStackRollouts = new Map<ObjectKey, RolloutStatus>();
-  readonly #commits: DesiredState[] = [];
+  /** One for each commit, oldest first. */
+  readonly #desiredStates: DesiredState[] = [];
   readonly #hasWaves: boolean;
   #snapshot: Snapshot;
-  /** The content digest keys. `undefined` models a missing key Secret. */
-  #keys = CONTENT_KEYS[0];
+  /** The keys for the digests in restart marks. `undefined` models a missing key Secret. */
+  #digestKeys = DIGEST_KEY_SETS[0];
 
   constructor(random: Random) {
     this.#random = random;
@@ -86,7 +87,7 @@ export class RandomStack {
       ],
     };
     this.#snapshot = { ...snapshotOf({ git: [], rules }), hooks: { state: "", retry: undefined } };
-    for (const id of IDS) this.#git.set(id, this.#randomManifest(id));
+    for (const id of OBJECT_IDS) this.#gitManifests.set(id, this.#randomManifest(id));
     this.#commit();
   }
 
@@ -96,7 +97,7 @@ export class RandomStack {
 
   observe(): Snapshot {
     const absentObservations = Object.fromEntries(
-      IDS.filter((id) => !this.#live.has(keyFrom(id))).map((id) => [
+      OBJECT_IDS.filter((id) => !this.#live.has(keyFrom(id))).map((id) => [
         id,
         { kind: "absent" } as const,
       ]),
@@ -106,12 +107,13 @@ export class RandomStack {
       live: this.live,
       observations: absentObservations,
     });
+    // The error of each list, by kind and namespace. Empty means that the list succeeded.
     const sourceLists = new Map([
       ["Secret/shop", ""],
       ["ConfigMap/shop", ""],
     ]);
     const sources = {
-      keys: this.#keys,
+      keys: this.#digestKeys,
       reason: "",
       watched: new Map(this.#live),
       lists: sourceLists,
@@ -121,7 +123,7 @@ export class RandomStack {
     return { ...this.#snapshot, observations, rollouts, members, sources };
   }
 
-  execute(plan: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, Outcome> {
+  execute(plan: Plan, snapshot: Snapshot): ReadonlyMap<ObjectKey, WriteResult> {
     const steps = [...plan.objects, ...plan.orphans].flatMap(({ step }) => step ?? []);
     const outcomes = new Map(steps.map((step) => [objectKey(step.ref.id), this.#write(step)]));
     const hooks = { state: plan.hookState ?? snapshot.hooks?.state ?? "", retry: undefined };
@@ -131,19 +133,19 @@ export class RandomStack {
 
   changeSomething(): void {
     const random = this.#random;
-    const id = random.pick(IDS);
+    const id = random.pick(OBJECT_IDS);
     const { nowMs, isSuspended } = this.#snapshot;
     this.#updateSnapshot({ nowMs: nowMs + random.pick([0, 1, 1, 6_000, 40_000, 120_000]) });
     if (random.chance(0.02)) this.#updateSnapshot({ nowMs: nowMs - 100_000 });
     if (random.chance(isSuspended === true ? 0.5 : 0.02)) {
       this.#updateSnapshot({ isSuspended: isSuspended !== true });
     }
-    if (random.chance(0.6)) this.#rollOut();
+    if (random.chance(0.6)) this.#completeRollouts();
     random.pick<() => void>([
       () => undefined,
       () => this.#changeGit(id),
       () => this.#changeLive(keyFrom(id)),
-      () => this.#changeEnvironment(),
+      () => this.#changeSomethingOutsideStack(),
     ])();
   }
 
@@ -151,12 +153,13 @@ export class RandomStack {
     const random = this.#random;
     if (random.chance(0.15)) {
       this.#updateSnapshot({
-        desired: this.#commits[random.int(this.#commits.length)] ?? this.#snapshot.desired,
+        desired:
+          this.#desiredStates[random.int(this.#desiredStates.length)] ?? this.#snapshot.desired,
       });
       return;
     }
-    if (random.chance(0.2)) this.#git.delete(id);
-    else this.#git.set(id, this.#randomManifest(id));
+    if (random.chance(0.2)) this.#gitManifests.delete(id);
+    else this.#gitManifests.set(id, this.#randomManifest(id));
     this.#commit();
   }
 
@@ -179,11 +182,11 @@ export class RandomStack {
     else this.#live.set(key, editObject(live, "kubectl-edit", patch));
   }
 
-  #changeEnvironment(): void {
+  #changeSomethingOutsideStack(): void {
     const random = this.#random;
-    const keys = new Set(random.chance(0.5) ? IDS.map(keyFrom) : []);
+    const keys = new Set(random.chance(0.5) ? OBJECT_IDS.map(keyFrom) : []);
     const dependent = appliedAt(
-      manifest("Deployment.apps/shop/user", { after: `${IDS[2]}@lockstep` }),
+      manifest("Deployment.apps/shop/user", { after: `${OBJECT_IDS[2]}@lockstep` }),
       OLD_COMMIT,
       { rules: billingStack() },
     );
@@ -200,12 +203,12 @@ export class RandomStack {
         this.#otherStackRollouts.delete(keyOf(dependent)) ||
         this.#otherStackRollouts.set(keyOf(dependent), rolloutStatusOf(dependent, "cache")),
       () => {
-        this.#keys = CONTENT_KEYS[random.int(3)];
+        this.#digestKeys = DIGEST_KEY_SETS[random.int(3)];
       },
     ])();
   }
 
-  #rollOut(): void {
+  #completeRollouts(): void {
     for (const [key, live] of this.#live) {
       const observedGeneration = generationOf(live) ?? 1;
       if (
@@ -221,10 +224,10 @@ export class RandomStack {
     }
   }
 
-  #write(step: WriteStep | DeleteStep): Outcome {
+  #write(step: WriteStep | DeleteStep): WriteResult {
     const key = objectKey(step.ref.id);
     if (this.#random.chance(0.15)) {
-      return this.#random.pick<Outcome>([
+      return this.#random.pick<WriteResult>([
         { kind: "skipped" },
         { kind: "conflict" },
         { kind: "refused", error: WRITE_ERROR },
@@ -249,7 +252,7 @@ export class RandomStack {
             "argocd.argoproj.io/sync-wave": String(
               Math.max(
                 1,
-                IDS.findIndex((each) => each === id),
+                OBJECT_IDS.findIndex((each) => each === id),
               ),
             ),
           }
@@ -258,7 +261,9 @@ export class RandomStack {
         ? { [CONTROL_KEYS.mode]: random.pick(["observe", "create-only", "off"]) }
         : {}),
       ...(random.chance(0.2)
-        ? { [CONTROL_KEYS.after]: `${random.pick(IDS)}@${random.pick(["exists", "rolled-out"])}` }
+        ? {
+            [CONTROL_KEYS.after]: `${random.pick(OBJECT_IDS)}@${random.pick(["exists", "rolled-out"])}`,
+          }
         : {}),
       ...(id.startsWith("Job") && random.chance(0.5)
         ? { "argocd.argoproj.io/hook": random.pick(["PreSync", "PostSync"]) }
@@ -281,13 +286,15 @@ export class RandomStack {
   }
 
   #commit(): void {
-    const revision = digest(String(this.#commits.length)).slice(0, 40);
-    const manifests = [...this.#git.keys()].toSorted().flatMap((id) => this.#git.get(id) ?? []);
+    const revision = digest(String(this.#desiredStates.length)).slice(0, 40);
+    const manifests = [...this.#gitManifests.keys()]
+      .toSorted()
+      .flatMap((id) => this.#gitManifests.get(id) ?? []);
     const desired = desiredOf(manifests, revision);
     const earlierEntries = manifests.map(
       (each) => [manifestAtKey(objectKey(each.id), revision), each] as const,
     );
-    this.#commits.push(desired);
+    this.#desiredStates.push(desired);
     this.#updateSnapshot({
       desired,
       earlierManifests: new Map([...this.#snapshot.earlierManifests, ...earlierEntries]),

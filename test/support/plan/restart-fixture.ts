@@ -104,7 +104,7 @@ export async function passUntilRolled(
   });
 }
 
-/** The keys of Lockstep's content annotations on the pod template. */
+/** The keys of the restart marks (`lockstep.dev/content-…`) on the pod template. */
 export async function contentAnnotationKeys(
   stack: TestStack,
   workload: JsonObject,

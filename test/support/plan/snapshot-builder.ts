@@ -102,7 +102,7 @@ export interface SnapshotOptions {
   /** The error of each namespace whose autoscalers cannot be listed. */
   readonly unlistedAutoscalers?: Readonly<Record<string, string>>;
   readonly otherStacks?: readonly OtherStack[];
-  /** When the other stacks were last checked for each object, in an earlier pass. */
+  /** By object id: when an earlier pass last searched the other stacks' repositories for the object. */
   readonly stackChecks?: Readonly<Record<string, number>>;
   /** The revision for which a user confirmed the prune. */
   readonly confirmedPrune?: string;
@@ -201,10 +201,10 @@ export function desiredOf(manifests: readonly Manifest[], revision = NEW_COMMIT)
 
 /** The history of some objects, by id. */
 export function historyOf(
-  options: Readonly<Record<string, Partial<ObjectHistory>>>,
+  historyById: Readonly<Record<string, Partial<ObjectHistory>>>,
 ): ReadonlyMap<ObjectKey, ObjectHistory> {
   return new Map(
-    Object.entries(options).map(([id, each]) => [keyFrom(id), { ...NO_HISTORY, ...each }]),
+    Object.entries(historyById).map(([id, each]) => [keyFrom(id), { ...NO_HISTORY, ...each }]),
   );
 }
 

@@ -8,16 +8,16 @@ import { keyFrom } from "./snapshot-builder.ts";
  * The keys of the objects that differ between two snapshots, for the planner's `changed` argument.
  */
 export function findChangedKeys(before: Snapshot, after: Snapshot): ReadonlySet<ObjectKey> {
-  const partsBefore = keyedParts(before);
-  const keys = keyedParts(after).flatMap((part, index) =>
-    findDifferentKeys(partsBefore[index] ?? new Map<string, unknown>(), part),
+  const mapsBefore = perObjectMaps(before);
+  const keys = perObjectMaps(after).flatMap((part, index) =>
+    findDifferentKeys(mapsBefore[index] ?? new Map<string, unknown>(), part),
   );
   // Skips the manifests of the newly active commit, because no object has read them yet.
   const relevantKeys = keys.filter((key) => !key.endsWith(`\n${after.desired.revision}`));
   return new Set(relevantKeys.map((key) => keyFrom(subjectOf(key) ?? key)));
 }
 
-function keyedParts(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[] {
+function perObjectMaps(snapshot: Snapshot): readonly ReadonlyMap<string, unknown>[] {
   const {
     observations,
     rollouts,

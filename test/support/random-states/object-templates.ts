@@ -42,13 +42,13 @@ export const OBJECT_TEMPLATES = {
     body: configMapManifest(name, { mode: "1", kept: "x" }),
     next: { data: { mode: "2", kept: null } },
     refused: UNKNOWN_FIELD,
-    edits: { ...editsOf("data", "mode"), add: { data: { theirs: "9" } } },
+    edits: { ...changeAndRemoveEdits("data", "mode"), add: { data: { theirs: "9" } } },
   }),
   Secret: ({ name }) => ({
     body: { apiVersion: "v1", kind: "Secret", metadata: { name }, stringData: { mode: "1" } },
     next: { stringData: { mode: "2" } },
     refused: { type: "kubernetes.io/tls" },
-    edits: { ...editsOf("data", "mode", "OQ=="), add: { data: { theirs: "OQ==" } } },
+    edits: { ...changeAndRemoveEdits("data", "mode", "OQ=="), add: { data: { theirs: "OQ==" } } },
   }),
   ServiceAccount: ({ name }) => ({
     body: { ...emptyObject("v1", "ServiceAccount", name), automountServiceAccountToken: false },
@@ -80,7 +80,7 @@ export const OBJECT_TEMPLATES = {
   Deployment: ({ name, configMap: configMapName }) => ({
     body: deployment(name, {
       spec: { revisionHistoryLimit: 5 },
-      ...podUsing("web", configMapName),
+      ...podUsingConfigMap("web", configMapName),
     }),
     next: { spec: { template: template(name, "1.1.0") } },
     refused: { spec: { selector: { matchLabels: { app: "other" } } } },
@@ -170,9 +170,9 @@ export const OBJECT_TEMPLATES = {
       remove: { spec: { podSelector: { matchLabels: null } } },
     },
   }),
-  Elasticsearch: ({ name }) => elastic("Elasticsearch", name, {}),
+  Elasticsearch: ({ name }) => elasticTemplate("Elasticsearch", name, {}),
   Kibana: ({ name, elasticsearch }) =>
-    elastic("Kibana", name, { elasticsearchRef: { name: elasticsearch || "nobody" } }),
+    elasticTemplate("Kibana", name, { elasticsearchRef: { name: elasticsearch || "nobody" } }),
   /** A kind that is not served. */
   Gadget: ({ name }) => ({
     body: { ...emptyObject("nowhere.example.com/v1", "Gadget", name), spec: { size: 1 } },
@@ -180,7 +180,7 @@ export const OBJECT_TEMPLATES = {
     refused: UNKNOWN_FIELD,
     edits: { change: ADD_LABEL, add: ADD_LABEL, remove: ADD_LABEL },
   }),
-} as const satisfies Record<string, (before: ObjectNames) => ObjectTemplate>;
+} as const satisfies Record<string, (names: ObjectNames) => ObjectTemplate>;
 
 export type TemplateKind = keyof typeof OBJECT_TEMPLATES;
 
@@ -189,7 +189,11 @@ export function emptyObject(apiVersion: string, kind: string, name: string): Jso
   return { apiVersion, kind, metadata: { name } };
 }
 
-function editsOf(field: string, key: string, value = "9"): Omit<ObjectTemplate["edits"], "add"> {
+function changeAndRemoveEdits(
+  field: string,
+  key: string,
+  value = "9",
+): Omit<ObjectTemplate["edits"], "add"> {
   return { change: { [field]: { [key]: value } }, remove: { [field]: { [key]: null } } };
 }
 
@@ -201,7 +205,7 @@ function workloadEdits(): ObjectTemplate["edits"] {
   };
 }
 
-function podUsing(container: string, name: string): { readonly pod?: JsonObject } {
+function podUsingConfigMap(container: string, name: string): { readonly pod?: JsonObject } {
   if (name === "") return {};
   const envFrom = [{ configMapRef: { name } }];
   return { pod: { containers: [{ name: container, image: "web:1.0.0", envFrom }] } };
@@ -215,7 +219,7 @@ function subject(name: string): JsonObject {
   return { apiGroup: "rbac.authorization.k8s.io", kind: "User", name };
 }
 
-function elastic(
+function elasticTemplate(
   kind: "Elasticsearch" | "Kibana",
   name: string,
   reference: JsonObject,

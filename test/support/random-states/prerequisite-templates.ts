@@ -29,7 +29,7 @@ export function customKind(group: string): {
     spec: { group, names, scope: "Namespaced", versions: [version] },
   };
   return {
-    crd: unchanging(crd),
+    crd: templateWithoutGitChange(crd),
     object: {
       body: { ...emptyObject(`${group}/v1`, "Parcel", "parcel"), spec: { size: 1 } },
       next: { spec: { size: 2 } },
@@ -41,26 +41,26 @@ export function customKind(group: string): {
 
 /** An admission policy and binding that reject the second commit's ConfigMaps in one namespace. */
 export function admissionPolicy(namespace: string): readonly ObjectTemplate[] {
-  const group = "admissionregistration.k8s.io/v1";
+  const apiVersion = "admissionregistration.k8s.io/v1";
   const resources = { apiGroups: [""], apiVersions: ["v1"], resources: ["configmaps"] };
   const resourceRules = [{ ...resources, operations: ["CREATE", "UPDATE"] }];
   const matchLabels = { "kubernetes.io/metadata.name": namespace };
   return [
     {
-      ...emptyObject(group, "ValidatingAdmissionPolicy", namespace),
+      ...emptyObject(apiVersion, "ValidatingAdmissionPolicy", namespace),
       spec: {
         matchConstraints: { resourceRules, namespaceSelector: { matchLabels } },
         validations: [{ expression: "object.?data.?mode.orValue('') != '2'" }],
       },
     },
     {
-      ...emptyObject(group, "ValidatingAdmissionPolicyBinding", namespace),
+      ...emptyObject(apiVersion, "ValidatingAdmissionPolicyBinding", namespace),
       spec: { policyName: namespace, validationActions: ["Deny"] },
     },
-  ].map(unchanging);
+  ].map(templateWithoutGitChange);
 }
 
-function unchanging(body: JsonObject): ObjectTemplate {
+function templateWithoutGitChange(body: JsonObject): ObjectTemplate {
   const edits = { change: ADD_LABEL, add: ADD_LABEL, remove: ADD_LABEL };
   return { body, next: {}, refused: {}, edits };
 }

@@ -38,7 +38,9 @@ export interface Scenario {
   readonly random: Random;
   /** The stack's namespace. */
   readonly namespace: string;
+  /** Whether the first commit is applied. */
   readonly hasHistory: boolean;
+  /** Whether the namespace exists before the stack does. */
   readonly hasNamespace: boolean;
   /** No foreign changes and no stuck rollouts. Such states mostly test pruning. */
   readonly isFaultFree: boolean;
@@ -76,7 +78,7 @@ export function generateObject(
   const foreignChange = pickWeighted(random, FOREIGN_CHANGE_WEIGHTS);
   const annotatedTemplate = { ...template, body };
   return {
-    before: isInFirstCommit ? maybeStuck(scenario, body, 0.1) : undefined,
+    before: isInFirstCommit ? maybeMakeUnready(scenario, body, 0.1) : undefined,
     after: generateNextManifest(scenario, annotatedTemplate, foreignChange),
     template,
     isPreexisting: scenario.hasNamespace && random.chance(0.12),
@@ -108,9 +110,9 @@ function generateNextManifest(
     case "dropped":
       return undefined;
     case "same":
-      return maybeStuck(scenario, body, 0.05);
+      return maybeMakeUnready(scenario, body, 0.05);
     case "next":
-      return maybeStuck(scenario, applyMergePatch(body, template.next), 0.35);
+      return maybeMakeUnready(scenario, applyMergePatch(body, template.next), 0.35);
     case "refused":
       return applyMergePatch(body, template.refused);
   }
@@ -128,7 +130,7 @@ function permissionAnnotations(
 }
 
 /** With the given probability, changes a workload so that its pods never become ready. */
-function maybeStuck(
+function maybeMakeUnready(
   { random, isFaultFree }: Scenario,
   body: JsonObject,
   chance: number,

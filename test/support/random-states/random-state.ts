@@ -48,7 +48,7 @@ const KIND_WEIGHTS: Readonly<Record<TemplateKind, number>> = {
   Gadget: 1,
 };
 
-/** The kind that each kind usually refers to. */
+/** The kind of the object that a manifest of each kind refers to. */
 const REFERENCED_KINDS: Partial<Record<TemplateKind, TemplateKind>> = {
   Kibana: "Elasticsearch",
   RoleBinding: "Role",
@@ -80,7 +80,9 @@ export function generateState(seed: number, namespace: string): RandomState {
   const count = 3 + random.int(6);
   for (let index = 0; index < count; index += 1) {
     const kind = pickKind(scenario);
-    const template = OBJECT_TEMPLATES[kind](namesFor(scenario, `${kind.toLowerCase()}-${index}`));
+    const template = OBJECT_TEMPLATES[kind](
+      pickReferencedNames(scenario, `${kind.toLowerCase()}-${index}`),
+    );
     edges.push(...addObject(scenario, template, namespace));
   }
   if (random.chance(0.3)) edges.push(...addSecondNamespace(scenario));
@@ -96,7 +98,7 @@ export function generateState(seed: number, namespace: string): RandomState {
     passesMax: !scenario.isFaultFree && random.chance(0.2) ? 1 : PASSES_MAX,
     isSuspended: random.chance(0.04),
     members: [...members.values()],
-    edges: edges.filter((ends) => ends.every((id) => members.get(id)?.after !== undefined)),
+    edges: edges.filter((edge) => edge.every((id) => members.get(id)?.after !== undefined)),
   };
 }
 
@@ -111,12 +113,12 @@ function pickKind(scenario: Scenario): TemplateKind {
   const kind = pickWeighted(scenario.random, KIND_WEIGHTS);
   const referencedKind = REFERENCED_KINDS[kind];
   if (referencedKind === undefined) return kind;
-  return namesOf(scenario, referencedKind).length > 0 || scenario.random.chance(0.3)
+  return existingNamesOfKind(scenario, referencedKind).length > 0 || scenario.random.chance(0.3)
     ? kind
     : referencedKind;
 }
 
-function namesFor(scenario: Scenario, name: string): ObjectNames {
+function pickReferencedNames(scenario: Scenario, name: string): ObjectNames {
   return {
     name,
     workload: pickName(scenario, "Deployment"),
@@ -127,13 +129,16 @@ function namesFor(scenario: Scenario, name: string): ObjectNames {
 }
 
 function pickName(scenario: Scenario, kind: TemplateKind): string {
-  const [first, ...more] = namesOf(scenario, kind);
+  const [first, ...more] = existingNamesOfKind(scenario, kind);
   return first === undefined || scenario.random.chance(0.15)
     ? ""
     : scenario.random.pick([first, ...more]);
 }
 
-function namesOf({ members, namespace }: Scenario, kind: TemplateKind): readonly string[] {
+function existingNamesOfKind(
+  { members, namespace }: Scenario,
+  kind: TemplateKind,
+): readonly string[] {
   return [...members.keys()].flatMap((id) => {
     const [type = "", objectNamespace, name = ""] = id.split("/");
     return type.split(".")[0] === kind && objectNamespace === namespace ? [name] : [];
@@ -147,35 +152,38 @@ function addObject(
   namespace: string,
 ): readonly ExpectedEdge[] {
   const id = idIn(namespace, template.body);
-  const afterDependency = namespace === "" ? undefined : randomAfter(scenario);
-  const member = generateObject(scenario, template, afterDependency?.annotations ?? {});
-  // Deleting a cluster-scoped object also deletes its content, which is not modelled here.
-  const skipsDelete = namespace === "" && member.foreignChange.startsWith("delete");
-  scenario.members.set(id, skipsDelete ? { ...member, foreignChange: "nothing" } : member);
-  if (namespace === "" || member.after === undefined) return [];
-  return edgesOf(id, member.after, { after: afterDependency, namespace });
+  const afterAnnotation = namespace === "" ? undefined : randomAfter(scenario);
+  const stateObject = generateObject(scenario, template, afterAnnotation?.annotations ?? {});
+  // Deleting a Namespace or CRD also deletes other objects, which is not modelled here.
+  const skipsDelete = namespace === "" && stateObject.foreignChange.startsWith("delete");
+  scenario.members.set(
+    id,
+    skipsDelete ? { ...stateObject, foreignChange: "nothing" } : stateObject,
+  );
+  if (namespace === "" || stateObject.after === undefined) return [];
+  return edgesOf(id, stateObject.after, { after: afterAnnotation, namespace });
 }
 
 /** Adds a second Namespace, with a ConfigMap in it. */
 function addSecondNamespace(scenario: Scenario): readonly ExpectedEdge[] {
   const secondNamespace = `${scenario.namespace}-inner`;
-  const template = OBJECT_TEMPLATES.ConfigMap(namesFor(scenario, "inside"));
+  const template = OBJECT_TEMPLATES.ConfigMap(pickReferencedNames(scenario, "inside"));
   const body = configMapManifest(
     "inside",
     { mode: "1", kept: "x" },
     { namespace: secondNamespace },
   );
-  const freshScenario = { ...scenario, hasNamespace: false };
-  addObject(freshScenario, namespaceObject(secondNamespace), "");
-  return addObject(freshScenario, { ...template, body }, secondNamespace);
+  const scenarioWithoutNamespace = { ...scenario, hasNamespace: false };
+  addObject(scenarioWithoutNamespace, namespaceObject(secondNamespace), "");
+  return addObject(scenarioWithoutNamespace, { ...template, body }, secondNamespace);
 }
 
 /** A CRD with an object of its kind. */
 function addCustomKind(scenario: Scenario): readonly ExpectedEdge[] {
   const { crd, object } = customKind(`${scenario.namespace}.example.com`);
-  const freshScenario = { ...scenario, hasNamespace: false };
-  addObject(freshScenario, crd, "");
-  const edges = addObject(freshScenario, object, scenario.namespace);
+  const scenarioWithoutNamespace = { ...scenario, hasNamespace: false };
+  addObject(scenarioWithoutNamespace, crd, "");
+  const edges = addObject(scenarioWithoutNamespace, object, scenario.namespace);
   return [...edges, [idIn(scenario.namespace, object.body), idIn("", crd.body)]];
 }
 

@@ -65,7 +65,7 @@ export async function runStates(
       limit(async () => {
         const user = idleUsers.pop();
         if (user === undefined) throw new Error("more states at a time than users");
-        return runUndisturbed(seed, user).finally(() => idleUsers.push(user));
+        return runStateUntilUndisturbed(seed, user).finally(() => idleUsers.push(user));
       }),
     ),
   );
@@ -78,12 +78,12 @@ export async function runStates(
       const requests = line.slice(line.indexOf(" ") + 1);
       plannedCounts.set(requests, (plannedCounts.get(requests) ?? 0) + 1);
     }
-    return differences.map((fault) => `seed ${first + index}: ${fault}`);
+    return differences.map((difference) => `seed ${first + index}: ${difference}`);
   });
   return { failures, plannedCounts };
 }
 
-async function runUndisturbed(seed: number, user: TestUser): Promise<StateResult> {
+async function runStateUntilUndisturbed(seed: number, user: TestUser): Promise<StateResult> {
   let result = await runState(seed, user);
   for (let tries = 1; result.isDisturbed && tries < TRIES_MAX; tries += 1) {
     result = await runState(seed, user);

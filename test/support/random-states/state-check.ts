@@ -52,9 +52,12 @@ function findOrderViolations(
 ): readonly string[] {
   return edges.flatMap(([dependent, target]) => {
     const indexedWrites = sent.map(({ id, verb }, index) => ({ id, verb, index }));
-    const first = indexedWrites.find(({ id }) => id === dependent)?.index;
-    const last = indexedWrites.findLast(({ id }) => id === target)?.index;
-    const isInOrder = first === undefined || last === undefined || last < first;
+    const firstDependentWrite = indexedWrites.find(({ id }) => id === dependent)?.index;
+    const lastTargetWrite = indexedWrites.findLast(({ id }) => id === target)?.index;
+    const isInOrder =
+      firstDependentWrite === undefined ||
+      lastTargetWrite === undefined ||
+      lastTargetWrite < firstDependentWrite;
     return isInOrder ? [] : [`${dependent} was written before its target ${target}`];
   });
 }

@@ -99,9 +99,9 @@ async function prepare(state: RandomState, setup: StackSetup): Promise<void> {
     await commitFiles(setup.repository, { files: { ...before, "note.md": "1" } });
     await withAgent(setup, async (agent) => applyFirstCommit(agent, state));
   }
-  for (const member of members.filter(({ template }) => isPreinstalledKind(template.body))) {
-    const body = inNamespace(member.before ?? member.template.body, namespace);
-    await applyForeignChange(member, body);
+  for (const stateObject of members.filter(({ template }) => isPreinstalledKind(template.body))) {
+    const body = inNamespace(stateObject.before ?? stateObject.template.body, namespace);
+    await applyForeignChange(stateObject, body);
   }
   if (state.isSuspended) {
     await withAgent(setup, async ({ stack }) =>
@@ -151,13 +151,13 @@ async function runPasses(stack: Reconciler, state: RandomState): Promise<void> {
   }
 }
 
-/** Marks every second Elastic object as rolled out. */
+/** Marks the first commit's Elastic objects at even indexes as rolled out. Returns whether there were any. */
 async function markElasticRolledOut({ namespace, members }: RandomState): Promise<boolean> {
-  const elasticMembers = members.filter(
+  const elasticObjects = members.filter(
     ({ template, before }, index) =>
       isElastic(template.body) && before !== undefined && index % 2 === 0,
   );
-  for (const { template } of elasticMembers) {
+  for (const { template } of elasticObjects) {
     const target = objectAddressOf(inNamespace(template.body, namespace));
     const live = await admin().find(target);
     if (live === undefined) continue;
@@ -170,7 +170,7 @@ async function markElasticRolledOut({ namespace, members }: RandomState): Promis
       observedGeneration,
     });
   }
-  return elasticMembers.length > 0;
+  return elasticObjects.length > 0;
 }
 
 function isElastic({ kind }: JsonObject): boolean {
@@ -220,11 +220,13 @@ async function hadConcurrentWrites(
   { user, namespace }: StackSetup,
   sentByPass: readonly SentWrite[],
 ): Promise<boolean> {
-  const beganAt = sentByPass[0]?.entry.at;
-  const all = await auditSince(planMark, { isWrite: true });
-  const others = all.filter((each) => each.user !== user.name && concernsState(each, namespace));
+  const firstPassWriteAt = sentByPass[0]?.entry.at;
+  const allWrites = await auditSince(planMark, { isWrite: true });
+  const otherClientWrites = allWrites.filter(
+    (each) => each.user !== user.name && concernsState(each, namespace),
+  );
   return (
-    others.some(({ at }) => beganAt === undefined || at < beganAt) ||
+    otherClientWrites.some(({ at }) => firstPassWriteAt === undefined || at < firstPassWriteAt) ||
     sentByPass.some(({ entry }) => entry.code === 409)
   );
 }

@@ -59,8 +59,8 @@ export class ApiServer {
       "--service-cluster-ip-range=10.0.0.0/24",
       `--audit-policy-file=${join(import.meta.dirname, "audit-policy.yaml")}`,
       `--audit-log-path=${auditLog}`,
-      // In blocking mode, a request is in the log before its response arrives. The size limit
-      // prevents rotation.
+      // In blocking mode, a request is in the log before its response arrives. The large size
+      // limit prevents log rotation.
       "--audit-log-mode=blocking",
       "--audit-log-maxsize=100000",
       // A test's burst of requests must not be throttled.

@@ -49,19 +49,19 @@ export function describeType(schema: JsonObject, goFields: readonly JsonObject[]
 export function referencedTypeNames(row: Json): readonly string[] {
   if (!isJsonObject(row)) return [];
   const reference = textAt(row, "ref");
-  const inner = [
+  const nestedNames = [
     ...Object.values(objectAt(row, "fields") ?? {}),
     row["items"] ?? null,
     row["values"] ?? null,
   ].flatMap(referencedTypeNames);
-  return reference === undefined ? inner : [reference, ...inner];
+  return reference === undefined ? nestedNames : [reference, ...nestedNames];
 }
 
-function describeField(field: Json, go: JsonObject | undefined): JsonObject {
-  if (go === undefined) throw new Error("Go does not know a field of the document");
+function describeField(field: Json, goField: JsonObject | undefined): JsonObject {
+  if (goField === undefined) throw new Error("Go does not know a field of the document");
   const shape = describeShape(field);
-  const goType = textAt(go, "goType") ?? "";
-  const zero = zeroValueHandling(go);
+  const goType = textAt(goField, "goType") ?? "";
+  const zero = zeroValueHandling(goField);
   const defaultValue = objectAt(field)?.["default"];
   return {
     ...shape,
@@ -97,11 +97,11 @@ function keywordsOf(schema: Json): JsonObject {
  * It is `dropped`, `kept` as it was sent, `shown` even if it was absent, or `null` if it was
  * absent.
  */
-function zeroValueHandling(go: JsonObject): "dropped" | "kept" | "shown" | "null" {
-  const hasOmitEmpty = go["omitEmpty"] === true;
-  if (go["pointer"] === true) return hasOmitEmpty ? "kept" : "null";
-  const kind = textAt(go, "kind");
-  if (kind === "struct") return go["omitZero"] === true ? "dropped" : "shown";
+function zeroValueHandling(goField: JsonObject): "dropped" | "kept" | "shown" | "null" {
+  const hasOmitEmpty = goField["omitEmpty"] === true;
+  if (goField["pointer"] === true) return hasOmitEmpty ? "kept" : "null";
+  const kind = textAt(goField, "kind");
+  if (kind === "struct") return goField["omitZero"] === true ? "dropped" : "shown";
   if (hasOmitEmpty) return "dropped";
   return kind === "slice" || kind === "map" ? "null" : "shown";
 }

@@ -29,8 +29,8 @@ export function goProgramPath(name: keyof typeof RECIPES): string {
   process.stderr.write(`Building ${name} into ${path}\n`);
   mkdirSync(dirname(path), { recursive: true });
   // The rename is atomic, so concurrent and interrupted builds leave no partial program.
-  const unfinished = `${path}.${process.pid}.unfinished`;
-  const { status, error } = spawnSync("go", ["build", ...FLAGS, "-o", unfinished, target], {
+  const temporaryPath = `${path}.${process.pid}.unfinished`;
+  const { status, error } = spawnSync("go", ["build", ...FLAGS, "-o", temporaryPath, target], {
     cwd,
     stdio: ["ignore", "inherit", "inherit"],
     timeout: BUILD_TIMEOUT_MS,
@@ -39,6 +39,6 @@ export function goProgramPath(name: keyof typeof RECIPES): string {
     const cause = error?.message ?? `exit code ${status}`;
     throw new Error(`Cannot build ${name} (${cause}). It needs Go 1.26 or later on the PATH.`);
   }
-  renameSync(unfinished, path);
+  renameSync(temporaryPath, path);
   return path;
 }

@@ -13,10 +13,13 @@ import { describeType, referencedTypeNames, type TypeRow } from "./describe-type
 // Writes `simulator/src/schema/kubernetes-types.json` from a running API server's OpenAPI documents,
 // plus what Go's reflection adds: pointers, omitted zero values and type names. It copies no descriptions.
 
-const TARGET = join(import.meta.dirname, "../../../simulator/src/schema/kubernetes-types.json");
+const OUTPUT_PATH = join(
+  import.meta.dirname,
+  "../../../simulator/src/schema/kubernetes-types.json",
+);
 const OUTPUT_MAX_BYTES = 64 * 1024 * 1024;
 
-const DOCUMENTS = [
+const GROUP_VERSION_PATHS = [
   "api/v1",
   "apis/admissionregistration.k8s.io/v1",
   "apis/apiextensions.k8s.io/v1",
@@ -41,18 +44,18 @@ const DOCUMENTS = [
 const { values: options } = parseArgs({ options: { kubeconfig: { type: "string" } } });
 
 const schemas: JsonObject = Object.fromEntries(
-  DOCUMENTS.flatMap((document) => Object.entries(schemasOf(document))),
+  GROUP_VERSION_PATHS.flatMap((document) => Object.entries(schemasOf(document))),
 );
 const goTypes = parse(run("go", ["run", "./go-fields"], join(import.meta.dirname, "go-tools")));
 const rows = new Map<string, TypeRow>();
 for (const name of Object.keys(schemas)) {
-  if (isServedKind(objectAt(schemas, name))) visit(name);
+  if (isServedKind(objectAt(schemas, name))) addRowWithReferences(name);
 }
 const lines = [...rows.keys()]
   .toSorted()
   .map((name) => `${JSON.stringify(name)}:${JSON.stringify(rows.get(name))}`);
-writeFileSync(TARGET, `{\n${lines.join(",\n")}\n}\n`);
-process.stdout.write(`${lines.length} types in ${TARGET}\n`);
+writeFileSync(OUTPUT_PATH, `{\n${lines.join(",\n")}\n}\n`);
+process.stdout.write(`${lines.length} types in ${OUTPUT_PATH}\n`);
 
 function schemasOf(document: string): JsonObject {
   const config = options.kubeconfig === undefined ? [] : ["--kubeconfig", options.kubeconfig];
@@ -69,13 +72,13 @@ function isServedKind(schema: JsonObject | undefined): boolean {
   return !isList && listAt(schema, "x-kubernetes-group-version-kind").length > 0;
 }
 
-function visit(name: string): void {
+function addRowWithReferences(name: string): void {
   if (rows.has(name)) return;
   const schema = objectAt(schemas, name);
   if (schema === undefined) throw new Error(`no schema is named ${name}`);
   const row = describeType(schema, listAt(goTypes, name).filter(isJsonObject));
   rows.set(name, row);
-  for (const next of referencedTypeNames(row)) visit(next);
+  for (const referencedName of referencedTypeNames(row)) addRowWithReferences(referencedName);
 }
 
 function parse(text: string): JsonObject {

@@ -6,7 +6,10 @@ import { isJsonObject, textAt } from "../../../src/core/model/object/json.ts";
 
 // Writes `simulator/src/api/protobuf/wire-fields.json`: the field numbers that the types of the served kinds have in Protocol Buffers.
 
-const TARGET = join(import.meta.dirname, "../../../simulator/src/api/protobuf/wire-fields.json");
+const OUTPUT_PATH = join(
+  import.meta.dirname,
+  "../../../simulator/src/api/protobuf/wire-fields.json",
+);
 const OUTPUT_MAX_BYTES = 8 * 1024 * 1024;
 
 const rows: unknown = JSON.parse(
@@ -29,5 +32,5 @@ const lines = [...names]
   .filter((name) => (textAt(rows, name) ?? "") !== "")
   .toSorted()
   .map((name) => `${JSON.stringify(name)}:${JSON.stringify(rows[name])}`);
-writeFileSync(TARGET, `{\n${lines.join(",\n")}\n}\n`);
-process.stdout.write(`${lines.length} types in ${TARGET}\n`);
+writeFileSync(OUTPUT_PATH, `{\n${lines.join(",\n")}\n}\n`);
+process.stdout.write(`${lines.length} types in ${OUTPUT_PATH}\n`);

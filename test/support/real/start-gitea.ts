@@ -54,7 +54,7 @@ export async function startGitea(
     });
   }
   try {
-    await writeFile(config, settings({ folder, port, pageSize, internalToken }));
+    await writeFile(config, appIniText({ folder, port, pageSize, internalToken }));
     await writeHooks(join(folder, "hooks"), {
       command: [program, ...pathFlags],
       url,
@@ -144,7 +144,7 @@ async function createAdmin(program: string, pathFlags: readonly string[]): Promi
 }
 
 /** @see https://docs.gitea.com/administration/config-cheat-sheet */
-function settings(options: {
+function appIniText(options: {
   readonly folder: string;
   readonly port: number;
   readonly pageSize: number;

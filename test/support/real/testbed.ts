@@ -15,7 +15,7 @@ const { values: options } = parseArgs({
 const controlPlane = await startControlPlane();
 const admin = new KubeClient(controlPlane.address, "testbed/1");
 await installElasticCrds(admin);
-process.stdout.write(welcome(controlPlane.address));
+process.stdout.write(welcomeText(controlPlane.address));
 
 const stop = new AbortController();
 const interrupted = new Promise<void>((resolve) => {
@@ -35,7 +35,7 @@ await operator;
 await admin.close();
 await controlPlane.stop();
 
-function welcome({ kubeconfig, auditLog, folder }: ClusterAddress): string {
+function welcomeText({ kubeconfig, auditLog, folder }: ClusterAddress): string {
   return `
 A real Kubernetes 1.34 control plane runs; pods are simulated by kwok. Ctrl-C stops it.
 

@@ -39,7 +39,7 @@ export class FakeRestartStack {
     return this.#fake.reconciler.status;
   }
 
-  /** Replaces the content of the repository, and settles. */
+  /** Replaces the content of the repository, and runs passes. */
   async commit(...manifests: readonly JsonObject[]): Promise<void> {
     const files = manifests.map((each, index) => [`${index}.yaml`, JSON.stringify(each)] as const);
     this.#fake.source.commit(Object.fromEntries(files));
@@ -60,7 +60,7 @@ export class FakeRestartStack {
     this.cluster.put(applyObject(live, { ...object, metadata }, "person"));
   }
 
-  /** Creates or changes a Secret outside Git, and settles. */
+  /** Creates or changes a Secret outside Git, and runs passes. */
   async changeSecret(name: string, content: string, labels?: JsonObject): Promise<void> {
     this.putSecret(name, content, labels);
     await this.settle();
@@ -81,14 +81,14 @@ export class FakeRestartStack {
     for (let count = 0; count < 5; count += 1) await this.pass();
   }
 
-  /** Runs one pass of the agent, and then the controller. */
+  /** Runs one pass of the agent, and then the simulated StatefulSet controller. */
   async pass(): Promise<void> {
     await this.#fake.reconciler.source.fetch();
     await this.#fake.reconciler.pass();
     const workloads = [...this.cluster.objects.values()].filter(
       ({ kind }) => kind === "StatefulSet",
     );
-    for (const each of workloads) this.#rollOut(each);
+    for (const each of workloads) this.#reconcileStatefulSet(each);
   }
 
   /** Replaces the agent with a new process. */
@@ -111,7 +111,7 @@ export class FakeRestartStack {
     return this.statusOf()?.conditions.find((each) => each.type === type)?.message ?? "";
   }
 
-  #rollOut(live: JsonObject): void {
+  #reconcileStatefulSet(live: JsonObject): void {
     const { name } = idOf(live);
     const template = objectAt(live, "spec", "template") ?? {};
     const history = this.#templates.get(name) ?? [];

@@ -23,8 +23,10 @@ export function generateScenario(group: number, seeds: readonly number[]): Scena
   const random = seededRandom(1_000_000 + group);
   const rollAtOnce = random.pick([1, 3, 50]);
   const agentActions = Array.from({ length: BURST_COUNT }, () => generateAgentAction(random));
-  const hasSingleEvents = isLoopRunningIn(group);
-  const sequences = seeds.map((seed) => generateSequence(seed, { agentActions, hasSingleEvents }));
+  const isLoopRunning = isLoopRunningIn(group);
+  const sequences = seeds.map((seed) =>
+    generateSequence(seed, { agentActions, hasSingleEvents: isLoopRunning }),
+  );
   return {
     start: {
       sources: new Map(sequences.flatMap(({ start }) => [...start.sources])),
@@ -35,7 +37,7 @@ export function generateScenario(group: number, seeds: readonly number[]): Scena
     }),
     // Every fifth group runs with `secrets.watch: all`.
     isWatchingAll: group % 5 === 4,
-    isLoopRunning: hasSingleEvents,
+    isLoopRunning,
     rollAtOnce,
   };
 }
@@ -160,9 +162,9 @@ const SOURCE_EVENTS = [
 const WORKLOAD_EVENTS = ["image", "image", "annotate", "use", "roll", "lose", "reset"] as const;
 
 /**
- * Generates an event for a Secret or ConfigMap, avoiding cases whose outcome is not specified. One
- * without the watch label is never deleted, because whether its recreation restarts pods depends on
- * whether the agent saw the deletion.
+ * Generates an event for a Secret or ConfigMap, avoiding cases whose outcome is not specified. An
+ * object without the watch label is never left deleted, because whether its recreation restarts
+ * pods depends on whether the agent saw the deletion.
  */
 function generateSourceEvent(
   random: Random,

@@ -109,7 +109,7 @@ async function runBurst(run: Run, { agentAction, events }: Burst): Promise<void>
   const { isLoopRunning } = run.scenario;
   if (agentAction === "restart") await run.stack.reconciler.close();
   else if (isLoopRunning) run.stack.start();
-  await changeKeys(run, agentAction);
+  await changeDigestKeys(run, agentAction);
   const before = run.state;
   for (const event of events) {
     run.state = applyEvent(run.state, event);
@@ -155,19 +155,21 @@ async function settle(run: Run): Promise<void> {
 async function untilInSync({ stack }: Run): Promise<void> {
   await eventually(
     "the loop has converged",
-    async () => isSettled(stack.reconciler.status) && (await hasCaughtUp(stack)),
+    async () => isInSyncWithNoRestartDue(stack.reconciler.status) && (await hasCaughtUp(stack)),
     { timeoutMs: SETTLE_TIMEOUT_MS },
   );
 }
 
 async function hasStoppedWriting(stack: TestStack): Promise<boolean> {
   const { writes } = await stack.pass();
-  if (!isSettled(stack.reconciler.status) || !(await hasCaughtUp(stack))) return false;
+  if (!isInSyncWithNoRestartDue(stack.reconciler.status) || !(await hasCaughtUp(stack))) {
+    return false;
+  }
   const secondPass = await stack.pass();
-  return isSettled(secondPass) && secondPass.writes === writes;
+  return isInSyncWithNoRestartDue(secondPass) && secondPass.writes === writes;
 }
 
-function isSettled({ inSync, objects }: StackStatus): boolean {
+function isInSyncWithNoRestartDue({ inSync, objects }: StackStatus): boolean {
   const isRestartDue = objects.some(({ conditions }) =>
     conditions.some(({ type }) => type === "RestartDue"),
   );
@@ -179,7 +181,7 @@ async function compareTemplateCounts(
   expected: ExpectedState,
   stepDescription: string,
 ): Promise<readonly string[]> {
-  const all = await Promise.all(
+  const faultsByWorkload = await Promise.all(
     [...state.workloads.values()].map(async ({ kind, name }) => {
       const { namespace } = stack;
       await templates.untilDelivered(
@@ -194,11 +196,11 @@ async function compareTemplateCounts(
         : [`${name}: ${actualCount} pod templates, not ${expectedCount}, ${stepDescription}`];
     }),
   );
-  return all.flat();
+  return faultsByWorkload.flat();
 }
 
 /** `rotate` adds a digest key, `forget` removes the older keys, and `lose-keys` deletes all. */
-async function changeKeys(run: Run, agentAction: AgentAction): Promise<void> {
+async function changeDigestKeys(run: Run, agentAction: AgentAction): Promise<void> {
   const { agentNamespace: namespace } = run.stack;
   const target = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
   const newest = run.digestKeyNumbers.at(-1) ?? 1;
@@ -210,8 +212,8 @@ async function changeKeys(run: Run, agentAction: AgentAction): Promise<void> {
     run.digestKeyNumbers = [...run.digestKeyNumbers, newest + 1];
   }
   if (agentAction === "forget") {
-    const older = run.digestKeyNumbers.filter((key) => key !== newest);
-    const data = Object.fromEntries(older.map((key) => [`k${key}`, null]));
+    const olderKeyNumbers = run.digestKeyNumbers.filter((key) => key !== newest);
+    const data = Object.fromEntries(olderKeyNumbers.map((key) => [`k${key}`, null]));
     await admin().patch(target, { merge: { data } }, { as: "person" });
     run.digestKeyNumbers = [newest];
   }

@@ -29,7 +29,7 @@ export interface ScenarioWorkload {
   readonly annotationCounter: number;
 }
 
-/** What the test wrote so far, by name. */
+/** The Secrets and ConfigMaps (`sources`) and the workloads, by name, as the test last wrote them. */
 export interface ScenarioState {
   readonly sources: ReadonlyMap<string, ScenarioSource>;
   readonly workloads: ReadonlyMap<string, ScenarioWorkload>;
@@ -42,7 +42,7 @@ export type ScenarioEvent =
   | { readonly what: "label"; readonly name: string; readonly isLabelled: boolean }
   /** Git changes the image, or an annotation outside the pod template. */
   | { readonly what: "image" | "annotate"; readonly name: string }
-  /** Git changes what the pods use. */
+  /** Git changes which Secrets and ConfigMaps the pods use. */
   | { readonly what: "use"; readonly name: string; readonly uses: readonly SourceReference[] }
   /** A source in Git is changed by hand, and the agent reverts it. */
   | { readonly what: "drift"; readonly name: string }
@@ -52,7 +52,7 @@ export type ScenarioEvent =
    */
   | { readonly what: "roll" | "lose" | "reset"; readonly name: string };
 
-/** What happens to the agent and its keys before the events of a burst. */
+/** What happens to the agent and its digest keys before the events of a burst. */
 export type AgentAction =
   | "nothing"
   /** The agent is down during the events, and a new process starts afterwards. */
@@ -75,7 +75,7 @@ export interface Scenario {
   readonly start: ScenarioState;
   readonly bursts: readonly Burst[];
   readonly isWatchingAll: boolean;
-  /** Whether the agent's loop runs during the events. Otherwise its passes follow them. */
+  /** Whether the agent's loop runs during the events. Otherwise passes run after each burst. */
   readonly isLoopRunning: boolean;
   readonly rollAtOnce: number;
 }
