@@ -62,6 +62,7 @@ function driftOf(edit: LiveEdit, values: readonly Json[], id: Manifest["id"]): A
  */
 function isSkipJustified(outcome: string, { live }: AdoptableDrift, text: string): boolean {
   if (outcome === "already" || /1e\+21/.test(JSON.stringify(live ?? ""))) return true;
+  // `drawYaml` names its anchors `x0`, `x1` and so on.
   return /[&*]x\d/.test(text) && ["shared-anchor", "merged"].includes(outcome);
 }
 
@@ -77,31 +78,31 @@ test("adopting writes exactly the live value, and changes no other line", () => 
       if (manifest === undefined) throw new Error(text);
       const drift = driftOf(edit, values, manifest.id);
       const plan = planAdoption({ manifests, files: new Map([[FILE, text]]), drifts: [drift] });
-      const after = plan.files.get(FILE);
+      const adoptedText = plan.files.get(FILE);
       const outcome = plan.unadopted[0]?.reason ?? "edited";
       outcomeCounts.set(outcome, (outcomeCounts.get(outcome) ?? 0) + 1);
-      if (after === undefined) {
+      if (adoptedText === undefined) {
         if (!isSkipJustified(outcome, drift, text)) {
           throw new Error(`${outcome} ${JSON.stringify(drift)}\n${text}`);
         }
         return;
       }
-      expect(documentsOf(after)).toEqual(applyEdit(values, edit));
+      expect(documentsOf(adoptedText)).toEqual(applyEdit(values, edit));
       const editableLines = linesOfEditedNode(text, edit);
-      const changed = changedLines(text, after);
+      const changed = changedLines(text, adoptedText);
       if (changed.first < editableLines.first || changed.last > editableLines.last) {
         throw new Error(
-          `${JSON.stringify({ editableLines, changed, drift })}\n${text}\n-----\n${after}`,
+          `${JSON.stringify({ editableLines, changed, drift })}\n${text}\n-----\n${adoptedText}`,
         );
       }
       const originalComments = commentsAbove(text, edit);
-      const remainingComments = after.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
+      const remainingComments = adoptedText.split(/\r?\n/).filter((line) => /^\s*#/.test(line));
       expect(remainingComments).toEqual(expect.arrayContaining([...originalComments]));
     }),
     { ...propertyRuns(300, { sample: 60 }), endOnFailure: true },
   );
-  const all = [...outcomeCounts.values()].reduce((sum, count) => sum + count, 0);
-  expect((outcomeCounts.get("edited") ?? 0) / all).toBeGreaterThan(0.75);
+  const runCount = [...outcomeCounts.values()].reduce((sum, count) => sum + count, 0);
+  expect((outcomeCounts.get("edited") ?? 0) / runCount).toBeGreaterThan(0.75);
 });
 
 test("with several edits of one file, exactly those reported as edited are applied", () => {

@@ -16,7 +16,7 @@ import { suiteSize } from "../support/runner/soak.ts";
 const NAMES = ["a", "b", "c", "d", "e", "f", "g", "h"];
 const SUFFIXES = ["", "@exists", "@ready", "@lockstep", "@none", "@>=1 <2"];
 
-const reference = fc.record({
+const afterReference = fc.record({
   name: fc.constantFrom(...NAMES),
   suffix: fc.constantFrom(...SUFFIXES),
 });
@@ -31,7 +31,7 @@ const manifests: fc.Arbitrary<Manifest[]> = fc
       ...names.map((name) =>
         fc
           .record({
-            after: fc.uniqueArray(reference, { maxLength: 3, selector: (each) => each.name }),
+            after: fc.uniqueArray(afterReference, { maxLength: 3, selector: (each) => each.name }),
             monitoringTarget: fc.constantFrom(...NAMES),
           })
           .map(({ after, monitoringTarget }) =>
@@ -44,7 +44,7 @@ const manifests: fc.Arbitrary<Manifest[]> = fc
     ),
   );
 
-const shuffledPair = manifests.chain((generated) =>
+const manifestsInTwoOrders = manifests.chain((generated) =>
   fc.tuple(
     fc.constant(generated),
     fc.shuffledSubarray(generated, { minLength: generated.length, maxLength: generated.length }),
@@ -68,7 +68,7 @@ function edgeKey({ dependent, target }: Edge): string {
 describe("buildGraph", () => {
   test("does not depend on the order of the manifests", () => {
     fc.assert(
-      fc.property(shuffledPair, ([generated, shuffled]) => {
+      fc.property(manifestsInTwoOrders, ([generated, shuffled]) => {
         const first = graphOf(generated);
         const second = graphOf(shuffled);
         expect(second).toEqual(first);
@@ -107,7 +107,7 @@ describe("buildGraph", () => {
     );
   });
 
-  test("lists in `refused` (not writable) exactly the objects in a cycle, and reports cycles that follow real edges", () => {
+  test("exactly the objects in a cycle are `refused` (never written), and each reported cycle follows edges of the graph", () => {
     fc.assert(
       fc.property(manifests, (generated) => {
         const graph = graphOf(generated);

@@ -41,6 +41,7 @@ const CHOICES = {
   widgetNamespace: [undefined, "elsewhere"],
   elasticsearch: ["one", "two"],
   ignoreFileText: ["", "service.yaml"],
+  // The scope that the cluster reports for the kind Gadget, whose CRD is not in Git.
   servedScope: [undefined, "cluster"],
   secret: ["first-password", "second-password"],
   digestKey: ["first", "second"],
@@ -52,8 +53,8 @@ const INITIAL: State = Object.fromEntries(
   Object.entries(CHOICES).map(([name, [first]]) => [name, first]),
 );
 
-function manifestYaml(type: string, metadata: object, fields: object = {}): string {
-  const [apiVersion, kind] = type.split(" ");
+function manifestYaml(apiVersionAndKind: string, metadata: object, fields: object = {}): string {
+  const [apiVersion, kind] = apiVersionAndKind.split(" ");
   return `${stringify({ apiVersion, kind, metadata, ...fields })}---\n`;
 }
 
@@ -158,7 +159,7 @@ const change = fc.noBias(
   ),
 );
 
-it("a cached checkout equals an uncached one after any history, and reuses unchanged manifest objects", async () => {
+it("a cached checkout equals an uncached one after any sequence of changes, and reuses unchanged manifest objects", async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(change, { maxLength: 25, size: "max" }), async (changes) => {
       const source = new FakeSource();
@@ -172,12 +173,13 @@ it("a cached checkout equals an uncached one after any history, and reuses uncha
         expect(cachedCheckout).toEqual(await checkOut(commit, optionsOf(next, source)));
         if (!cachedCheckout.ok) continue;
         const { desired } = cachedCheckout.value;
-        const duplicatedManifests = desired.manifests.filter((manifest) =>
+        // An unchanged manifest must be the same JavaScript object as before, not an equal copy.
+        const copiedManifests = desired.manifests.filter((manifest) =>
           activeDesiredState?.manifests.some(
             (old) => old !== manifest && isDeepStrictEqual(old, manifest),
           ),
         );
-        expect(duplicatedManifests).toEqual([]);
+        expect(copiedManifests).toEqual([]);
         const cachedActiveManifests =
           activeDesiredState &&
           (await readManifests(

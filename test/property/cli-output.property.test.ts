@@ -64,7 +64,7 @@ const object = fc.record({
   cause: fc.record({ pod: hostileString, reason: hostileString, message: hostileString }),
 });
 
-const value = fc
+const driftValue = fc
   .oneof(hostileString, fc.dictionary(hostileString, hostileString, { maxKeys: 2 }))
   .map(redactStored);
 
@@ -72,8 +72,8 @@ const drift = fc.record({
   id: hostileString,
   class: fc.oneof(hostileString, fc.constantFrom("changed", "added", "removed", "missing")),
   path: hostileString,
-  desired: value,
-  live: value,
+  desired: driftValue,
+  live: driftValue,
   manager: hostileString,
   operation: hostileString,
   at: hostileString,
@@ -142,10 +142,10 @@ test("no control or invisible character reaches the output, whatever names and v
 test("with colours, the palette's codes are the only control characters", () => {
   const palette = choosePalette({ isTerminal: true, noColor: undefined, term: "xterm" });
   fc.assert(
-    fc.property(stack, (next) => {
+    fc.property(stack, (status) => {
       // oxlint-disable-next-line no-control-regex -- the codes of the palette
       const colourCodePattern = /\u001B\[(?:31|32|33|2|1)m([^\u001B]*)\u001B\[0m/g;
-      const text = renderStatus({ stacks: [next] }, { ...view, palette });
+      const text = renderStatus({ stacks: [status] }, { ...view, palette });
       expect(findHarmfulLines(text.replaceAll(colourCodePattern, "$1").split("\n"))).toEqual([]);
     }),
   );
@@ -153,23 +153,23 @@ test("with colours, the palette's codes are the only control characters", () => 
 
 test("JSON output parses back to the same document", () => {
   fc.assert(
-    fc.property(stack, (next) => {
-      expect(JSON.parse(renderJson(next))).toEqual(JSON.parse(JSON.stringify(next)));
+    fc.property(stack, (status) => {
+      expect(JSON.parse(renderJson(status))).toEqual(JSON.parse(JSON.stringify(status)));
     }),
   );
 });
 
-test("a truncated line never exceeds the width, and a line that fits is complete", () => {
+test("a fitted line never exceeds the width, and ends in an ellipsis if it was truncated", () => {
   const span: fc.Arbitrary<Span> = fc.oneof(
     hostileString,
     hostileString.map((text) => ({ text, tone: "bad" as const })),
   );
   fc.assert(
     fc.property(fc.array(span, { maxLength: 4 }), fc.nat(40), (line: Line, columns) => {
-      const truncatedLine = paintLine(fitLine(line, columns), PLAIN);
+      const fittedLine = paintLine(fitLine(line, columns), PLAIN);
       const fullLine = paintLine(line, PLAIN);
-      expect(textWidth(truncatedLine)).toBeLessThanOrEqual(columns);
-      expect(truncatedLine === fullLine || truncatedLine.endsWith("…") || columns === 0).toBe(true);
+      expect(textWidth(fittedLine)).toBeLessThanOrEqual(columns);
+      expect(fittedLine === fullLine || fittedLine.endsWith("…") || columns === 0).toBe(true);
     }),
   );
 });

@@ -67,7 +67,7 @@ describe("the config parser", () => {
     );
   });
 
-  test("accepts or rejects a valid configuration with one changed character, and never throws", () => {
+  test("never throws when one character of a valid configuration is replaced by random text", () => {
     fc.assert(
       fc.property(
         fc.nat(MINIMAL_CONFIG.length),

@@ -27,6 +27,7 @@ const NAMES = [
   "ConfigMap/shop/e",
   "Kibana/shop/f",
 ];
+/** Suffixes of a `lockstep.dev/after` item. The empty one selects the default gate. */
 const GATES = ["", "", "@exists", "@9.0 - 9.1", "@>=9.1"];
 /** Every scenario settles within this many passes. */
 const PASSES_MAX = 20;
@@ -53,7 +54,7 @@ function manifestSpec(version: string): fc.Arbitrary<ManifestSpec> {
   });
 }
 
-interface ObjectVersions {
+interface ObjectRevisions {
   /** The manifest at the previous commit, or `undefined` for a new object. */
   readonly before: ManifestSpec | undefined;
   readonly current: ManifestSpec;
@@ -63,14 +64,14 @@ interface ObjectVersions {
  * Each object's manifest at two commits. Usually all objects change from one version to another, and
  * the ConfigMaps are new in the second commit.
  */
-const objectVersions: fc.Arbitrary<readonly ObjectVersions[]> = fc
+const objectRevisions: fc.Arbitrary<readonly ObjectRevisions[]> = fc
   .tuple(fc.constantFrom("9.0.0", "9.2.0", "9.2.0"), fc.constantFrom("9.0.0", "9.1.0"))
-  .chain(([previous, nextVersion]) =>
+  .chain(([previousVersion, nextVersion]) =>
     fc.tuple(
       ...NAMES.map((name) =>
         fc.record({
           before: fc.oneof(
-            { weight: name.startsWith("Config") ? 1 : 5, arbitrary: manifestSpec(previous) },
+            { weight: name.startsWith("Config") ? 1 : 5, arbitrary: manifestSpec(previousVersion) },
             fc.constant(undefined),
           ),
           current: manifestSpec(nextVersion),
@@ -116,8 +117,9 @@ function liveDuringRollout(desired: Manifest, previous: JsonObject | undefined):
 }
 
 /** Creates a model cluster in which a write is rolled out two passes later. */
-function openFixture(stackObjects: readonly ObjectVersions[]): {
+function openModelCluster(stackObjects: readonly ObjectRevisions[]): {
   readonly snapshot: () => ReturnType<typeof snapshotOf>;
+  /** Ends a pass: finishes the running rollouts, and starts those of the objects in `keys`. */
   readonly write: (keys: readonly string[]) => void;
   readonly isRollingOut: () => boolean;
 } {
@@ -157,7 +159,7 @@ function openFixture(stackObjects: readonly ObjectVersions[]): {
 
 test("an object reported as deadlocked is never written, and every permanent hold traces back to a deadlock or to a target that is not held", () => {
   fc.assert(
-    fc.property(objectVersions, (stackObjects) => {
+    fc.property(objectRevisions, (stackObjects) => {
       expect(runScenario(stackObjects)).toEqual({ falseDeadlocks: [], unexplained: [] });
     }),
     RUNS,
@@ -165,13 +167,13 @@ test("an object reported as deadlocked is never written, and every permanent hol
 });
 
 /** Runs passes until nothing changes. */
-function runScenario(stackObjects: readonly ObjectVersions[]): {
+function runScenario(stackObjects: readonly ObjectRevisions[]): {
   /** Reported as deadlocked, but written later. */
   readonly falseDeadlocks: readonly string[];
   /** Held forever without an explanation. */
   readonly unexplained: readonly string[];
 } {
-  const cluster = openFixture(stackObjects);
+  const cluster = openModelCluster(stackObjects);
   const deadlockedKeys = new Set<string>();
   const falseDeadlocks: string[] = [];
   for (let pass = 0; pass < PASSES_MAX; pass += 1) {
@@ -204,8 +206,9 @@ function findUnexplained(
         : [[objectKey(each.ref.id) as string, each.blockers] as const],
     ),
   );
-  for (let size = -1; size !== unexplainedHolds.size; ) {
-    size = unexplainedHolds.size;
+  // Removes explained holds until no more can be removed.
+  for (let previousSize = -1; previousSize !== unexplainedHolds.size; ) {
+    previousSize = unexplainedHolds.size;
     for (const [key, blockers] of unexplainedHolds) {
       const isExplained = blockers.some(
         ({ reason, to }) =>

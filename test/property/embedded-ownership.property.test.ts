@@ -33,7 +33,7 @@ const NAME_SET = fc.shuffledSubarray(NAMES);
  * A non-empty list of names. No manager owns an empty associative list, so applying it could remove
  * the struct around it.
  */
-const SOME_NAMES = fc.shuffledSubarray(NAMES, { minLength: 1 });
+const NON_EMPTY_NAME_SET = fc.shuffledSubarray(NAMES, { minLength: 1 });
 const MAP = fc.dictionary(fc.constantFrom("x", "y", "z"), TEXT);
 
 const UNTYPED_VALUE: fc.Arbitrary<Json> = fc.oneof(
@@ -43,10 +43,10 @@ const UNTYPED_VALUE: fc.Arbitrary<Json> = fc.oneof(
   fc.dictionary(fc.constantFrom("x", "y"), MAP),
 );
 
-const ITEM = fc.record({ value: TEXT, tags: SOME_NAMES }, { requiredKeys: [] });
+const ITEM = fc.record({ value: TEXT, tags: NON_EMPTY_NAME_SET }, { requiredKeys: [] });
 
 const ITEMS = fc
-  .tuple(SOME_NAMES, fc.array(ITEM, { minLength: NAMES.length, maxLength: NAMES.length }))
+  .tuple(NON_EMPTY_NAME_SET, fc.array(ITEM, { minLength: NAMES.length, maxLength: NAMES.length }))
   .map(([names, items]): Json => names.map((name, index) => ({ name, ...items[index] })));
 
 const SPEC: fc.Arbitrary<JsonObject> = fc.record(
@@ -54,7 +54,7 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
     title: TEXT,
     replicas: fc.integer({ min: 0, max: 2 }),
     items: ITEMS,
-    tags: SOME_NAMES,
+    tags: NON_EMPTY_NAME_SET,
     list: fc.array(TEXT, { maxLength: 2 }),
     // In the Widget schema, `whole` is an atomic map and `open` is untyped.
     whole: fc.dictionary(fc.constantFrom("a", "b"), TEXT),
@@ -62,12 +62,15 @@ const SPEC: fc.Arbitrary<JsonObject> = fc.record(
     maps: fc.dictionary(fc.constantFrom("k", "l"), MAP),
     struct: fc.record({ a: TEXT, inner: MAP }, { requiredKeys: [] }),
     open: UNTYPED_VALUE,
-    mixed: fc.record({ a: TEXT, tags: SOME_NAMES, other: UNTYPED_VALUE }, { requiredKeys: [] }),
+    mixed: fc.record(
+      { a: TEXT, tags: NON_EMPTY_NAME_SET, other: UNTYPED_VALUE },
+      { requiredKeys: [] },
+    ),
   },
   { requiredKeys: [] },
 );
 
-/** An apply or an update by one of three field managers (`by`). */
+/** An apply or an update by one of three field managers. */
 const WRITE: fc.Arbitrary<Write> = fc
   .record({ manager: fc.constantFrom("a", "b", "c"), isApply: fc.boolean(), spec: SPEC })
   .map(({ manager, isApply, spec }) =>
@@ -139,7 +142,7 @@ describe("sequences of writes", () => {
       fc.property(HISTORY, WRITE, (history, lastWrite) => {
         if (lastWrite.apply === undefined) return;
         const { object } = runWrites(WIDGET, [...history, lastWrite]);
-        const ownedFields = fieldsOf(object, `${lastWrite.manager}/Apply`);
+        const ownedFields = fieldsOwnedBy(object, `${lastWrite.manager}/Apply`);
         expect(pathStrings(ownedFields)).toEqual(
           pathStrings(toFieldSet({ spec: lastWrite.apply["spec"] ?? {} }, schema)),
         );
@@ -173,13 +176,14 @@ describe("sequences of writes", () => {
         expect(object["spec"]).toEqual(lastWrite.update["spec"]);
         const changes = compareValues(specOf(before), specOf(object), schema);
         const changed = unionSets(changes.added, changes.modified);
-        const ownedFields = fieldsOf(object, `${lastWrite.manager}/Update`);
+        const ownedFields = fieldsOwnedBy(object, `${lastWrite.manager}/Update`);
         expect(pathStrings(differenceSets(changed, ownedFields))).toEqual([]);
         for (const entry of listAt(object, "metadata", "managedFields")) {
           if (managerKey(entry) === `${lastWrite.manager}/Update`) continue;
-          const liveOnlyTags = fieldsIn(entry);
+          // No other manager still owns a changed path.
+          const otherFields = fieldsOfEntry(entry);
           expect(
-            pathStrings(differenceSets(liveOnlyTags, differenceSets(liveOnlyTags, changed))),
+            pathStrings(differenceSets(otherFields, differenceSets(otherFields, changed))),
           ).toEqual([]);
         }
       }),
@@ -194,11 +198,11 @@ describe("sequences of writes", () => {
         const entries = listAt(object, "metadata", "managedFields");
         const identities = entries.map(managerKey);
         expect(new Set(identities).size).toBe(identities.length);
-        expect(entries.map(fieldsIn).filter(isEmptySet)).toEqual([]);
-        const keys = entries.map(
+        expect(entries.map(fieldsOfEntry).filter(isEmptySet)).toEqual([]);
+        const sortKeys = entries.map(
           (entry) => `${textAt(entry, "operation")} ${textAt(entry, "time") ?? ""}`,
         );
-        expect(keys).toEqual(keys.toSorted());
+        expect(sortKeys).toEqual(sortKeys.toSorted());
         expect(ownersOf(object)).toHaveLength(entries.length);
       }),
       propertyRuns(60),
@@ -222,14 +226,14 @@ function managerKey(entry: Json): string {
   return `${textAt(entry, "manager")}/${textAt(entry, "operation")}`;
 }
 
-function fieldsIn(entry: Json): FieldSet {
+function fieldsOfEntry(entry: Json): FieldSet {
   const parsed = parseFieldSet(isJsonObject(entry) ? (entry["fieldsV1"] ?? null) : null);
   return parsed.ok ? parsed.value : EMPTY_SET;
 }
 
-function fieldsOf(object: JsonObject, key: string): FieldSet {
+function fieldsOwnedBy(object: JsonObject, key: string): FieldSet {
   const entry = listAt(object, "metadata", "managedFields").find(
     (each) => managerKey(each) === key,
   );
-  return entry === undefined ? EMPTY_SET : fieldsIn(entry);
+  return entry === undefined ? EMPTY_SET : fieldsOfEntry(entry);
 }

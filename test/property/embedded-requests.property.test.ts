@@ -26,9 +26,9 @@ const key = fc.string({ unit: fc.constantFrom("a", "/", "~", "0", "1", "_") });
 test("a merge patch is idempotent, and adds no null to an object", () => {
   fc.assert(
     fc.property(json, json, (target, patch) => {
-      const once = mergePatch(target, patch);
-      const addsNoNull = !isJsonObject(patch) || hasNull(target) || !hasNull(once);
-      return addsNoNull && isJsonEqual(mergePatch(once, patch), once);
+      const patched = mergePatch(target, patch);
+      const addsNoNull = !isJsonObject(patch) || hasNull(target) || !hasNull(patched);
+      return addsNoNull && isJsonEqual(mergePatch(patched, patch), patched);
     }),
   );
 });

@@ -15,7 +15,7 @@ const types = loadKubernetesTypes();
 const KINDS = ["Deployment", "StatefulSet", "DaemonSet"];
 const DEPTH_MAX = 12;
 
-const CRD = schemaOfCrd({
+const CRD_SCHEMA = schemaOfCrd({
   type: "object",
   properties: {
     spec: {
@@ -36,7 +36,7 @@ const CRD = schemaOfCrd({
 
 /** Generates a value that usually matches the schema, and occasionally does not. */
 function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
-  const arbitraryValue = fc.constantFrom<Json>(
+  const valueOfAnyType = fc.constantFrom<Json>(
     null,
     "",
     "x",
@@ -47,10 +47,10 @@ function valueOf(schema: Schema, depth = 0): fc.Arbitrary<Json> {
     {},
     { $patch: "delete" },
   );
-  if (depth > DEPTH_MAX) return arbitraryValue;
+  if (depth > DEPTH_MAX) return valueOfAnyType;
   return fc.oneof(
     { weight: 6, arbitrary: matchingValue(schema, depth) },
-    { weight: 1, arbitrary: arbitraryValue },
+    { weight: 1, arbitrary: valueOfAnyType },
   );
 }
 
@@ -80,7 +80,7 @@ function lazyValueOf(schema: Schema, depth: number): fc.Arbitrary<Json> {
   return fc.constant(undefined).chain(() => valueOf(schema, depth + 1));
 }
 
-const schemaWithValues = fc
+const schemaWithTwoValues = fc
   .constantFrom(...KINDS)
   .map(
     (kind) => types.ofKind({ group: "apps", version: "v1", kind }) ?? createSchema({ type: "any" }),
@@ -91,7 +91,7 @@ const schemaWithValues = fc
 
 test("decoding an object with its schema is idempotent", () => {
   fc.assert(
-    fc.property(schemaWithValues, ([schema, value]) => {
+    fc.property(schemaWithTwoValues, ([schema, value]) => {
       const firstDecode = decodeObject(isJsonObject(value) ? value : {}, schema);
       if (firstDecode.decodeError !== undefined) return;
       const secondDecode = decodeObject(firstDecode.object, schema);
@@ -104,7 +104,7 @@ test("decoding an object with its schema is idempotent", () => {
 
 test("a strategic merge patch gives an object or an API error, and an empty one changes nothing", () => {
   fc.assert(
-    fc.property(schemaWithValues, ([schema, live, patch]) => {
+    fc.property(schemaWithTwoValues, ([schema, live, patch]) => {
       if (!isJsonObject(live) || !isJsonObject(patch)) return;
       const { object, decodeError } = decodeObject(live, schema);
       if (decodeError !== undefined) return;
@@ -125,11 +125,11 @@ function outcomeOf(run: () => Json): "object" | "api-error" | "unexpected" {
 
 test("defaulting is idempotent, and validation never throws", () => {
   fc.assert(
-    fc.property(matchingValue(CRD, 0), (value) => {
-      const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD);
-      const defaulted = fillDefaults(object, CRD);
-      expect(fillDefaults(defaulted, CRD)).toEqual(defaulted);
-      expect(Array.isArray(validateCustomResource(defaulted, CRD))).toBe(true);
+    fc.property(matchingValue(CRD_SCHEMA, 0), (value) => {
+      const { object } = decodeObject(isJsonObject(value) ? value : {}, CRD_SCHEMA);
+      const defaulted = fillDefaults(object, CRD_SCHEMA);
+      expect(fillDefaults(defaulted, CRD_SCHEMA)).toEqual(defaulted);
+      expect(Array.isArray(validateCustomResource(defaulted, CRD_SCHEMA))).toBe(true);
     }),
     { numRuns: 200 },
   );

@@ -75,7 +75,7 @@ describe("field sets", () => {
     );
   });
 
-  test("different paths have different text, and order is by UTF-8 bytes", () => {
+  test("different path elements of one kind are formatted differently, and text is ordered by UTF-8 bytes", () => {
     fc.assert(
       fc.property(element, element, (a, b) => {
         const isSame = compareElements(a, b) === 0;

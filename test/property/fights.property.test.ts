@@ -47,19 +47,19 @@ function maxPerWindow(times: readonly number[], windowMs: number): number {
   );
 }
 
-test("the number of reverts per window never exceeds the budget plus what slow mode allows", () => {
+test("the number of reverts per window never exceeds four times the budget, plus the four that `onBudget: slow` allows", () => {
   fc.assert(
     fc.property(foreignChanges, rules, (changes, fightRules) => {
       const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, fightRules);
-      // Once the budget is spent, slow mode waits 1, 2 and 5 minutes between reverts, so at most four
-      // more reverts start within a ten-minute window.
+      // Once the budget is spent, `onBudget: slow` waits 1, 2 and 5 minutes between reverts, so at most
+      // four more reverts start within a ten-minute window.
       expect(maxPerWindow(revertTimesMs, WINDOW_MS)).toBeLessThanOrEqual(fightRules.budget * 4 + 4);
     }),
     propertyRuns(200),
   );
 });
 
-test("in slow mode, every foreign change is still reverted within half a window", () => {
+test("with `onBudget: slow`, every foreign change is still reverted within half a window", () => {
   fc.assert(
     fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
       const { revertTimesMs } = simulateFight(changes, 12 * HOUR_MS, { ...FIGHT_RULES, budget });
@@ -72,16 +72,16 @@ test("in slow mode, every foreign change is still reverted within half a window"
   );
 });
 
-test("an object is no longer contested after one window without foreign changes", () => {
+test("an object stops being contested within one window of its last revert", () => {
   fc.assert(
     fc.property(foreignChanges, fc.integer({ min: 1, max: 8 }), (changes, budget) => {
       const { contestedSpans, revertTimesMs } = simulateFight(changes, 24 * HOUR_MS, {
         ...FIGHT_RULES,
         budget,
       });
-      const lastMs = Math.max(...revertTimesMs);
+      const lastRevertMs = Math.max(...revertTimesMs);
       expect(Math.max(0, ...contestedSpans.map(([, to]) => to))).toBeLessThanOrEqual(
-        lastMs + WINDOW_MS,
+        lastRevertMs + WINDOW_MS,
       );
     }),
     propertyRuns(200),

@@ -28,7 +28,7 @@ test.each(SEEDS)(
       );
       if (plan.queries.length > 0) continue;
       const results = stack.execute(plan, snapshot);
-      // Only `active` objects are processed again, so listing all forces a full computation.
+      // Only the objects in `plan.active` are processed again, so listing all forces a full computation.
       const fullPlan = { ...plan, active: plan.objects };
       expect(findHistoryUpdates(plan, results, snapshot)).toEqual(
         findHistoryUpdates(fullPlan, results, snapshot),

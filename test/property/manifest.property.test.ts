@@ -19,7 +19,7 @@ const piece = fc.constantFrom(
 const yamlLike = fc.array(piece, { maxLength: 25 }).map((pieces) => pieces.join(""));
 const anyText = fc.oneof(yamlLike, fc.string({ unit: "binary", maxLength: 60 }), fc.json());
 
-describe("nothing throws on arbitrary YAML text", () => {
+describe("reading arbitrary files", () => {
   test("parseFile gives a location for each problem", () => {
     fc.assert(
       fc.property(anyText, (text) => {
@@ -73,7 +73,7 @@ describe("nothing throws on arbitrary YAML text", () => {
     );
   });
 
-  test("selectFiles accepts any ignore file, kustomization and symlink", () => {
+  test("selectFiles selects only files of the tree, whatever the ignore file, kustomization and symlinks contain", () => {
     const path = fc.constantFrom(
       "a.yaml",
       "b/a.yaml",
@@ -156,7 +156,7 @@ test("the desired state does not depend on the order of files", () => {
     maxLength: 6,
     selector: ({ location }) => `${location.file}:${String(location.line)}`,
   });
-  const shuffled = manifestList.chain((manifests) =>
+  const manifestsInTwoOrders = manifestList.chain((manifests) =>
     fc.tuple(
       fc.constant(manifests),
       fc.shuffledSubarray([...manifests], {
@@ -171,7 +171,7 @@ test("the desired state does not depend on the order of files", () => {
     ownObjects: new Set<never>(),
   };
   fc.assert(
-    fc.property(shuffled, ([manifests, reordered]) => {
+    fc.property(manifestsInTwoOrders, ([manifests, reordered]) => {
       expect(assembleManifests(reordered, options)).toEqual(assembleManifests(manifests, options));
     }),
   );

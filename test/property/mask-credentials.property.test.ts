@@ -34,7 +34,7 @@ test("a URL's user and password are masked wherever the URL appears", () => {
   );
 });
 
-test("a known token is masked in plain text, URL-encoded, and in a Basic header", () => {
+test("a token that the caller lists is masked in plain text, URL-encoded, and in a Basic header", () => {
   fc.assert(
     fc.property(token, surroundingText, surroundingText, (secret, before, after) => {
       const basic = Buffer.from(secret).toString("base64");
@@ -47,7 +47,7 @@ test("a known token is masked in plain text, URL-encoded, and in a Basic header"
   );
 });
 
-test("tokens in query strings and headers are masked without being known", () => {
+test("tokens in query strings and headers are masked even if the caller does not list them", () => {
   expect(maskCredentials("GET https://host/x?a=1&access_token=abcdef&b=2")).toBe(
     "GET https://host/x?a=1&access_token=***&b=2",
   );
@@ -70,12 +70,12 @@ test("the error for an invalid URL never shows its credentials", () => {
   fc.assert(
     fc.property(fc.constantFrom("https", "http", "ssh", "git", "ftp"), token, (scheme, secret) => {
       const url = `${scheme}://bot:${secret}@host.example/shop.git`;
-      expect(messageOf(() => locateRepository(url, "/"))).not.toContain(secret);
+      expect(thrownMessageOf(() => locateRepository(url, "/"))).not.toContain(secret);
     }),
   );
 });
 
-function messageOf(work: () => unknown): string {
+function thrownMessageOf(work: () => unknown): string {
   try {
     work();
   } catch (error) {

@@ -22,7 +22,10 @@ import {
 import { applyAs, bodyOf, mergeJson, updateAs } from "../support/ownership/server-model.ts";
 import { propertyRuns } from "../support/runner/property-runs.ts";
 
-/** A tree whose field names determine their types, as a schema would. */
+/**
+ * An object in which each field name has a fixed type, as under a schema: `s` and `v` are strings, `n`
+ * is a number, and `m` is a map.
+ */
 const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject }>((tie) => ({
   tree: fc.record(
     {
@@ -50,6 +53,7 @@ const { tree } = fc.letrec<{ tree: JsonObject; item: JsonObject; map: JsonObject
 
 interface Write {
   readonly manager: string;
+  /** `delete` removes the top-level fields that `config` has. */
   readonly operation: "apply" | "update" | "delete";
   readonly config: JsonObject;
 }
@@ -139,7 +143,7 @@ function fieldsByManager(live: JsonObject): ReadonlyMap<string, FieldSet> {
  * The fields that a `managedFields` entry should own after the transfer: a foreign entry loses the
  * moved paths, and Lockstep's entry gains them.
  */
-function expectedAfter(
+function expectedFieldsAfterTransfer(
   managerKey: string,
   fields: FieldSet,
   drifts: readonly FoundDrift[],
@@ -166,12 +170,12 @@ describe("drift and its revert, on a model of the API server", () => {
       fc.property(history, ({ desired, writes }) => {
         const live = writes.reduce(applyWrite, applyAs("lockstep", {}, desired));
         const drifts = detectDrift(live, desired).found;
-        const after = fieldsByManager(transferOwnership(live, drifts));
-        const lockstepFields = after.get("lockstep/Apply") ?? EMPTY_SET;
+        const fieldsAfterTransfer = fieldsByManager(transferOwnership(live, drifts));
+        const lockstepFields = fieldsAfterTransfer.get("lockstep/Apply") ?? EMPTY_SET;
         for (const [managerKey, fields] of fieldsByManager(live)) {
-          const remainingFields = after.get(managerKey) ?? EMPTY_SET;
+          const remainingFields = fieldsAfterTransfer.get(managerKey) ?? EMPTY_SET;
           expect(formatFieldSet(remainingFields)).toEqual(
-            formatFieldSet(expectedAfter(managerKey, fields, drifts)),
+            formatFieldSet(expectedFieldsAfterTransfer(managerKey, fields, drifts)),
           );
           expect(
             isEmptySet(differenceSets(fields, unionSets(remainingFields, lockstepFields))),

@@ -29,6 +29,7 @@ interface ObjectCase {
   /** The names of the objects that it depends on. `z` does not exist. */
   readonly after: readonly string[];
   readonly state: "absent" | "applied" | "field-edited" | "field-added" | "unowned";
+  /** Whether preflight is on. The first case's value applies to the whole stack. */
   readonly isPreflighted: boolean;
 }
 
@@ -146,6 +147,6 @@ describe("planPass", () => {
 
 function writeResult(step: WriteStep): { readonly kind: "written"; readonly object: JsonObject } {
   const hasTransfer = step.live !== undefined && step.transfer.length > 0;
-  const base = hasTransfer ? applyJsonPatch(step.live, step.transfer) : step.live;
-  return { kind: "written", object: applyObject(base, step.desired) };
+  const liveAfterTransfer = hasTransfer ? applyJsonPatch(step.live, step.transfer) : step.live;
+  return { kind: "written", object: applyObject(liveAfterTransfer, step.desired) };
 }

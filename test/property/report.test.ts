@@ -44,9 +44,9 @@ function filesOf(decision: ReportDecision): ReadonlyMap<string, string> {
 function renderAllOutput(drift: Parameters<typeof describeDrift>[0]): string {
   const status = describeDrift(drift, { action: "reverted" });
   const decision = planReport({ ...baseInput, previous: undefined, drifts: [status] });
-  const files =
+  const reportTexts =
     decision.kind === "commit" ? [...decision.files.values(), decision.message] : ["none"];
-  return [JSON.stringify(status), ...files].join("\n");
+  return [JSON.stringify(status), ...reportTexts].join("\n");
 }
 
 const DRIFT_DEFAULTS = {
@@ -84,8 +84,8 @@ test("no output contains a URL's credentials", () => {
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "a" };
   const user = fc.stringMatching(/^[A-Za-z0-9._~!$&()*+,;=:@-]{0,20}$/);
   fc.assert(
-    fc.property(user, fc.string(), fc.string(), (name, before, after) => {
-      const live = `${before} https://${name}${SECRET}@git.example/${after}`;
+    fc.property(user, fc.string(), fc.string(), (userName, before, after) => {
+      const live = `${before} https://${userName}${SECRET}@git.example/${after}`;
       const drift = {
         ...DRIFT_DEFAULTS,
         id,
@@ -105,7 +105,7 @@ const driftFields = fc.uniqueArray(
   { maxLength: 6, selector: (each) => JSON.stringify(each) },
 );
 
-test("a report matches its schema, does not depend on the order of detection, and has no duplicates", () => {
+test("a report matches its schema, does not depend on the order of detection, and is not committed again for the same drifts", () => {
   const id = { group: "apps", kind: "Deployment", namespace: "shop", name: "web" };
   fc.assert(
     fc.property(driftFields, (fieldChanges) => {

@@ -20,7 +20,7 @@ import { propertyRuns } from "../support/runner/property-runs.ts";
 type ModelEvent =
   | {
       readonly kind: "commit";
-      readonly edits: readonly ModelSpec[];
+      readonly specs: readonly ModelSpec[];
       readonly isSatisfiable: boolean;
     }
   | { readonly kind: "pass"; readonly order: readonly number[] }
@@ -39,14 +39,14 @@ const spec: fc.Arbitrary<ModelSpec> = fc.record({
 });
 const specs = fc.array(spec, { minLength: SIZE_MAX, maxLength: SIZE_MAX });
 const order = fc.shuffledSubarray(indexes, { minLength: SIZE_MAX });
-const someObject = fc.nat({ max: SIZE_MAX - 1 });
+const objectIndex = fc.nat({ max: SIZE_MAX - 1 });
 
 const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   {
     weight: 3,
     arbitrary: fc.record({
       kind: fc.constant("commit" as const),
-      edits: specs,
+      specs,
       isSatisfiable: fc.oneof({ weight: 4, arbitrary: fc.constant(true) }, fc.boolean()),
     }),
   },
@@ -61,16 +61,19 @@ const modelEvent: fc.Arbitrary<ModelEvent> = fc.oneof(
   },
   {
     weight: 2,
-    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: someObject, spec }),
+    arbitrary: fc.record({ kind: fc.constant("edit" as const), object: objectIndex, spec }),
   },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant("delete" as const), object: someObject }) },
+  {
+    weight: 2,
+    arbitrary: fc.record({ kind: fc.constant("delete" as const), object: objectIndex }),
+  },
 );
 
 /**
  * Chains and other graphs of two to six objects: each depends on some of those before it. An object
  * is either a StatefulSet with visible pods, or a kind that reports its version only in its status.
  */
-const graph: fc.Arbitrary<() => ModelObject[]> = fc
+const modelFactory: fc.Arbitrary<() => ModelObject[]> = fc
   .record({
     size: fc.oneof(fc.integer({ min: 2, max: 3 }), fc.integer({ min: 2, max: SIZE_MAX })),
     kinds: fc.array(fc.constantFrom("StatefulSet" as const, "Elasticsearch" as const), {
@@ -82,34 +85,33 @@ const graph: fc.Arbitrary<() => ModelObject[]> = fc
       maxLength: SIZE_MAX * SIZE_MAX,
     }),
     isChain: fc.boolean(),
-    edits: specs,
+    gitSpecs: specs,
   })
   .map(
-    (generatedValues) => () =>
-      indexes.slice(0, generatedValues.size).map((index) => ({
+    (shape) => () =>
+      indexes.slice(0, shape.size).map((index) => ({
         index,
-        kind: generatedValues.kinds[index] ?? "StatefulSet",
+        kind: shape.kinds[index] ?? "StatefulSet",
         targets: indexes
           .slice(0, index)
           .filter((targetIndex) =>
-            generatedValues.isChain
-              ? targetIndex === index - 1
-              : generatedValues.edges[index * SIZE_MAX + targetIndex],
+            shape.isChain ? targetIndex === index - 1 : shape.edges[index * SIZE_MAX + targetIndex],
           ),
-        git: generatedValues.edits[index] ?? { version: 1, config: 0, isBroken: false },
+        git: shape.gitSpecs[index] ?? { version: 1, config: 0, isBroken: false },
         applied: undefined,
         live: undefined,
         pods: [],
       })),
   );
 
+/** Sets each object's spec in Git. With `isSatisfiable`, no version exceeds that of a target. */
 function commit(
   model: readonly ModelObject[],
-  generatedValues: readonly ModelSpec[],
+  requestedSpecs: readonly ModelSpec[],
   isSatisfiable: boolean,
 ): void {
   for (const each of model) {
-    const requestedSpec = generatedValues[each.index] ?? each.git;
+    const requestedSpec = requestedSpecs[each.index] ?? each.git;
     const versionLimit = Math.min(...each.targets.map((index) => model[index]?.git.version ?? 0));
     each.git = isSatisfiable
       ? { ...requestedSpec, version: Math.min(requestedSpec.version, versionLimit) }
@@ -124,7 +126,7 @@ function applyEvent(
 ): void {
   switch (event.kind) {
     case "commit":
-      commit(model, event.edits, event.isSatisfiable);
+      commit(model, event.specs, event.isSatisfiable);
       return;
     case "pass":
       runPass(model, event.order, onWrite);
@@ -151,15 +153,15 @@ function stepControllerTimes(object: ModelObject | undefined, times: number): vo
  */
 function findViolations(
   model: readonly ModelObject[],
-  { object: written, before }: ModelWrite,
+  { object: writtenObject, before }: ModelWrite,
 ): string[] {
   return model.flatMap((dependent) =>
     dependent.targets.flatMap((index) => {
       const target = model[index];
       if (target === undefined || dependent.live === undefined) return [];
       const isAbove = highestVersion(dependent) > lowestVersion(target);
-      const isRaised = written === dependent && highestVersion(dependent) > before.highest;
-      const isLowered = written === target && lowestVersion(target) < before.lowest;
+      const isRaised = writtenObject === dependent && highestVersion(dependent) > before.highest;
+      const isLowered = writtenObject === target && lowestVersion(target) < before.lowest;
       return isAbove && (isRaised || isLowered) ? [`${dependent.index} above ${index}`] : [];
     }),
   );
@@ -170,7 +172,7 @@ describe("the version skew rule in a small model", () => {
 
   test("no write by the agent puts a dependent's version above its target's lowest version", () => {
     fc.assert(
-      fc.property(graph, scenario, (createModel, events) => {
+      fc.property(modelFactory, scenario, (createModel, events) => {
         const model = createModel();
         const skewViolations: string[] = [];
         for (const event of events) {
@@ -182,10 +184,10 @@ describe("the version skew rule in a small model", () => {
     );
   });
 
-  test("every satisfiable stack converges when commits stop", () => {
+  test("every stack converges after a final commit with compatible versions", () => {
     fc.assert(
       fc.property(
-        graph,
+        modelFactory,
         scenario,
         specs,
         order,

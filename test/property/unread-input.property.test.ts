@@ -60,6 +60,7 @@ const placement = fc.constantFrom<(name: string, bytes: Buffer) => Tree>(
   () => ({ moved: { submodule: "1" } }),
   () => ({ "moved.jsonnet": "k.configMap.new('data')" }),
 );
+/** The files that replace `data.yaml` when its manifest is moved, encoded or wrapped in some way. */
 const movedManifest = fc
   .tuple(fileContent, fc.constantFrom("\n", "\r\n", "\r"), encoding, extension, placement)
   .map(([content, lineEnding, encode, suffix, placeFile]) =>
@@ -85,9 +86,9 @@ const UNRELATED_FILES: Tree = {
  * Applies the object from a plain manifest, then runs passes on a commit that has `tree` in place
  * of that manifest.
  */
-async function replaceManifest(
+async function syncWithMovedManifest(
   tree: Tree,
-): Promise<{ isLive: boolean; isDesired: boolean; reasons: string }> {
+): Promise<{ isLive: boolean; isStillInGit: boolean; reasons: string }> {
   const { reconciler, source, cluster } = openFakeStack();
   cluster.namespaces.add("shop");
   for (const files of [{ "data.yaml": YAML }, tree, tree]) {
@@ -99,7 +100,7 @@ async function replaceManifest(
   const id = { group: "", kind: "ConfigMap", namespace: "shop", name: "data" };
   return {
     isLive: (await cluster.read({ id, apiVersion: "v1" })).kind === "present",
-    isDesired: orphans.length === 0 && problems.length === 0,
+    isStillInGit: orphans.length === 0 && problems.length === 0,
     reasons: JSON.stringify([orphans, problems]),
   };
 }
@@ -107,9 +108,9 @@ async function replaceManifest(
 test("a moved manifest is either read or named in a problem or orphan reason, and its object is never pruned", async () => {
   await fc.assert(
     fc.asyncProperty(movedManifest, async (tree) => {
-      const { isLive, isDesired, reasons } = await replaceManifest(tree);
+      const { isLive, isStillInGit, reasons } = await syncWithMovedManifest(tree);
       expect(isLive).toBe(true);
-      expect(isDesired || reasons.includes("moved")).toBe(true);
+      expect(isStillInGit || reasons.includes("moved")).toBe(true);
     }),
     { ...propertyRuns(250, { sample: 60 }), seed: 1 },
   );
@@ -118,7 +119,7 @@ test("a moved manifest is either read or named in a problem or orphan reason, an
 test("a moved manifest's object is pruned once .lockstepignore lists its new location", async () => {
   await fc.assert(
     fc.asyncProperty(movedManifest, async (tree) => {
-      const outcome = await replaceManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
+      const outcome = await syncWithMovedManifest({ ...tree, ".lockstepignore": "store/\nmoved*" });
       expect(outcome.isLive).toBe(false);
     }),
     { ...propertyRuns(30), seed: 1 },

@@ -49,9 +49,10 @@ const randomWindow = fc.record({
   day: fc.constantFrom<CronField>(ANY, ANY, ["*/2", (n) => n % 2 === 1], ["25-31", (n) => n >= 25]),
   month: fc.constantFrom<CronField>(ANY, ANY, ["mar-sep", (n) => n >= 3 && n <= 9]),
   weekday: fc.constantFrom<CronField>(ANY, ["7", (n) => n === 0], ["mon-sat", (n) => n > 0]),
-  ticks: fc.constantFrom(1, 2, 4, 9, 32, 96, 130),
-  isLocal: fc.constantFrom(true, true, false),
+  durationTicks: fc.constantFrom(1, 2, 4, 9, 32, 96, 130),
+  hasTimeZone: fc.constantFrom(true, true, false),
   allowOverride: fc.boolean(),
+  // The window belongs to the stack's parent.
   isInherited: fc.boolean(),
 });
 type RandomWindow = typeof randomWindow extends fc.Arbitrary<infer Value> ? Value : never;
@@ -69,20 +70,21 @@ function localTimeAt(timeZone: string, atMs: number): number {
 }
 
 function startsAt({ minute, hour, day, month, weekday }: RandomWindow, date: Date): boolean {
-  const days = [day[1](date.getUTCDate()), weekday[1](date.getUTCDay())];
+  const dayMatches = [day[1](date.getUTCDate()), weekday[1](date.getUTCDay())];
+  // As in cron, if both the day of the month and the weekday are restricted, either one may match.
   return (
     minute[1](date.getUTCMinutes()) &&
     hour[1](date.getUTCHours()) &&
     month[1](date.getUTCMonth() + 1) &&
-    (day === ANY || weekday === ANY ? !days.includes(false) : days.includes(true))
+    (day === ANY || weekday === ANY ? !dayMatches.includes(false) : dayMatches.includes(true))
   );
 }
 
 /** The expected verdict at a time, found by trying every possible start of every window. */
 function assessByBruteForce(windows: readonly RandomWindow[], zone: string, atMs: number) {
   const activeWindows = windows.filter((each) => {
-    const localMs = each.isLocal ? localTimeAt(zone, atMs) : atMs;
-    for (let ticksAgo = 0; ticksAgo < each.ticks; ticksAgo += 1) {
+    const localMs = each.hasTimeZone ? localTimeAt(zone, atMs) : atMs;
+    for (let ticksAgo = 0; ticksAgo < each.durationTicks; ticksAgo += 1) {
       if (startsAt(each, new Date(localMs - ticksAgo * TICK_MS))) return true;
     }
     return false;
@@ -103,9 +105,9 @@ function configOf(generated: RandomWindow, zone: string): DeploymentWindow {
   return {
     kind,
     schedule: [minute, hour, day, month, weekday].map(([text]) => text).join(" "),
-    durationMs: generated.ticks * TICK_MS,
+    durationMs: generated.durationTicks * TICK_MS,
     allowOverride,
-    ...(generated.isLocal && { timeZone: zone }),
+    ...(generated.hasTimeZone && { timeZone: zone }),
     ...(generated.isInherited && { inheritedFrom: "prod" }),
   };
 }
@@ -117,19 +119,19 @@ test("the calendar's verdict and next opening time match a brute-force search in
     // Several times in any order, so that a cached search is reused and invalidated.
     ticks: fc.array(fc.nat(TICKS_AHEAD), { minLength: 3, maxLength: 3 }),
     offsetInTickMs: fc.constantFrom(0, TICK_MS - 1),
-    hasTrailer: fc.boolean(),
+    hasOverrideTrailer: fc.boolean(),
   });
   fc.assert(
     fc.property(
       scenario,
-      ({ zoneAndDate: [zone, date], randomWindows, ticks, offsetInTickMs, hasTrailer }) => {
+      ({ zoneAndDate: [zone, date], randomWindows, ticks, offsetInTickMs, hasOverrideTrailer }) => {
         const stack = { name: "shop", windows: randomWindows.map((each) => configOf(each, zone)) };
-        const message = hasTrailer ? "Fix\n\nLockstep-Override-Window: shop" : "Fix";
+        const message = hasOverrideTrailer ? "Fix\n\nLockstep-Override-Window: shop" : "Fix";
         for (const tick of ticks) {
           const atMs = Date.parse(date) + tick * TICK_MS;
           const verdict = calendar.assess(stack, atMs + offsetInTickMs, message);
           const { isOpen, mayOverride } = assessByBruteForce(randomWindows, zone, atMs);
-          const closedKind = hasTrailer && mayOverride ? "overridden" : "closed";
+          const closedKind = hasOverrideTrailer && mayOverride ? "overridden" : "closed";
           expect(verdict.kind).toBe(isOpen ? "open" : closedKind);
           if (verdict.kind !== "closed") continue;
           const limitMs = atMs + TICKS_AHEAD * TICK_MS;
@@ -137,14 +139,14 @@ test("the calendar's verdict and next opening time match a brute-force search in
           for (; opensAtMs < limitMs; opensAtMs += TICK_MS) {
             if (
               assessByBruteForce(randomWindows, zone, opensAtMs)[
-                hasTrailer ? "mayOverride" : "isOpen"
+                hasOverrideTrailer ? "mayOverride" : "isOpen"
               ]
             ) {
               break;
             }
           }
-          const foundMs = Math.min(verdict.opensAtMs ?? limitMs, limitMs);
-          expect([verdict.mayOverride, foundMs]).toEqual([mayOverride, opensAtMs]);
+          const calendarOpensAtMs = Math.min(verdict.opensAtMs ?? limitMs, limitMs);
+          expect([verdict.mayOverride, calendarOpensAtMs]).toEqual([mayOverride, opensAtMs]);
         }
       },
     ),

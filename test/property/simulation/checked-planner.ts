@@ -40,7 +40,7 @@ export class CheckedPlanner {
 
   summarize(passResult: PassResult): PassSummary {
     const summary = this.#summarizer.summarize(passResult);
-    // Only `active` objects are summarized again, so listing all forces a full computation.
+    // Only the objects in `plan.active` are summarized again, so listing all forces a full computation.
     const plan = { ...passResult.plan, active: passResult.plan.objects };
     assertSame(summary.status, summarizePass({ ...passResult, plan }).status);
     return summary;
@@ -50,8 +50,8 @@ export class CheckedPlanner {
    * Finds an earlier revision's manifest for the full plan, if the incremental planner sent no
    * query because it has the manifest cached.
    */
-  #findCachedManifest(lookupKey: string, { queries }: Plan): Manifest | undefined {
-    const [key, commit] = lookupKey.split("\n");
+  #findCachedManifest(earlierManifestKey: string, { queries }: Plan): Manifest | undefined {
+    const [key, commit] = earlierManifestKey.split("\n");
     if (
       queries.some(
         (query) =>

@@ -55,7 +55,7 @@ export function drawVersion(random: Random): number {
 }
 
 export interface CommitOptions {
-  /** The versions are compatible with each other. */
+  /** Git satisfies every gate: all targets are in Git, and their versions suit their dependents. */
   readonly isSatisfiable: boolean;
   /** No rollout hangs forever. */
   readonly isHealthy: boolean;
@@ -64,9 +64,9 @@ export interface CommitOptions {
   /** All objects are removed, as by a wrong source path. */
   readonly isEmpty?: boolean;
   /**
-   * The highest running version of each object, which range gates must include. Otherwise there may
-   * be no valid order: a target is downgraded after its dependents, and those may wait for a
-   * dependent whose range needs the lower version.
+   * The highest running version of each object, which range gates must include. Otherwise a
+   * downgrade may deadlock: the target waits for its dependents to be downgraded, while a range gate
+   * makes one of them wait for the target's lower version.
    */
   readonly runningVersions?: readonly number[];
 }
@@ -149,9 +149,9 @@ function isEmpty(specs: readonly (DesiredSpec | undefined)[]): boolean {
 function drawIsOmitted(
   random: Random,
   { identity, previousSpec, edgeRemoval }: SpecOptions,
-  isFirst: boolean,
+  isFirstCommit: boolean,
 ): boolean {
-  const staysInGit = random.chance(isFirst || previousSpec !== undefined ? 0.87 : 0.35);
+  const staysInGit = random.chance(isFirstCommit || previousSpec !== undefined ? 0.87 : 0.35);
   if (edgeRemoval?.target === identity.index) return false;
   return (
     !staysInGit ||
@@ -246,7 +246,7 @@ function firstSpec(random: Random, identity: ObjectIdentity): DesiredSpec {
   };
 }
 
-const OTHER_GATES = ["rolled-out", "rolled-out", "exists", "range"] as const;
+const NON_LOCKSTEP_GATES = ["rolled-out", "rolled-out", "exists", "range"] as const;
 
 function drawEdges(random: Random, { index }: ObjectIdentity): readonly SimEdge[] {
   const edges: SimEdge[] = [];
@@ -254,7 +254,7 @@ function drawEdges(random: Random, { index }: ObjectIdentity): readonly SimEdge[
     const isPreviousObject = target === index - 1;
     if (!random.chance(isPreviousObject ? 0.92 : 0.4)) continue;
     const from = drawVersion(random);
-    const gate = random.chance(0.6) ? "lockstep" : random.pick(OTHER_GATES);
+    const gate = random.chance(0.6) ? "lockstep" : random.pick(NON_LOCKSTEP_GATES);
     edges.push({ target, gate, from, to: from + random.int(3) });
   }
   return edges;
@@ -262,14 +262,14 @@ function drawEdges(random: Random, { index }: ObjectIdentity): readonly SimEdge[
 
 /**
  * Limits the version to that of the targets, and sometimes raises it to theirs. Otherwise all
- * objects would sink to the lowest version.
+ * objects would end up at the lowest version after a few commits.
  */
 function makeSatisfiable(
   random: Random,
   desiredSpec: DesiredSpec,
   { specs, options }: SpecOptions,
 ): DesiredSpec {
-  const limits = targetVersions(desiredSpec, specs);
+  const limits = lockstepTargetVersions(desiredSpec, specs);
   const isRaised = limits.length > 0 && random.chance(0.4);
   const raisedSpec = isRaised
     ? { ...desiredSpec, version: Math.min(VERSION_MAX, ...limits) }
@@ -291,12 +291,12 @@ function limitToTargets(
   });
   return {
     ...desiredSpec,
-    version: Math.min(desiredSpec.version, ...targetVersions(desiredSpec, targetSpecs)),
+    version: Math.min(desiredSpec.version, ...lockstepTargetVersions(desiredSpec, targetSpecs)),
     edges,
   };
 }
 
-function targetVersions(
+function lockstepTargetVersions(
   { edges }: DesiredSpec,
   targetSpecs: readonly (DesiredSpec | undefined)[],
 ): readonly number[] {
@@ -341,8 +341,8 @@ export function drawEdit(random: Random, identity: ObjectIdentity): JsonObject {
   return { spec: hasHiddenPods(identity) ? { count: replicas } : { replicas } };
 }
 
-export function editVersion(identity: ObjectIdentity, number: number): JsonObject {
-  const version = versionText(number);
+export function editVersion(identity: ObjectIdentity, minorVersion: number): JsonObject {
+  const version = versionText(minorVersion);
   return hasHiddenPods(identity)
     ? { spec: { version } }
     : { spec: { template: { metadata: { labels: { "app.kubernetes.io/version": version } } } } };

@@ -12,6 +12,7 @@ export interface ObservedDelete {
   readonly commit: Commit | undefined;
   /** The request has uid and resourceVersion preconditions. */
   readonly hasPreconditions: boolean;
+  /** All other objects of the scenario. */
   readonly others: readonly SimObject[];
   /** Returns the states that another object has had since the agent last read it. */
   readonly statesSinceRead: (object: SimObject) => readonly ObjectState[];
@@ -51,15 +52,21 @@ function checkDependent(
   // An unmanaged object that is not in Git does not block the delete.
   if (desiredSpec === undefined && !isMember(other)) return [];
   const desiredRevision = desiredSpec === undefined ? undefined : revisionText(desiredSpec);
-  const isInUse = statesSinceRead(other).every((each) => isUsing(each, index, desiredRevision));
+  const isInUse = statesSinceRead(other).every((each) =>
+    dependsOnTarget(each, index, desiredRevision),
+  );
   return isInUse ? [`before o${other.identity.index}, which depends on it`] : [];
 }
 
 /**
- * Whether an object in this state depends on the target. Pods of an older template count only after
- * the newest is applied, because a held update may be waiting for this delete.
+ * Whether an object in this state depends on the target. Pods of an older template count only once
+ * the template in Git has been applied. Until then the object's update may itself wait for this delete.
  */
-function isUsing(state: ObjectState, target: number, desiredRevision: string | undefined): boolean {
+function dependsOnTarget(
+  state: ObjectState,
+  target: number,
+  desiredRevision: string | undefined,
+): boolean {
   if (state.isGone) return false;
   const isUsedByPods = state.revision === desiredRevision && state.oldTargets.includes(target);
   return isUsedByPods || state.targets.includes(target);

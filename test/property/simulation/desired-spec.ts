@@ -17,6 +17,7 @@ export type SimKind = "Elasticsearch" | "Kibana" | "StatefulSet.apps" | "Deploym
 
 /** The identity of a simulated object. */
 export interface ObjectIdentity {
+  /** Its position in the scenario. The object is named `o<index>`. */
   readonly index: number;
   readonly kind: SimKind;
 }
@@ -32,7 +33,9 @@ export interface SimEdge {
 
 /** The desired spec of an object, from Git or from the live object. */
 export interface DesiredSpec {
+  /** The minor version: 2 stands for 9.2.0. */
   readonly version: number;
+  /** Stands for the rest of the pod template. Changing it starts a rollout. */
   readonly config: number;
   readonly replicas: number;
   /** Its new pods never get ready. */
@@ -75,7 +78,7 @@ export function manifestOf(
 ): Manifest {
   const id = objectIdOf(identity);
   const apiVersion = `${id.group}/v1`;
-  const referenceTarget = referenceOf(identity, desiredSpec, identities);
+  const referenceTarget = findReferenceTarget(identity, desiredSpec, identities);
   const annotatedEdges = desiredSpec.edges.filter((edge) => edge.target !== referenceTarget);
   const after = annotatedEdges.map((edge) => afterText(edge, identities)).join(", ");
   const metadata: JsonObject = {
@@ -99,7 +102,7 @@ export function manifestOf(
 }
 
 /** Finds the target of the first lockstep edge that a built-in reference field can express. */
-function referenceOf(
+function findReferenceTarget(
   identity: ObjectIdentity,
   desiredSpec: DesiredSpec,
   identities: readonly ObjectIdentity[],
@@ -133,7 +136,7 @@ export function revisionText(desiredSpec: DesiredSpec): string {
   return `${versionText(desiredSpec.version)} ${configText(desiredSpec)}`;
 }
 
-/** The parsed live spec, regardless of its author. */
+/** The parsed spec of a live object, whether the agent or a user wrote it. */
 export interface LiveSpec {
   readonly version: number;
   /** Identifies the pod template, by its version and configuration. It is not a Git commit. */

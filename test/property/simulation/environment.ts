@@ -67,7 +67,7 @@ export function isAllWritten(environment: SimEnvironment): boolean {
   return environment.server.objects.every((each) => isWritten(environment, each));
 }
 
-/** Whether the object's true state matches Git. */
+/** Whether the object's live spec and its pods both match Git. */
 export function matchesGit(environment: SimEnvironment, object: SimObject): boolean {
   return (
     isWritten(environment, object) &&
@@ -75,6 +75,7 @@ export function matchesGit(environment: SimEnvironment, object: SimObject): bool
   );
 }
 
+/** Whether the live spec has the pod template in Git, or the object is not in Git and not in the stack. */
 export function isWritten(environment: SimEnvironment, object: SimObject): boolean {
   const desiredSpec = desiredSpecOf(environment, object);
   if (desiredSpec === undefined) return !isMember(object);
@@ -110,7 +111,7 @@ export function pushCommit(environment: SimEnvironment, generatedCommit: Commit)
   trace(() => `commit ${formatCommit(commit, server.objects)}${trailer}`);
 }
 
-/** Adds a random commit. Most are satisfiable, some never get ready, and a few are empty. */
+/** Adds a random commit. Most satisfy all gates, some never get ready, and a few are empty. */
 export function addRandomCommit(environment: SimEnvironment): void {
   const roll = environment.random.int(100);
   const isHealthy = environment.random.chance(0.6);
@@ -135,7 +136,7 @@ export function toggleWatchLag(
 export function editExternally(environment: SimEnvironment): void {
   const { random, trace, server } = environment;
   if (random.chance(0.25)) {
-    setVersions(environment);
+    setVersionOfSeveralObjects(environment);
     return;
   }
   const object = randomObject(environment);
@@ -153,7 +154,7 @@ export function editExternally(environment: SimEnvironment): void {
 }
 
 /** Chooses random objects, or one object and its dependencies. */
-function chooseSeveral({ commits, random, server }: SimEnvironment): readonly SimObject[] {
+function chooseObjectsToEdit({ commits, random, server }: SimEnvironment): readonly SimObject[] {
   const { objects } = server;
   if (random.chance(0.5)) return objects.filter(() => random.chance(0.6));
   const chosenIndex = random.int(objects.length);
@@ -192,10 +193,10 @@ export function rollBackPair(environment: SimEnvironment): boolean {
   return true;
 }
 
-function setVersions(environment: SimEnvironment): void {
+function setVersionOfSeveralObjects(environment: SimEnvironment): void {
   const { random, trace, server } = environment;
   const version = drawVersion(random);
-  const chosenObjects = chooseSeveral(environment).filter(({ live }) => live !== undefined);
+  const chosenObjects = chooseObjectsToEdit(environment).filter(({ live }) => live !== undefined);
   for (const object of chosenObjects) server.edit(object, editVersion(object.identity, version));
   trace(
     () =>
@@ -208,13 +209,14 @@ function setVersions(environment: SimEnvironment): void {
 
 /** Runs the object's operator until it has settled, or clearly never will. */
 function runUntilSettled(environment: SimEnvironment, object: SimObject): void {
-  for (let time = 0; time < STEPS_MAX && !isSettled(object); time += 1) {
+  for (let time = 0; time < SETTLE_STEPS_MAX && !isSettled(object); time += 1) {
     runOperatorStep(environment, object);
   }
+  // Extra steps give the operator a chance to write the status.
   for (let time = 0; time < 6; time += 1) runOperatorStep(environment, object);
 }
 
-const STEPS_MAX = 120;
+const SETTLE_STEPS_MAX = 120;
 
 function createAsUser({ commits, random, trace, server }: SimEnvironment, object: SimObject): void {
   const { identity } = object;
@@ -279,7 +281,7 @@ function formatCommit(commit: Commit, objects: readonly SimObject[]): string {
   return `${commit.revision.slice(0, 6)}: ${specs.join("; ")}`;
 }
 
-/** Adds the final commit, which is reachable from the running versions. */
+/** Adds a healthy final commit whose gates can all open, given the versions that are running. */
 export function addFinalCommit(environment: SimEnvironment): void {
   const runningVersions = environment.server.objects.map((each) =>
     highestVersion(currentState(each, 0)),

@@ -16,7 +16,9 @@ export interface ObjectState {
   readonly highestPodVersion: number;
   /** The lowest running version according to the status, for kinds whose pods are not visible. */
   readonly reportedVersion: number;
+  /** All its pods match the live spec and are ready. */
   readonly isSettled: boolean;
+  /** Identifies the pod template. It is not a Git commit. */
   readonly revision: string;
   /** The object no longer exists. A terminating one still does. */
   readonly isGone: boolean;
@@ -52,13 +54,13 @@ export interface ObservedWrite {
    */
   readonly readAt: (object: SimObject) => number;
   /**
-   * The write differs from the agent's last apply, so all gates are checked, not only the skew
-   * rule.
+   * The write differs from the agent's last apply, so all gates are checked, not only the version
+   * skew rules.
    */
   readonly isChange: boolean;
   /**
-   * The write is part of a rollback, in which dependents go first, while the target has its newer
-   * spec.
+   * The write is part of a rollback. Dependents are rolled back first, so a target may still have its
+   * newer spec.
    */
   readonly isRollback: boolean;
 }
@@ -86,13 +88,13 @@ export class Observer {
     const { version } = write;
     const name = nameOf(write.object);
     // Excludes the state that this write produced, which must not excuse the write.
-    const before = this.statesSince(write.object, write.readAt(write.object)).filter(
+    const statesBeforeWrite = this.statesSince(write.object, write.readAt(write.object)).filter(
       ({ serial }) => serial <= write.before.serial,
     );
     const highestRunning = Math.max(
       write.before.specVersion,
       write.before.highestPodVersion,
-      ...before.map(highestVersion),
+      ...statesBeforeWrite.map(highestVersion),
     );
     const lowestRunning = Math.min(
       write.before.specVersion,
@@ -113,13 +115,13 @@ export class Observer {
       const target = write.target(index);
       if (gate !== "lockstep" || target === undefined) return [];
       const statesSinceRead = this.statesSince(target, write.readAt(target));
-      const spec = Math.max(
+      const specVersion = Math.max(
         ...statesSinceRead.map((each) => (each.isActive ? each.specVersion : -1)),
       );
       const podVersion = Math.max(
         ...statesSinceRead.map((each) => (each.isActive ? each.lowestPodVersion : -1)),
       );
-      const lowestRunning = Math.min(spec, podVersion);
+      const lowestRunning = Math.min(specVersion, podVersion);
       return lowestRunning < version
         ? [`rises above ${nameOf(target)}, which runs ${lowestRunning}`]
         : [];
@@ -129,9 +131,9 @@ export class Observer {
   #checkDowngrade(write: ObservedWrite, version: number): readonly string[] {
     return write.dependents.flatMap((object) => {
       const statesSinceRead = this.statesSince(object, write.readAt(object));
-      const spec = Math.min(...statesSinceRead.map((each) => each.specVersion));
+      const specVersion = Math.min(...statesSinceRead.map((each) => each.specVersion));
       const podVersion = Math.min(...statesSinceRead.map((each) => each.highestPodVersion));
-      const highestRunning = Math.max(spec, podVersion);
+      const highestRunning = Math.max(specVersion, podVersion);
       return highestRunning > version
         ? [`falls below ${nameOf(object)}, which runs ${highestRunning}`]
         : [];
@@ -140,19 +142,19 @@ export class Observer {
 
   #checkGates(write: ObservedWrite): readonly string[] {
     const { reportedVersion } = write.before;
-    const reportedOrLowest = Number.isFinite(reportedVersion)
+    const reportedVersionOrNone = Number.isFinite(reportedVersion)
       ? reportedVersion
       : Number.NEGATIVE_INFINITY;
-    const isDowngrade = write.version < Math.max(highestVersion(write.before), reportedOrLowest);
+    const isDowngrade =
+      write.version < Math.max(highestVersion(write.before), reportedVersionOrNone);
     return write.edges.flatMap((edge) => {
       const target = write.target(edge.target);
       if (target === undefined || (edge.gate === "lockstep" && isDowngrade)) return [];
       const statesSinceRead = this.statesSince(target, write.readAt(target));
       const desired = write.desiredVersion(edge.target);
-      const isDowngrading = statesSinceRead.some(
+      const isTargetDowngrading = statesSinceRead.some(
         (each) => highestVersion(each) > (desired?.version ?? highestVersion(each)),
       );
-      // In a downgrade, dependents go first. The skew rule checks that order.
       const isTargetRollbackPending =
         write.isRollback &&
         edge.gate !== "exists" &&
@@ -161,7 +163,8 @@ export class Observer {
             (each.isActive && !each.isSettled) ||
             (each.isActive && each.revision !== desired?.revision),
         );
-      const isExcused = edge.gate !== "range" && (isDowngrading || isTargetRollbackPending);
+      // In a downgrade or a rollback, dependents are written first, so they do not wait for the target.
+      const isExcused = edge.gate !== "range" && (isTargetDowngrading || isTargetRollbackPending);
       return isExcused || statesSinceRead.some((each) => isGateOpen(edge, each, desired?.revision))
         ? []
         : [`is applied although ${nameOf(target)} is not ${edge.gate}`];
@@ -176,15 +179,21 @@ export class Observer {
   }
 }
 
-function isGateOpen(edge: SimEdge, state: ObjectState, desired: string | undefined): boolean {
+function isGateOpen(
+  edge: SimEdge,
+  state: ObjectState,
+  desiredRevision: string | undefined,
+): boolean {
   if (!state.isActive) return false;
   switch (edge.gate) {
     case "exists":
       return true;
-    // The skew rule checks versions. This only checks that the target's own change has rolled out.
+    // `#checkUpgrade` checks the versions. This only checks that the target's own change has rolled out.
     case "lockstep":
     case "rolled-out":
-      return state.isSettled && (desired === undefined || state.revision === desired);
+      return (
+        state.isSettled && (desiredRevision === undefined || state.revision === desiredRevision)
+      );
     case "range":
       return (
         Math.min(state.specVersion, state.lowestPodVersion) >= edge.from &&
@@ -229,14 +238,14 @@ export function currentState(object: SimObject, serial: number): ObjectState {
 
 /** The state of an absent object, which is below every version. */
 export function absentState(serial: number): ObjectState {
-  const none = Number.NEGATIVE_INFINITY;
+  const belowAllVersions = Number.NEGATIVE_INFINITY;
   return {
     serial,
     isActive: false,
-    specVersion: none,
-    lowestPodVersion: none,
-    highestPodVersion: none,
-    reportedVersion: none,
+    specVersion: belowAllVersions,
+    lowestPodVersion: belowAllVersions,
+    highestPodVersion: belowAllVersions,
+    reportedVersion: belowAllVersions,
     isSettled: false,
     revision: "",
     isGone: true,

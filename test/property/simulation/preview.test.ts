@@ -15,15 +15,15 @@ const NAMES = ["a", "b", "c", "d", "e", "f"] as const;
  */
 const PASSES_MAX = 30;
 
-interface Entry {
+interface ConfigMapSpec {
   readonly value: string;
   /** The index of an earlier name that it depends on. A larger index means no dependency. */
   readonly after: number;
   readonly isPruneDisabled: boolean;
 }
 
-/** The entry for each name at a commit, or `undefined` if it is not in Git. */
-type Commit = readonly (Entry | undefined)[];
+/** The ConfigMap of each name at a commit, or `undefined` if it is not in Git. */
+type Commit = readonly (ConfigMapSpec | undefined)[];
 
 /** A user's change to a live object between the two commits. */
 type Edit = "none" | "change" | "add" | "delete";
@@ -40,14 +40,14 @@ const edits = fc.tuple(
   ...NAMES.map(() => fc.constantFrom<Edit>("none", "none", "change", "add", "delete")),
 );
 
-function filesOf(entries: Commit, isInOtherNamespace: boolean): Record<string, string> {
+function filesOf(entries: Commit, includesOtherNamespace: boolean): Record<string, string> {
   const files = entries.flatMap((each, index): [string, string][] => {
     if (each === undefined) return [];
     const target = NAMES.slice(0, index)[each.after];
     const after =
       target === undefined ? [] : [`lockstep.dev/after: ConfigMap/shop/${target}@exists`];
-    const disabled = each.isPruneDisabled ? ["lockstep.dev/prune: disabled"] : [];
-    const annotations = `{ ${[...after, ...disabled].join(", ")} }`;
+    const pruneAnnotation = each.isPruneDisabled ? ["lockstep.dev/prune: disabled"] : [];
+    const annotations = `{ ${[...after, ...pruneAnnotation].join(", ")} }`;
     return [[`${NAMES[index]}.yaml`, configMapText(NAMES[index] ?? "", each.value, annotations)]];
   });
   const otherNamespaceYaml = `apiVersion: v1
@@ -60,11 +60,11 @@ metadata: { name: inside, namespace: other }
 `;
   return {
     ...Object.fromEntries(files),
-    ...(isInOtherNamespace ? { "other.yaml": otherNamespaceYaml } : {}),
+    ...(includesOtherNamespace ? { "other.yaml": otherNamespaceYaml } : {}),
   };
 }
 
-function edit(fake: FakeStack, userEdits: readonly Edit[]): void {
+function applyUserEdits(fake: FakeStack, userEdits: readonly Edit[]): void {
   userEdits.forEach((each, index) => {
     const id = `ConfigMap/shop/${NAMES[index]}`;
     const live = fake.cluster.objects.get(keyFrom(id));
@@ -105,8 +105,8 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
     /which (?:depends on it in Git|is kept and depends on it)/.test(reason),
   );
   const stuck = new Set(neededOrphans.map(({ id }) => id));
-  for (let size = -1; size < stuck.size; ) {
-    size = stuck.size;
+  for (let previousSize = -1; previousSize < stuck.size; ) {
+    previousSize = stuck.size;
     for (const { id, blockers } of objects) {
       const isStuck = blockers.some(
         ({ to, reason }) => reason === "TargetNotFound" || stuck.has(to),
@@ -120,7 +120,7 @@ function findStuck({ objects, orphans }: StackStatus): ReadonlySet<string> {
   return stuck;
 }
 
-function writtenSince({ cluster }: FakeStack, requestOffset: number): readonly string[] {
+function idsWrittenSince({ cluster }: FakeStack, requestOffset: number): readonly string[] {
   const writes = cluster.requests
     .slice(requestOffset)
     .filter((line) => /^(?:apply|patch|delete) /.test(line));
@@ -136,19 +136,19 @@ test("a preview lists exactly the objects that the following passes write, and w
         const fake = openFakeStack();
         fake.source.commit({ ...filesOf(before, false), "keep.yaml": configMapText("keep", "1") });
         await passUntilSettled(fake);
-        edit(fake, userEdits);
+        applyUserEdits(fake, userEdits);
         fake.source.commit({
           ...filesOf(after, hasNamespace),
           "keep.yaml": configMapText("keep", "1"),
         });
         const requestOffset = fake.cluster.requests.length;
-        // A second stack on the same cluster and repository.
+        // The preview uses a second reconciler on the same cluster and repository, as `lockstep plan` does.
         const planned = plannedWriteIds(
           await previewStack(openFakeStack({ reuseFrom: fake }).reconciler),
         );
-        expect(writtenSince(fake, requestOffset)).toEqual([]);
+        expect(idsWrittenSince(fake, requestOffset)).toEqual([]);
         await passUntilSettled(fake);
-        expect(writtenSince(fake, requestOffset)).toEqual(planned);
+        expect(idsWrittenSince(fake, requestOffset)).toEqual(planned);
       },
     ),
     propertyRuns(200, { sample: 40 }),

@@ -49,8 +49,8 @@ export interface ScenarioResult {
 }
 
 /**
- * After the last commit, every satisfiable stack must be in sync within this many rounds of passes
- * and operator steps.
+ * After the last commit, which satisfies all gates, the stack must be in sync within this many
+ * rounds of passes and operator steps.
  */
 const ROUNDS_MAX = 150;
 
@@ -64,7 +64,7 @@ const OPERATOR_STEPS_MAX = { perEvent: 30, betweenRequests: 14 } as const;
 const IDLE_PASS_PROBABILITY = 0.2;
 
 /** One seed in this many has rollbacks, hot-fixes and windows. */
-const INCIDENT_SEED_STEP = 5;
+const INCIDENT_SEED_INTERVAL = 5;
 
 /**
  * One random history of a stack. The seed determines commits, rollouts, user edits, lagging
@@ -86,7 +86,7 @@ export class Scenario {
   readonly #onCall: OnCall | undefined;
   readonly #settings: object = {};
   /** Whether something has happened since the latest pass began that the agent may not have seen. */
-  #isDisturbed = false;
+  #mayHaveUnseenChange = false;
 
   constructor(seed: number, { isTraced }: { readonly isTraced: boolean }) {
     this.#random = seededRandom(seed);
@@ -96,7 +96,7 @@ export class Scenario {
       reportsEarly: this.#random.chance(0.4),
     }));
     this.#monitor = new WriteMonitor(this.#server);
-    const policy = seed % INCIDENT_SEED_STEP === 0 ? drawPolicy(this.#random) : undefined;
+    const policy = seed % INCIDENT_SEED_INTERVAL === 0 ? drawPolicy(this.#random) : undefined;
     this.#environment = {
       drawMessage: policy && (() => (this.#random.chance(0.25) ? OVERRIDE_MESSAGE : "change")),
       random: this.#random,
@@ -196,7 +196,7 @@ export class Scenario {
         `pass of ${agent.name} at ${agent.stack.source.tip.slice(0, 6)}, ${formatTime(this.#clock.now()).slice(14, 19)}`,
     );
     const previousViolationCount = this.#monitor.violations.length;
-    this.#isDisturbed = !this.#faultInjector.lateRequests.isEmpty();
+    this.#mayHaveUnseenChange = !this.#faultInjector.lateRequests.isEmpty();
     const outcome = await passOnce(agent);
     if (outcome?.status.inSync === true) this.#checkInSync(agent);
     for (const violation of this.#monitor.violations.slice(previousViolationCount)) {
@@ -204,8 +204,8 @@ export class Scenario {
     }
     if (outcome !== undefined) return;
     this.#environment.trace(() => `${agent.name} is killed`);
-    const others = this.#agents.filter((each) => each !== agent);
-    this.#agents = others.length > 0 ? others : [this.#startAgent()];
+    const survivingAgents = this.#agents.filter((each) => each !== agent);
+    this.#agents = survivingAgents.length > 0 ? survivingAgents : [this.#startAgent()];
     this.#takeLease(this.#leader());
   }
 
@@ -215,7 +215,7 @@ export class Scenario {
    */
   #checkInSync({ port, stack }: SimAgent): void {
     const isLagging = [...port.watches].some((each) => each.isLagging && !each.isStopped);
-    if (this.#isDisturbed || isLagging || !stack.elector.isLeader) return;
+    if (this.#mayHaveUnseenChange || isLagging || !stack.elector.isLeader) return;
     const specs = this.#commits.at(-1)?.specs ?? [];
     const differingObjects = this.#server.objects.filter(
       (each) => specs[each.identity.index] !== undefined && !isWritten(this.#environment, each),
@@ -281,11 +281,12 @@ export class Scenario {
     const { incidentChecker } = this.#monitor;
     const object = this.#server.find(key);
     if (port.isDead || !WRITE_VERBS.has(verb)) return;
-    if (object === undefined || !agent.transferred.has(object)) this.#beginWrite(key, agent);
+    if (object === undefined || !agent.transferred.has(object)) this.#recordWriteStart(key, agent);
     if (object === undefined) return;
     // An apply after an ownership transfer completes a write that has already started.
     const hasStarted = agent.transferred.has(object);
     if (verb === "patch") agent.transferred.add(object);
+    // A write for the tip is superseded once a newer tip has been fetched. A pinned commit is not.
     const isCurrent =
       stack.source.tip === tip?.revision ||
       agent.commit !== tip ||
@@ -300,12 +301,12 @@ export class Scenario {
    * In a scenario with incidents, records the commit that the agent is applying, which a rollback or
    * window may keep behind the tip. `IncidentChecker` decides whether that commit is allowed.
    */
-  #beginWrite(key: string, agent: SimAgent): void {
+  #recordWriteStart(key: string, agent: SimAgent): void {
     const { incidentChecker } = this.#monitor;
     if (incidentChecker === undefined) return;
     incidentChecker.onBegin(key, agent);
-    const active = agent.stack.source.desired?.revision;
-    agent.commit = this.#commits.find(({ revision }) => revision === active) ?? agent.tip;
+    const activeRevision = agent.stack.source.desired?.revision;
+    agent.commit = this.#commits.find(({ revision }) => revision === activeRevision) ?? agent.tip;
   }
 
   #onRequest(request: SimRequest, agent: SimAgent): void {
@@ -323,7 +324,7 @@ export class Scenario {
   #interleaveEvent({ key }: SimRequest, agent: SimAgent): void {
     const roll = this.#random.int(this.#onCall === undefined ? 9 : 12);
     this.#environment.trace(() => "  meanwhile:");
-    this.#isDisturbed = true;
+    this.#mayHaveUnseenChange = true;
     if (roll >= 9) this.#onCall?.actRandomly();
     else if (roll < 4) {
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);
@@ -355,8 +356,8 @@ export class Scenario {
   }
 
   /**
-   * Rolls back by hand after convergence. Git has not changed, so the agent must revert the
-   * rollback.
+   * Rolls back by hand after convergence. Git has not changed, so the agent must restore the
+   * versions in Git.
    */
   async #rollBackManually(): Promise<void> {
     if (this.#monitor.violations.length > 0 || !rollBackPair(this.#environment)) return;

@@ -20,14 +20,14 @@ const SEEDS_PER_TEST = 250;
 
 /** The seed ranges of one test file. With `SIM_SEED`, only that seed, in the first file. */
 export function seedRangesOfShard(shard: number): readonly SeedRange[] {
-  const singleSeed = numberFrom("SIM_SEED");
+  const singleSeed = numberFromEnvironment("SIM_SEED");
   if (singleSeed !== undefined) {
     return [{ from: singleSeed, to: shard === 0 ? singleSeed + 1 : singleSeed }];
   }
-  const size = Math.ceil((numberFrom("SIM_SEEDS") ?? SEED_COUNT) / SHARD_COUNT);
-  const [firstSeed, endSeed] = [shard * size, (shard + 1) * size];
-  const count = Math.ceil(size / SEEDS_PER_TEST);
-  return Array.from({ length: count }, (_, index) => ({
+  const seedsPerShard = Math.ceil((numberFromEnvironment("SIM_SEEDS") ?? SEED_COUNT) / SHARD_COUNT);
+  const [firstSeed, endSeed] = [shard * seedsPerShard, (shard + 1) * seedsPerShard];
+  const testCount = Math.ceil(seedsPerShard / SEEDS_PER_TEST);
+  return Array.from({ length: testCount }, (_, index) => ({
     from: firstSeed + index * SEEDS_PER_TEST,
     to: Math.min(firstSeed + (index + 1) * SEEDS_PER_TEST, endSeed),
   }));
@@ -50,7 +50,7 @@ export async function runSeeds({ from, to }: SeedRange): Promise<readonly string
       violations.push(...(await traceIfFirstFailure(seed, violations.length)));
     }
   }
-  if (numberFrom("SIM_SEED") !== undefined && from < to) await printTrace(from);
+  if (numberFromEnvironment("SIM_SEED") !== undefined && from < to) await printTrace(from);
   return violations;
 }
 
@@ -70,7 +70,7 @@ async function printTrace(seed: number): Promise<void> {
   process.stdout.write(`${trace.join("\n")}\n`);
 }
 
-function numberFrom(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {
+function numberFromEnvironment(name: "SIM_SEED" | "SIM_SEEDS"): number | undefined {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const text = process.env[name];
   if (text === undefined) return undefined;

@@ -28,7 +28,7 @@ export interface SimAgent {
   /** The objects whose field ownership this pass has transferred. */
   readonly transferred: Set<SimObject>;
   readonly source: SimSource;
-  /** The tip that its latest pass started with. */
+  /** The tip at the start of the agent's latest pass. */
   tip: Commit | undefined;
   /** The active commit: the tip, unless a rollback or a window pins another. */
   commit: Commit | undefined;

@@ -8,6 +8,7 @@ export interface SimPod {
   readonly serial: number;
   readonly ownerUid: string;
   readonly version: number;
+  /** Identifies the template that the pod was created from. It is not a Git commit. */
   readonly revision: string;
   readonly isReady: boolean;
   readonly isTerminating: boolean;
@@ -32,8 +33,8 @@ export interface SimObject {
   /** It has a finalizer that is slow to be removed. */
   readonly hasFinalizer: boolean;
   /**
-   * Its operator reports the new generation early, and keeps the old health until the new version
-   * runs.
+   * Its operator updates `status.observedGeneration` at once, but keeps reporting the old health and
+   * version until the new version runs.
    */
   readonly reportsEarly: boolean;
 }

@@ -29,18 +29,18 @@ function reconcileLive(object: SimObject, live: JsonObject, random: Random): voi
 /** Foreground deletion: the object is removed after its last pod, and after its finalizer. */
 function continueDeletion(object: SimObject, random: Random): void {
   const [first] = podsOf(object);
-  if (first !== undefined) removePod(object, first);
+  if (first !== undefined) removePodUnlessHanging(object, first);
   else if (!object.isHanging && (!object.hasFinalizer || random.chance(0.1))) {
     object.live = undefined;
   }
 }
 
-function removePod(object: SimObject, removedPod: SimPod): void {
+function removePodUnlessHanging(object: SimObject, removedPod: SimPod): void {
   if (!object.isHanging) object.pods = object.pods.filter((pod) => pod !== removedPod);
 }
 
-function updatePod(object: SimObject, from: SimPod, to: Partial<SimPod>): void {
-  object.pods = object.pods.map((pod) => (pod === from ? { ...pod, ...to } : pod));
+function updatePod(object: SimObject, oldPod: SimPod, changes: Partial<SimPod>): void {
+  object.pods = object.pods.map((pod) => (pod === oldPod ? { ...pod, ...changes } : pod));
 }
 
 function rollPods(object: SimObject, observed: JsonObject, random: Random): void {
@@ -48,7 +48,7 @@ function rollPods(object: SimObject, observed: JsonObject, random: Random): void
   const pods = podsOf(object);
   const terminatingPod = pods.find((pod) => pod.isTerminating);
   if (terminatingPod !== undefined && random.chance(0.4)) {
-    removePod(object, terminatingPod);
+    removePodUnlessHanging(object, terminatingPod);
     return;
   }
   if (spec.isPaused) return;
@@ -57,11 +57,11 @@ function rollPods(object: SimObject, observed: JsonObject, random: Random): void
   const slotCount = spec.replicas + (oldPods.length > 0 ? surgeOf(object) : 0);
   const podToTerminate = choosePodToTerminate({ activePods, oldPods, slotCount });
   const unreadyPod = activePods.find((pod) => !pod.isReady);
-  const [oldest] = oldPods;
+  const [oldestOldPod] = oldPods;
   if (podToTerminate !== undefined) updatePod(object, podToTerminate, { isTerminating: true });
-  else if (unreadyPod !== undefined) markReady(object, unreadyPod, spec);
-  else if (oldest !== undefined && activePods.length >= slotCount) {
-    updatePod(object, oldest, { isTerminating: true });
+  else if (unreadyPod !== undefined) markReadyUnlessBroken(object, unreadyPod, spec);
+  else if (oldestOldPod !== undefined && activePods.length >= slotCount) {
+    updatePod(object, oldestOldPod, { isTerminating: true });
   } else if (countOccupiedSlots(object, { pods, activePods }) < slotCount) addPod(object, observed);
 }
 
@@ -78,7 +78,7 @@ function choosePodToTerminate(podSets: {
   return podSets.oldPods[0] ?? podSets.activePods[0];
 }
 
-function markReady(object: SimObject, unreadyPod: SimPod, spec: LiveSpec): void {
+function markReadyUnlessBroken(object: SimObject, unreadyPod: SimPod, spec: LiveSpec): void {
   if (!spec.neverGetsReady) updatePod(object, unreadyPod, { isReady: true });
 }
 
@@ -115,7 +115,7 @@ function addPod(object: SimObject, observed: JsonObject): void {
 
 function replicaSetOf(owner: JsonObject, name: string): JsonObject {
   const template = objectAt(owner, "spec", "template") ?? {};
-  const reference = {
+  const ownerReference = {
     kind: "Deployment",
     name: valueAt(owner, "metadata", "name") ?? "",
     uid: uidOf(owner),
@@ -127,7 +127,7 @@ function replicaSetOf(owner: JsonObject, name: string): JsonObject {
     uid: name,
     labels: objectAt(template, "metadata", "labels") ?? {},
     creationTimestamp: "2026-01-01T00:00:00Z",
-    ownerReferences: [reference],
+    ownerReferences: [ownerReference],
   };
   return { apiVersion: "apps/v1", kind: "ReplicaSet", metadata, spec: { template } };
 }

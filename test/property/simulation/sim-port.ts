@@ -207,7 +207,7 @@ export class SimWatch implements ResourceWatch {
   readonly #server: SimServer;
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
-  #seenSerial = -1;
+  #deliveredSerial = -1;
   #state: WatchState = { ...EMPTY_WATCH_STATE, objects: this.#objects };
 
   constructor(selection: Selection, server: SimServer, onChange: WatchHandler) {
@@ -220,9 +220,9 @@ export class SimWatch implements ResourceWatch {
   deliver(): void {
     // A ConfigMap watch never lags, because the rollback checks assume that a pass starts with the
     // current state ConfigMap.
-    const isLagging = this.isStopped || (this.isLagging && this.selection.kind !== "ConfigMap");
-    if (isLagging || this.#seenSerial === this.#server.serial) return;
-    this.#seenSerial = this.#server.serial;
+    const isPaused = this.isStopped || (this.isLagging && this.selection.kind !== "ConfigMap");
+    if (isPaused || this.#deliveredSerial === this.#server.serial) return;
+    this.#deliveredSerial = this.#server.serial;
     const changed = mirrorMap(this.#objects, this.#server.select(this.selection));
     const version = this.#state.version + changed.length;
     this.#state = { ...this.#state, resourceVersion: this.#server.resourceVersion(), version };

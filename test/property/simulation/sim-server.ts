@@ -22,7 +22,7 @@ import { newObject, podsOf, replicaSetName, type SimObject, type SimPod } from "
 export class SimServer {
   readonly objects: readonly SimObject[];
   readonly #keyedObjects: readonly (readonly [ObjectKey, SimObject])[];
-  readonly #byKey: ReadonlyMap<string, SimObject>;
+  readonly #objectsByKey: ReadonlyMap<string, SimObject>;
   /** Objects that the agent creates for itself, such as the state ConfigMap. */
   readonly #agentObjects = new Map<ObjectKey, JsonObject>();
   #resourceVersion = 0;
@@ -36,15 +36,15 @@ export class SimServer {
   ) {
     this.objects = identities.map((identity) => newObject(identity, drawTraits()));
     this.#keyedObjects = this.objects.map((each) => [objectKey(objectIdOf(each.identity)), each]);
-    this.#byKey = new Map(this.#keyedObjects);
+    this.#objectsByKey = new Map(this.#keyedObjects);
   }
 
   find(key: string): SimObject | undefined {
-    return this.#byKey.get(key);
+    return this.#objectsByKey.get(key);
   }
 
   read(key: ObjectKey): JsonObject | undefined {
-    const object = this.#byKey.get(key);
+    const object = this.#objectsByKey.get(key);
     return object === undefined ? this.#agentObjects.get(key) : object.live;
   }
 
@@ -64,7 +64,9 @@ export class SimServer {
     const key = objectKey(idOf(body));
     const live = this.read(key);
     if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: has changed`);
-    const object = this.#byKey.has(key) ? applyObject(live, body) : replaceObject(live, body);
+    const object = this.#objectsByKey.has(key)
+      ? applyObject(live, body)
+      : replaceObject(live, body);
     if (!isDryRun && object !== live) this.#store(key, object);
     return object;
   }
@@ -94,7 +96,7 @@ export class SimServer {
     if (live === undefined) return;
     if (!isForeground && !object.hasFinalizer) this.put(object, undefined);
     if (object.live === undefined || isTerminating(live)) return;
-    // A harmless edit increases the resourceVersion.
+    // The annotation serves only to get a new resourceVersion.
     const editedObject = editObject(live, "kubectl", {
       metadata: { annotations: { "example.com/deleted": "yes" } },
     });
@@ -115,14 +117,16 @@ export class SimServer {
     key: ObjectKey,
     preconditions: { readonly uid: string; readonly resourceVersion: string },
   ): void {
-    const object = this.#byKey.get(key);
+    const object = this.#objectsByKey.get(key);
     const live = object?.live;
     if (object === undefined || live === undefined) return;
     const hasOtherUid = preconditions.uid !== "" && preconditions.uid !== uidOf(live);
-    const isNewer =
+    const hasOtherResourceVersion =
       preconditions.resourceVersion !== "" &&
       preconditions.resourceVersion !== resourceVersionOf(live);
-    if (hasOtherUid || isNewer) throw new ClusterError("conflict", `${key}: has changed`);
+    if (hasOtherUid || hasOtherResourceVersion) {
+      throw new ClusterError("conflict", `${key}: has changed`);
+    }
     this.remove(object, { isForeground: true });
   }
 
@@ -165,7 +169,7 @@ export class SimServer {
   }
 
   #store(key: ObjectKey, after: JsonObject): void {
-    const object = this.#byKey.get(key);
+    const object = this.#objectsByKey.get(key);
     if (object !== undefined) {
       this.put(object, after);
       return;

@@ -10,8 +10,8 @@ import { hasHiddenPods, type LiveSpec, readSpec, versionText } from "./desired-s
 import { podsMatchSpec, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
- * Writes the status from the operator's view, which may be stale. With `reportsEarly`, it has the
- * new generation and the old health, so only the version shows the rollout.
+ * Writes the status from the operator's view, which may be stale. With `reportsEarly`, the status
+ * has the new generation and the old health, so only its old version shows that the rollout is unfinished.
  * @returns The live object with that status.
  */
 export function writeStatus(

@@ -26,8 +26,7 @@ interface AppliedRecord {
   /** The applied spec and `after` annotation, serialized for comparison. */
   readonly text: string;
   readonly writer: SimAgent;
-  /** The apply before this one. */
-  readonly before: AppliedRecord | undefined;
+  readonly previousApply: AppliedRecord | undefined;
 }
 
 /** Intercepts each write by the agent, and has the observer check it. */
@@ -65,7 +64,7 @@ export class WriteMonitor {
     const after = request.send();
     this.writes += 1;
     // A create has no precondition. If a user created the object since the agent's read, the apply
-    // changes that object.
+    // changes that object, but is checked as a create because the agent could not know.
     const hasPrecondition = resourceVersionOf(request.body) !== "";
     const before = hasPrecondition ? stateBeforeWrite : absentState(stateBeforeWrite.serial);
     if (after === live && hasPrecondition) {
@@ -111,7 +110,7 @@ export class WriteMonitor {
   ): void {
     const { commit, reads } = agent;
     const edges = commit?.specs[object.identity.index]?.edges ?? [];
-    const text = this.#textOf(object, body, agent);
+    const text = this.#serializeApply(object, body, agent);
     const lastApply = lastVisibleApply(this.#lastApplies.get(object), {
       text,
       wasPresent: before.isActive,
@@ -139,12 +138,12 @@ export class WriteMonitor {
     this.violations.push(...violations);
     this.#lastApplies.set(
       object,
-      isChange ? { edges, text, writer: agent, before: lastApply } : lastApply,
+      isChange ? { edges, text, writer: agent, previousApply: lastApply } : lastApply,
     );
     this.#lastWriteSerials.set(object, this.#server.serial);
   }
 
-  #textOf(object: SimObject, body: JsonObject, agent: SimAgent): string {
+  #serializeApply(object: SimObject, body: JsonObject, agent: SimAgent): string {
     // The agent's write omits the fields that a hot-fix keeps, so use the whole manifest instead.
     // Otherwise the start or end of a hot-fix would look like a change in Git.
     const fullBody =
@@ -170,10 +169,10 @@ export class WriteMonitor {
     return this.#server.objects.filter((object) => {
       if (object.live === undefined) return false;
       const edgeInGit = edgeTo(commit?.specs[object.identity.index]?.edges, target);
-      const last = isMember(object)
+      const edgeInLastApply = isMember(object)
         ? edgeTo(this.#lastApplies.get(object)?.edges, target)
         : undefined;
-      return (edgeInGit ?? last)?.gate === "lockstep";
+      return (edgeInGit ?? edgeInLastApply)?.gate === "lockstep";
     });
   }
 }
@@ -187,8 +186,8 @@ function lastVisibleApply(
   write: { readonly text: string; readonly wasPresent: boolean; readonly writer: SimAgent },
 ): AppliedRecord | undefined {
   const isUnrecorded =
-    last?.writer !== write.writer && !write.wasPresent && last?.before?.text === write.text;
-  return isUnrecorded ? last?.before : last;
+    last?.writer !== write.writer && !write.wasPresent && last?.previousApply?.text === write.text;
+  return isUnrecorded ? last?.previousApply : last;
 }
 
 function edgeTo(

@@ -23,8 +23,8 @@ interface RequestContext {
    * state ConfigMap. The agent may act on any of them. An `undefined` item means "no rollback".
    */
   readonly rollbackTargets: readonly (string | undefined)[];
-  /** The `Commit.content` of the latest rollout that had begun. It may continue in a closed window. */
-  readonly begunContent: string | undefined;
+  /** The `Commit.content` of the latest rollout that had begun, which may continue in a closed window. */
+  readonly startedRolloutContent: string | undefined;
 }
 
 interface Hotfix {
@@ -49,7 +49,7 @@ export class IncidentChecker {
   readonly #contextsByRequest = new Map<string, RequestContext>();
   readonly #automaticallyRolledBackCommits = new Set<string>();
   #rollbackTargets: RequestContext["rollbackTargets"] = [];
-  #begunContent: string | undefined;
+  #startedRolloutContent: string | undefined;
   #tipAtRollback: Commit | undefined;
 
   constructor(
@@ -84,7 +84,7 @@ export class IncidentChecker {
     this.#contextsByRequest.set(`${name} ${key}`, {
       atMs: this.#clock.now(),
       rollbackTargets: this.#rollbackTargets,
-      begunContent: this.#begunContent,
+      startedRolloutContent: this.#startedRolloutContent,
     });
   }
 
@@ -105,13 +105,15 @@ export class IncidentChecker {
    */
   monitorStateWrite(send: () => JsonObject, agent: SimAgent): JsonObject {
     const { server } = this.#environment;
-    const [before, [previousRollout]] = [readRollback(server), readRecords(server)];
+    const [rollbackBefore, [previousRollout]] = [readRollback(server), readRecords(server)];
     const result = send();
-    const [after, [newestRollout]] = [readRollback(server), readRecords(server)];
-    if (!agent.port.isDead || before?.to !== after?.to) this.onStateSeen();
-    if (before !== undefined && after === undefined) this.#checkRollbackEnd(before, agent);
-    if (after?.automatic === true && after.since !== before?.since) {
-      this.#checkAutomaticRollback(after, agent);
+    const [rollbackAfter, [newestRollout]] = [readRollback(server), readRecords(server)];
+    if (!agent.port.isDead || rollbackBefore?.to !== rollbackAfter?.to) this.onStateSeen();
+    if (rollbackBefore !== undefined && rollbackAfter === undefined) {
+      this.#checkRollbackEnd(rollbackBefore, agent);
+    }
+    if (rollbackAfter?.automatic === true && rollbackAfter.since !== rollbackBefore?.since) {
+      this.#checkAutomaticRollback(rollbackAfter, agent);
     }
     if (newestRollout !== undefined && newestRollout.number !== previousRollout?.number) {
       this.#onRolloutRecorded(newestRollout, agent);
@@ -125,7 +127,7 @@ export class IncidentChecker {
     const commit = this.#findCommit(record.commit);
     const needsNoWrite = record.outcome === "succeeded";
     if (needsNoWrite || this.#mayApply(commit, this.#contextOf(STATE_KEY, agent))) {
-      this.#begunContent = commit?.content;
+      this.#startedRolloutContent = commit?.content;
     }
   }
 
@@ -145,7 +147,7 @@ export class IncidentChecker {
 
   checkDelete(key: string, object: SimObject, before: JsonObject, agent: SimAgent): void {
     this.checkChange(key, agent);
-    if (this.#findHotfix(object, before, this.#contextOf(key, agent)) !== undefined) {
+    if (this.#findActiveHotfix(object, before, this.#contextOf(key, agent)) !== undefined) {
       this.#violations.push(`${key} is deleted during its hot-fix`);
     }
     if (
@@ -189,7 +191,7 @@ export class IncidentChecker {
    * field.
    */
   checkHotfixKept(key: string, object: SimObject, before: JsonObject, agent: SimAgent): void {
-    const hotfix = this.#findHotfix(object, before, this.#contextOf(key, agent));
+    const hotfix = this.#findActiveHotfix(object, before, this.#contextOf(key, agent));
     if (hotfix === undefined || hasConfig(object.live, hotfix.config)) return;
     const [appliedSpec, desiredSpec] = [
       this.#findCommit(annotationOf(before, CONTROL_KEYS.revision)),
@@ -199,29 +201,34 @@ export class IncidentChecker {
     this.#violations.push(`${key}: its hot-fix is reverted early`);
   }
 
-  #findHotfix(object: SimObject, live: JsonObject, { atMs }: RequestContext): Hotfix | undefined {
+  #findActiveHotfix(
+    object: SimObject,
+    live: JsonObject,
+    { atMs }: RequestContext,
+  ): Hotfix | undefined {
     const hotfix = this.hotfixes.get(object);
-    const isLive = hotfix?.uid === uidOf(live) && hasConfig(live, hotfix.config);
-    return isLive && atMs < hotfix.untilMs ? hotfix : undefined;
+    const isEditLive = hotfix?.uid === uidOf(live) && hasConfig(live, hotfix.config);
+    return isEditLive && atMs < hotfix.untilMs ? hotfix : undefined;
   }
 
   #mayApply(
     commit: Commit | undefined,
-    { atMs, rollbackTargets, begunContent }: RequestContext,
+    { atMs, rollbackTargets, startedRolloutContent }: RequestContext,
   ): boolean {
     if (commit === undefined) return false;
     if (rollbackTargets.includes(commit.revision)) return true;
     if (!rollbackTargets.includes(undefined)) return false;
-    return commit.content === begunContent || mayBegin(this.#policy, commit.message, atMs);
+    return commit.content === startedRolloutContent || mayBegin(this.#policy, commit.message, atMs);
   }
 
   #checkRollbackEnd({ from, to }: StoredRollback, { tip }: SimAgent): void {
     const { commits, trace } = this.#environment;
     trace(() => "  the rollback ends");
     if (tip?.content === this.#findCommit(to)?.content) return;
-    // A commit that a window held when the rollback was requested ends it at the opening.
-    const isChanged = tip?.content !== this.#findCommit(from)?.content;
-    if (this.#policy.window !== undefined && isChanged) return;
+    // If a closed window was holding a newer commit when the rollback was requested, that commit ends
+    // the rollback once the window opens, although no commit was added since the request.
+    const tipDiffersFromRolledBackCommit = tip?.content !== this.#findCommit(from)?.content;
+    if (this.#policy.window !== undefined && tipDiffersFromRolledBackCommit) return;
     const commitsSinceRollback = commits.slice(
       commits.findIndex((each) => each === this.#tipAtRollback),
     );

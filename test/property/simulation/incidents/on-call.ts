@@ -53,6 +53,7 @@ export class OnCall {
    */
   resumeIfStuck(): void {
     const { commits, server } = this.#environment;
+    // `seen` is the tip at the time when the leader first saw the rollback.
     const { from, seen } = readRollback(server) ?? {};
     const rolledBackCommits = commits.filter(
       ({ revision }) => revision === from || revision === seen?.commit,
@@ -63,8 +64,8 @@ export class OnCall {
   }
 
   /**
-   * Runs one rollback or hot-fix without faults, starting from a stack in sync. Nothing can excuse a
-   * delay, so it also checks that the agent finishes.
+   * Runs one rollback or hot-fix without faults, starting from a stack in sync. No fault can delay
+   * the agent, so it also checks that the agent finishes.
    */
   async runFaultFreeIncident(): Promise<void> {
     const { incidentChecker } = this.#options;
@@ -92,7 +93,7 @@ export class OnCall {
     if (readRollback(server) === undefined) return;
     if (random.chance(0.5)) this.#commitUnrelatedChange();
     // A rollback may be blocked for good reason: a range gate may exclude the newer running versions,
-    // and an orphan that is not pruned may still need them. It also never scales down a database.
+    // and an orphan that is not pruned may still need them. A rollback also never scales down a database.
     const specs = goodCommits[0]?.specs ?? [];
     const mayBeBlocked =
       specs.some((spec) => spec?.edges.some(({ gate }) => gate === "range")) ||

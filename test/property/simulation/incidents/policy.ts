@@ -1,6 +1,9 @@
 import type { Random } from "../random.ts";
 
-/** How a scenario's stack responds to incidents. Every window is closed in odd minutes. */
+/**
+ * How a scenario's stack responds to incidents. With either kind of window, rollouts may begin only in
+ * even minutes.
+ */
 export interface Policy {
   readonly window: "allow" | "deny" | undefined;
   readonly allowsOverride: boolean;

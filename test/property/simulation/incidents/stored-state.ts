@@ -22,7 +22,7 @@ export function readRecords(server: SimServer): readonly RolloutRecord[] {
 /** Stores or removes a rollback, as the CLI does. */
 export function writeRollback(server: SimServer, rollback: StoredRollback | undefined): void {
   const live = server.read(STATE_KEY);
-  const { rollback: _, ...others } = objectAt(live, "data") ?? {};
-  const data = { ...others, ...(rollback && { rollback: JSON.stringify(rollback) }) };
+  const { rollback: _, ...otherData } = objectAt(live, "data") ?? {};
+  const data = { ...otherData, ...(rollback && { rollback: JSON.stringify(rollback) }) };
   server.apply({ ...live, data }, { isDryRun: false });
 }
