@@ -34,8 +34,8 @@ function driftsOf(text: string, changes: readonly Change[]): readonly AdoptableD
  * reasons why they were rejected.
  */
 export function adopt(body: string, ...changes: readonly Change[]): string {
-  const head = body.includes("\r\n") ? MANIFEST_HEADER.replaceAll("\n", "\r\n") : MANIFEST_HEADER;
-  const text = /kind"?:/.test(body) ? body : head + body;
+  const header = body.includes("\r\n") ? MANIFEST_HEADER.replaceAll("\n", "\r\n") : MANIFEST_HEADER;
+  const text = /kind"?:/.test(body) ? body : header + body;
   const drifts = driftsOf(text, changes);
   const plan = planAdoption({
     manifests: manifestsOf(text),
@@ -44,5 +44,5 @@ export function adopt(body: string, ...changes: readonly Change[]): string {
   });
   if (plan.unadopted.length > 0) return plan.unadopted.map(({ reason }) => reason).join(", ");
   const [after = text] = plan.files.values();
-  return after.startsWith(head) ? after.slice(head.length) : after;
+  return after.startsWith(header) ? after.slice(header.length) : after;
 }

@@ -10,13 +10,13 @@ export interface LineRange {
 
 /**
  * The lines of the deepest node that exists on the edit's path, including its key. It uses the
- * plain YAML parser.
+ * `yaml` package directly, so that it is independent of the code under test.
  */
 export function linesOfEditedNode(text: string, edit: LiveEdit): LineRange {
-  const { lines, ancestors } = findNodesOnPath(text, edit);
+  const { lines, nodesOnPath } = findNodesOnPath(text, edit);
   // Removing the last member also changes the parent, which becomes `{}`.
-  const includesParent = edit.live === undefined && hasOneChild(ancestors.at(-2)?.node);
-  const { node, start } = ancestors.at(includesParent ? -2 : -1) ?? NO_NODE;
+  const includesParent = edit.live === undefined && hasOneChild(nodesOnPath.at(-2)?.node);
+  const { node, start } = nodesOnPath.at(includesParent ? -2 : -1) ?? NO_NODE;
   const end = Math.max(rangeOf(node)[1], start);
   return {
     first: lineOf(lines, start),
@@ -26,11 +26,11 @@ export function linesOfEditedNode(text: string, edit: LiveEdit): LineRange {
 
 /** The comments between a key and its only child, if the edit removes that child. */
 export function commentsAbove(text: string, edit: LiveEdit): readonly string[] {
-  const { lines, ancestors } = findNodesOnPath(text, edit);
-  const [parent = NO_NODE, child = NO_NODE] = ancestors.slice(-2);
+  const { lines, nodesOnPath } = findNodesOnPath(text, edit);
+  const [parent = NO_NODE, child = NO_NODE] = nodesOnPath.slice(-2);
   if (
     edit.live !== undefined ||
-    ancestors.length <= edit.steps.length ||
+    nodesOnPath.length <= edit.steps.length ||
     !hasOneChild(parent.node)
   ) {
     return [];
@@ -44,20 +44,20 @@ export function commentsAbove(text: string, edit: LiveEdit): readonly string[] {
 function findNodesOnPath(
   text: string,
   edit: LiveEdit,
-): { readonly lines: LineCounter; readonly ancestors: readonly LocatedNode[] } {
+): { readonly lines: LineCounter; readonly nodesOnPath: readonly LocatedNode[] } {
   const lines = new LineCounter();
   const documents = parseAllDocuments(text, {
     schema: "failsafe",
     uniqueKeys: false,
     lineCounter: lines,
   });
-  const ancestors: LocatedNode[] = [{ node: documents[edit.document]?.contents, start: 0 }];
+  const nodesOnPath: LocatedNode[] = [{ node: documents[edit.document]?.contents, start: 0 }];
   for (const step of edit.steps) {
-    const next = findChild(ancestors.at(-1)?.node, step);
+    const next = findChild(nodesOnPath.at(-1)?.node, step);
     if (next === undefined) break;
-    ancestors.push(next);
+    nodesOnPath.push(next);
   }
-  return { lines, ancestors };
+  return { lines, nodesOnPath };
 }
 
 function hasOneChild(parent: unknown): boolean {

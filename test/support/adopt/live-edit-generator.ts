@@ -58,6 +58,7 @@ export interface LiveEdit {
   readonly document: number;
   /** The keys and list indexes that lead to the field. */
   readonly steps: readonly Step[];
+  /** The same location as a field path, which identifies list items by name. */
   readonly path: FieldPath;
   /** The live value, or `undefined` if the field was removed. */
   readonly live: Json | undefined;
@@ -71,7 +72,7 @@ export function drawLiveEdit(draw: Draw, documents: readonly Json[]): LiveEdit {
   let position: Position = {
     steps: isList ? ["items", 0, "spec"] : ["spec"],
     path: [{ kind: "field", name: "spec" }],
-    isItem: false,
+    isKeyedItem: false,
     depth: 0,
   };
   for (;;) {
@@ -81,8 +82,11 @@ export function drawLiveEdit(draw: Draw, documents: readonly Json[]): LiveEdit {
     const step = draw(() => fc.constantFrom(...childSteps(current, position)));
     position = {
       steps: [...position.steps, step],
-      path: [...position.path, typeof step === "string" ? field(step) : itemOf(current, step)],
-      isItem: typeof step === "number",
+      path: [
+        ...position.path,
+        typeof step === "string" ? fieldElement(step) : itemElement(current, step),
+      ],
+      isKeyedItem: typeof step === "number",
       depth: position.depth + 1,
     };
   }
@@ -90,7 +94,7 @@ export function drawLiveEdit(draw: Draw, documents: readonly Json[]): LiveEdit {
 
 interface Position extends Pick<LiveEdit, "steps" | "path"> {
   /** Whether this is an item of a list that is keyed by name. */
-  readonly isItem: boolean;
+  readonly isKeyedItem: boolean;
   readonly depth: number;
 }
 
@@ -101,7 +105,11 @@ function drawAddition(draw: Draw, current: Json, { steps, path }: Position): Edi
   if (isJsonObject(current)) {
     const name = draw(() => fc.constantFrom("new", "other name", "true", "1.5", "x.y/z"));
     if (Object.hasOwn(current, name)) return undefined;
-    return { steps: [...steps, name], path: [...path, field(name)], live: drawLiveValue(draw) };
+    return {
+      steps: [...steps, name],
+      path: [...path, fieldElement(name)],
+      live: drawLiveValue(draw),
+    };
   }
   if (!isJsonList(current) || namedItemIndexes(current).length === 0) return undefined;
   const keys = new Map([["name", "added"]]);
@@ -110,11 +118,11 @@ function drawAddition(draw: Draw, current: Json, { steps, path }: Position): Edi
 }
 
 function drawChange(draw: Draw, current: Json, position: Position): Edit | undefined {
-  const { steps, path, isItem, depth } = position;
+  const { steps, path, isKeyedItem, depth } = position;
   const roll = draw(fc.nat, { max: 9 });
   if (depth === 0 || (childSteps(current, position).length > 0 && roll > 2)) return undefined;
   if (roll === 2) return { steps, path, live: undefined };
-  const live = isItem
+  const live = isKeyedItem
     ? { name: valueAt(current, "name") ?? "", v: drawLiveValue(draw) }
     : drawLiveValue(draw);
   return { steps, path, live };
@@ -124,16 +132,16 @@ function drawChange(draw: Draw, current: Json, position: Position): Edit | undef
  * The keys or indexes below a value that can be edited. A list item's name is excluded, because it
  * identifies the item.
  */
-function childSteps(current: Json, { isItem }: Position): readonly Step[] {
+function childSteps(current: Json, { isKeyedItem }: Position): readonly Step[] {
   if (!isJsonObject(current)) return namedItemIndexes(current);
-  return Object.keys(current).filter((key) => !isItem || key !== "name");
+  return Object.keys(current).filter((key) => !isKeyedItem || key !== "name");
 }
 
-function field(name: string): PathElement {
+function fieldElement(name: string): PathElement {
   return { kind: "field", name };
 }
 
-function itemOf(list: Json, index: number): PathElement {
+function itemElement(list: Json, index: number): PathElement {
   return { kind: "key", keys: new Map([["name", valueAt(list, index, "name") ?? ""]]) };
 }
 

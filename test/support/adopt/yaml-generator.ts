@@ -17,9 +17,9 @@ export function drawYaml(draw: Draw): string {
     fc.constantFrom("---\n", "--- # next\n# \tcomment\n", "\n---\n\n", "...\n---\n"),
   );
   const text = prefix + documents.join(separator);
-  const trimmedText = chance(draw, 5) ? text.trimEnd() : text;
-  const withLineEndings = chance(draw, 4) ? trimmedText.replaceAll("\n", "\r\n") : trimmedText;
-  return chance(draw, 8) ? `\uFEFF${withLineEndings}` : withLineEndings;
+  const trimmedText = oneIn(draw, 5) ? text.trimEnd() : text;
+  const withLineEndings = oneIn(draw, 4) ? trimmedText.replaceAll("\n", "\r\n") : trimmedText;
+  return oneIn(draw, 8) ? `\uFEFF${withLineEndings}` : withLineEndings;
 }
 
 interface GeneratorState {
@@ -43,7 +43,7 @@ function drawDocument(draw: Draw, index: number): string {
   const state: GeneratorState = {
     draw,
     anchors: [],
-    dashIndent: chance(draw, 2) ? 2 : 0,
+    dashIndent: oneIn(draw, 2) ? 2 : 0,
     indent: draw(() => fc.constantFrom(2, 2, 4)),
     anchorCount: 0,
   };
@@ -52,12 +52,12 @@ function drawDocument(draw: Draw, index: number): string {
     "kind: Gadget # its kind",
     "metadata:",
     `  name: gadget-${String(index)}`,
-    ...(chance(draw, 2) ? ["  labels: {app: web, 'tier': \"1\"}"] : []),
+    ...(oneIn(draw, 2) ? ["  labels: {app: web, 'tier': \"1\"}"] : []),
     ...drawCommentLines(state),
     "spec:",
     ...indentLines(mapLines(state, 3), state.indent),
   ];
-  if (!chance(draw, 6)) return `${object.join("\n")}\n`;
+  if (!oneIn(draw, 6)) return `${object.join("\n")}\n`;
   const [first = "", ...otherLines] = object;
   const list = [
     "apiVersion: v1",
@@ -70,7 +70,7 @@ function drawDocument(draw: Draw, index: number): string {
 }
 
 /** Returns true once in `outOf` draws. */
-function chance(draw: Draw, outOf: number): boolean {
+function oneIn(draw: Draw, outOf: number): boolean {
   return draw(fc.nat, { max: outOf - 1 }) === 0;
 }
 
@@ -106,10 +106,10 @@ function drawKeys({ draw }: GeneratorState): readonly string[] {
 
 function mapLines(state: GeneratorState, depth: number): readonly string[] {
   const mergeAnchor = state.anchors.findLast(({ isMap }) => isMap);
-  const first =
-    mergeAnchor !== undefined && chance(state.draw, 3) ? [`<<: *${mergeAnchor.name}`] : [];
+  const mergeLines =
+    mergeAnchor !== undefined && oneIn(state.draw, 3) ? [`<<: *${mergeAnchor.name}`] : [];
   return [
-    ...first,
+    ...mergeLines,
     ...drawKeys(state).flatMap((key) => [
       ...drawCommentLines(state),
       ...memberLines(state, key, depth),
@@ -134,7 +134,7 @@ function listLines(state: GeneratorState, depth: number): readonly string[] {
     if (!isKeyed) {
       return [...drawCommentLines(state), `- ${drawScalar(state)}${drawTrailingComment(state)}`];
     }
-    const otherLines = chance(state.draw, 4) ? [] : mapLines(state, depth - 1);
+    const otherLines = oneIn(state.draw, 4) ? [] : mapLines(state, depth - 1);
     const linesWithoutMerge = otherLines.filter((line) => !line.startsWith("<<"));
     return [
       ...drawCommentLines(state),
@@ -147,15 +147,15 @@ function listLines(state: GeneratorState, depth: number): readonly string[] {
 function drawValue(state: GeneratorState, depth: number): YamlValue {
   const { draw } = state;
   const roll = draw(fc.nat, { max: depth > 0 ? 11 : 6 });
-  const alias = state.anchors.at(-1);
-  if (roll === 0 && alias !== undefined) return inline(`*${alias.name}`);
-  const name = chance(draw, 5) ? `x${String(state.anchorCount++)}` : undefined;
+  const latestAnchor = state.anchors.at(-1);
+  if (roll === 0 && latestAnchor !== undefined) return inline(`*${latestAnchor.name}`);
+  const anchorName = oneIn(draw, 5) ? `x${String(state.anchorCount++)}` : undefined;
   const value = drawUnanchoredValue(state, roll, depth);
-  if (name === undefined) return value;
+  if (anchorName === undefined) return value;
   const isMap =
     value.inlineText.startsWith("{") || (value.inlineText === "" && !value.isList && roll > 6);
-  state.anchors.push({ name, isMap });
-  return { ...value, inlineText: `&${name} ${value.inlineText}`.trimEnd() };
+  state.anchors.push({ name: anchorName, isMap });
+  return { ...value, inlineText: `&${anchorName} ${value.inlineText}`.trimEnd() };
 }
 
 /**
@@ -213,7 +213,7 @@ function drawFlow(state: GeneratorState, depth: number): string {
   const pad = draw(() => fc.constantFrom("", " "));
   const count = draw(fc.nat, { max: 3 });
   const values = Array.from({ length: count }, () =>
-    depth > 0 && chance(draw, 4) ? drawFlow(state, depth - 1) : drawScalar(state),
+    depth > 0 && oneIn(draw, 4) ? drawFlow(state, depth - 1) : drawScalar(state),
   );
   if (count === 0) return draw(() => fc.constantFrom("{}", "[]", "{ }", "[ ]"));
   if (draw(fc.boolean)) return `[${pad}${values.join(", ")}${pad}]`;

@@ -2,12 +2,13 @@ import type { JsonObject } from "../../../src/core/model/object/json.ts";
 
 export const REPOSITORY_URL = "https://git.example/team/prod";
 
-export function git(keys: JsonObject): JsonObject {
-  return { git: { repoURL: REPOSITORY_URL, revision: "HEAD", ...keys } };
+/** An ApplicationSet's Git generator. `folders`, `list`, `matrix` and `merge` build generators too. */
+export function git(fields: JsonObject): JsonObject {
+  return { git: { repoURL: REPOSITORY_URL, revision: "HEAD", ...fields } };
 }
 
-export function folders(path: string, keys: JsonObject = {}): JsonObject {
-  return git({ directories: [{ path }], ...keys });
+export function folders(path: string, fields: JsonObject = {}): JsonObject {
+  return git({ directories: [{ path }], ...fields });
 }
 
 export function list(...elements: readonly JsonObject[]): JsonObject {

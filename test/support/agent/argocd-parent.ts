@@ -40,8 +40,8 @@ export function application(
 }
 
 /**
- * A fake of Helm and kustomize. It renders the ConfigMap `built`, whose value lists the render's
- * inputs.
+ * A fake of Helm and kustomize. It renders the ConfigMap `built`, whose `data.x` lists the
+ * render's inputs.
  */
 const BUILD_RENDERER: Renderer = {
   markers: ["Chart.yaml", "kustomization.yaml"],
@@ -79,7 +79,7 @@ export async function runArgoParent(
     problemsOf: (name: string) =>
       agent.configOf(name)?.parent?.invalid?.problems.map(({ what }) => what),
     statusText: (name: string) => JSON.stringify(agent.statusOf(name)),
-    /** The value of each ConfigMap in `shop`, by name. */
+    /** The `data.x` of each ConfigMap in the namespace `shop`, by name. */
     values: () =>
       Object.fromEntries(
         [...agent.cluster.objects.values()]

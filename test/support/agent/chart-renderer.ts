@@ -13,9 +13,9 @@ export const CHART_RENDERER: Renderer = {
   markers: ["Chart.yaml"],
   async prepare({ path, published }, { entries, helm, source }) {
     const { addedTemplate, valuesFolder = "." } = published ?? {};
-    const paths = helm.valuesFiles.map((each) => valuesPath(valuesFolder, each));
+    const valuesPaths = helm.valuesFiles.map((each) => valuesPath(valuesFolder, each));
     const values = { x: "default" };
-    for (const { oid } of (await entries()).filter((each) => paths.includes(each.path))) {
+    for (const { oid } of (await entries()).filter((each) => valuesPaths.includes(each.path))) {
       Object.assign(values, parse(Buffer.from(await source.readBytes(oid)).toString()));
     }
     Object.assign(values, helm.values);
@@ -28,7 +28,7 @@ export const CHART_RENDERER: Renderer = {
     ];
     return {
       key: JSON.stringify(templates),
-      accessedPaths: new Set(paths),
+      accessedPaths: new Set(valuesPaths),
       run: async () =>
         templates.map((each) => ({
           ...each,

@@ -22,9 +22,9 @@ export async function runFailingParent(
   const { cluster, hooks } = manager;
   const forge = new FakePullRequests({ url: "https://git.example/team/prod", branch: "main" });
   const rejected = new Set(["bad", "worse", "2.0.0"]);
-  const apply = cluster.apply.bind(cluster);
+  const originalApply = cluster.apply.bind(cluster);
   cluster.apply = async (request) => {
-    if (!rejected.has(textAt(request.body, "data", "x") ?? "")) return apply(request);
+    if (!rejected.has(textAt(request.body, "data", "x") ?? "")) return originalApply(request);
     throw new ClusterError("invalid", "x is not allowed");
   };
   const notifications: Notification[] = [];
@@ -57,6 +57,7 @@ export async function runFailingParent(
     pulls: () => [...forge.branches.values()].flatMap(({ pulls }) => pulls),
     /** The file changes on the branch of the newest pull request. */
     proposed: () => Object.fromEntries([...forge.branches.values()].at(-1)?.branchTip?.files ?? []),
+    /** The live `data.x` of a ConfigMap, given as `namespace/name`. */
     valueOf: (id: string) => textAt(cluster.objects.get(keyFrom(`ConfigMap/${id}`)), "data", "x"),
   };
 }

@@ -30,8 +30,8 @@ import { applyJsonPatch, applyObject, isOutdated } from "./server-side-apply.ts"
 
 /**
  * An in-memory cluster. Each request is recorded as a line (`apply ConfigMap/shop/a`, `dry-run …`,
- * `patch …`, `read …`, `list Pod`, `probe …`, `event Held …`). `onRequest` runs before the
- * response, and may throw an API error or change the cluster.
+ * `patch …`, `read …`, `list Pod`, `event Held …`, and `probe …` for a dry-run create). `onRequest`
+ * runs before the response, and may throw an API error or change the cluster.
  */
 export class FakeCluster implements ClusterPort {
   readonly objects = new Map<ObjectKey, JsonObject>();
@@ -259,10 +259,11 @@ export class FakeCluster implements ClusterPort {
   }
 
   #notifyStateChange(): void {
-    for (const watch of this.#watches) watch.checkState();
+    for (const watch of this.#watches) watch.relistIfStateChanged();
   }
 }
 
+/** A set that calls `onChange` after each change. */
 class ObservedSet extends Set<string> {
   readonly #onChange: () => void;
 
@@ -308,12 +309,12 @@ class FakeWatch implements ResourceWatch {
   constructor(selection: Selection, cluster: FakeCluster, onChange: WatchHandler) {
     this.selection = selection;
     this.#cluster = cluster;
-    this.checkState();
+    this.relistIfStateChanged();
     this.#onChange = onChange;
   }
 
   state(): WatchState {
-    const kind = this.#kind();
+    const kind = this.#stateKind();
     const code = kind === "unreadable" ? this.#cluster.listErrorCode : undefined;
     return {
       kind,
@@ -331,7 +332,7 @@ class FakeWatch implements ResourceWatch {
     for (const key of this.#refresh()) this.#onChange?.(key);
   }
 
-  checkState(): void {
+  relistIfStateChanged(): void {
     const { kind, reason } = this.state();
     if (this.#lastStateKey === kind + reason) return;
     this.#lastStateKey = kind + reason;
@@ -348,7 +349,7 @@ class FakeWatch implements ResourceWatch {
     this.#onChange = undefined;
   }
 
-  #kind(): WatchState["kind"] {
+  #stateKind(): WatchState["kind"] {
     const group = this.selection.apiVersion.split("/").slice(0, -1).join("/");
     const key = kindKey({ group, kind: this.selection.kind });
     if (this.#cluster.isListing) return "syncing";
@@ -361,10 +362,10 @@ class FakeWatch implements ResourceWatch {
    * its last known objects.
    */
   #refresh(): readonly ObjectKey[] {
-    if (this.#kind() === "unreadable") return [];
+    if (this.#stateKind() === "unreadable") return [];
     this.#resourceVersion = newestResourceVersion(this.#cluster.objects.values());
     const objects =
-      this.#kind() === "not-served" ? new Map() : this.#cluster.select(this.selection);
+      this.#stateKind() === "not-served" ? new Map() : this.#cluster.select(this.selection);
     if (this.selection.kind === "Job") {
       for (const [key, job] of this.#objects) {
         if (!objects.has(key)) this.#deletedJobs.set(key, job);

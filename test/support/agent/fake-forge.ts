@@ -28,6 +28,7 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   readonly labels: string[] = [];
   /** The latest commit on the pull request's branch. */
   branchTip: (ProposalChange & ProposalTip) | undefined;
+  /** While set, every request fails with this error. */
   error: ForgeError | undefined;
   /** Called before each request. */
   onRequest: (name: string) => void | Promise<void> = () => undefined;
@@ -36,8 +37,8 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
   #commitCount = 0;
 
   /**
-   * @param source The repository whose tip a rebuild must be based on. Without it, any base is
-   * accepted.
+   * @param source The repository whose tip must be the base when `rebuild` replaces the branch's
+   * commit. Without it, any base is accepted.
    */
   constructor(source?: FakeSource) {
     this.#source = source;
@@ -113,9 +114,8 @@ export class FakeForge implements ForgePort, ProposalBranchPort {
     await this.#recordRequest("rebuild");
     const { branchTip } = this;
     const { tip = change.base } = this.#source ?? {};
-    const hasMoved = change.base !== tip || change.expected !== branchTip?.commit;
-    // `lost-race` means that a concurrent push won the race.
-    if (hasMoved) return { kind: "lost-race" };
+    const hasConcurrentPush = change.base !== tip || change.expected !== branchTip?.commit;
+    if (hasConcurrentPush) return { kind: "lost-race" };
     const isSame =
       branchTip?.base === change.base &&
       serializeFiles(branchTip.files) === serializeFiles(change.files);

@@ -18,7 +18,7 @@ export function findFakeKinds(
   const labelledObjects = [...cluster.objects.values()].filter((each) =>
     isSelected(each, labelSelector),
   );
-  const kindsWithMembers = [
+  const kindsWithLabelledObjects = [
     ...new Set(labelledObjects.map((object) => kindKey(idOf(object)))),
   ].toSorted();
   const unlistableKinds = [...cluster.unlistableKinds].filter(isInGroup).toSorted();
@@ -27,7 +27,7 @@ export function findFakeKinds(
     .filter(isInGroup);
   const isForbidden = cluster.listErrorCode === "forbidden";
   return {
-    kinds: kindsWithMembers.filter(
+    kinds: kindsWithLabelledObjects.filter(
       (kind) =>
         isInGroup(kind) &&
         !cluster.unlistableKinds.has(kind) &&

@@ -13,7 +13,7 @@ import { digest } from "../plan/snapshot-builder.ts";
 import { FakeSource } from "./fake-source.ts";
 import { openFakeStack } from "./fake-stack.ts";
 
-/** Stacks by name. Each reads the repository `repository`, which defaults to its name. */
+/** Stacks by name. `repository` names the fake repository that a stack reads, by default the stack's name. */
 export type Stacks = Readonly<Record<string, JsonObject & { readonly repository?: string }>>;
 
 function parseStacks(stacks: Stacks): readonly StackConfig[] {
@@ -51,7 +51,12 @@ export function runFakeManager(
   const heldLeases = new Set<string>();
   /** The Leases that another replica holds. */
   const foreignLeases = new Set<string>();
+  /** The callbacks of the active cron schedules. */
   const schedules = new Set<() => void>();
+  /**
+   * The `group` of each heartbeat, which identifies the replica's set of stacks. `undefined` when the
+   * replica removes its heartbeat.
+   */
   const heartbeatGroups: (string | undefined)[] = [];
   /** Callbacks and ports that a test can set before the stacks start. */
   const hooks: {
@@ -69,6 +74,7 @@ export function runFakeManager(
   }
 
   const lease: LeasePort = {
+    // The id of this replica, which sees no other replica's heartbeat.
     replicaId: "only",
     async hold(name, mayAcquire) {
       if (foreignLeases.has(name)) {

@@ -60,16 +60,13 @@ export class FakePullRequests implements PullRequestPorts {
   }
 
   /** Replaces a pull request's number in its `FakeForge` by its number among all branches. */
-  #withGlobalNumber<Found extends object>(
-    head: string,
-    found: Found | undefined,
-  ): Found | undefined {
-    return found && { ...found, number: this.#forgesByPullNumber.indexOf(this.branchOf(head)) + 1 };
+  #withGlobalNumber<Pull extends object>(head: string, pull: Pull | undefined): Pull | undefined {
+    return pull && { ...pull, number: this.#forgesByPullNumber.indexOf(this.branchOf(head)) + 1 };
   }
 
   #forgeOfPull(number: number): FakeForge {
-    const branch = this.#forgesByPullNumber[number - 1];
-    if (branch === undefined) throw new Error(`no pull request ${number}`);
-    return branch;
+    const forge = this.#forgesByPullNumber[number - 1];
+    if (forge === undefined) throw new Error(`no pull request ${number}`);
+    return forge;
   }
 }

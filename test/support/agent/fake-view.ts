@@ -1,7 +1,7 @@
 import type { LiveView } from "../../../src/agent/manager/live-view.ts";
 import type { PageDocument } from "../../../src/core/report/page-document.ts";
 
-/** A live view whose document the test sets. */
+/** A fake of the status page's data source. The test sets its document. */
 export interface FakeView {
   readonly view: LiveView;
   readonly setDocument: (next: PageDocument) => void;

@@ -10,7 +10,7 @@ export function stateText(cluster: FakeCluster, stack: string, key: string): str
   return textAt(live, "data", key) ?? "";
 }
 
-/** Sets a key of a stack's state ConfigMap, as a command would. */
+/** Sets a key of a stack's state ConfigMap, as a `lockstep` command would. */
 export function setStateText(cluster: FakeCluster, stack: string, key: string, text: string): void {
   const live = cluster.objects.get(keyFrom(`ConfigMap/agents/lockstep-${stack}`));
   const { labels = {}, annotations = {}, name = "" } = objectAt(live, "metadata") ?? {};

@@ -58,8 +58,9 @@ export async function runPreviewedParent(
     },
   };
   const { log } = agent.stackOf("prod").setup.ports;
-  /** For each render of a preview, the stack's name and the rendered file's path. */
+  /** The stack's name for each render of a preview. */
   const rendered: string[] = [];
+  /** The path of the file for each of those renders. */
   const renderedFiles: string[] = [];
   const ports = {
     localStacks: agent.registry,
@@ -80,6 +81,7 @@ export async function runPreviewedParent(
         },
       })),
   };
+  // Any warning or error fails the test.
   log.warn = log.error = (message) => expect.soft(message).toBe("");
   function openPublisher(): PreviewPublisher {
     const repositories = new PreviewRepositories();
@@ -126,6 +128,7 @@ export async function runPreviewedParent(
       const headCommit = source.commit(
         Object.fromEntries(headFiles.filter(([, text]) => text !== null)),
       );
+      // The pull request's commit must not become the tip of the branch.
       source.tip = tip;
       agent.cluster.requests.length = 0;
       pulls.push({ number: 1, headCommit });

@@ -60,13 +60,13 @@ export async function publishAllReverted(
 /** Restarts the agent on the same cluster, repository and forge. */
 export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
   const { reconciler } = fake;
-  for (const part of [
+  for (const component of [
     reconciler.pullRequests,
     reconciler.reports,
     reconciler.commitStatuses,
     reconciler.recorder,
   ]) {
-    part.stop();
+    component.stop();
   }
   fake.forge.onRequest = () => undefined;
   const restartedStack = openFakeStack({ config: PROPOSAL_CONFIG, reuseFrom: fake });
@@ -75,7 +75,7 @@ export async function restartAgent(fake: FakeStack): Promise<FakeStack> {
   return restartedStack;
 }
 
-/** Publishes these drifts as observed, and waits for the pull request. */
+/** Publishes these drifts as observed (found, but not reverted), and waits for the pull request. */
 export async function publishObserved(
   { reconciler }: FakeStack,
   ...drifts: readonly ProposedDrift[]

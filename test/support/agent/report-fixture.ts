@@ -15,8 +15,8 @@ export function revertedDrifts(...names: readonly string[]): readonly DriftStatu
 }
 
 /**
- * Summarizes the stored report as `<found or none>: <name> <state>, …`, such as `found: a reverted,
- * b open`.
+ * Summarizes the stored report as `found: a reverted, b open`: whether the last pass found drift
+ * (`found` or `none`), then the object name and state of each entry.
  */
 export function summarizeStoredReport(reportBranch: FakeReportBranch): string {
   const report = parseReport(JSON.parse(reportBranch.files.get(JSON_FILE) ?? "null"));

@@ -10,7 +10,7 @@ export interface RunningStack {
   /** The status after each pass. */
   readonly statuses: StackStatus[];
   /**
-   * Each change of the Lease's holder: another agent's name, or `none` once this process holds it.
+   * The other agent that holds the Lease, recorded at each change. `none` means that no other agent does.
    */
   readonly holders: string[];
   /** Fires the cron schedule. */

@@ -38,16 +38,21 @@ export function applyObject(
 export function replaceObject(live: JsonObject | undefined, config: JsonObject): JsonObject {
   const { apiVersion = "", kind = "", metadata: _, ...content } = config;
   const configMetadata = objectAt(withoutManagedFields(config), "metadata") ?? {};
-  const { resourceVersion: _old, ...identity } =
+  const { resourceVersion: _old, ...existingMetadata } =
     objectAt(live ?? newObject(config), "metadata") ?? {};
-  const metadata = { ...identity, ...configMetadata };
-  const { resourceVersion: __, ...before } = objectAt(live ?? {}, "metadata") ?? {};
+  const metadata = { ...existingMetadata, ...configMetadata };
+  const { resourceVersion: __, ...liveMetadata } = objectAt(live ?? {}, "metadata") ?? {};
   const isSame =
     live !== undefined &&
-    isJsonEqual({ ...live, metadata: before }, { apiVersion, kind, ...content, metadata });
+    isJsonEqual({ ...live, metadata: liveMetadata }, { apiVersion, kind, ...content, metadata });
   return isSame
     ? live
-    : { apiVersion, kind, ...content, metadata: { ...metadata, resourceVersion: nextVersion() } };
+    : {
+        apiVersion,
+        kind,
+        ...content,
+        metadata: { ...metadata, resourceVersion: nextResourceVersion() },
+      };
 }
 
 /** Models a merge patch by a manager. `null` removes a field. It cannot write the status. */
@@ -64,7 +69,7 @@ export function editObject(live: JsonObject, manager: string, patch: JsonObject)
 /** The last resourceVersion issued. All objects share this counter. */
 let lastResourceVersion = 100;
 
-function nextVersion(): string {
+function nextResourceVersion(): string {
   lastResourceVersion += 1;
   return String(lastResourceVersion);
 }
@@ -78,7 +83,7 @@ function newObject(config: JsonObject): JsonObject {
     metadata: {
       name,
       ...(namespace === undefined ? {} : { namespace }),
-      uid: `uid-${name}-${nextVersion()}`,
+      uid: `uid-${name}-${nextResourceVersion()}`,
       generation: 0,
     },
   };
@@ -88,14 +93,17 @@ function newObject(config: JsonObject): JsonObject {
 function ownableFields(object: JsonObject): JsonObject {
   const { apiVersion: _, kind: __, status: ___, metadata: ____, ...content } = object;
   const metadata = objectAt(object, "metadata") ?? {};
-  const keptFields = ["labels", "annotations"].flatMap((key) => {
+  const labelsAndAnnotations = ["labels", "annotations"].flatMap((key) => {
     const value = valueAt(metadata, key);
     return value === undefined ? [] : [[key, value] as const];
   });
-  const managedFields = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
-  return { ...content, metadata: { ...Object.fromEntries(keptFields), managedFields } };
+  const managedFields = listAt(metadata, "managedFields").filter(
+    (each) => !isSubresourceEntry(each),
+  );
+  return { ...content, metadata: { ...Object.fromEntries(labelsAndAnnotations), managedFields } };
 }
 
+/** Removes `managedFields` and `resourceVersion`. */
 function withoutManagedFields(ownablePart: JsonObject): JsonObject {
   const {
     managedFields: _,
@@ -110,16 +118,16 @@ function buildStoredObject(
   after: JsonObject,
   { isNew }: { readonly isNew: boolean },
 ): JsonObject {
-  const { labels: _, annotations: __, ...identity } = objectAt(before, "metadata") ?? {};
+  const { labels: _, annotations: __, ...serverMetadata } = objectAt(before, "metadata") ?? {};
   const { metadata: ___, ...content } = after;
   const { apiVersion = "", kind = "", status } = before;
-  const keptFields = objectAt(withoutManagedFields(after), "metadata");
-  const metadata = { ...identity, ...keptFields, ...managedFieldsOf(before, after) };
+  const writtenMetadata = objectAt(withoutManagedFields(after), "metadata");
+  const metadata = { ...serverMetadata, ...writtenMetadata, ...managedFieldsOf(before, after) };
   const body = { apiVersion, kind, ...content, ...(status === undefined ? {} : { status }) };
   if (!isNew && isJsonEqual({ ...body, metadata }, before)) return before;
   const hasSpecChanged = isNew || !isJsonEqual(valueAt(before, "spec"), valueAt(content, "spec"));
   const generation = (generationOf(before) ?? 1) + (hasSpecChanged ? 1 : 0);
-  return { ...body, metadata: { ...metadata, generation, resourceVersion: nextVersion() } };
+  return { ...body, metadata: { ...metadata, generation, resourceVersion: nextResourceVersion() } };
 }
 
 /**
@@ -132,15 +140,15 @@ function managedFieldsOf(before: JsonObject, after: JsonObject): JsonObject {
     apiVersion: before["apiVersion"] ?? "",
     time: "2026-01-01T00:00:00Z",
   }));
-  const otherEntries = listAt(before, "metadata", "managedFields").filter(isOfSubresource);
+  const subresourceEntries = listAt(before, "metadata", "managedFields").filter(isSubresourceEntry);
   const resourceVersion = resourceVersionOf(before);
   return {
     ...(resourceVersion === "" ? {} : { resourceVersion }),
-    managedFields: [...datedEntries, ...otherEntries],
+    managedFields: [...datedEntries, ...subresourceEntries],
   };
 }
 
-function isOfSubresource(entry: Json): boolean {
+function isSubresourceEntry(entry: Json): boolean {
   return textAt(entry, "subresource") !== undefined;
 }
 
@@ -148,11 +156,11 @@ function mergePatch(value: JsonObject, patch: JsonObject): JsonObject {
   const removedKeys = new Set(Object.keys(patch).filter((key) => patch[key] === null));
   const keptFields = Object.entries(value).filter(([key]) => !removedKeys.has(key));
   const patchedEntries = Object.entries(patch).flatMap(
-    ([key, part]): (readonly [string, Json])[] => {
-      if (part === null) return [];
+    ([key, patchValue]): (readonly [string, Json])[] => {
+      if (patchValue === null) return [];
       const currentValue = valueAt(value, key);
-      const isMerged = isJsonObject(part) && isJsonObject(currentValue);
-      return [[key, isMerged ? mergePatch(currentValue, part) : part]];
+      const isMerged = isJsonObject(patchValue) && isJsonObject(currentValue);
+      return [[key, isMerged ? mergePatch(currentValue, patchValue) : patchValue]];
     },
   );
   return { ...Object.fromEntries(keptFields), ...Object.fromEntries(patchedEntries) };
@@ -172,14 +180,14 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
     },
     subresource: "status",
   };
-  const otherEntries = listAt(metadata, "managedFields").filter((each) => !isOfSubresource(each));
+  const mainEntries = listAt(metadata, "managedFields").filter((each) => !isSubresourceEntry(each));
   return {
     ...live,
     status,
     metadata: {
       ...metadata,
-      managedFields: [...otherEntries, entry],
-      resourceVersion: nextVersion(),
+      managedFields: [...mainEntries, entry],
+      resourceVersion: nextResourceVersion(),
     },
   };
 }
@@ -187,11 +195,11 @@ export function withStatus(live: JsonObject, status: JsonObject): JsonObject {
 /** The live object after a JSON patch. Throws if the patch is invalid for it. */
 export function applyJsonPatch(live: JsonObject, patch: readonly Operation[]): JsonObject {
   const patched = jsonPatch.applyPatch(live, [...patch], true, false).newDocument;
-  const keptFields = objectAt(patched, "metadata", "annotations") ?? {};
+  const remainingAnnotations = objectAt(patched, "metadata", "annotations") ?? {};
   const removedKeys = Object.keys(objectAt(live, "metadata", "annotations") ?? {}).filter(
-    (key) => !(key in keptFields),
+    (key) => !(key in remainingAnnotations),
   );
-  const metadata = { ...objectAt(patched, "metadata"), resourceVersion: nextVersion() };
+  const metadata = { ...objectAt(patched, "metadata"), resourceVersion: nextResourceVersion() };
   if (removedKeys.length === 0) return { ...patched, metadata };
   // The server also drops a removed field from managedFields, which `editObject` models.
   const annotations = objectAt(live, "metadata", "annotations") ?? {};

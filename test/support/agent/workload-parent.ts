@@ -90,8 +90,8 @@ export async function runWorkloadParent(...[files, settings]: Parameters<typeof 
     tagOf: (id: string) => tagOf(find(id)),
     setTag: async (id: string, tag: string) =>
       edit(id, { spec: { template: podTemplate(idOf(find(id)).name, tag) } }),
-    hotfix: async (id: string, text = "1h") =>
-      edit(id, { metadata: { annotations: { "lockstep.dev/hotfix": text } } }),
+    hotfix: async (id: string, annotationValue = "1h") =>
+      edit(id, { metadata: { annotations: { "lockstep.dev/hotfix": annotationValue } } }),
     /** Commits, and waits for longer than the progress deadline. */
     async deploy(changes: Parameters<typeof agent.push>[0]): Promise<string> {
       const commit = agent.commit(changes);

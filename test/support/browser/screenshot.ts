@@ -22,7 +22,7 @@ await writeFile(
 await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
 
 const agent = spawn(process.execPath, [join(ROOT, "dist/main.js"), "run"], { cwd: folder });
-const closed = once(agent, "close");
+const agentExited = once(agent, "close");
 let output = "";
 for (const stream of [agent.stdout, agent.stderr]) {
   stream.setEncoding("utf8").on("data", (text: string) => {
@@ -42,7 +42,7 @@ try {
   });
 } finally {
   agent.kill();
-  await Promise.all([closed, browser.close()]);
+  await Promise.all([agentExited, browser.close()]);
   await rm(folder, { recursive: true });
 }
 

@@ -37,7 +37,7 @@ export const FAMILY_FILES: Readonly<Record<string, string>> = {
 };
 
 /** A repository with `FAMILY_FILES`, and a configuration of their parent `prod` on the embedded cluster. */
-export async function openFamilyWorkspace(stack: JsonObject = {}) {
+export async function openFamilyWorkspace(parentSettings: JsonObject = {}) {
   const folder = await mkdtemp(join(tmpdir(), "lockstep-children-"));
   onTestFinished(async () => rm(folder, { recursive: true, force: true }));
   const repository = await makeRepository(join(folder, "repository.git"));
@@ -53,7 +53,7 @@ export async function openFamilyWorkspace(stack: JsonObject = {}) {
     const config = { cluster, agent: { page, probes }, stacks: [prod] };
     await writeFile(join(folder, "agent.config.yaml"), stringify(config));
   }
-  await configure(stack);
+  await configure(parentSettings);
   async function run(commandLine: string) {
     return lockstep(commandLine.split(" "), { folder });
   }

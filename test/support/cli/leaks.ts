@@ -15,7 +15,7 @@ const DIGEST_PREFIX_LENGTH = 12;
  */
 export function needlesOf(name: string, text: string): readonly Needle[] {
   const base64 = Buffer.from(text).toString("base64");
-  const forms: readonly (readonly [string, string])[] = [
+  const encodings: readonly (readonly [string, string])[] = [
     ["text", text.slice(0, PREFIX_LENGTH)],
     ["base64", base64.slice(0, PREFIX_LENGTH)],
     ["base64 of base64", Buffer.from(base64).toString("base64").slice(0, PREFIX_LENGTH)],
@@ -35,7 +35,7 @@ export function needlesOf(name: string, text: string): readonly Needle[] {
     ...digestsOf(text).map(([what, digest]) => [`${what} of text`, digest] as const),
     ...digestsOf(base64).map(([what, digest]) => [`${what} of base64`, digest] as const),
   ];
-  return forms.map(([what, form]) => ({ what: `${name}: ${what}`, text: form }));
+  return encodings.map(([what, encoded]) => ({ what: `${name}: ${what}`, text: encoded }));
 }
 
 /** The unkeyed digests of a whole text, such as the JSON of a Secret's `data`. */

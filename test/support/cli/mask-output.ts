@@ -1,5 +1,5 @@
 /** The alphabet of generated names, which has no vowels and no digits that look like letters. */
-const RANDOM = "[bcdfghjklmnpqrstvwxz2456789]";
+const NAME_CHARACTER = "[bcdfghjklmnpqrstvwxz2456789]";
 
 /** kubectl's own log lines, which contain its process id. */
 const LOG_LINES = /^[EIW]\d{4} \d\d:.*\n/gm;
@@ -16,9 +16,9 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [/(?<=resource version to be \d+, was )\d+/g, "VERSION"],
   [/(?<name>kubectl-edit-|LIVE-|MERGED-)\d+/g, "$<name>RANDOM"],
   [/(?<name>(?:template|revision)-hash"?[=:] ?"?)[\w-]+/g, "$<name>HASH"],
-  [new RegExp(`-${RANDOM}{8,10}-${RANDOM}{5}(?![\\w-])`, "g"), "-HASH-RANDOM"],
-  [new RegExp(`-${RANDOM}{8,10}(?![\\w-])`, "g"), "-HASH"],
-  [new RegExp(`-${RANDOM}{5}(?![\\w-])`, "g"), "-RANDOM"],
+  [new RegExp(`-${NAME_CHARACTER}{8,10}-${NAME_CHARACTER}{5}(?![\\w-])`, "g"), "-HASH-RANDOM"],
+  [new RegExp(`-${NAME_CHARACTER}{8,10}(?![\\w-])`, "g"), "-HASH"],
+  [new RegExp(`-${NAME_CHARACTER}{5}(?![\\w-])`, "g"), "-RANDOM"],
   [/(?<=https:\/\/)(?:\d+\.){3}\d+:\d+/g, "ADDRESS"],
   [/(?<![\d.])(?:\d+\.){3}\d+(?![\d.])/g, "IP"],
   [/(?<=\d:)3[0-2]\d{3}(?=\/)/g, "PORT"],
@@ -32,13 +32,16 @@ const MASKS: readonly (readonly [RegExp, string])[] = [
   [/[ \t]+$/gm, ""],
 ];
 
-/** Hides what differs from run to run: ages, times, uids, versions, random names, addresses and the width of columns. */
-export function maskOutput(text: string, names: ReadonlyMap<string, string>): string {
+/**
+ * Hides what differs from run to run: ages, times, uids, versions, random names, addresses and the
+ * width of columns. Each name in `placeholdersByName` is also replaced.
+ */
+export function maskOutput(text: string, placeholdersByName: ReadonlyMap<string, string>): string {
   const masked = MASKS.reduce(
     (result, [pattern, mask]) => result.replace(pattern, mask),
     text.replace(LOG_LINES, ""),
   );
-  return [...names].reduce((result, [name, placeholder]) => {
+  return [...placeholdersByName].reduce((result, [name, placeholder]) => {
     // Skips the name where it is an ordinary word, as in "the embedded cluster".
     return result.replaceAll(
       new RegExp(`(?<![\\w.-])${name}(?![\\w.-]| in | cluster )`, "g"),

@@ -51,12 +51,12 @@ function createContext(
   function write(text: string): void {
     output.stderr += text;
   }
-  const base = { ...readEnvironment({}), token: undefined, clock: createSystemClock() };
+  const environment = { ...readEnvironment({}), token: undefined, clock: createSystemClock() };
   const sources = new SourcePool();
   const context: Partial<CommandContext> = {
     openSource(config, stack, preview = {}) {
       onOpenSource?.(stack.name);
-      const options = resolveSourceOptions({ config, stack, configFolder }, base);
+      const options = resolveSourceOptions({ config, stack, configFolder }, environment);
       return openPinned(stack, preview, (own) =>
         sources.openForPreview(stack.source, options, own),
       );
@@ -64,7 +64,7 @@ function createContext(
     readConfig: readConfigFile,
     openFolder,
     openRenderers: (config, stack) =>
-      openRenderers(stack, resolveSourceOptions({ config, stack, configFolder }, base), {}),
+      openRenderers(stack, resolveSourceOptions({ config, stack, configFolder }, environment), {}),
     log: createLog({ level: "info", format: "json", write }),
     stdout: (text) => {
       output.stdout += text;

@@ -5,7 +5,7 @@ import { onTestFinished } from "vitest";
 /** The built program. */
 export const MAIN = join(import.meta.dirname, "../../../dist/main.js");
 const TIMEOUT_MS = 110_000;
-/** The process ends before optimized code pays off. Not optimizing saves a fifth of its CPU time. */
+/** Turning off V8's optimizer saves a fifth of the CPU time of such a short-lived process. */
 const V8_FLAGS = ["--no-opt"];
 
 export interface LockstepOptions {

@@ -58,6 +58,7 @@ export async function openSwitchOver(tool: "flux" | "argocd", allowHosts: readon
     }
   }
 
+  /** Applies the output of `lockstep install`, and runs the agent as its service account. */
   async function start(): Promise<void> {
     const install = await lockstep(["install", "--image", "registry.example/lockstep:1"], options);
     expect(install).toMatchObject({ code: 0 });

@@ -28,9 +28,9 @@ export async function denyForbiddenConfigMaps(namespace: string): Promise<void> 
   });
 }
 
-/** Rejects downgrades of Elasticsearch in the namespace of `es`, which must exist. */
-export async function denyDowngrades(es: ObjectAddress): Promise<void> {
-  await denyByPolicy(es.namespace ?? "", {
+/** Rejects downgrades of Elasticsearch in the namespace of `elasticsearch`, which must exist. */
+export async function denyDowngrades(elasticsearch: ObjectAddress): Promise<void> {
+  await denyByPolicy(elasticsearch.namespace ?? "", {
     rule: {
       apiGroups: ["elasticsearch.k8s.elastic.co"],
       apiVersions: ["v1"],
@@ -40,7 +40,7 @@ export async function denyDowngrades(es: ObjectAddress): Promise<void> {
     expression: "object.spec.version >= oldObject.spec.version",
     probe: async () => {
       const merge = { spec: { version: "0.0.1" } };
-      await admin().patch(es, { merge }, { as: "policy-probe", isDryRun: true });
+      await admin().patch(elasticsearch, { merge }, { as: "policy-probe", isDryRun: true });
     },
   });
 }

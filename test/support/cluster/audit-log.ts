@@ -50,7 +50,7 @@ export function summarizeEntry(entry: AuditEntry): string {
   return `${entry.verb} ${object}${entry.isDryRun ? " dry-run" : ""} ${entry.code}`;
 }
 
-/** Whether this is the node's final delete of a stopped pod. A busy node may repeat it. */
+/** Whether kwok, which simulates the nodes, deletes a stopped pod. Under load it may repeat the delete. */
 export function isFinalPodDelete(entry: AuditEntry): boolean {
   return (
     entry.verb === "delete" &&

@@ -46,7 +46,7 @@ export function managersOf(object: JsonObject): readonly string[] {
   );
 }
 
-/** Sorted names, without the ConfigMap that every namespace has. */
+/** Sorted names, without `kube-root-ca.crt`, which every namespace has. */
 export function namesIn(watch: ResourceWatch): readonly string[] {
   return [...watch.state().objects.values()]
     .map((object) => textAt(object, "metadata", "name") ?? "")

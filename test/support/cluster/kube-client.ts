@@ -59,8 +59,8 @@ export class KubeError extends Error {
   }
 }
 
-const BUSY_TRIES_MAX = 20;
-const BUSY_WAIT_MS = 250;
+const THROTTLED_TRIES_MAX = 20;
+const THROTTLED_WAIT_MS = 250;
 
 const PATCH_TYPES = {
   apply: "application/apply-patch+yaml",
@@ -76,13 +76,13 @@ const PATCH_TYPES = {
 export class KubeClient {
   readonly address: KubeAddress;
   readonly #userAgent: string;
-  readonly #agent: Agent;
-  readonly #resources = new Map<string, Promise<readonly Json[]>>();
+  readonly #dispatcher: Agent;
+  readonly #resourcesByApiVersion = new Map<string, Promise<readonly Json[]>>();
 
   constructor(address: KubeAddress, userAgent = "test-actor/1") {
     this.address = address;
     this.#userAgent = userAgent;
-    this.#agent = new Agent({ connect: { ca: address.ca }, connections: 8 });
+    this.#dispatcher = new Agent({ connect: { ca: address.ca }, connections: 8 });
   }
 
   async get(target: ObjectAddress): Promise<JsonObject> {
@@ -152,10 +152,10 @@ export class KubeClient {
    * server returns for a kind that was just added.
    */
   async request(input: KubeRequest): Promise<KubeResponse> {
-    for (let tries = 1; tries < BUSY_TRIES_MAX; tries += 1) {
+    for (let tries = 1; tries < THROTTLED_TRIES_MAX; tries += 1) {
       const response = await this.#requestOnce(input);
       if (response.status !== 429) return response;
-      await delay(BUSY_WAIT_MS);
+      await delay(THROTTLED_WAIT_MS);
     }
     return this.#requestOnce(input);
   }
@@ -163,7 +163,7 @@ export class KubeClient {
   async #requestOnce({ method, path, body, ...mediaTypes }: KubeRequest): Promise<KubeResponse> {
     const response = await request(this.address.url + path, {
       method,
-      dispatcher: this.#agent,
+      dispatcher: this.#dispatcher,
       headers: {
         authorization: `Bearer ${this.address.token}`,
         "user-agent": this.#userAgent,
@@ -193,7 +193,7 @@ export class KubeClient {
   }
 
   async close(): Promise<void> {
-    await this.#agent.close();
+    await this.#dispatcher.close();
   }
 
   async #send(input: KubeRequest): Promise<JsonObject> {
@@ -204,20 +204,20 @@ export class KubeClient {
     const cached = pluralIn(await this.#resourcesOf(apiVersion), kind);
     if (cached !== undefined) return cached;
     // A CRD may have been added since discovery was cached.
-    this.#resources.delete(apiVersion);
+    this.#resourcesByApiVersion.delete(apiVersion);
     const match = pluralIn(await this.#resourcesOf(apiVersion), kind);
     if (match === undefined) throw new Error(`the server knows no ${kind} in ${apiVersion}`);
     return match;
   }
 
   async #resourcesOf(apiVersion: string): Promise<readonly Json[]> {
-    const cached = this.#resources.get(apiVersion);
+    const cached = this.#resourcesByApiVersion.get(apiVersion);
     if (cached !== undefined) return cached;
     const base = apiVersion.includes("/") ? "/apis" : "/api";
     const pending = this.request({ method: "GET", path: `${base}/${apiVersion}` }).then(
       (response) => listAt(response.body, "resources"),
     );
-    this.#resources.set(apiVersion, pending);
+    this.#resourcesByApiVersion.set(apiVersion, pending);
     return pending;
   }
 }

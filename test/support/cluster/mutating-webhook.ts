@@ -18,6 +18,7 @@ import { eventually } from "../runner/eventually.ts";
 import { admin } from "./real-cluster.ts";
 
 const API_VERSION = "admissionregistration.k8s.io/v1";
+/** A dry-run create of the ConfigMap with this name shows whether the server calls the webhook yet. */
 const PROBE_NAME = "webhook-probe";
 
 export interface WebhookRule {

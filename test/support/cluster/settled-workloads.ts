@@ -37,8 +37,8 @@ function isPodSettled(pod: JsonObject): boolean {
   if (textAt(pod, "metadata", "deletionTimestamp") !== undefined) return false;
   const phase = textAt(pod, "status", "phase") ?? "";
   if (phase === "Succeeded" || phase === "Failed") return true;
-  const isOfJob = textAt(pod, "metadata", "ownerReferences", 0, "kind") === "Job";
-  return phase === "Running" && (isStuck(pod) || (isReady(pod) && !isOfJob));
+  const isJobPod = textAt(pod, "metadata", "ownerReferences", 0, "kind") === "Job";
+  return phase === "Running" && (isMarkedNeverReady(pod) || (isReady(pod) && !isJobPod));
 }
 
 /** Whether the workload's status matches its pods, and its controller has nothing left to do. */
@@ -51,15 +51,15 @@ function isRolledOut(workload: JsonObject, pods: readonly JsonObject[]): boolean
     countAt(workload, "replicas") === pods.length &&
     countAt(workload, "readyReplicas") === pods.filter(isReady).length;
   // A StatefulSet does not replace a pod that never got ready.
-  const isReplaced =
+  const isReplacementDone =
     isStatefulSet(workload) || countAt(workload, "updatedReplicas") === desiredReplicas;
-  if (pods.some(isStuck)) return doesStatusMatchPods && isReplaced;
+  if (pods.some(isMarkedNeverReady)) return doesStatusMatchPods && isReplacementDone;
   const countFields = ["replicas", "readyReplicas", "updatedReplicas", "availableReplicas"];
-  const isCurrent =
+  const isOnUpdateRevision =
     textAt(workload, "status", "currentRevision") === textAt(workload, "status", "updateRevision");
   return (
     doesStatusMatchPods &&
-    isCurrent &&
+    isOnUpdateRevision &&
     countFields.every((field) => countAt(workload, field) === desiredReplicas)
   );
 }
@@ -73,7 +73,7 @@ function isJobSettled(job: JsonObject, pods: readonly JsonObject[]): boolean {
   const hasFinished = listAt(job, "status", "conditions").some(
     (each) => ["Complete", "Failed"].includes(textAt(each, "type") ?? "") && isTrue(each),
   );
-  return hasFinished || (pods.some(isStuck) && countAt(job, "active") === pods.length);
+  return hasFinished || (pods.some(isMarkedNeverReady) && countAt(job, "active") === pods.length);
 }
 
 function countAt(workload: JsonObject, field: string): number {
@@ -90,7 +90,7 @@ function isTrue(condition: Json): boolean {
   return textAt(condition, "status") === "True";
 }
 
-function isStuck(pod: JsonObject): boolean {
+function isMarkedNeverReady(pod: JsonObject): boolean {
   return textAt(pod, "metadata", "annotations", "test.lockstep.dev/ready") === "never";
 }
 

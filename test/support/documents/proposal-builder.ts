@@ -64,7 +64,7 @@ export function proposalsAfterPassWithRules(
   );
 }
 
-/** Formats each proposal as `state path=live [in <pull request>] [declined]`. */
+/** Formats each proposal as `<state> <path>=<live value> [in <pull request>] [declined]`. */
 export function formatProposals(proposals: ProposalList): readonly string[] {
   return proposals.map(({ drift, state, isDeclined, pullRequest }) => {
     const pullRequestSuffix = pullRequest === 0 ? "" : ` in ${pullRequest}`;

@@ -14,7 +14,7 @@ export const REPORT_INTERVAL_MS = 5 * MINUTE_MS;
 /** Models a report branch and the state of its publisher. */
 export class ReportHistory {
   readonly commits: string[] = [];
-  #tip: DriftReport | undefined;
+  #committedReport: DriftReport | undefined;
   #queue: ReportQueue = EMPTY_QUEUE;
   #lastCommitAtMs: number | undefined;
   /** Whether the repository is unreachable, so that commits fail. */
@@ -22,8 +22,8 @@ export class ReportHistory {
   isSuspended = false;
 
   /**
-   * Runs a pass at that minute, or only a retry if no drifts are given, and returns the formatted
-   * decision. Each drift is `name=value [action]`.
+   * Runs a pass that finds these drifts at that minute, and returns the formatted decision. Without a
+   * list of drifts, it only retries the queued report. Each drift is `name=value [action]`.
    */
   passAt(minute: number, ...driftSpecs: readonly [(readonly string[])?]): string {
     const decision = this.#decide(minute, driftSpecs[0]);
@@ -40,7 +40,7 @@ export class ReportHistory {
   #decide(minute: number, driftSpecs: readonly string[] | undefined): ReportDecision {
     return planReport({
       location: { path: "drift-reports", cluster: "demo", stack: "shop" },
-      previous: this.#tip,
+      previous: this.#committedReport,
       drifts: driftSpecs?.map((text) => driftAt(text, minute)),
       queue: this.#queue,
       nowMs: minute * MINUTE_MS,
@@ -59,7 +59,7 @@ export class ReportHistory {
 
   #commit(decision: Extract<ReportDecision, { kind: "commit" }>, minute: number): void {
     this.#queue = removeCommitted(decision.queue, decision.queue);
-    this.#tip = parseReport(
+    this.#committedReport = parseReport(
       JSON.parse(decision.files.get("drift-reports/demo/shop.json") ?? "null"),
     );
     this.#lastCommitAtMs = minute * MINUTE_MS;
@@ -82,8 +82,8 @@ export function driftAt(text: string, minute: number): DriftStatus {
 }
 
 /**
- * Formats a decision as `keep` (no commit), `wait until <minute>` or `commit <found or none>:
- * <entries>`. An entry is `name=value state`.
+ * Formats a decision as `keep` (no commit), `wait until <minute>` or `commit <drift>: <entries>`.
+ * `<drift>` is `found`, or `none` if the last pass found no drift. An entry is `name=value state`.
  */
 function formatDecision(decision: ReportDecision): string {
   if (decision.kind === "keep") return "keep";

@@ -10,7 +10,7 @@ import type {
 /** The time that ages in tests are relative to. */
 export const NOW_MS = Date.parse("2026-03-01T12:00:00Z");
 
-/** A time that long before `NOW_MS`, as RFC 3339. */
+/** The time this many seconds before `NOW_MS`, as RFC 3339. */
 export function ago(seconds: number): string {
   return new Date(NOW_MS - seconds * 1000).toISOString();
 }
@@ -33,7 +33,7 @@ export function stackStatus(overrides: Partial<StackStatus> = {}): StackStatus {
     orphans: [],
     cycles: [],
     problems: [],
-    // `lints` are warnings about the manifests, and `refusals` are stack-level errors.
+    // `lints` are warnings about the manifests, and `refusals` are API, Git or forge errors.
     lints: [],
     refusals: [],
     ...overrides,

@@ -98,15 +98,16 @@ function reconcileOnce(
   }
   const contestedFights = listFights(fights, context).filter((each) => each.isContested);
   recordContestedSpan(contestedSpans, contestedFights.length > 0, context.nowMs);
-  const times = [...contestedFights.map(({ endsMs }) => endsMs), isDue ? undefined : atMs];
-  return { fights, nextMs: Math.min(...times.flatMap((each) => each ?? [])) };
+  const requeueTimesMs = [...contestedFights.map(({ endsMs }) => endsMs), isDue ? undefined : atMs];
+  return { fights, nextMs: Math.min(...requeueTimesMs.flatMap((each) => each ?? [])) };
 }
 
 function countDue(changes: readonly TimedChange[], nowMs: number): number {
-  const first = changes.findIndex(({ atMs }) => atMs > nowMs);
-  return first < 0 ? changes.length : first;
+  const firstFutureIndex = changes.findIndex(({ atMs }) => atMs > nowMs);
+  return firstFutureIndex < 0 ? changes.length : firstFutureIndex;
 }
 
+/** Starts or ends a contested period. A period that has not ended has Infinity as its end. */
 function recordContestedSpan(spans: [number, number][], isContested: boolean, nowMs: number): void {
   const last = spans.at(-1);
   if (last !== undefined && last[1] === Number.POSITIVE_INFINITY) {

@@ -64,19 +64,19 @@ export class OperatedObject {
     return this.reconcile();
   }
 
-  async patch(as: string, merge: JsonObject, subresource = ""): Promise<void> {
-    await admin().patch(this.target, { merge }, { as, subresource });
+  async patch(fieldManager: string, merge: JsonObject, subresource = ""): Promise<void> {
+    await admin().patch(this.target, { merge }, { as: fieldManager, subresource });
   }
 
   /** Reads the whole object and sends it back with this spec, as a typed Go client does. */
-  async update(as: string, spec: JsonObject, metadata: JsonObject = {}): Promise<void> {
+  async update(fieldManager: string, spec: JsonObject, metadata: JsonObject = {}): Promise<void> {
     const live = await this.live();
     const annotations = {
       ...objectAt(live, "metadata", "annotations"),
       ...objectAt(metadata, "annotations"),
     };
     const mergedMetadata = { ...objectAt(live, "metadata"), ...metadata, annotations };
-    await admin().update({ ...live, metadata: mergedMetadata, spec }, { as });
+    await admin().update({ ...live, metadata: mergedMetadata, spec }, { as: fieldManager });
   }
 
   async reconcile(): Promise<StackStatus> {

@@ -44,7 +44,7 @@ export function autoscaler(): JsonObject {
 
 /**
  * Syncs a stack with `web()` and `autoscaler()`. It writes the autoscaler's status itself, because
- * the controller first does so after 15 s.
+ * the controller would take 15 s to do so.
  */
 export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
   await stack.commit(manifestFiles(web(), autoscaler()));
@@ -83,16 +83,16 @@ export async function passUntilInSync(stack: TestStack): Promise<StackStatus> {
 }
 
 export function formatDriftStatus({
-  class: kind,
+  class: driftClass,
   path,
   live,
   manager,
   action,
 }: DriftStatus): string {
-  return `${kind} ${path} = ${JSON.stringify(live)} by ${manager}: ${action}`;
+  return `${driftClass} ${path} = ${JSON.stringify(live)} by ${manager}: ${action}`;
 }
 
-/** The webhook with this CA bundle. */
+/** The webhook configuration with only its first webhook, which gets this CA bundle. */
 export function withCaBundle(webhook: JsonObject, caBundle: string): JsonObject {
   const [first] = listAt(webhook, "webhooks");
   const clientConfig = { ...objectAt(first, "clientConfig"), caBundle };
@@ -101,9 +101,9 @@ export function withCaBundle(webhook: JsonObject, caBundle: string): JsonObject 
 
 /** Grants everything that a stack with a Deployment needs, except access to autoscalers. */
 export async function grantAllButAutoscalers(user: string): Promise<void> {
-  const core = ["configmaps", "events", "namespaces", "pods", "services"];
+  const coreResources = ["configmaps", "events", "namespaces", "pods", "services"];
   const rules = [
-    { apiGroups: [""], resources: core, verbs: ["*"] },
+    { apiGroups: [""], resources: coreResources, verbs: ["*"] },
     { apiGroups: ["apps"], resources: ["*"], verbs: ["*"] },
     { apiGroups: ["coordination.k8s.io", "events.k8s.io"], resources: ["*"], verbs: ["*"] },
   ];

@@ -59,7 +59,7 @@ type FixtureOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pac
  * The cluster's age when a test gets it. By then its namespaces have service accounts and its CRDs
  * are established.
  */
-const AGE_MS = 1_000;
+const BOOTSTRAP_DURATION_MS = 1_000;
 
 /**
  * The first counter value for uids and generated names, so that they differ from those of the
@@ -96,14 +96,14 @@ function recordBootstrap(): readonly Change[] {
   return changes;
 }
 
-function bootstrap(cluster: TimedContext, options: FixtureOptions): ControllerFixture {
+function bootstrap(cluster: ContextWithTimers, options: FixtureOptions): ControllerFixture {
   const fixture = startFixture(cluster, options);
-  fixture.timers.advance(AGE_MS);
+  fixture.timers.advance(BOOTSTRAP_DURATION_MS);
   return fixture;
 }
 
 function startFixture(
-  { context, timers }: TimedContext,
+  { context, timers }: ContextWithTimers,
   options: FixtureOptions,
 ): ControllerFixture {
   const internalErrors: unknown[] = [];
@@ -161,16 +161,16 @@ function startFixture(
   };
 }
 
-interface TimedContext {
+interface ContextWithTimers {
   readonly context: ClusterContext;
   readonly timers: FakeTimers;
 }
 
-function newCluster(onChange: (change: Change) => void = () => {}): TimedContext {
+function newCluster(onChange: (change: Change) => void = () => {}): ContextWithTimers {
   const store = emptyStore();
   store.watch(onChange);
-  const timedContext = createContext(store, { timers: fakeTimers(), firstCount: 1 });
-  const { context } = timedContext;
+  const contextWithTimers = createContext(store, { timers: fakeTimers(), firstCount: 1 });
+  const { context } = contextWithTimers;
   for (const name of ["default", "shop"]) {
     const object = { apiVersion: "v1", kind: "Namespace", metadata: { name } };
     executeWrite({ kind: "create", object }, "kube-apiserver", {
@@ -178,18 +178,18 @@ function newCluster(onChange: (change: Change) => void = () => {}): TimedContext
       handleCall,
     });
   }
-  return timedContext;
+  return contextWithTimers;
 }
 
 /** A cluster with these changes replayed. */
-function replayBootstrap(changes: readonly Change[]): TimedContext {
+function replayBootstrap(changes: readonly Change[]): ContextWithTimers {
   const store = emptyStore();
   for (const { kind, location, object } of changes) {
     if (kind === "deleted") store.remove(location);
     else store.put(location, object);
   }
   const timers = fakeTimers();
-  timers.advance(AGE_MS);
+  timers.advance(BOOTSTRAP_DURATION_MS);
   return createContext(store, { timers, firstCount: FIRST_COUNT_AFTER_BOOTSTRAP });
 }
 
@@ -200,7 +200,7 @@ function emptyStore(): ObjectStore {
 function createContext(
   store: ObjectStore,
   { timers, firstCount }: { readonly timers: FakeTimers; readonly firstCount: number },
-): TimedContext {
+): ContextWithTimers {
   let count = firstCount;
   const context: ClusterContext = {
     store,
@@ -222,9 +222,9 @@ function createContext(
  * Summarizes an app's pods by image tag: `1.0.0 ++† 2.0.0 +.`. Each pod is one symbol: `+` ready,
  * `.` not ready, `!` stuck, `†` terminating, `=` succeeded, `x` failed.
  */
-export function summarizePods(context: ControllerFixture, app: string): string {
+export function summarizePods(fixture: ControllerFixture, app: string): string {
   const symbolsByTag = new Map<string, string>();
-  for (const pod of context.list(PODS).filter((each) => labelOf(each, "app") === app)) {
+  for (const pod of fixture.list(PODS).filter((each) => labelOf(each, "app") === app)) {
     const image = textAt(pod, "spec", "containers", 0, "image") ?? "";
     const tag = image.slice(image.indexOf(":") + 1);
     symbolsByTag.set(tag, (symbolsByTag.get(tag) ?? "") + symbolOf(pod));

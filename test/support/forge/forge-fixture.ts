@@ -57,10 +57,10 @@ type ForgeAddress = Pick<PullRequestConfig, "forge" | "api" | "caFile">;
 function createForgeOpener(
   address: ForgeAddress,
   token: string,
-): Pick<ForgeFixture, "open"> & { readonly opened: ForgePort[] } {
+): Pick<ForgeFixture, "open"> & { readonly openedPorts: ForgePort[] } {
   const openedPorts: ForgePort[] = [];
   return {
-    opened: openedPorts,
+    openedPorts,
     open(repository, { config, connection } = {}) {
       const port = openForge(
         {
@@ -104,7 +104,7 @@ async function makeMockForgeFixture(
 ): Promise<MockForgeFixture> {
   const token = `token-${randomBytes(12).toString("hex")}`;
   const forge = await startMockForge(dialect, token);
-  const { opened: openedPorts, open } = createForgeOpener(
+  const { openedPorts, open } = createForgeOpener(
     { forge: name, api: forge.api, caFile: forge.caFile },
     token,
   );
@@ -135,8 +135,8 @@ async function makeMockForgeFixture(
     async openFromFork(path, head) {
       const { pulls } = find(path);
       const number = pulls.length + 1;
-      const texts = { title: "foreign", body: "", comments: [], labels: new Set<string>() };
-      pulls.push({ number, head, base: "main", headRepository: 999, state: "open", ...texts });
+      const content = { title: "foreign", body: "", comments: [], labels: new Set<string>() };
+      pulls.push({ number, head, base: "main", headRepository: 999, state: "open", ...content });
     },
     commentsOf: async (path, number) => pullOf(path, number).comments,
     labelsOf: async (path, number) => [...pullOf(path, number).labels].toSorted(),
@@ -153,7 +153,7 @@ async function makeMockForgeFixture(
 
 let workerGitea: Promise<Gitea> | undefined;
 
-/** The Gitea that the test files of one worker share. The watchdog stops it when the worker exits. */
+/** The Gitea that the test files of one worker share. A watchdog process stops it when the worker exits. */
 async function sharedGitea(): Promise<Gitea> {
   workerGitea ??= startGitea();
   const gitea = await workerGitea;
@@ -170,7 +170,7 @@ export async function makeGiteaFixture(
   const gitea = isShared ? await sharedGitea() : await startGitea(options);
   const { admin } = gitea;
   const address = { forge: "gitea", api: gitea.api, caFile: undefined } as const;
-  const { opened: openedPorts, open } = createForgeOpener(address, admin.token);
+  const { openedPorts, open } = createForgeOpener(address, admin.token);
   return {
     gitea,
     token: admin.token,
@@ -184,12 +184,16 @@ export async function makeGiteaFixture(
       await admin.request("PATCH", `/repos/${path}/pulls/${number}`, { base });
     },
     async openFromFork(path, branch) {
-      const other = await admin.makeUser(`fork-${randomBytes(4).toString("hex")}`);
-      await other.request("POST", `/repos/${path}/forks`, {});
-      const fork = `${other.user}/${path.split("/")[1]}`;
-      await other.commitFiles(fork, { branch, files: { "fork.txt": "1" } });
-      const head = `${other.user}:${branch}`;
-      await other.request("POST", `/repos/${path}/pulls`, { head, base: "main", title: "foreign" });
+      const forkOwner = await admin.makeUser(`fork-${randomBytes(4).toString("hex")}`);
+      await forkOwner.request("POST", `/repos/${path}/forks`, {});
+      const fork = `${forkOwner.user}/${path.split("/")[1]}`;
+      await forkOwner.commitFiles(fork, { branch, files: { "fork.txt": "1" } });
+      const head = `${forkOwner.user}:${branch}`;
+      await forkOwner.request("POST", `/repos/${path}/pulls`, {
+        head,
+        base: "main",
+        title: "foreign",
+      });
     },
     commentsOf: async (path, number) =>
       stringsOf(await admin.request("GET", `/repos/${path}/issues/${number}/comments`), "body"),

@@ -77,7 +77,7 @@ export interface MockForge {
   readonly repositories: MockRepository[];
   /** The requests received, oldest first, such as `GET /repos/…`. */
   readonly requests: string[];
-  /** The HTTP statuses of the responses, oldest first, without those of `intercept`. */
+  /** The HTTP statuses of the responses, oldest first, except responses that `intercept` sent. */
   readonly statuses: number[];
   intercept: Intercept;
   addRepository(path: string): MockRepository;

@@ -130,6 +130,7 @@ function runBackend(
   // spins forever on a truncated request.
   child.stdin.on("error", () => child.stdin.destroy());
   child.stdin.end(body);
+  // Collects the CGI headers. `head` becomes `undefined` once they have been sent.
   const buffered: { head: Buffer | undefined } = { head: Buffer.alloc(0) };
   child.stdout.on("data", (chunk: Buffer) => {
     if (buffered.head === undefined) {

@@ -29,9 +29,9 @@ export interface Step {
   readonly lookedUpObjects: LookedUpObjects;
   /** Whether Helm installs or upgrades in this step. */
   readonly isRelease: boolean;
-  /** The tool that runs the step in the namespace under test. */
+  /** The tool that runs the step for the release under test. Helm runs the reference release. */
   readonly runner: "Helm" | "Lockstep";
-  /** Whether this is Lockstep's first step, after some by Helm. */
+  /** Whether this is Lockstep's first step, after steps that Helm ran. */
   readonly isTakeOver: boolean;
 }
 
@@ -81,7 +81,7 @@ export function generateHistory(seed: number, length: number): readonly Step[] {
   });
 }
 
-/** Names a step in a failure, such as `take over, bump`. */
+/** Names a step in a failure message, such as `take over, bump`. */
 export function describeStep({ action, runner, isTakeOver, isRelease }: Step): string {
   if (isTakeOver) return isRelease ? `take over, ${action}` : "take over";
   return runner === "Helm" ? `${action} with Helm` : action;

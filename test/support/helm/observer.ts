@@ -45,8 +45,8 @@ const IGNORED_OBJECTS = /^(Secret\/sh\.helm\.release\.v1\.|ConfigMap\/kube-root-
 const SERVER_FIELDS =
   /^status\.|^metadata\.(uid|resourceVersion|generation|creationTimestamp|managedFields)|controller-uid$/;
 
-/** The keys of Secrets that hold nothing but a random value. */
-const RANDOM_KEYS = [
+/** Each item is a Secret's name, and a key whose whole value the chart generates randomly. */
+const SECRET_KEYS_WITH_RANDOM_VALUES = [
   ["login", "password"],
   ["session", "token"],
   ["ca", "tls.crt"],
@@ -58,7 +58,7 @@ const RANDOM_KEYS = [
 /** Reads a namespace from the server and its audit log after each step. */
 export class Observer {
   readonly #namespace: string;
-  /** The values that each random key has had, oldest first. */
+  /** The generated values so far, oldest first, by `<Secret name> <key>`. */
   readonly #randomValues = new Map<string, readonly string[]>();
 
   constructor(namespace: string) {
@@ -89,7 +89,7 @@ export class Observer {
   }
 
   #recordRandomValues(live: ReadonlyMap<string, JsonObject>): void {
-    for (const [name, key] of RANDOM_KEYS) {
+    for (const [name, key] of SECRET_KEYS_WITH_RANDOM_VALUES) {
       const value = secretValue(live.get(`Secret/${name}`), key);
       const earlierValues = this.#randomValues.get(`${name} ${key}`) ?? [];
       if (value === "" || earlierValues.includes(value)) continue;
@@ -113,7 +113,7 @@ export class Observer {
     return fields;
   }
 
-  /** Replaces each random value by its place in its key's history, such as `<login password 1>`. */
+  /** Replaces each random value by its Secret, key and sequence number, such as `<login password 1>`. */
   #maskRandomValues(text: string): string {
     let maskedText = text;
     for (const [key, values] of this.#randomValues) {
