@@ -41,32 +41,36 @@ export function initialExpectedState(scenario: Scenario): ExpectedState {
 }
 
 /**
- * The expected state after a burst, by the documented rules. A content change of a watched source
- * causes one new pod template, shared with any template change from Git. So does the creation of an
- * optional source. The first observation, a metadata or label change, an identical recreation, an
- * unknown key and a deletion cause none.
+ * The expected state after a burst, by the documented rules. A workload gets one new pod template
+ * if the content of a watched Secret or ConfigMap changes, an optional one is created, or Git changes
+ * the template. It gets none for the first observation of a Secret or ConfigMap, a metadata or label
+ * change, an identical recreation, a deletion, or a baseline whose digest key was removed.
  */
 export function expectedStateAfter(
   before: ExpectedState,
   burst: Burst,
   { scenario, state }: { readonly scenario: Scenario; readonly state: ScenarioState },
 ): ExpectedState {
-  const keys = changeKeys(before.keys, burst.agentAction);
+  const keys = digestKeysAfter(before.keys, burst.agentAction);
   const results = [...state.workloads.values()].map((workload) => {
     const events = burst.events.filter(({ name }) => name === workload.name);
     // `lose` deletes the workload, `use` changes its sources, and `roll` is a manual restart.
     const isRecreated = events.some(({ what }) => what === "lose");
     const hasTemplateCommit = events.some(({ what }) => what === "image" || what === "use");
-    const isRolled = events.some(({ what }) => what === "roll");
+    const isRestartedManually = events.some(({ what }) => what === "roll");
     const baselines = isRecreated ? new Map<string, Baseline>() : before.baselines;
     const update = updateBaselines(workload, {
       scenario,
       state,
       before: { ...before, baselines, keys },
     });
-    const hasAgentChange = isRecreated || hasTemplateCommit || update.isChanged;
-    const count = (before.templateCounts.get(workload.name) ?? 0) + (hasAgentChange ? 1 : 0);
-    return { name: workload.name, count: count + (isRolled ? 1 : 0), baselines: update.baselines };
+    const agentChangesTemplate = isRecreated || hasTemplateCommit || update.isChanged;
+    const count = (before.templateCounts.get(workload.name) ?? 0) + (agentChangesTemplate ? 1 : 0);
+    return {
+      name: workload.name,
+      count: count + (isRestartedManually ? 1 : 0),
+      baselines: update.baselines,
+    };
   });
   return {
     templateCounts: new Map(results.map(({ name, count }) => [name, count])),
@@ -85,17 +89,17 @@ function updateBaselines(
   workload: ScenarioWorkload,
   input: ModelInput,
 ): { readonly baselines: ReadonlyMap<string, Baseline>; readonly isChanged: boolean } {
-  const all = workload.uses.map((use) => {
+  const updates = workload.uses.map((use) => {
     const baselineKey = `${workload.name} ${use.source}`;
     return { baselineKey, ...updateBaseline(workload, use, input) };
   });
   return {
     baselines: new Map(
-      all.flatMap(({ baselineKey, baseline }) =>
+      updates.flatMap(({ baselineKey, baseline }) =>
         baseline === undefined ? [] : [[baselineKey, baseline]],
       ),
     ),
-    isChanged: all.some(({ isChanged }) => isChanged),
+    isChanged: updates.some(({ isChanged }) => isChanged),
   };
 }
 
@@ -139,7 +143,7 @@ function hasContentChanged(
  * The digest keys after an action: `rotate` adds one, `forget` keeps only the newest, and
  * `lose-keys` replaces all. Key numbers are never reused.
  */
-function changeKeys(keys: readonly number[], agentAction: AgentAction): readonly number[] {
+function digestKeysAfter(keys: readonly number[], agentAction: AgentAction): readonly number[] {
   const newest = keys.at(-1) ?? 0;
   if (agentAction === "rotate") return [...keys, newest + 1];
   if (agentAction === "forget") return [newest];

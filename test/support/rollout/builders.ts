@@ -8,9 +8,12 @@ import type { KindFacts, RolloutStatus } from "../../../src/core/rollout/rollout
 import type { Blocker, Verdict } from "../../../src/core/rollout/verdict.ts";
 import { idFrom, yaml } from "../plan/graph-builders.ts";
 
-const FACTS: KindFacts = { hasStatusSubresource: true, declaresObservedGeneration: false };
+const DEFAULT_KIND_FACTS: KindFacts = {
+  hasStatusSubresource: true,
+  declaresObservedGeneration: false,
+};
 
-/** A rollout status for an object. */
+/** What health checks read about an object: here a fresh read, without pods or ReplicaSets. */
 export function rolloutStatusOf(
   object: JsonObject,
   overrides: Partial<RolloutStatus> = {},
@@ -19,7 +22,7 @@ export function rolloutStatusOf(
     object,
     pods: [],
     replicaSets: [],
-    facts: FACTS,
+    facts: DEFAULT_KIND_FACTS,
     readAtMs: 0,
     freshness: "fresh",
     ...overrides,
@@ -95,7 +98,7 @@ const HEALTHY_STATUS = {
 function replicaSet(revision: "new" | "old", spec: JsonObject): JsonObject {
   const template = objectAt(spec, "template") ?? {};
   const labels = { app: "x", "pod-template-hash": revision };
-  const base = { ...template, metadata: { ...objectAt(template, "metadata"), labels } };
+  const currentTemplate = { ...template, metadata: { ...objectAt(template, "metadata"), labels } };
   return {
     ...liveObject(`ReplicaSet.apps/shop/x-${revision}`),
     metadata: {
@@ -104,18 +107,21 @@ function replicaSet(revision: "new" | "old", spec: JsonObject): JsonObject {
       uid: `uid-x-${revision}`,
       ownerReferences: [{ kind: "Deployment", name: "x", uid: "uid-x", controller: true }],
     },
-    spec: { template: revision === "new" ? base : podTemplateAt("old") },
+    spec: { template: revision === "new" ? currentTemplate : podTemplateAt("old") },
   };
 }
 
-function podOf(pod: PodOptions, of: { readonly kind: string; readonly index: number }): JsonObject {
+function podOf(
+  pod: PodOptions,
+  { kind, index }: { readonly kind: string; readonly index: number },
+): JsonObject {
   const revision = pod.revision ?? "new";
   const owner =
-    of.kind === "Deployment"
+    kind === "Deployment"
       ? { kind: "ReplicaSet", name: `x-${revision}`, uid: `uid-x-${revision}`, controller: true }
-      : { kind: of.kind, name: "x", uid: "uid-x", controller: true };
+      : { kind, name: "x", uid: "uid-x", controller: true };
   const metadata: JsonObject = {
-    name: `x-${of.index}`,
+    name: `x-${index}`,
     namespace: "shop",
     creationTimestamp: revision === "new" ? "2026-01-02T00:00:00Z" : "2026-01-01T00:00:00Z",
     labels: { app: "x", "controller-revision-hash": revision },
@@ -149,7 +155,7 @@ export function elasticRollout(
   });
 }
 
-/** A settled edge endpoint of this stack: it is present, and its live spec matches Git. */
+/** One end of a dependency, in this stack: the object is present, and its live spec matches Git. */
 export function endpointOf(
   rollout: RolloutStatus,
   overrides: Partial<EdgeEndpoint> = {},
@@ -196,8 +202,8 @@ export function briefVerdict(verdict: Verdict): string {
 }
 
 /**
- * A gate result on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`; overrides as
- * `allowed: …`.
+ * A gate result on one line: `open`, or `VersionBehind, wants 9.1.0, has 8.19.2`. A gate that
+ * is open only because unknown versions are allowed is shown as `allowed: …`.
  */
 export function briefGateResult(result: GateResult): string {
   const lines = [

@@ -28,6 +28,7 @@ export function elasticProgress(object: JsonObject, isDone: boolean): ElasticSta
   }
   const count = numberAt(object, "spec", "count") ?? 1;
   if (isDone) return { ...common, health: "green", count, availableNodes: count };
+  // An object without a reported version is new, so it has no old pods that serve.
   return textAt(object, "status", "version") === undefined
     ? { ...common, health: "red", count }
     : { ...common, health: "green", count: count + 1, availableNodes: count };

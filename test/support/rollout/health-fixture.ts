@@ -23,12 +23,13 @@ export const JOB_POD_SPEC: JsonObject = { restartPolicy: "Never", ...POD_SPEC };
 /** A namespace on the real cluster, with helpers to create objects and assess their health. */
 export interface HealthFixture {
   readonly namespace: string;
+  /** Random text for the names of cluster-scoped objects. */
   readonly suffix: string;
   /** A base64 CA bundle that the API server accepts. */
   readonly caBundle: string;
   object(apiVersion: string, kind: string, spec: JsonObject): JsonObject;
   claim(name: string, spec: JsonObject): JsonObject;
-  autoscaler(target: string): JsonObject;
+  autoscaler(deploymentName: string): JsonObject;
   job(name: string, spec: JsonObject, pod?: JsonObject): JsonObject;
   webhook(): JsonObject;
   /** Creates the objects, and deletes them when the test ends. */
@@ -57,10 +58,10 @@ export async function openHealthFixture(): Promise<HealthFixture> {
       const defaults = { accessModes: ["ReadWriteOnce"], storageClassName: "by-hand", resources };
       return withName(name, object("v1", "PersistentVolumeClaim", { ...defaults, ...spec }));
     },
-    autoscaler(target) {
-      const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: target };
+    autoscaler(deploymentName) {
+      const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: deploymentName };
       const spec = { scaleTargetRef, maxReplicas: 3 };
-      return withName(target, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
+      return withName(deploymentName, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
     },
     job(name, spec, pod = {}) {
       const template = { spec: { ...JOB_POD_SPEC, ...pod } };

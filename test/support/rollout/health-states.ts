@@ -36,14 +36,17 @@ export function readStateFolder(folder: string): readonly HealthState[] {
 
 /** Parses `verdict | conditions as Type=Status:Reason | status fields | object fields`. */
 export function parseState(kind: string, line: string): HealthState {
-  const [expectedVerdict = "", conditionList = "", fields = "", objectFields = ""] = line
+  const [expectedVerdict = "", conditionList = "", statusFields = "", objectFields = ""] = line
     .split("|")
     .map((cell) => cell.trim());
   const conditions = conditionList.split(" ").map((each) => {
     const [type, status, reason] = each.split(/[=:]/);
     return { type, status, reason };
   });
-  const status = joinFields(conditionList && `conditions: ${JSON.stringify(conditions)}`, fields);
+  const status = joinFields(
+    conditionList && `conditions: ${JSON.stringify(conditions)}`,
+    statusFields,
+  );
   const object = liveObject(
     `${kind}/n/x`,
     `{${joinFields(status && `status: {${status}}`, objectFields)}}`,

@@ -25,6 +25,7 @@ export interface ModelObject {
   readonly index: number;
   /** A StatefulSet has visible pods. An Elasticsearch reports only its lowest version. */
   readonly kind: "StatefulSet" | "Elasticsearch";
+  /** The indices of the objects that it has a `lockstep` gate on. */
   readonly targets: readonly number[];
   git: ModelSpec;
   /** The spec that the agent last wrote. */
@@ -96,8 +97,8 @@ export interface ModelWrite {
 }
 
 /**
- * Runs one pass in the given order, on the statuses from its start. `onWrite` is called after each
- * write.
+ * Runs one pass over the objects in `order`, with their statuses from the start of the pass.
+ * `onWrite` is called after each write.
  */
 export function runPass(
   model: readonly ModelObject[],
@@ -113,7 +114,7 @@ export function runPass(
   for (const index of order) {
     const object = model[index];
     if (object === undefined) continue;
-    const specToWrite = chooseWrite(object, endpoints);
+    const specToWrite = chooseSpecToWrite(object, endpoints);
     if (specToWrite === undefined) continue;
     const before = { highest: highestVersion(object), lowest: lowestVersion(object) };
     object.live = { spec: specToWrite, isGenerationObserved: false };
@@ -126,7 +127,7 @@ export function runPass(
   }
 }
 
-function chooseWrite(
+function chooseSpecToWrite(
   object: ModelObject,
   endpoints: readonly EdgeEndpoint[],
 ): ModelSpec | undefined {
@@ -153,7 +154,7 @@ function isWriteAllowed(
     { kind, self, body: bodyOf(object, modelSpec), targets, dependents },
     new Map(),
   );
-  const gates = kind === "change" ? targets.map((end) => evaluateGate(end, new Map())) : [];
+  const gates = kind === "change" ? targets.map((edge) => evaluateGate(edge, new Map())) : [];
   return [skew, ...gates].every((each) => each.blockers.length === 0);
 }
 
@@ -172,27 +173,27 @@ function dependentsOf(
   endpoints: readonly EdgeEndpoint[],
 ): readonly ResolvedEdge[] {
   return endpoints.flatMap((endpoint) =>
-    targetsOf(endpoint).includes(object.index) ? resolveEdge(endpoint, self, endpoint) : [],
+    targetIndicesOf(endpoint).includes(object.index) ? resolveEdge(endpoint, self, endpoint) : [],
   );
 }
 
 function resolveEdge(
   dependent: EdgeEndpoint,
   target: EdgeEndpoint | undefined,
-  other: EdgeEndpoint | undefined = target,
+  otherEnd: EdgeEndpoint | undefined = target,
 ): readonly ResolvedEdge[] {
-  if (target === undefined || other === undefined) return [];
+  if (target === undefined || otherEnd === undefined) return [];
   const edge: Edge = makeEdge({
     dependent: dependent.id,
     target: target.id,
     gate: { kind: "lockstep" },
     origin: "world",
   });
-  return [{ edge, endpoint: other }];
+  return [{ edge, endpoint: otherEnd }];
 }
 
 /** The indices of an object's targets, which its name encodes: `o3-0-1` depends on 0 and 1. */
-function targetsOf(endpoint: EdgeEndpoint): readonly number[] {
+function targetIndicesOf(endpoint: EdgeEndpoint): readonly number[] {
   return endpoint.id.name.split("-").slice(1).map(Number);
 }
 
@@ -252,11 +253,11 @@ function rolloutStatusOfObject(object: ModelObject): RolloutStatus | undefined {
   const { live } = object;
   if (live === undefined) return undefined;
   const { name } = idOfObject(object);
-  const counts =
+  const kindStatus =
     object.kind === "Elasticsearch"
       ? elasticStatus(object, live.spec)
       : statefulSetStatus(object, live.spec);
-  const status = { ...counts, observedGeneration: live.isGenerationObserved ? 2 : 1 };
+  const status = { ...kindStatus, observedGeneration: live.isGenerationObserved ? 2 : 1 };
   const metadata = { name, namespace: "n", uid: name, generation: 2 };
   const pods = object.kind === "StatefulSet" ? object.pods.map((pod) => podOf(name, pod)) : [];
   return rolloutStatusOf({ ...bodyOf(object, live.spec), metadata, status }, { pods });

@@ -8,7 +8,7 @@ import { configMapManifest, manifestFiles } from "../manifests/kube-manifests.ts
 import { elasticObject, elasticTarget } from "./elastic-objects.ts";
 
 /**
- * A product that is new to the cluster: one revision has its CRDs, its namespace and its objects.
+ * An application that is new to the cluster: one commit adds its CRDs, namespace and objects.
  */
 export interface NewProduct {
   readonly files: Files;

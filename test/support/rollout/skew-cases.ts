@@ -13,7 +13,7 @@ import {
 
 export const ES = "Elasticsearch.elasticsearch.k8s.elastic.co/n/es";
 export const KB = "Kibana.kibana.k8s.elastic.co/n/kb";
-const GREEN = "{observedGeneration: 2, health: green}";
+const GREEN_STATUS = "{observedGeneration: 2, health: green}";
 export const RED = "{observedGeneration: 2, health: red}";
 
 /**
@@ -30,7 +30,7 @@ export function endpoint(
   },
   overrides: Partial<EdgeEndpoint> = {},
 ): EdgeEndpoint {
-  const { git = state.spec, spec, status = spec, otherStatusFields = GREEN } = state;
+  const { git = state.spec, spec, status = spec, otherStatusFields = GREEN_STATUS } = state;
   const rollout = elasticRollout(id, spec, {
     version: status === "none" ? undefined : status,
     otherFields: otherStatusFields,

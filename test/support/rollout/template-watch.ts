@@ -23,7 +23,7 @@ export interface WatchedTemplates {
 
 interface TemplateHistory {
   readonly count: number;
-  readonly lastTemplate: string;
+  readonly uidAndTemplate: string;
   readonly resourceVersion: bigint;
 }
 
@@ -69,7 +69,7 @@ export async function watchTemplates(
   };
 }
 
-const EMPTY_HISTORY: TemplateHistory = { count: 0, lastTemplate: "", resourceVersion: 0n };
+const EMPTY_HISTORY: TemplateHistory = { count: 0, uidAndTemplate: "", resourceVersion: 0n };
 
 function recordEvent(line: string, histories: Map<string, TemplateHistory>): void {
   const event: unknown = JSON.parse(line);
@@ -77,8 +77,8 @@ function recordEvent(line: string, histories: Map<string, TemplateHistory>): voi
   const name = textAt(object, "metadata", "name") ?? "";
   const before = histories.get(name) ?? EMPTY_HISTORY;
   const resourceVersion = BigInt(resourceVersionOf(object));
-  const lastTemplate = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
+  const uidAndTemplate = `${uidOf(object)} ${JSON.stringify(objectAt(object, "spec", "template"))}`;
   // A delete event repeats the last template, and a recreated workload has another uid.
-  const count = lastTemplate === before.lastTemplate ? before.count : before.count + 1;
-  histories.set(name, { count, lastTemplate, resourceVersion });
+  const count = uidAndTemplate === before.uidAndTemplate ? before.count : before.count + 1;
+  histories.set(name, { count, uidAndTemplate, resourceVersion });
 }

@@ -17,7 +17,7 @@ export const TEST_POD = { apiVersion: "v1", kind: "Pod", name: "one" };
 export function briefPod(context: ControllerFixture): string {
   const live = context.get(TEST_POD);
   if (live === undefined) return "gone";
-  const ready = listAt(live, "status", "conditions").find(
+  const readyCondition = listAt(live, "status", "conditions").find(
     (each) => textAt(each, "type") === "Ready",
   );
   const states = [
@@ -33,15 +33,15 @@ export function briefPod(context: ControllerFixture): string {
   });
   return [
     textAt(live, "status", "phase"),
-    ...(textAt(ready, "status") === "True" ? ["ready"] : []),
+    ...(textAt(readyCondition, "status") === "True" ? ["ready"] : []),
     ...states,
   ].join(" ");
 }
 
 /** Changes the image of the pod's only container in place. */
 export function setImage(context: ControllerFixture, image: string): void {
-  const [live] = listAt(context.get(TEST_POD), "spec", "containers").filter(isJsonObject);
-  context.patch(TEST_POD, { spec: { containers: [{ ...live, image }] } });
+  const [container] = listAt(context.get(TEST_POD), "spec", "containers").filter(isJsonObject);
+  context.patch(TEST_POD, { spec: { containers: [{ ...container, image }] } });
 }
 
 export function containers(image: string, overrides: JsonObject = {}): JsonObject {

@@ -12,7 +12,7 @@ export interface WatchedVersions {
 }
 
 interface VersionEvent {
-  readonly revision: number;
+  readonly resourceVersion: number;
   readonly text: string;
 }
 
@@ -41,7 +41,9 @@ export async function watchVersions(
   );
   return {
     changes: () => {
-      const texts = events.toSorted((a, b) => a.revision - b.revision).map(({ text }) => text);
+      const texts = events
+        .toSorted((a, b) => a.resourceVersion - b.resourceVersion)
+        .map(({ text }) => text);
       return [...new Set(texts)];
     },
     stop: async () => agent.destroy(),
@@ -53,10 +55,10 @@ function parseVersionEvents(line: string): readonly VersionEvent[] {
   const object: JsonObject =
     isJsonObject(event) && isJsonObject(event["object"]) ? event["object"] : {};
   const kind = textAt(object, "kind") ?? "";
-  // etcd's revisions are increasing numbers.
-  const revision = Number(resourceVersionOf(object));
+  // With a single etcd, resourceVersions increase across all kinds.
+  const resourceVersion = Number(resourceVersionOf(object));
   return [
-    { revision, text: `${kind} wants ${textAt(object, "spec", "version") ?? "none"}` },
-    { revision, text: `${kind} runs ${textAt(object, "status", "version") ?? "none"}` },
+    { resourceVersion, text: `${kind} wants ${textAt(object, "spec", "version") ?? "none"}` },
+    { resourceVersion, text: `${kind} runs ${textAt(object, "status", "version") ?? "none"}` },
   ];
 }

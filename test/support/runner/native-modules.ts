@@ -5,9 +5,9 @@ import { build, type Plugin } from "rolldown";
 import type { Vite } from "vitest/node";
 
 const ROOT = resolve(import.meta.dirname, "../../..");
-const OUTPUT = join(ROOT, "node_modules/.cache/lockstep-modules");
+const OUTPUT_FOLDER = join(ROOT, "node_modules/.cache/lockstep-modules");
 
-/** Keeps `import.meta` pointing at the source file, beside which its data files are. */
+/** Keeps `import.meta` pointing at the source file, because data files are found relative to it. */
 const sourceLocations: Plugin = {
   name: "source-locations",
   transform: {
@@ -41,7 +41,7 @@ export function nativeModules(): Vite.Plugin {
       const file = resolve(dirname(importer), specifier);
       compiledFiles ??= compileModules();
       if (!(await compiledFiles).has(file)) return undefined;
-      return join(OUTPUT, relative(ROOT, file).replace(/\.ts$/, ".mjs"));
+      return join(OUTPUT_FOLDER, relative(ROOT, file).replace(/\.ts$/, ".mjs"));
     },
   };
 }
@@ -63,7 +63,7 @@ async function compileModules(): Promise<ReadonlySet<string>> {
     external: (specifier) => !specifier.startsWith(".") && !isAbsolute(specifier),
     plugins: [sourceLocations],
     output: {
-      dir: OUTPUT,
+      dir: OUTPUT_FOLDER,
       preserveModules: true,
       preserveModulesRoot: ROOT,
       entryFileNames: "[name].mjs",

@@ -19,8 +19,8 @@ interface Rollout {
 }
 
 /**
- * Acts as the operator of the Elastic kinds in one namespace until aborted. It is slow, starts over
- * when the spec changes, and never reports a version above the lowest one running.
+ * Acts as the operator of the Elastic kinds in one namespace until aborted. It rolls out in timed
+ * steps, starts over when the spec changes, and never reports a version above the lowest one running.
  */
 export async function runFakeOperator(
   client: KubeClient,
@@ -54,7 +54,7 @@ function nextStatus(
   const rollout = rollouts.get(scenarioObject.name);
   if (rollout?.generation !== generation) {
     if (isSettled(object)) return undefined;
-    const steps = stepsOf(scenarioObject, object);
+    const steps = statusUpdatesOf(scenarioObject, object);
     rollouts.set(scenarioObject.name, {
       generation,
       steps,
@@ -70,7 +70,7 @@ function nextStatus(
   return step;
 }
 
-function stepsOf(
+function statusUpdatesOf(
   scenarioObject: ScenarioObject,
   { generation, version, reportedVersion }: Observation,
 ): readonly ElasticStatus[] {

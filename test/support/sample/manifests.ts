@@ -56,20 +56,23 @@ function chooseEdges(
     if (field !== undefined && !references.has(field)) references.set(field, target);
   }
   const referencedTargets = new Set(references.values());
-  const others = targets.filter((target) => !referencedTargets.has(target));
+  const annotatedTargets = targets.filter((target) => !referencedTargets.has(target));
   const fields = [...references].map(([field, { name }]) => [field, { name }] as const);
-  return { after: others.map(edgeText).join(", "), references: Object.fromEntries(fields) };
+  return {
+    after: annotatedTargets.map(afterAnnotationEntry).join(", "),
+    references: Object.fromEntries(fields),
+  };
 }
 
-function referenceField(from: ScenarioObject, to: ScenarioObject): string | undefined {
-  const isElasticsearch = to.kind === "Elasticsearch";
-  if (from.kind === "Kibana") return isElasticsearch ? "elasticsearchRef" : undefined;
-  if (from.kind !== "ApmServer") return undefined;
+function referenceField(dependent: ScenarioObject, target: ScenarioObject): string | undefined {
+  const isElasticsearch = target.kind === "Elasticsearch";
+  if (dependent.kind === "Kibana") return isElasticsearch ? "elasticsearchRef" : undefined;
+  if (dependent.kind !== "ApmServer") return undefined;
   if (isElasticsearch) return "elasticsearchRef";
-  return to.kind === "Kibana" ? "kibanaRef" : undefined;
+  return target.kind === "Kibana" ? "kibanaRef" : undefined;
 }
 
-function edgeText({ kind, name }: ScenarioObject): string {
+function afterAnnotationEntry({ kind, name }: ScenarioObject): string {
   return `${kind}.${GROUPS[kind]}/${name}@lockstep`;
 }
 

@@ -54,7 +54,7 @@ const VERSION_MAX = 9;
 
 const DIRECTIONS = ["up", "down", "both", "remove-edge"] as const;
 
-const FIELDS = ["label", "revisionHistoryLimit", "replicas", "version", "version"] as const;
+const EDITED_FIELDS = ["label", "revisionHistoryLimit", "replicas", "version", "version"] as const;
 
 export function generateScenario(seed: number): Scenario {
   const random = seededRandom(seed);
@@ -109,13 +109,13 @@ function nextDesiredStates(
 ): readonly DesiredState[] {
   const direction = random.pick(DIRECTIONS);
   if (direction === "remove-edge") return removeEdge(random, before);
-  const distance = 1 + random.int(2);
+  const minorVersionStep = 1 + random.int(2);
   const next = before.map((desired, index) => {
     const podDelays = random.chance(0.3) ? generatePodDelays(random) : {};
     const targets = random.chance(0.1) ? generateTargets(random, index) : desired.targets;
     const isUp = direction === "both" ? random.chance(0.5) : direction === "up";
     const nextVersion = random.chance(0.85)
-      ? desired.version + (isUp ? distance : -distance)
+      ? desired.version + (isUp ? minorVersionStep : -minorVersionStep)
       : desired.version;
     return {
       ...desired,
@@ -162,13 +162,15 @@ function generateTargets(random: Random, index: number): readonly number[] {
  */
 function capAtTargetVersions(
   desiredStates: readonly DesiredState[],
-  shouldMatchTargets: () => boolean,
+  shouldRaiseToCap: () => boolean,
 ): readonly DesiredState[] {
   const cappedStates: DesiredState[] = [];
   for (const desired of desiredStates) {
-    const limits = desired.targets.map((target) => cappedStates[target]?.version ?? VERSION_MAX);
-    const version = limits.length > 0 && shouldMatchTargets() ? VERSION_MAX : desired.version;
-    cappedStates.push({ ...desired, version: Math.min(version, ...limits) });
+    const targetVersions = desired.targets.map(
+      (target) => cappedStates[target]?.version ?? VERSION_MAX,
+    );
+    const version = targetVersions.length > 0 && shouldRaiseToCap() ? VERSION_MAX : desired.version;
+    cappedStates.push({ ...desired, version: Math.min(version, ...targetVersions) });
   }
   return cappedStates;
 }
@@ -183,7 +185,7 @@ function generateKill(random: Random): readonly ScenarioStep[] {
 }
 
 function generateEdit(random: Random, scenarioObjects: readonly ScenarioObject[]): ScenarioStep {
-  const field = random.pick(FIELDS);
+  const field = random.pick(EDITED_FIELDS);
   const edit: Edit =
     field === "label" || field === "revisionHistoryLimit"
       ? { field }

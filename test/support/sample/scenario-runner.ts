@@ -43,6 +43,7 @@ interface Run {
   readonly stack: TestStack;
   readonly watch: WatchedNamespace;
   readonly foreignRevisions: Set<number>;
+  /** For each commit, the names of each object's lockstep targets. */
   readonly commits: Map<string, ReadonlyMap<string, readonly string[]>>;
   readonly trace: string[];
   desiredStates: readonly DesiredState[];
@@ -60,7 +61,7 @@ export async function runScenario(
   scenario: Scenario,
   registerCleanup: RegisterCleanup,
 ): Promise<ScenarioResult> {
-  const from = await auditMark();
+  const mark = await auditMark();
   const stack = await openTestStack({ registerCleanup });
   const { namespace, user } = stack;
   const watch = await watchNamespace(realCluster(), namespace);
@@ -89,12 +90,12 @@ export async function runScenario(
   for (const step of scenario.steps) {
     if (step.isAfterConvergence) await untilConverged(run, CONVERGENCE_TIMEOUT_MS);
     await delay(step.afterMs);
-    await perform(run, step, registerCleanup);
-    if (step === scenario.steps[0]) await start(run, registerCleanup);
+    await performStep(run, step, registerCleanup);
+    if (step === scenario.steps[0]) await startScenarioAgent(run, registerCleanup);
   }
   const mismatches = await untilConvergedOrStuck(run);
   const requests = await readRequests(
-    { path: realCluster().auditLog, from },
+    { path: realCluster().auditLog, from: mark },
     { user: user.name, namespace },
   );
   const { history, faults } = watch;
@@ -112,13 +113,13 @@ export async function runScenario(
 }
 
 /** Starts the agent, in its own process if the scenario kills it. */
-async function start(run: Run, registerCleanup: RegisterCleanup): Promise<void> {
+async function startScenarioAgent(run: Run, registerCleanup: RegisterCleanup): Promise<void> {
   const isToBeKilled = run.scenario.steps.some(({ what }) => what === "kill");
   if (isToBeKilled) run.agent = await startAgent(run.stack, { registerCleanup });
   else run.stack.start();
 }
 
-async function perform(
+async function performStep(
   run: Run,
   step: ScenarioStep,
   registerCleanup: RegisterCleanup,
@@ -158,11 +159,11 @@ async function commit(run: Run, desiredStates: readonly DesiredState[]): Promise
       ] as const,
   );
   run.commits.set(run.tip, new Map(targets));
-  const desiredObjects = desiredStates.map(
+  const objectSummaries = desiredStates.map(
     ({ version, replicas }, index) =>
       `${nameAt(scenarioObjects, index)} ${scenarioObjects[index]?.kind} 9.${version} x${replicas} after [${targets[index]?.[1].join(" ")}]`,
   );
-  run.trace.push(`commit ${run.tip.slice(0, 6)}: ${desiredObjects.join("; ")}`);
+  run.trace.push(`commit ${run.tip.slice(0, 6)}: ${objectSummaries.join("; ")}`);
 }
 
 function nameAt(scenarioObjects: readonly ScenarioObject[], index: number): string {
@@ -171,12 +172,12 @@ function nameAt(scenarioObjects: readonly ScenarioObject[], index: number): stri
 
 async function edit(run: Run, step: ScenarioStep & { what: "edit" }): Promise<void> {
   const { scenarioObjects } = run.scenario;
-  const edited =
+  const objectsToEdit =
     step.edit.field === "all versions"
       ? scenarioObjects
       : scenarioObjects.slice(step.objectIndex, step.objectIndex + 1);
   await Promise.all(
-    edited.map(async (scenarioObject) => editObject(run, scenarioObject, step.edit)),
+    objectsToEdit.map(async (scenarioObject) => editObject(run, scenarioObject, step.edit)),
   );
 }
 
@@ -224,9 +225,11 @@ function patchOf({ name }: ScenarioObject, change: Edit, isWorkload: boolean): J
  */
 async function untilConvergedOrStuck(run: Run): Promise<readonly string[]> {
   const { history } = run.watch;
-  const count = history.count;
+  const observationCountBefore = history.count;
   const mismatches = await untilConverged(run, NO_PROGRESS_TIMEOUT_MS);
-  return mismatches.length > 0 && history.count > count ? untilConvergedOrStuck(run) : mismatches;
+  return mismatches.length > 0 && history.count > observationCountBefore
+    ? untilConvergedOrStuck(run)
+    : mismatches;
 }
 
 /** Waits for convergence, and returns the remaining differences. */

@@ -8,12 +8,15 @@ const SEED_COUNT = suiteSize({ sample: 2, soak: 20 });
 
 /** The seeds to run. `SAMPLE_SEED` selects one, and `SAMPLE_SEEDS` sets the count. */
 export function sampleSeeds(): readonly number[] {
-  const singleSeed = numberFrom("SAMPLE_SEED");
+  const singleSeed = numberFromEnvironment("SAMPLE_SEED");
   if (singleSeed !== undefined) return [singleSeed];
-  return Array.from({ length: numberFrom("SAMPLE_SEEDS") ?? SEED_COUNT }, (_, seed) => seed);
+  return Array.from(
+    { length: numberFromEnvironment("SAMPLE_SEEDS") ?? SEED_COUNT },
+    (_, seed) => seed,
+  );
 }
 
-function numberFrom(name: "SAMPLE_SEED" | "SAMPLE_SEEDS"): number | undefined {
+function numberFromEnvironment(name: "SAMPLE_SEED" | "SAMPLE_SEEDS"): number | undefined {
   // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
   const text = process.env[name];
   if (text === undefined) return undefined;

@@ -57,7 +57,7 @@ export interface ConnectStackOptions {
   readonly registry: StackRegistry;
   readonly wrapCluster: (cluster: ClusterPort) => ClusterPort;
   readonly log: LogPort;
-  /** Updates the roles for each commit that renders, before the agent acts on it. */
+  /** Updates the RBAC roles for each commit that renders, before the agent acts on it. */
   readonly installation?: Installation | undefined;
 }
 
@@ -70,7 +70,7 @@ export function connectStack(settings: ConnectStackOptions): {
   readonly lease: LeasePort;
   readonly config: AgentConfig;
 } {
-  const text = [
+  const configText = [
     `cluster: { name: ${settings.clusterName ?? "test"}, connect: kubeconfig }`,
     `agent: { namespace: ${settings.agentNamespace}, renamedFrom: ${JSON.stringify(settings.renamedFrom ?? [])} }`,
     "stacks:",
@@ -84,7 +84,7 @@ export function connectStack(settings: ConnectStackOptions): {
     ),
     "",
   ].join("\n");
-  const parsed = parseConfig(text, "test.config.yaml");
+  const parsed = parseConfig(configText, "test.config.yaml");
   if (!parsed.ok) throw new Error(JSON.stringify(parsed.problems));
   const { config } = parsed.value;
   const [stackConfig] = config.stacks;

@@ -5,11 +5,11 @@ import type { TestStack } from "./test-stack.ts";
  * How long before the deadline the agent starts again. Its first pass usually ends before the
  * deadline, so only the agent's own timer can trigger the pass that the test waits for.
  */
-const LEAD_MS = 2_000;
+const START_BEFORE_DEADLINE_MS = 2_000;
 
 /**
- * Stops the agent, moves the clock to just before a deadline, and starts it again. Running timers
- * would ignore the move.
+ * Stops the agent, moves the clock to just before a deadline, and starts it again. The restart is
+ * needed because timers that are already set ignore the move.
  */
 export async function resumeShortlyBefore(
   stack: TestStack,
@@ -17,6 +17,6 @@ export async function resumeShortlyBefore(
   deadline: string,
 ): Promise<void> {
   await stack.stop();
-  clock.move(Date.parse(deadline) - LEAD_MS - clock.now());
+  clock.move(Date.parse(deadline) - START_BEFORE_DEADLINE_MS - clock.now());
   stack.start();
 }

@@ -19,22 +19,24 @@ const KINDS: ReadonlySet<string> = new Set([
  */
 export async function hasCaughtUp({ reconciler }: TestStack): Promise<boolean> {
   const watches = reconciler.cache.watches.all.filter(({ selection }) => KINDS.has(selection.kind));
-  const all = await Promise.all(watches.map(async (each) => isEqualToStored(each)));
-  return all.every(Boolean);
+  const matches = await Promise.all(watches.map(async (each) => matchesServer(each)));
+  return matches.every(Boolean);
 }
 
-async function isEqualToStored(watch: ResourceWatch): Promise<boolean> {
+async function matchesServer(watch: ResourceWatch): Promise<boolean> {
   const { apiVersion, kind, namespace, labelSelector, name } = watch.selection;
   const scope = namespace === "" ? {} : { namespace };
-  const stored = await admin().list({ apiVersion, kind, ...scope }, labelSelector);
-  const selectedObjects = name === "" ? stored : stored.filter((each) => idOf(each).name === name);
+  const serverObjects = await admin().list({ apiVersion, kind, ...scope }, labelSelector);
+  const selectedObjects =
+    name === "" ? serverObjects : serverObjects.filter((each) => idOf(each).name === name);
   const { kind: state, objects } = watch.state();
   return (
-    state === "synced" && formatVersions(selectedObjects) === formatVersions([...objects.values()])
+    state === "synced" &&
+    formatResourceVersions(selectedObjects) === formatResourceVersions([...objects.values()])
   );
 }
 
-function formatVersions(objects: readonly JsonObject[]): string {
-  const all = objects.map((each) => `${uidOf(each)} ${resourceVersionOf(each)}`);
-  return all.toSorted().join("\n");
+function formatResourceVersions(objects: readonly JsonObject[]): string {
+  const lines = objects.map((each) => `${uidOf(each)} ${resourceVersionOf(each)}`);
+  return lines.toSorted().join("\n");
 }

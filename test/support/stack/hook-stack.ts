@@ -7,10 +7,10 @@ import { targetIn } from "../manifests/kube-manifests.ts";
 import { writesSince } from "./stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
-/** A stack on the real control plane whose writes are read from the audit log. */
+/** A stack for tests of hooks, on the real control plane. Its writes are read from the audit log. */
 export class HookStack {
   agent: TestStack;
-  #mark: number;
+  #auditMark: number;
   readonly #options: TestStackOptions;
 
   static async open(context: TestContext, overrides: TestStackOptions = {}): Promise<HookStack> {
@@ -20,7 +20,7 @@ export class HookStack {
 
   constructor(agent: TestStack, mark: number, options: TestStackOptions) {
     this.agent = agent;
-    this.#mark = mark;
+    this.#auditMark = mark;
     this.#options = options;
   }
 
@@ -44,8 +44,8 @@ export class HookStack {
 
   /** The writes since the last call: `+jobs/a` is a create, `~` an update, `-` a delete. */
   async writes(): Promise<readonly string[]> {
-    const entries = await writesSince(this.agent, this.#mark);
-    this.#mark = await auditMark();
+    const entries = await writesSince(this.agent, this.#auditMark);
+    this.#auditMark = await auditMark();
     const lines = entries
       .filter(({ code }) => code < 300)
       .map(({ verb, code, resource, name }) => {
@@ -75,6 +75,7 @@ export class HookStack {
     });
   }
 
+  /** Patches the state ConfigMap. */
   async patchState(merge: JsonObject): Promise<void> {
     const { agentNamespace: namespace, name } = this.agent;
     await admin().patch(

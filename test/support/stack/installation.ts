@@ -70,9 +70,9 @@ export class Installation {
    * The stacks, keyed by their whole configuration, because a test may run one stack in several
    * modes at once.
    */
-  readonly #stacks = new Map<string, StackConfig>();
-  /** The newest commit of each stack, by name. */
-  readonly #contents = new Map<string, StackContent>();
+  readonly #installedStacks = new Map<string, StackConfig>();
+  /** The manifests and orphans of each stack's newest commit. */
+  readonly #contentsByStack = new Map<string, StackContent>();
   /** The cluster reads that each stack's Helm charts have needed, by stack name. */
   readonly #chartReads = new Map<string, ChartReads>();
   #grantedPermissions: ReadonlySet<string> = new Set();
@@ -112,7 +112,8 @@ export class Installation {
       const before = this.#chartReads.get(stack.name);
       if (isDeepStrictEqual(before, reads)) return;
       this.#chartReads.set(stack.name, { ...before, ...reads });
-      this.#stacks.delete(JSON.stringify(stack));
+      // Otherwise `#install` would skip the stack, because it is already installed.
+      this.#installedStacks.delete(JSON.stringify(stack));
       await this.install(agent, stack);
     };
     return async (chartsKey) => {
@@ -138,25 +139,27 @@ export class Installation {
   async #install(
     agent: AgentConfig["agent"],
     stack: StackConfig,
-    commitContent: Desired | undefined,
+    newDesired: Desired | undefined,
     inspector: ClusterInspector,
   ): Promise<void> {
     const key = JSON.stringify(stack);
-    if (commitContent === undefined && this.#stacks.has(key)) return;
-    const desired = commitContent ?? EMPTY_CONTENT.desired;
+    if (newDesired === undefined && this.#installedStacks.has(key)) return;
+    const desired = newDesired ?? EMPTY_CONTENT.desired;
     const options = { agent, cluster: inspector.cluster, sha256: sha256Base64Url };
     // A stack's first commit has no orphans, and the search would list every kind.
-    const isFirst = ![stack.name, ...stack.renamedFrom].some((name) => this.#contents.has(name));
+    const isFirstCommit = ![stack.name, ...stack.renamedFrom].some((name) =>
+      this.#contentsByStack.has(name),
+    );
     const orphanSearch =
-      commitContent && !isFirst ? await findOrphans(stack, desired, options) : { orphans: [] };
+      newDesired && !isFirstCommit ? await findOrphans(stack, desired, options) : { orphans: [] };
     const content = { stack, desired, ...orphanSearch };
-    if (commitContent) this.#contents.set(stack.name, content);
-    const contents = [content, ...this.#contents.values()];
+    if (newDesired) this.#contentsByStack.set(stack.name, content);
+    const contents = [content, ...this.#contentsByStack.values()];
     const resources = await findResources(contents, inspector, { log: SILENT_LOG });
-    this.#stacks.set(key, stack);
-    const permissions = [...this.#stacks.values()].flatMap((each) => {
+    this.#installedStacks.set(key, stack);
+    const permissions = [...this.#installedStacks.values()].flatMap((each) => {
       const latest = {
-        ...(this.#contents.get(each.name) ?? EMPTY_CONTENT),
+        ...(this.#contentsByStack.get(each.name) ?? EMPTY_CONTENT),
         ...this.#chartReads.get(each.name),
         stack: each,
       };
@@ -190,6 +193,7 @@ export class Installation {
     );
   }
 
+  /** `scope` is a namespace, or empty for the whole cluster. */
   async #applyRole(scope: string, rules: readonly JsonObject[]): Promise<void> {
     const [role = {}, binding = {}] = installManifests({
       name: "lockstep",
@@ -199,7 +203,7 @@ export class Installation {
       config: {},
       credentials: [],
     }).filter((each) => each["apiVersion"] === `${RBAC_GROUP}/v1`);
-    const subjects = [{ apiGroup: RBAC_GROUP, kind: "Group", name: this.#group }];
+    const subjects = [{ apiGroup: RBAC_GROUP, kind: "Group", name: this.#serviceAccountGroup }];
     await Promise.all(
       [role, { ...binding, subjects }].map(async (each) =>
         admin().apply(each, { as: "installer", force: true }),
@@ -207,7 +211,7 @@ export class Installation {
     );
   }
 
-  get #group(): string {
+  get #serviceAccountGroup(): string {
     return `system:serviceaccounts:${this.#namespace}`;
   }
 
@@ -216,7 +220,7 @@ export class Installation {
     const { body } = await admin().request({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/subjectaccessreviews",
-      body: { spec: { groups: [this.#group], resourceAttributes } },
+      body: { spec: { groups: [this.#serviceAccountGroup], resourceAttributes } },
     });
     return valueAt(body, "status", "allowed") === true;
   }

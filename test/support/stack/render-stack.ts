@@ -53,7 +53,7 @@ interface Options {
   };
 }
 
-interface Rendered {
+interface RenderResult {
   readonly files: readonly RenderedFile[];
   readonly objects: readonly JsonObject[];
   /** Each error as `location: message`. */
@@ -68,7 +68,7 @@ export interface RenderStack {
   /**
    * Commits the files as the whole tree and renders them. The clock first moves past any backoff.
    */
-  readonly render: (files: Files, capabilities?: Capabilities) => Promise<Rendered>;
+  readonly render: (files: Files, capabilities?: Capabilities) => Promise<RenderResult>;
 }
 
 /** The real renderers on a repository in memory. */
@@ -87,9 +87,9 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   if (stack === undefined) throw new Error(JSON.stringify(parsed));
   const workDir = options.workDir ?? (await folderWith({}));
   const searchPath = options.variables?.["PATH"] ?? pathWith("helm", "kustomize", "sops");
-  const network = { token: undefined, httpsProxy: undefined, noProxy: undefined };
+  const defaultNetwork = { token: undefined, httpsProxy: undefined, noProxy: undefined };
   const environment = {
-    ...network,
+    ...defaultNetwork,
     ...options.network,
     workDir,
     configFolder: workDir,
@@ -116,7 +116,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     release: options.release,
     secrets: options.secrets,
   };
-  async function render(tree: Files, capabilities?: Capabilities): Promise<Rendered> {
+  async function render(tree: Files, capabilities?: Capabilities): Promise<RenderResult> {
     nowMs += 3_600_000;
     const commit = renderOptions.source.commit(tree);
     const { plain, builds } = await selectSource(commit, renderOptions);
@@ -136,7 +136,7 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
   return { renderers, workDir, render };
 }
 
-export async function renderOnce(files: Files, options?: Options): Promise<Rendered> {
+export async function renderOnce(files: Files, options?: Options): Promise<RenderResult> {
   return (await openRenderStack(options)).render(files);
 }
 

@@ -2,7 +2,7 @@ import { textAt } from "../../../src/core/model/object/json.ts";
 import { type AuditEntry, auditSince, summarizeEntry } from "../cluster/audit-log.ts";
 import type { TestStack } from "./test-stack.ts";
 
-const READS: ReadonlySet<string> = new Set(["get", "list", "watch"]);
+const READ_VERBS: ReadonlySet<string> = new Set(["get", "list", "watch"]);
 
 /**
  * The agent's writes and dry runs since the mark to Secrets and ConfigMaps that it must not touch.
@@ -22,9 +22,9 @@ export async function strayWrites(
   ]);
   const entries = await auditSince(mark, { user: user.name });
   return entries
-    .filter(({ resource, verb }) => isSecretOrConfigMap(resource) && !READS.has(verb))
+    .filter(({ resource, verb }) => isSecretOrConfigMap(resource) && !READ_VERBS.has(verb))
     .filter((entry) => !allowed.has(`${entry.namespace} ${entry.resource}/${entry.name}`))
-    .filter((entry) => !isDigestKeysCreate(entry, agentNamespace) && !isProbe(entry))
+    .filter((entry) => !isDigestKeysCreate(entry, agentNamespace) && !isDryRunProbe(entry))
     .map(summarizeEntry);
 }
 
@@ -33,7 +33,7 @@ function isSecretOrConfigMap(resource: string): boolean {
 }
 
 /** A dry-run create with a generated name, which cannot affect an existing object. */
-function isProbe({ body, isDryRun, verb }: AuditEntry): boolean {
+function isDryRunProbe({ body, isDryRun, verb }: AuditEntry): boolean {
   const name = textAt(body, "metadata", "generateName");
   return isDryRun && verb === "create" && name === "lockstep-probe-";
 }
@@ -42,11 +42,13 @@ function isDigestKeysCreate(
   { namespace, verb, resource, body }: AuditEntry,
   agentNamespace: string,
 ): boolean {
-  const name = body === undefined ? "lockstep-digest-keys" : JSON.stringify(body["metadata"]);
+  // An audit entry without a body is assumed to be for the digest keys.
+  const metadataText =
+    body === undefined ? "lockstep-digest-keys" : JSON.stringify(body["metadata"]);
   return (
     namespace === agentNamespace &&
     verb === "create" &&
     resource === "secrets" &&
-    name.includes("lockstep-digest-keys")
+    metadataText.includes("lockstep-digest-keys")
   );
 }

@@ -52,12 +52,12 @@ const KEYS_PER_CONFIG_MAP = 6;
  */
 export function styledFiles(): Readonly<Record<string, string>> {
   return {
-    "maps/blocks.yaml": range(CONFIG_MAPS_PER_STYLE).map(blockMap).join("--- # next\n"),
+    "maps/blocks.yaml": range(CONFIG_MAPS_PER_STYLE).map(blockStyleConfigMap).join("--- # next\n"),
     "maps/brackets.yaml": range(CONFIG_MAPS_PER_STYLE)
-      .map(flowMap)
+      .map(flowStyleConfigMap)
       .join("---\n")
       .replaceAll("\n", "\r\n"),
-    "maps/anchors.yaml": range(CONFIG_MAPS_PER_STYLE).map(anchorMap).join("...\n---\n"),
+    "maps/anchors.yaml": range(CONFIG_MAPS_PER_STYLE).map(configMapWithAnchors).join("...\n---\n"),
     "web/deployments.yaml": `# Who serves.\n${range(4).map(styledDeployment).join("\n---\n\n")}`,
     "web/services.yaml": range(4).map(styledService).join("---\n"),
     "elastic/kibana.yaml": styledKibana(),
@@ -68,7 +68,7 @@ function range(count: number): readonly number[] {
   return Array.from({ length: count }, (_, index) => index);
 }
 
-function blockMap(index: number): string {
+function blockStyleConfigMap(index: number): string {
   return `apiVersion: v1
 kind: ConfigMap # its kind
 metadata:
@@ -89,7 +89,7 @@ data:
 `;
 }
 
-function flowMap(index: number): string {
+function flowStyleConfigMap(index: number): string {
   return `# brackets
 apiVersion: v1
 kind: ConfigMap
@@ -99,7 +99,7 @@ data: {k0: plain, k1: "double", k2: 'single', # half
 `;
 }
 
-function anchorMap(index: number): string {
+function configMapWithAnchors(index: number): string {
   return `apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -180,7 +180,7 @@ function editableFields(namespace: string): readonly (readonly [ObjectAddress, r
   function targetOf(apiVersion: string, kind: string, name: string): ObjectAddress {
     return { apiVersion, kind, name, namespace };
   }
-  const maps = ["block", "bracket", "anchor"].flatMap((style) =>
+  const configMapKeys = ["block", "bracket", "anchor"].flatMap((style) =>
     range(CONFIG_MAPS_PER_STYLE).flatMap((index) =>
       range(KEYS_PER_CONFIG_MAP + 1).map(
         (key) => [targetOf("v1", "ConfigMap", `${style}-${index}`), ["data", `k${key}`]] as const,
@@ -214,7 +214,7 @@ function editableFields(namespace: string): readonly (readonly [ObjectAddress, r
   const config = [["k0"], ["k1"], ["deep", "k2"], ["new"]].map(
     (steps) => [kibana, ["spec", "config", ...steps]] as const,
   );
-  return [...maps, ...annotations, ...env, ...ports, ...config];
+  return [...configMapKeys, ...annotations, ...env, ...ports, ...config];
 }
 
 /**

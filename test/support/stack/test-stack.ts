@@ -29,7 +29,7 @@ import { createAgentAccount, installationOf } from "./installation.ts";
  * Registers a cleanup for the end of the test. A concurrent test must pass its own context's
  * `onTestFinished`.
  */
-export type RegisterCleanup = (end: () => Promise<void>) => void;
+export type RegisterCleanup = (cleanup: () => Promise<void>) => void;
 
 export interface TestStackOptions {
   readonly registerCleanup?: RegisterCleanup;
@@ -88,7 +88,7 @@ export interface TestStack {
   /** Fetches the repository, then runs exactly one pass. */
   pass(): Promise<StackStatus>;
   preview(): Promise<StackStatus>;
-  /** Runs passes until the stack has settled. */
+  /** Does what `lockstep sync` does, and returns the final status. */
   sync(timeoutMs?: number): Promise<StackStatus>;
   /** Runs the agent's loop in the background, until `stop`. */
   start(): void;
@@ -129,13 +129,13 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
     },
     log: recordingLog(logLines),
   });
-  let running:
+  let runningLoop:
     | { readonly abortController: AbortController; readonly loop: Promise<void> }
     | undefined;
   async function stop(): Promise<void> {
-    running?.abortController.abort();
-    await running?.loop;
-    running = undefined;
+    runningLoop?.abortController.abort();
+    await runningLoop?.loop;
+    runningLoop = undefined;
   }
   const { registerCleanup = onTestFinished } = options;
   registerCleanup(async () => {
@@ -186,7 +186,7 @@ export async function openTestStack(options: TestStackOptions = {}): Promise<Tes
         lease,
         onStatus: () => undefined,
       });
-      running = { abortController, loop };
+      runningLoop = { abortController, loop };
     },
     stop,
     object: (id) => reconciler.status.objects.find((each) => each.id === id),
@@ -204,6 +204,7 @@ function skipFirstMemberSearch(cluster: ClusterPort): void {
   const search = cluster.findKindsOf.bind(cluster);
   cluster.findKindsOf = async (labelSelector, ...scope) => {
     cluster.findKindsOf = search;
+    // A renamed stack selects its old and new labels with the `in` operator.
     const hasEarlierNames = labelSelector.includes(" in ");
     if (hasEarlierNames) return search(labelSelector, ...scope);
     return { kinds: [], forbiddenKinds: [], unavailableKinds: [] };

@@ -23,8 +23,14 @@ export async function commitOnly(
 export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
   await commitOnly(stack, ...objects);
   // `problems` are errors in the commit, and `refusals` are rejected writes.
-  const { inSync, problems, refusals, orphans, objects: all } = await stack.sync(SYNC_TIMEOUT_MS);
-  const unready = all.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
+  const {
+    inSync,
+    problems,
+    refusals,
+    orphans,
+    objects: statuses,
+  } = await stack.sync(SYNC_TIMEOUT_MS);
+  const unready = statuses.filter(({ phase }) => phase !== "Ready" && phase !== "Done");
   expect({ inSync, problems, refusals, orphans, unready }).toEqual({
     inSync: true,
     problems: [],

@@ -55,7 +55,7 @@ export class FakeClock implements ClockPort {
   }
 }
 
-/** Event loop turns that are enough for all work that does not wait for a timer. */
+/** Enough turns of the event loop to finish all work that does not wait for a timer. */
 const EVENT_LOOP_TURNS = 10;
 
 /** Runs all pending work that does not wait for a timer. */

@@ -7,13 +7,13 @@ export interface MovableClock extends ClockPort {
 }
 
 export function movableClock(): MovableClock {
-  let movedMs = 0;
+  let offsetMs = 0;
   return {
-    now: () => SYSTEM_CLOCK.now() + movedMs,
+    now: () => SYSTEM_CLOCK.now() + offsetMs,
     after: (delayMs, callback) => SYSTEM_CLOCK.after(delayMs, callback),
     random: () => SYSTEM_CLOCK.random(),
     move(byMs) {
-      movedMs += byMs;
+      offsetMs += byMs;
     },
   };
 }

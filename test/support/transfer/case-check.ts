@@ -13,8 +13,9 @@ import type { FuzzCase } from "./random-case.ts";
 
 /** The versions of one object that the checks compare. */
 export interface CheckedObjects {
-  /** The object just before Git dropped its parts. */
+  /** The object just before the last commit, which drops some of its fields. */
   readonly before: JsonObject;
+  /** The object after the last commit was reconciled. */
   readonly after: JsonObject;
   /** The result of creating the last commit's manifest from scratch. */
   readonly fresh: JsonObject;
@@ -27,15 +28,15 @@ export interface CheckedObjects {
 export function checkCase(fuzzCase: FuzzCase, objects: CheckedObjects): readonly string[] {
   const { before, after } = objects;
   return [
-    ...findMissing(fuzzCase, after),
+    ...findMissingGitFields(fuzzCase, after),
     ...findLeftovers(fuzzCase, objects),
-    ...findAdditions(before, after),
+    ...findRemainingAdditions(before, after),
     ...findUnwantedChanges(before, after),
   ];
 }
 
 /** Finds fields in Git that are missing from the object. */
-function findMissing({ lastManifest }: FuzzCase, after: JsonObject): readonly string[] {
+function findMissingGitFields({ lastManifest }: FuzzCase, after: JsonObject): readonly string[] {
   return findMissingFields(lastManifest, after).map(
     ({ path, value }) => `Git's ${path.join(" ")} = ${JSON.stringify(value)} is not there`,
   );
@@ -64,7 +65,7 @@ function describeLeftover(
   { after, fresh }: Pick<CheckedObjects, "after" | "fresh">,
 ): readonly string[] {
   const liveValue = valueIn(after, path);
-  if (liveValue === undefined || !containsValue(liveValue, value)) return [];
+  if (liveValue === undefined || !hasRemnantOf(liveValue, value)) return [];
   // The server itself adds some empty maps to built-in kinds.
   if (isJsonEqual(liveValue, valueIn(fresh, path))) return [];
   return [`${part.ownedPath}: ${path.join(" ")} = ${JSON.stringify(liveValue)} remains`];
@@ -74,14 +75,18 @@ function describeLeftover(
  * Whether any part of a dropped value remains. A map may stay for another manager's keys, but an
  * empty map counts as remaining.
  */
-function containsValue(liveValue: Json, value: Json): boolean {
+function hasRemnantOf(liveValue: Json, value: Json): boolean {
   if (isJsonObject(liveValue) && isJsonObject(value)) {
     const isEmpty = Object.keys(liveValue).length === 0;
     return (
       isEmpty ||
       Object.keys(value).some((name) => {
-        const [left, right] = [liveValue[name], value[name]];
-        return left !== undefined && right !== undefined && containsValue(left, right);
+        const [liveChild, droppedChild] = [liveValue[name], value[name]];
+        return (
+          liveChild !== undefined &&
+          droppedChild !== undefined &&
+          hasRemnantOf(liveChild, droppedChild)
+        );
       })
     );
   }
@@ -93,14 +98,14 @@ function containsValue(liveValue: Json, value: Json): boolean {
  * `ancient-changes` owns are excused: the server merges the oldest `managedFields` entries into that
  * one.
  */
-function findAdditions(before: JsonObject, after: JsonObject): readonly string[] {
-  const mergedPaths = [before, after].flatMap((object) =>
+function findRemainingAdditions(before: JsonObject, after: JsonObject): readonly string[] {
+  const ancientChangesPaths = [before, after].flatMap((object) =>
     ownedPaths(object, "ancient-changes Update"),
   );
-  return foreignAdditionPaths(withoutBookkeeping(after), [])
+  return foreignAdditionPaths(withReducedMetadata(after), [])
     .filter(
       (additionPath) =>
-        !mergedPaths.some(
+        !ancientChangesPaths.some(
           (path) =>
             path.endsWith(`.${additionPath.at(-1)}`) || path.endsWith(`["${additionPath.at(-1)}"]`),
         ),
@@ -132,7 +137,7 @@ function foreignAdditionPaths(
 }
 
 /** Keeps only the labels and annotations of the metadata. */
-function withoutBookkeeping(object: JsonObject): JsonObject {
+function withReducedMetadata(object: JsonObject): JsonObject {
   const metadata = isJsonObject(object["metadata"]) ? object["metadata"] : {};
   const { labels = {}, annotations = {} } = metadata;
   return { ...object, metadata: { labels, annotations } };

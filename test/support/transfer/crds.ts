@@ -26,11 +26,11 @@ const GADGET_SPEC: JsonObject = {
 
 /** The two CRDs of the fuzzer: `Gadget`, at two versions, and `Loose`, without a schema. */
 export const FUZZ_CRDS: readonly JsonObject[] = [
-  definition("Gadget", GADGET_SPEC, ["v1", "v2"]),
-  definition("Loose", { type: "object", "x-kubernetes-preserve-unknown-fields": true }, ["v1"]),
+  crdOf("Gadget", GADGET_SPEC, ["v1", "v2"]),
+  crdOf("Loose", { type: "object", "x-kubernetes-preserve-unknown-fields": true }, ["v1"]),
 ];
 
-function definition(kind: string, spec: JsonObject, versions: readonly string[]): JsonObject {
+function crdOf(kind: string, spec: JsonObject, versions: readonly string[]): JsonObject {
   const singular = kind.toLowerCase();
   const status = { type: "object", "x-kubernetes-preserve-unknown-fields": true };
   const openAPIV3Schema = { type: "object", properties: { spec, status } };

@@ -29,7 +29,7 @@ export async function createInitialObject(fuzzCase: FuzzCase, namespace: string)
   await CREATORS[fuzzCase.creation](body, fuzzCase);
 }
 
-/** Creates the object in each way. `our name` is Lockstep's field manager name. */
+/** How each `Creation` is done. `our name` is Lockstep's field manager, and a `peer` is Argo CD. */
 const CREATORS: Readonly<
   Record<Creation, (body: JsonObject, fuzzCase: FuzzCase) => Promise<unknown>>
 > = {
@@ -67,21 +67,21 @@ export async function tryForeignWrite(
   }
 }
 
-// oxlint-disable-next-line complexity -- one line for each act
+// oxlint-disable-next-line complexity -- one case for each kind of write
 async function sendForeignWrite(
   { writeKind, manager, part, addition }: ForeignWrite,
   { kind, firstManifest }: FuzzCase,
   target: ObjectAddress,
 ): Promise<void> {
-  const identity = identityOf(target);
+  const emptyManifest = emptyManifestOf(target);
   const otherVersionTarget = { ...target, apiVersion: kind.otherVersion ?? kind.apiVersion };
-  const otherVersionIdentity = identityOf(otherVersionTarget);
+  const emptyManifestAtOtherVersion = emptyManifestOf(otherVersionTarget);
   switch (writeKind) {
     case "co-own a part":
-      await applyAs(manager, mergeParts(identity, part.fields));
+      await applyAs(manager, mergeParts(emptyManifest, part.fields));
       return;
     case "co-own all":
-      await applyAs(manager, mergeParts(firstManifest, identity));
+      await applyAs(manager, mergeParts(firstManifest, emptyManifest));
       return;
     case "copy our entry":
       await copyLockstepEntry(target, { manager });
@@ -93,10 +93,10 @@ async function sendForeignWrite(
       await copyLockstepEntry(target, { manager: "ancient-changes" });
       return;
     case "co-own at another version":
-      await applyAs(manager, mergeParts(otherVersionIdentity, part.fields));
+      await applyAs(manager, mergeParts(emptyManifestAtOtherVersion, part.fields));
       return;
     case "add by apply":
-      await applyAs(manager, mergeParts(identity, addition));
+      await applyAs(manager, mergeParts(emptyManifest, addition));
       return;
     case "add by update":
       await updateAs(manager, target, addition);
@@ -115,10 +115,10 @@ async function sendForeignWrite(
       await updateAs(ALLOWED_MANAGER, target, kind.allowedAddition);
       return;
     case "allowed: add by apply":
-      await applyAs(ALLOWED_MANAGER, mergeParts(identity, kind.allowedAddition));
+      await applyAs(ALLOWED_MANAGER, mergeParts(emptyManifest, kind.allowedAddition));
       return;
     case "allowed: co-own a part":
-      await applyAs(ALLOWED_MANAGER, mergeParts(identity, part.fields));
+      await applyAs(ALLOWED_MANAGER, mergeParts(emptyManifest, part.fields));
       return;
     case "reset":
       await resetManagedFields(target);
@@ -127,7 +127,7 @@ async function sendForeignWrite(
       await removeLockstepEntry(target);
       return;
     case "twelve managers":
-      await writeAsMany(target);
+      await writeAsTwelveManagers(target);
       return;
     case "write status":
       await writeStatus(target, kind);
@@ -187,7 +187,7 @@ async function copyLockstepEntry(
   // Replacing an existing entry would leave its fields without an owner.
   if (lockstepEntry === undefined || entryOf(live, `${manager} Update`) !== undefined) return;
   const copy = { ...lockstepEntry, manager, operation: "Update" };
-  await writeEntries(target, live, [...listAt(live, "metadata", "managedFields"), copy]);
+  await replaceManagedFields(target, live, [...listAt(live, "metadata", "managedFields"), copy]);
 }
 
 async function removeLockstepEntry(target: ObjectAddress): Promise<void> {
@@ -196,10 +196,10 @@ async function removeLockstepEntry(target: ObjectAddress): Promise<void> {
   const others = listAt(live, "metadata", "managedFields").filter(
     (entry) => entry !== lockstepEntry,
   );
-  if (others.length > 0) await writeEntries(target, live, others);
+  if (others.length > 0) await replaceManagedFields(target, live, others);
 }
 
-async function writeEntries(
+async function replaceManagedFields(
   target: ObjectAddress,
   live: JsonObject,
   entries: readonly Json[],
@@ -215,8 +215,8 @@ async function resetManagedFields(target: ObjectAddress): Promise<void> {
   await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
 }
 
-/** Writes as twelve managers. The server keeps ten Update entries and merges the oldest. */
-async function writeAsMany(target: ObjectAddress): Promise<void> {
+/** The server keeps ten Update entries, so twelve make it merge the oldest into `ancient-changes`. */
+async function writeAsTwelveManagers(target: ObjectAddress): Promise<void> {
   for (let index = 0; index < 12; index += 1) {
     const labels = { [`many-${index}`]: "1" };
     await admin().patch(target, { merge: { metadata: { labels } } }, { as: `many-${index}` });
@@ -234,6 +234,6 @@ async function scale(target: ObjectAddress, { kind }: FuzzKind): Promise<void> {
   await admin().patch(target, { merge }, { as: "kubectl", subresource: "scale" });
 }
 
-function identityOf({ apiVersion, kind, name, namespace }: ObjectAddress): JsonObject {
+function emptyManifestOf({ apiVersion, kind, name, namespace }: ObjectAddress): JsonObject {
   return { apiVersion, kind, metadata: { name, namespace: namespace ?? "" } };
 }

@@ -31,7 +31,7 @@ const DROPPABLE_METADATA: readonly DroppableFields[] = [
     ownedPath: "metadata.annotations.parts.example/a",
   },
 ];
-const META_ADDITIONS: readonly JsonObject[] = [
+const METADATA_ADDITIONS: readonly JsonObject[] = [
   { metadata: { labels: { zz: "1" } } },
   { metadata: { annotations: { "zz.example/note": "by hand" } } },
 ];
@@ -105,7 +105,7 @@ const DEPLOYMENT: FuzzKind = {
     },
   ],
   additions: [
-    ...META_ADDITIONS,
+    ...METADATA_ADDITIONS,
     inContainer({ env: [{ name: "ZZ", value: "zz" }] }),
     inPod({ containers: [{ name: "zz", image: "zz:1" }] }),
     inPod({ volumes: [{ name: "zz", emptyDir: {} }] }),
@@ -136,7 +136,10 @@ const SERVICE: FuzzKind = {
       ownedPath: "spec.internalTrafficPolicy",
     },
   ],
-  additions: [...META_ADDITIONS, { spec: { ports: [{ name: "zz", port: 99, protocol: "TCP" }] } }],
+  additions: [
+    ...METADATA_ADDITIONS,
+    { spec: { ports: [{ name: "zz", port: 99, protocol: "TCP" }] } },
+  ],
   allowedAddition: ALLOWED_ADDITION,
 };
 
@@ -150,7 +153,7 @@ const CONFIG_MAP: FuzzKind = {
     { fields: { data: { "b.c": "x\ny" } }, ownedPath: "data.b.c" },
     { fields: { binaryData: { blob: "AAEC" } }, ownedPath: "binaryData.blob" },
   ],
-  additions: [...META_ADDITIONS, { data: { zz: "1" } }, { binaryData: { zz: "AAEC" } }],
+  additions: [...METADATA_ADDITIONS, { data: { zz: "1" } }, { binaryData: { zz: "AAEC" } }],
   allowedAddition: { data: { tuned: "yes" } },
 };
 
@@ -176,7 +179,7 @@ const GADGET: FuzzKind = {
     { fields: { spec: { nested: { deep: { value: "v" } } } }, ownedPath: "spec.nested.deep.value" },
   ],
   additions: [
-    ...META_ADDITIONS,
+    ...METADATA_ADDITIONS,
     { spec: { settings: { zz: "1" } } },
     { spec: { rules: [{ name: "zz", level: 1 }] } },
     { spec: { tags: ["zz"] } },
@@ -201,7 +204,11 @@ const SCHEMALESS: FuzzKind = {
     { fields: { spec: { list: [{ name: "first", value: 1 }] } }, ownedPath: "spec.list" },
     { fields: { spec: { "": { "": "empty" } } }, ownedPath: "spec.." },
   ],
-  additions: [...META_ADDITIONS, { spec: { free: { zz: "1" } } }, { spec: { zz: { a: [1, 2] } } }],
+  additions: [
+    ...METADATA_ADDITIONS,
+    { spec: { free: { zz: "1" } } },
+    { spec: { zz: { a: [1, 2] } } },
+  ],
   allowedAddition: { spec: { free: { tuned: "yes" } } },
   status: { phase: "Going" },
 };
@@ -220,7 +227,7 @@ const AUTOSCALER: FuzzKind = {
     ...DROPPABLE_METADATA,
     { fields: { spec: { minReplicas: 3 } }, ownedPath: "spec.minReplicas" },
   ],
-  additions: META_ADDITIONS,
+  additions: METADATA_ADDITIONS,
   allowedAddition: ALLOWED_ADDITION,
 };
 

@@ -36,33 +36,33 @@ function mergeValues(first: Json | undefined, second: Json): Json {
   return [...mergedItems, ...newItems];
 }
 
-/** Something that is in the first body and not in the second. */
+/** A field that `findMissingFields` did not find, with its expected value. */
 export interface MissingField {
   /** The path from the object's root, as names of fields and items. */
   readonly path: readonly string[];
   readonly value: Json;
 }
 
-/** The topmost paths of the first body that are missing or different in the second. */
+/** The topmost paths of `expected` that are missing or different in `actual`. */
 export function findMissingFields(
-  first: Json,
-  second: Json | undefined,
+  expected: Json,
+  actual: Json | undefined,
   path: readonly string[] = [],
 ): readonly MissingField[] {
-  if (second === undefined) return [{ path, value: first }];
-  if (isJsonObject(first) && isJsonObject(second)) {
-    return Object.entries(first).flatMap(([name, value]) =>
-      findMissingFields(value, second[name], [...path, name]),
+  if (actual === undefined) return [{ path, value: expected }];
+  if (isJsonObject(expected) && isJsonObject(actual)) {
+    return Object.entries(expected).flatMap(([name, value]) =>
+      findMissingFields(value, actual[name], [...path, name]),
     );
   }
-  if (isJsonList(first) && isJsonList(second)) {
-    return first.flatMap((item) => {
+  if (isJsonList(expected) && isJsonList(actual)) {
+    return expected.flatMap((item) => {
       const name = itemKey(item);
-      const other = second.find((each) => itemKey(each) === name);
+      const other = actual.find((each) => itemKey(each) === name);
       return findMissingFields(item, other, [...path, name]);
     });
   }
-  return isJsonEqual(first, second) ? [] : [{ path, value: first }];
+  return isJsonEqual(expected, actual) ? [] : [{ path, value: expected }];
 }
 
 /** The value at a path. */

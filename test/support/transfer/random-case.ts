@@ -23,8 +23,9 @@ const CREATIONS = [
 export type Creation = (typeof CREATIONS)[number];
 
 /**
- * What other managers do to a managed object. `our entry` is Lockstep's in `managedFields`,
- * `legacy` is client-side apply, and `allowed` is a manager that the configuration allows.
+ * What other managers do to a managed object. A `part` is one `DroppableFields`, `our entry` is
+ * Lockstep's in `managedFields`, `legacy` is client-side apply, and `allowed` is a manager that the
+ * configuration allows.
  */
 const WRITE_KINDS = [
   "co-own a part",
@@ -125,6 +126,11 @@ function pickOne<Item>(random: Random, items: readonly Item[]): Item | undefined
 }
 
 function bodyOf(kind: FuzzKind, name: string, parts: readonly DroppableFields[]): JsonObject {
-  const start = { apiVersion: kind.apiVersion, kind: kind.kind, metadata: { name }, ...kind.base };
-  return parts.map(({ fields }) => fields).reduce(mergeParts, start);
+  const baseManifest = {
+    apiVersion: kind.apiVersion,
+    kind: kind.kind,
+    metadata: { name },
+    ...kind.base,
+  };
+  return parts.map(({ fields }) => fields).reduce(mergeParts, baseManifest);
 }

@@ -6,7 +6,7 @@ import { pageOf, pageStack } from "./page-builder.ts";
 const TEAMS = "cart billing catalogue identity mail orders payments reviews search shipping".split(
   " ",
 );
-const PARTS = ["api", "web", "worker"];
+const COMPONENTS = ["api", "web", "worker"];
 
 /**
  * A cluster of stacks with 20 objects each. Among the first 30, three are broken, one is rolling
@@ -14,8 +14,9 @@ const PARTS = ["api", "web", "worker"];
  */
 export function clusterPage(stackCount: number): PageDocument {
   const stacks = Array.from({ length: stackCount }, (_, index) => {
+    // There are 30 distinct names. Later stacks repeat them with a numeric suffix.
     const round = Math.floor(index / 30);
-    const name = `${TEAMS[index % 10]}-${PARTS[Math.floor(index / 10) % 3]}${round === 0 ? "" : `-${round}`}`;
+    const name = `${TEAMS[index % 10]}-${COMPONENTS[Math.floor(index / 10) % 3]}${round === 0 ? "" : `-${round}`}`;
     const source = {
       url: "https://github.com/team/platform.git",
       branch: "main",

@@ -26,16 +26,16 @@ export async function openEventStream(
 ): Promise<EventStream> {
   return new Promise((resolve, reject) => {
     const events: ReceivedEvent[] = [];
-    let text = "";
+    let unparsedText = "";
     let isClosed = false;
     const clientRequest: ClientRequest = request(
       { host: "127.0.0.1", port, path, agent: false, headers },
       (response) => {
         response.setEncoding("utf8");
         response.on("data", (chunk: string) => {
-          text += chunk;
-          const blocks = text.split("\n\n");
-          text = blocks.pop() ?? "";
+          unparsedText += chunk;
+          const blocks = unparsedText.split("\n\n");
+          unparsedText = blocks.pop() ?? "";
           events.push(...blocks.flatMap(parseEvent));
         });
         response.on("error", () => undefined);

@@ -9,7 +9,7 @@ import { pageOf, pageStack, passRecord } from "./page-builder.ts";
 
 const IDS = ["db", "api", "web"].map((name) => `Deployment.apps/shop/${name}`);
 
-function versions(before: string, after: string, ids = IDS): RolloutRecord["versions"] {
+function versionChanges(before: string, after: string, ids = IDS): RolloutRecord["versions"] {
   return ids.map((id) => ({ id, before, after }));
 }
 
@@ -25,7 +25,7 @@ function rollout(number: number, overrides: Partial<RolloutRecord> = {}): Rollou
     start: ago(ageSeconds),
     end: ago(ageSeconds - 42),
     outcome: "succeeded",
-    versions: versions(`1.3.${number - 1}`, `1.3.${number}`, IDS.slice(2)),
+    versions: versionChanges(`1.3.${number - 1}`, `1.3.${number}`, IDS.slice(2)),
     ...overrides,
   };
 }
@@ -36,7 +36,7 @@ export const ROLLOUTS: readonly RolloutRecord[] = [
     trigger: "rollback",
     commit: GOOD,
     subject: "Upgrade the shop to 1.4.0 (#411)",
-    versions: versions("1.5.0", "1.4.0", IDS.slice(0, 2)),
+    versions: versionChanges("1.5.0", "1.4.0", IDS.slice(0, 2)),
   }),
   rollout(19, {
     commit: BAD,
@@ -44,20 +44,20 @@ export const ROLLOUTS: readonly RolloutRecord[] = [
     outcome: "failed",
     cause: `${IDS[1]}: pod api-6c9f7d5b8-x2x4q: ImagePullBackOff: Back-off pulling image "registry.example/shop-api:1.5.0": not found`,
     held: [...IDS.slice(2), "Stack/reports"],
-    versions: versions("1.4.0", "1.5.0"),
+    versions: versionChanges("1.4.0", "1.5.0"),
     startedHooks: true,
   }),
   rollout(18, {
     commit: GOOD,
     subject: "Upgrade the shop to 1.4.0 (#411)",
-    versions: versions("1.3.17", "1.4.0"),
+    versions: versionChanges("1.3.17", "1.4.0"),
     overrodeWindow: true,
   }),
   rollout(17, {
     subject:
       "Raise the memory limit of every worker, move the nightly export to its own queue, and rename PAYMENT_GATEWAY_CONNECTION_TIMEOUT_MILLISECONDS in all environments",
     outcome: "superseded",
-    versions: versions(
+    versions: versionChanges(
       "2.0.0",
       "2.0.1",
       [1, 2, 3, 4, 5, 6].map((each) => `Deployment.apps/shop/worker-${each}`),
@@ -65,6 +65,7 @@ export const ROLLOUTS: readonly RolloutRecord[] = [
   }),
   rollout(16, { trigger: "inputs", versions: [] }),
   ...Array.from({ length: 14 }, (_, index) => rollout(15 - index)),
+  // `found` marks what was already running when the history began.
   rollout(1, { trigger: "found", versions: [] }),
 ];
 

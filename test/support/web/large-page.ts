@@ -12,6 +12,8 @@ const KINDS = [
   "HorizontalPodAutoscaler.autoscaling",
 ];
 
+const OBJECTS_PER_TIER = 84;
+
 /** 500 objects in six tiers, a few of which are rolling out, held or stalled. */
 export function largePage(): PageDocument {
   const ids = Array.from(
@@ -21,7 +23,7 @@ export function largePage(): PageDocument {
   );
   const objects = ids.map((id, index) =>
     objectStatus(id, {
-      tier: Math.floor(index / 84),
+      tier: Math.floor(index / OBJECTS_PER_TIER),
       version:
         index % 6 === 3
           ? { declared: "2.4.1", running: ["2.4.1"] }
@@ -30,7 +32,7 @@ export function largePage(): PageDocument {
     }),
   );
   const edges = ids.flatMap((from, index) => {
-    const to = ids[index - 84];
+    const to = ids[index - OBJECTS_PER_TIER];
     return to === undefined ? [] : [pageEdge(from, to, "ready", "annotation:lockstep.dev/after")];
   });
   return pageOf(
@@ -56,7 +58,7 @@ function statusOverridesAt(ids: readonly string[], index: number): Partial<Objec
     return {
       phase: "DelayingChanges",
       blockers: [
-        blockerStatus(ids[index - 84] ?? "", {
+        blockerStatus(ids[index - OBJECTS_PER_TIER] ?? "", {
           gate: "ready",
           reason: "NotReady",
           want: "",

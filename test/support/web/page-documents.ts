@@ -29,9 +29,9 @@ export function heldPage(): PageDocument {
           phase: "ApplyingChanges",
           version: { declared: "9.1.0", running: ["8.19.2", "9.1.0"] },
         },
-        [KIBANA]: waitsFor(ELASTICSEARCH),
-        [FLEET]: waitsFor(ELASTICSEARCH),
-        [BEATS]: waitsFor(KIBANA),
+        [KIBANA]: heldBy(ELASTICSEARCH),
+        [FLEET]: heldBy(ELASTICSEARCH),
+        [BEATS]: heldBy(KIBANA),
         [WEB]: {
           phase: "Pending",
           blockers: [
@@ -50,7 +50,7 @@ export function heldPage(): PageDocument {
   );
 }
 
-function waitsFor(to: string): Partial<ObjectStatus> {
+function heldBy(to: string): Partial<ObjectStatus> {
   return {
     phase: "DelayingChanges",
     action: "hold",

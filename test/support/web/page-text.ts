@@ -40,8 +40,8 @@ function textOf(child: PageChild): string {
   // `kept` is the id of an unchanged element, which a page update does not send again.
   if ("kept" in child) return `(kept ${child.kept})`;
   if (child.tag === "time") return renderHtml(child, NOW_MS).replaceAll(/<[^>]*>/g, "");
-  const inner = child.children.map(textOf).join("");
-  return BLOCK_TAGS.has(child.tag) ? `\n${inner}\n` : inner;
+  const childrenText = child.children.map(textOf).join("");
+  return BLOCK_TAGS.has(child.tag) ? `\n${childrenText}\n` : childrenText;
 }
 
 /** The targets of the links, in document order. */
@@ -53,8 +53,8 @@ export function linkTargets(node: PageChild): readonly string[] {
 /** The elements with the CSS class `name`, in document order. */
 export function withClass(node: PageNode, name: string): readonly PageNode[] {
   const selfMatch = (node.attributes["class"] ?? "").split(" ").includes(name) ? [node] : [];
-  const inner = node.children.flatMap((child) =>
+  const descendantMatches = node.children.flatMap((child) =>
     typeof child === "string" || "kept" in child ? [] : withClass(child, name),
   );
-  return [...selfMatch, ...inner];
+  return [...selfMatch, ...descendantMatches];
 }

@@ -2,7 +2,7 @@ import { createReadStream } from "node:fs";
 import { createInterface } from "node:readline";
 import { z } from "zod";
 
-const ENTRY = z.object({
+const AUDIT_ENTRY_SCHEMA = z.object({
   stage: z.string(),
   verb: z.string(),
   requestURI: z.string(),
@@ -14,7 +14,7 @@ const ENTRY = z.object({
   requestObject: z.unknown().optional(),
 });
 
-const BODY = z.object({
+const REQUEST_BODY_SCHEMA = z.object({
   metadata: z.object({ resourceVersion: z.string().default("") }),
 });
 
@@ -30,7 +30,8 @@ export interface AgentRequest {
 
 /**
  * The agent's reads and writes of single objects in one namespace, from the audit log, excluding
- * dry runs. Responses are ignored, because the watches show which writes succeeded.
+ * dry runs. Responses are ignored, because the watches show which writes succeeded. `log.from`
+ * is a byte offset.
  */
 export async function readRequests(
   log: { readonly path: string; readonly from: number },
@@ -41,13 +42,13 @@ export async function readRequests(
   for await (const line of lines) {
     // Most lines belong to other tests and are slow to parse.
     if (!line.includes(filter.namespace)) continue;
-    const entry = ENTRY.parse(JSON.parse(line));
+    const entry = AUDIT_ENTRY_SCHEMA.parse(JSON.parse(line));
     const { user, objectRef, verb, requestURI } = entry;
     const isAgentRequest =
       user.username === filter.user && objectRef.namespace === filter.namespace;
     if (!isAgentRequest || objectRef.name === "" || requestURI.includes("dryRun=")) continue;
     if (verb !== "get" && verb !== "patch") continue;
-    const body = BODY.safeParse(entry.requestObject);
+    const body = REQUEST_BODY_SCHEMA.safeParse(entry.requestObject);
     requests.push({
       isRead: verb === "get",
       name: objectRef.name,

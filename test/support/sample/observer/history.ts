@@ -17,9 +17,9 @@ const ABSENT: VersionRange = {
  * at any revision.
  */
 export class History {
-  readonly #objects = new Map<string, Observation[]>();
-  /** By owner, then by uid, because a StatefulSet reuses pod names. */
-  readonly #pods = new Map<string, Map<string, Observation[]>>();
+  readonly #observationsByName = new Map<string, Observation[]>();
+  /** By workload name, then by uid, because a StatefulSet reuses pod names. */
+  readonly #podObservations = new Map<string, Map<string, Observation[]>>();
   readonly #listeners = new Set<() => void>();
   #count = 0;
 
@@ -30,7 +30,7 @@ export class History {
 
   add(observation: Observation): void {
     const isPod = observation.kind === "Pod";
-    const lists = isPod ? this.#podsOf(observation.app) : this.#objects;
+    const lists = isPod ? this.#podObservationsByUid(observation.app) : this.#observationsByName;
     const key = isPod ? observation.uid : observation.name;
     const list = lists.get(key) ?? [];
     list.push(observation);
@@ -52,11 +52,11 @@ export class History {
   }
 
   names(): readonly string[] {
-    return [...this.#objects.keys()];
+    return [...this.#observationsByName.keys()];
   }
 
   observationsOf(name: string): readonly Observation[] {
-    return this.#objects.get(name) ?? [];
+    return this.#observationsByName.get(name) ?? [];
   }
 
   /** The latest observation of the object. */
@@ -71,7 +71,9 @@ export class History {
 
   /** The object's pods at a revision, including terminating ones. */
   podsAt(name: string, revision: number): readonly Observation[] {
-    return [...this.#podsOf(name).values()].flatMap((list) => observationAt(list, revision) ?? []);
+    return [...this.#podObservationsByUid(name).values()].flatMap(
+      (list) => observationAt(list, revision) ?? [],
+    );
   }
 
   runningAt(name: string, revision: number): VersionRange {
@@ -90,14 +92,14 @@ export class History {
 
   /** Every observation of an object and its pods. */
   changesOf(name: string): readonly Observation[] {
-    const all = [this.observationsOf(name), ...this.#podsOf(name).values()].flat();
+    const all = [this.observationsOf(name), ...this.#podObservationsByUid(name).values()].flat();
     return all.toSorted((a, b) => a.revision - b.revision);
   }
 
   /**
    * The version range of an object without visible pods. The operator reports the lowest running
    * version immediately, but the highest only when the rollout ends. Until then, a pod may run any
-   * version that was requested since the object last settled.
+   * version that was requested since the operator last reported a finished rollout.
    */
   #rangeFromStatus(object: Observation, revision: number): VersionRange {
     const observations = this.observationsOf(object.name).filter(
@@ -112,9 +114,9 @@ export class History {
     return { lowest: Math.min(object.version, lowest), highest: Math.max(...requestedVersions) };
   }
 
-  #podsOf(app: string): Map<string, Observation[]> {
-    const pods = this.#pods.get(app) ?? new Map<string, Observation[]>();
-    this.#pods.set(app, pods);
+  #podObservationsByUid(app: string): Map<string, Observation[]> {
+    const pods = this.#podObservations.get(app) ?? new Map<string, Observation[]>();
+    this.#podObservations.set(app, pods);
     return pods;
   }
 }

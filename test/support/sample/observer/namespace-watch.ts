@@ -42,14 +42,14 @@ export async function watchNamespace(
   const history = new History();
   const faults: string[] = [];
   let isStopped = false;
-  function fail(collection: string, cause: unknown): void {
+  function recordFault(collection: string, cause: unknown): void {
     if (!isStopped) faults.push(`the watch of ${collection} broke: ${String(cause)}`);
   }
   function onLine(collection: string, line: string): void {
     try {
       history.add(parseObservation(line, Date.now()));
     } catch (error) {
-      fail(collection, error);
+      recordFault(collection, error);
     }
   }
   await Promise.all(
@@ -61,16 +61,16 @@ export async function watchNamespace(
         headersTimeout: 0,
         bodyTimeout: 0,
       });
-      if (response.statusCode !== 200) fail(collection, response.statusCode);
+      if (response.statusCode !== 200) recordFault(collection, response.statusCode);
       createInterface({ input: response.body })
         .on("line", (line) => {
           onLine(collection, line);
         })
         .on("error", (error) => {
-          fail(collection, error);
+          recordFault(collection, error);
         })
         .on("close", () => {
-          fail(collection, "it ended");
+          recordFault(collection, "it ended");
         });
     }),
   );

@@ -1,6 +1,6 @@
 import { z } from "zod";
 
-const IMAGES = z.array(z.object({ image: z.string() }));
+const CONTAINERS_SCHEMA = z.array(z.object({ image: z.string() }));
 
 const OBJECT_SCHEMA = z.object({
   kind: z.string(),
@@ -24,8 +24,8 @@ const OBJECT_SCHEMA = z.object({
     revisionHistoryLimit: z.number().optional(),
     elasticsearchRef: z.object({ name: z.string() }).optional(),
     kibanaRef: z.object({ name: z.string() }).optional(),
-    containers: IMAGES.optional(),
-    template: z.object({ spec: z.object({ containers: IMAGES }) }).optional(),
+    containers: CONTAINERS_SCHEMA.optional(),
+    template: z.object({ spec: z.object({ containers: CONTAINERS_SCHEMA }) }).optional(),
   }),
   status: z
     .object({
@@ -38,7 +38,10 @@ const OBJECT_SCHEMA = z.object({
 
 type WatchedObject = z.infer<typeof OBJECT_SCHEMA>;
 
-const EVENT = z.object({ type: z.enum(["ADDED", "MODIFIED", "DELETED"]), object: OBJECT_SCHEMA });
+const WATCH_EVENT_SCHEMA = z.object({
+  type: z.enum(["ADDED", "MODIFIED", "DELETED"]),
+  object: OBJECT_SCHEMA,
+});
 
 /** An object or a pod as the server stored it at one revision. */
 export interface Observation {
@@ -52,6 +55,7 @@ export interface Observation {
   readonly kind: string;
   readonly name: string;
   readonly uid: string;
+  /** Whether it was deleted, or is a pod that has terminated. */
   readonly isGone: boolean;
   /** The name of a pod's workload. */
   readonly app: string;
@@ -59,12 +63,13 @@ export interface Observation {
   readonly version: number;
   readonly replicas: number | undefined;
   readonly hasForeignEdit: boolean;
-  /** The names of its lockstep targets. */
+  /** The names of the objects that it has a `lockstep` gate on. */
   readonly targets: readonly string[];
   /** The commit in its `lockstep.dev/revision` annotation. */
   readonly commit: string;
   readonly generation: number;
   readonly observedGeneration: number;
+  /** The minor version in `status.version`. */
   readonly reportedVersion: number | undefined;
   readonly phase: string;
 }
@@ -74,7 +79,7 @@ export interface Observation {
  * a gap.
  */
 export function parseObservation(line: string, arrivedAt: number): Observation {
-  const { type, object } = EVENT.parse(JSON.parse(line));
+  const { type, object } = WATCH_EVENT_SCHEMA.parse(JSON.parse(line));
   const { kind, metadata, spec, status } = object;
   const isFinishedPod =
     kind === "Pod" && (status.phase === "Succeeded" || status.phase === "Failed");
@@ -86,7 +91,7 @@ export function parseObservation(line: string, arrivedAt: number): Observation {
     uid: metadata.uid,
     isGone: type === "DELETED" || isFinishedPod,
     app: metadata.labels["app"] ?? "",
-    version: minorOf(spec.version ?? tagOf(object)),
+    version: minorOf(spec.version ?? imageTagOf(object)),
     replicas: spec.count ?? spec.replicas,
     hasForeignEdit:
       metadata.labels["edited"] !== undefined || spec.revisionHistoryLimit === EDITED_HISTORY_LIMIT,
@@ -99,7 +104,7 @@ export function parseObservation(line: string, arrivedAt: number): Observation {
   };
 }
 
-function tagOf({ spec }: WatchedObject): string {
+function imageTagOf({ spec }: WatchedObject): string {
   const [first] = spec.containers ?? spec.template?.spec.containers ?? [];
   return first?.image.split(":")[1] ?? "";
 }

@@ -2,7 +2,7 @@ import type { AgentRequest } from "./agent-requests.ts";
 import { type History, hasHiddenPods, isSettled } from "./history.ts";
 import type { Observation } from "./observation.ts";
 
-/** The input of the observer's checks. */
+/** What the test recorded about a scenario, independently of the agent. */
 export interface CheckInput {
   readonly history: History;
   readonly requests: readonly AgentRequest[];
@@ -30,7 +30,7 @@ export interface CheckResult {
  *
  * **Order.** Events are ordered by resourceVersion, which is total in a single etcd. The audit log
  * identifies the agent's writes: each is guarded by the revision that it replaced. A version change
- * by neither the agent nor a foreign edit is reported as an error of the observer.
+ * by neither the agent nor a foreign edit is reported as having "no known writer".
  *
  * **Races.** The API cannot read several objects atomically, so a target may change between the
  * agent's last read and its write. A write passes if any state that the agent could have read
@@ -83,7 +83,7 @@ type Finding = string | undefined;
 
 function checkWrite(write: Write, input: CheckInput): readonly Finding[] {
   const { name, version } = write.after;
-  const ownStates = statesOf(name, write, input);
+  const ownStates = statesAgentMayHaveRead(name, write, input);
   const highestVersion = Math.max(...ownStates.map(({ highest }) => highest));
   const lowestVersion = Math.min(...ownStates.map(({ lowest }) => lowest));
   if (version > highestVersion) return checkUpgrade(write, input);
@@ -97,26 +97,30 @@ function checkWrite(write: Write, input: CheckInput): readonly Finding[] {
 function checkUpgrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
   return after.targets.map((target) => {
-    const states = statesOf(target, write, input);
+    const states = statesAgentMayHaveRead(target, write, input);
+    // One state that justifies the write is enough, so take the most favourable.
     const lowestVersion = Math.max(...states.map(({ lowest }) => lowest));
     if (lowestVersion < after.version) return `rises above ${target}, which runs ${lowestVersion}`;
-    const hasSettled = states.some(({ object }) => object !== undefined && isSettled(object));
-    return hasSettled || !mustSettle(target, write, input)
+    const hasFinishedRollout = states.some(
+      ({ object }) => object !== undefined && isSettled(object),
+    );
+    return hasFinishedRollout || !mustTargetFinishRollout(target, write, input)
       ? undefined
       : `is written before ${target} has observed its spec`;
   });
 }
 
 /**
- * Whether the target got the same commit and had no foreign edit since. Kinds with visible pods are
- * checked by their pods instead.
+ * Whether the write had to wait for the target's rollout: it applies a new commit, which the target
+ * already has, and the target had no foreign edit since. False for a Deployment or StatefulSet, which
+ * is checked by its pods instead.
  */
-function mustSettle(
+function mustTargetFinishRollout(
   target: string,
   { before, after }: Write,
   { history, foreignRevisions }: CheckInput,
 ): boolean {
-  const isPending = before?.commit !== after.commit;
+  const writesNewCommit = before?.commit !== after.commit;
   const commitObservations = history
     .observationsOf(target)
     .filter((each) => each.commit === after.commit && each.revision < after.revision);
@@ -124,7 +128,7 @@ function mustSettle(
     ({ revision }) => !foreignRevisions.has(revision),
   );
   return (
-    isPending &&
+    writesNewCommit &&
     hasNoForeignEdit &&
     commitObservations.length > 0 &&
     commitObservations.every(hasHiddenPods)
@@ -137,20 +141,23 @@ function mustSettle(
  */
 function checkDowngrade(write: Write, input: CheckInput): readonly Finding[] {
   const { after } = write;
-  const newestFirst = [...input.commits].toReversed();
+  const commitsNewestFirst = [...input.commits].toReversed();
   // Uses the edges of the newer of two commits: the dependent's, and the one in the checked write. A
   // revert writes an old commit, whose edge a later commit may have removed.
   function targetsInGit(name: string, commit: string | undefined): readonly string[] {
-    return newestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? [];
+    return (
+      commitsNewestFirst.find(([id]) => id === commit || id === after.commit)?.[1].get(name) ?? []
+    );
   }
   return input.history.names().flatMap((name) => {
-    const states = statesOf(name, write, input);
+    const states = statesAgentMayHaveRead(name, write, input);
     const isDependent = states.every(
       ({ object }) =>
         object?.targets.includes(after.name) === true ||
         targetsInGit(name, object?.commit).includes(after.name),
     );
     if (!isDependent) return [];
+    // One state that justifies the write is enough, so take the most favourable.
     const highestVersion = Math.min(...states.map(({ highest }) => highest));
     return [
       highestVersion > after.version
@@ -160,27 +167,33 @@ function checkDowngrade(write: Write, input: CheckInput): readonly Finding[] {
   });
 }
 
-interface State {
+interface ObjectState {
   readonly object: Observation | undefined;
   readonly lowest: number;
   readonly highest: number;
 }
 
 /** Every state of an object on which the agent may have based a write. */
-function statesOf(name: string, { after, request }: Write, input: CheckInput): readonly State[] {
+function statesAgentMayHaveRead(
+  name: string,
+  { after, request }: Write,
+  input: CheckInput,
+): readonly ObjectState[] {
   const { history, requests } = input;
-  const last = after.revision - 1;
+  const revisionBeforeWrite = after.revision - 1;
   const readAt = requests.findLast(
     (each) => each.isRead && each.name === name && each.receivedAt <= request.receivedAt,
   )?.receivedAt;
-  const changes = history.changesOf(name).filter(({ revision }) => revision <= last);
+  const changes = history.changesOf(name).filter(({ revision }) => revision <= revisionBeforeWrite);
   const observedRevision =
     changes.findLast(({ arrivedAt }) => arrivedAt < (readAt ?? 0))?.revision ?? 0;
   const writtenRevision = history
     .observationsOf(name)
-    .findLast((each) => each.revision <= last && isAgentWrite(each, input))?.revision;
+    .findLast(
+      (each) => each.revision <= revisionBeforeWrite && isAgentWrite(each, input),
+    )?.revision;
   const from = Math.max(observedRevision, writtenRevision ?? 0);
-  return history.revisionsBetween(name, from, last).map((revision) => {
+  return history.revisionsBetween(name, from, revisionBeforeWrite).map((revision) => {
     const object = history.at(name, revision);
     return { object, ...history.runningAt(name, revision) };
   });
