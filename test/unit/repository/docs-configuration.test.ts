@@ -9,7 +9,7 @@ import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
 
 type JsonSchema = z.core.JSONSchema.JSONSchema;
 
-const ROWS = new Map(
+const REFERENCE_ROWS = new Map(
   tableRows(read("docs/reference/configuration.md")).map(
     ([key = "", defaultValue = "", text = ""]) => [
       key.replaceAll("`", ""),
@@ -17,7 +17,7 @@ const ROWS = new Map(
     ],
   ),
 );
-const FIELDS = new Map(listFields(configFileSchema, ""));
+const SCHEMA_FIELDS = new Map(listFields(configFileSchema, ""));
 const SCHEMA = withDescriptions(
   z.toJSONSchema(configFileSchema, { io: "input", target: "draft-7" }),
   "",
@@ -33,11 +33,11 @@ const EXAMPLES = PAGES.flatMap((page) =>
 );
 
 test("the reference lists exactly the keys of the configuration", () => {
-  expect([...ROWS.keys()].toSorted()).toEqual([...FIELDS.keys()].toSorted());
+  expect([...REFERENCE_ROWS.keys()].toSorted()).toEqual([...SCHEMA_FIELDS.keys()].toSorted());
 });
 
-test.each([...FIELDS])("the reference gives the default of %s", (key, field) => {
-  const cell = ROWS.get(key)?.defaultCell ?? "";
+test.each([...SCHEMA_FIELDS])("the reference gives the default of %s", (key, field) => {
+  const cell = REFERENCE_ROWS.get(key)?.defaultCell ?? "";
   const parsedDefault = z.safeParse(field, undefined);
   expect(parsedDefault.success).toBe(cell !== "required");
   expect(parsedDefault.data).toEqual(
@@ -116,7 +116,7 @@ function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
  * as 600000 for `10m`.
  */
 function withDescriptions(schema: JsonSchema, key: string): JsonSchema {
-  const row = ROWS.get(key);
+  const row = REFERENCE_ROWS.get(key);
   if (row !== undefined) {
     const defaultValue = row.defaultCell.startsWith("`")
       ? { default: parseDefault(row.defaultCell) }

@@ -33,8 +33,8 @@ test("the page of Flux's and Argo CD's fields is up to date (npm run docs)", asy
 function section(kind: string, table: FieldTable): string {
   const entries = Object.entries(table).toSorted(([a], [b]) => a.localeCompare(b, "en"));
   const rows = Object.entries(STATUSES).flatMap(([status, label]) => {
-    const own = entries.filter(([, rule]) => rule.status === status);
-    return [...groupBy(own, ([, rule]) => noteOf(rule))].map(
+    const entriesWithStatus = entries.filter(([, rule]) => rule.status === status);
+    return [...groupBy(entriesWithStatus, ([, rule]) => noteOf(rule))].map(
       ([note, fields]) => `| ${listFields(fields.map(([path]) => path))} | ${label} | ${note} |`,
     );
   });
@@ -44,18 +44,18 @@ function section(kind: string, table: FieldTable): string {
 
 function noteOf({ status, note, values }: FieldRule): string {
   const list = values?.map((each) => `\`${JSON.stringify(each).replaceAll('"', "")}\``).join(", ");
-  const limit = list && `${status === "honoured" ? "only" : "except"} ${list}`;
-  return [note, limit].filter(Boolean).join("; ").replaceAll("|", String.raw`\|`);
+  const valueRestriction = list && `${status === "honoured" ? "only" : "except"} ${list}`;
+  return [note, valueRestriction].filter(Boolean).join("; ").replaceAll("|", String.raw`\|`);
 }
 
 /** Fields with the same parent are written as `ref.{branch,tag}`. */
 function listFields(paths: readonly string[]): string {
   const fields = paths.map((path) => path.replace(/^spec\./, ""));
   return [...groupBy(fields, (field) => field.slice(0, field.lastIndexOf(".") + 1))]
-    .flatMap(([parent, members]) =>
-      parent === "" || members.length === 1
-        ? members
-        : `${parent}{${members.map((each) => each.slice(parent.length)).join(",")}}`,
+    .flatMap(([parent, siblings]) =>
+      parent === "" || siblings.length === 1
+        ? siblings
+        : `${parent}{${siblings.map((each) => each.slice(parent.length)).join(",")}}`,
     )
     .map((each) => `\`${each}\``)
     .join(", ");

@@ -18,7 +18,11 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
  * The parts of core that the simulator may import: types and syntax only, so that it shares no bugs
  * with the planner.
  */
-const SIMULATOR_CORE = ["core/model", "core/manifests/yaml", "core/drift/ownership/fields"];
+const CORE_FOLDERS_FOR_SIMULATOR = [
+  "core/model",
+  "core/manifests/yaml",
+  "core/drift/ownership/fields",
+];
 
 /** Which folder of the simulator may import which. `root` stands for the files that wire them together. */
 const SIMULATOR_PARTS: Readonly<Record<string, readonly string[]>> = {
@@ -46,7 +50,7 @@ const CORE_LIBRARIES = [
   "@marcbachmann/cel-js",
 ];
 
-/** The remaining module-level memos. Put a new memo in the object that uses it instead. */
+/** The allowed module-level memoization caches. Put a new one in the object that uses it. */
 const MODULE_MEMOS = [
   // All stacks share it, because each TLS context holds a copy of the root certificates.
   "adapters/http/connections.ts: secureContextFor",
@@ -75,7 +79,7 @@ function partOf(file: string): string {
 
 function importsOf(file: string): string[] {
   return [...readFileSync(file, "utf8").matchAll(IMPORT_PATTERN)].map(
-    ([, path, lazy = ""]) => path ?? lazy,
+    ([, staticPath, dynamicPath = ""]) => staticPath ?? dynamicPath,
   );
 }
 
@@ -161,7 +165,7 @@ test("the core never reads the clock", () => {
   expect(clockReaders.map((file) => relative(SRC, file))).toEqual([]);
 });
 
-test("no module outside the simulator keeps a memo at module level", () => {
+test("no module outside the simulator keeps a memo at module level, except those in MODULE_MEMOS", () => {
   const found = files
     .filter((file) => layerOf(file) !== "simulator")
     .flatMap((file) =>
@@ -183,7 +187,7 @@ test("the simulator imports no decision logic from core", () => {
     .map((target) => relative(SRC, dirname(target)));
   expect(
     [...new Set(importedFolders)].filter(
-      (folder) => !SIMULATOR_CORE.some((each) => `${folder}/`.startsWith(`${each}/`)),
+      (folder) => !CORE_FOLDERS_FOR_SIMULATOR.some((each) => `${folder}/`.startsWith(`${each}/`)),
     ),
   ).toEqual([]);
 });

@@ -37,7 +37,7 @@ test("a target's status is assessed once, however many edges end at it", () => {
   ]);
 });
 
-test("an observed object is compared with its manifest once for each snapshot", () => {
+test("an object in observe mode is compared with its manifest once for each snapshot", () => {
   const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {size: '2'}" });
   const { object, count } = withReadCounter(appliedAt(settings), "data");
   const snapshot = snapshotOf({ git: [settings], live: [object], rules: { mode: "observe" } });

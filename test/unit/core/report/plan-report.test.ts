@@ -14,7 +14,7 @@ describe("when a report is committed", () => {
     ]).toEqual(["keep", "keep", "keep"]);
   });
 
-  test("a drift that is found and reverted in one pass: one commit at once, one closing commit", () => {
+  test("drift that is found and reverted in one pass causes one commit at once, and a later one that closes the report", () => {
     const reportBranch = new ReportHistory();
     expect([
       reportBranch.passAt(0, ["a=1"]),

@@ -174,7 +174,7 @@ test("lists the newest drift first, using the time it was seen if managedFields 
   ]);
 });
 
-test("a closing report states in its first line that there is no drift", () => {
+test("a report without drift says so in its first line", () => {
   const text = renderReportMarkdown(driftReport({ drift: "none", entries: [], revision: "" }), "");
   expect(text).toBe(
     "# Drift of shop on demo\n\nThe cluster does not differ from Git.  \nCompared with no commit yet; 0 held, 0 ignored.\n",

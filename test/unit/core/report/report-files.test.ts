@@ -80,14 +80,14 @@ describe("the report files", () => {
   });
 
   test.each([
-    { names: 10, length: 20, isShown: true },
-    { names: 200, length: 240, isShown: false },
+    { objectCount: 10, nameLength: 20, isShown: true },
+    { objectCount: 200, nameLength: 240, isShown: false },
   ])(
-    "a diagram of $names objects with names of $length characters is shown: $isShown",
-    ({ names, length, isShown }) => {
+    "a diagram of $objectCount objects with names of $nameLength characters is shown: $isShown",
+    ({ objectCount, nameLength, isShown }) => {
       const ids = Array.from(
-        { length: names },
-        (_, index) => `ConfigMap/shop/${"a".repeat(length)}${index}`,
+        { length: objectCount },
+        (_, index) => `ConfigMap/shop/${"a".repeat(nameLength)}${index}`,
       );
       const decision = planReport({ ...input, graph: graphOf(...ids), previous: undefined });
       const markdown = decision.kind === "commit" ? [...decision.files.values()][0] : "";

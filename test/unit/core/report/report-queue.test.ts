@@ -18,10 +18,10 @@ function queueAfter(queue: ReportQueue, ...passes: readonly (readonly string[])[
 
 /** Formats the ConfigMap names in the queue as `present: a; ended: b, c`. */
 function formatQueue({ present, ended }: ReportQueue): string {
-  const [now, then] = [present ?? [], ended].map((drifts) =>
+  const [presentNames, endedNames] = [present ?? [], ended].map((drifts) =>
     drifts.map(({ id }) => id.split("/")[2]).join(", "),
   );
-  return `present: ${now}; ended: ${then}`;
+  return `present: ${presentNames}; ended: ${endedNames}`;
 }
 
 test("ended drift is queued once, newest last", () => {
@@ -32,18 +32,18 @@ test("ended drift is queued once, newest last", () => {
 
 test("drift that ends during a push stays in the queue", () => {
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], ["b=1"]);
-  const now = queueAfter(committed, ["c=1"], ["a=1"], []);
-  expect([formatQueue(now), formatQueue(removeCommitted(now, committed))]).toEqual([
-    "present: ; ended: b, c, a",
-    "present: ; ended: b, c, a",
-  ]);
+  const queueAfterPush = queueAfter(committed, ["c=1"], ["a=1"], []);
+  expect([
+    formatQueue(queueAfterPush),
+    formatQueue(removeCommitted(queueAfterPush, committed)),
+  ]).toEqual(["present: ; ended: b, c, a", "present: ; ended: b, c, a"]);
 });
 
 test("published drift leaves the queue, even if a pass ran during the push", () => {
   const committed = queueAfter(EMPTY_QUEUE, ["a=1"], []);
-  const now = queueAfter(committed, ["b=1"], []);
-  expect([formatQueue(now), formatQueue(removeCommitted(now, committed))]).toEqual([
-    "present: ; ended: a, b",
-    "present: ; ended: b",
-  ]);
+  const queueAfterPush = queueAfter(committed, ["b=1"], []);
+  expect([
+    formatQueue(queueAfterPush),
+    formatQueue(removeCommitted(queueAfterPush, committed)),
+  ]).toEqual(["present: ; ended: a, b", "present: ; ended: b"]);
 });

@@ -4,7 +4,7 @@ import { type FrameEvents, openEventClient } from "../../../../src/web/events/hu
 
 /** A client whose stream drains only when the test calls `drain`. */
 function slowClient(clientFrameId = ""): {
-  readonly reader: ReturnType<typeof openEventClient>;
+  readonly client: ReturnType<typeof openEventClient>;
   readonly chunks: readonly string[];
   /** Drains what was sent so far. */
   readonly drain: () => Promise<void>;
@@ -20,7 +20,7 @@ function slowClient(clientFrameId = ""): {
       finishWrite = done;
     },
   });
-  const reader = openEventClient({
+  const client = openEventClient({
     body,
     endsAtMs: 1000,
     clientFrameId,
@@ -36,14 +36,14 @@ function slowClient(clientFrameId = ""): {
       });
     }
   }
-  return { reader, chunks, drain, body };
+  return { client, chunks, drain, body };
 }
 
-/** A frame (a page update) that follows the frame with the id `before`. */
-function frame(id: number, before: number): FrameEvents {
+/** A frame (a page update) that follows the frame with the id `previousId`. */
+function frame(id: number, previousId: number): FrameEvents {
   return {
     id: String(id),
-    previousFrameId: String(before),
+    previousFrameId: String(previousId),
     full: () => `full ${id};`,
     delta: () => `delta ${id};`,
   };
@@ -52,16 +52,16 @@ function frame(id: number, before: number): FrameEvents {
 const RETRY = "retry: 2000\n\n";
 
 test("a slow client is sent nothing until it drains, and then the newest frame in full", async () => {
-  const { reader, chunks, drain } = slowClient("1");
-  reader.sendFrame(frame(2, 1));
-  reader.sendFrame(frame(3, 2));
-  reader.sendHeartbeat("heartbeat;", 0);
+  const { client, chunks, drain } = slowClient("1");
+  client.sendFrame(frame(2, 1));
+  client.sendFrame(frame(3, 2));
+  client.sendHeartbeat("heartbeat;", 0);
   expect(chunks).toEqual([RETRY]);
   await drain();
   expect(chunks).toEqual([RETRY, "full 9;"]);
 });
 
-test("a client that keeps up is sent differences", async () => {
+test("a client that keeps up is sent deltas, or a full frame after a gap", async () => {
   const chunks: string[] = [];
   const body = new Writable({
     decodeStrings: false,
@@ -70,31 +70,31 @@ test("a client that keeps up is sent differences", async () => {
       done();
     },
   });
-  const reader = openEventClient({
+  const client = openEventClient({
     body,
     endsAtMs: 1000,
     clientFrameId: "1",
     newestFrameEvents: () => frame(9, 8),
   });
-  for (const next of [frame(2, 1), frame(2, 1), frame(3, 2), frame(5, 4)]) reader.sendFrame(next);
-  reader.sendHeartbeat("heartbeat;", 0);
+  for (const next of [frame(2, 1), frame(2, 1), frame(3, 2), frame(5, 4)]) client.sendFrame(next);
+  client.sendHeartbeat("heartbeat;", 0);
   expect(chunks).toEqual([RETRY, "delta 2;", "delta 3;", "full 5;", "heartbeat;"]);
 });
 
 test("a client that reads nothing for three heartbeats is dropped", () => {
-  const { reader, body } = slowClient();
-  for (const beat of [1, 2, 3]) reader.sendHeartbeat("heartbeat;", beat);
+  const { client, body } = slowClient();
+  for (const beat of [1, 2, 3]) client.sendHeartbeat("heartbeat;", beat);
   expect(body.destroyed).toBe(false);
-  reader.sendHeartbeat("heartbeat;", 4);
+  client.sendHeartbeat("heartbeat;", 4);
   expect(body.destroyed).toBe(true);
-  reader.sendFrame(frame(2, 1));
-  reader.sendHeartbeat("heartbeat;", 5);
+  client.sendFrame(frame(2, 1));
+  client.sendHeartbeat("heartbeat;", 5);
 });
 
 test("a stream ends when it expires, and nothing is written afterwards", () => {
-  const { reader, body } = slowClient();
-  reader.sendHeartbeat("heartbeat;", 1000);
+  const { client, body } = slowClient();
+  client.sendHeartbeat("heartbeat;", 1000);
   expect(body.writableEnded).toBe(true);
-  reader.sendFrame(frame(2, 1));
-  reader.end();
+  client.sendFrame(frame(2, 1));
+  client.end();
 });

@@ -20,7 +20,7 @@ describe("the overview", () => {
   test.each([
     [8, 8, 0],
     [9, 0, 1],
-  ])("of %i stacks shows %i in full", (count, fullCount, totalsCount) => {
+  ])("with %i stacks shows %i of them in full", (count, fullCount, totalsCount) => {
     const page = renderPage(clusterPage(count));
     expect(withClass(page, "stack")).toHaveLength(fullCount);
     expect(withClass(page, "totals")).toHaveLength(totalsCount);

@@ -60,7 +60,7 @@ test.each([
   ["github.com", "pull/7"],
   ["gitlab.com", "-/merge_requests/7"],
   ["codeberg.org", "pulls/7"],
-])("a declined change on %s links to %s", (host, path) => {
+])("drift whose pull request was declined on %s links to %s", (host, path) => {
   const declined = [
     { id: "ConfigMap/shop/a", path: "/data/a", live: null, manager: "", pullRequest: 7 },
   ];

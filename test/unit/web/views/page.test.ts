@@ -121,11 +121,11 @@ describe("tiers", () => {
       false,
       ["Stalled 1", "Held 10", "In progress 11", "Ready 478"],
     ],
-  ])("%s", (...[, document, isShown, counts]) => {
+  ])("%s", (...[, document, areReadyShown, counts]) => {
     const page = renderPage(document);
     expect(withClass(page, "switch").map((each) => pageLines(each).join(" "))).toEqual(counts);
     expect(withClass(page, "show-ready").map(({ attributes }) => "checked" in attributes)).toEqual([
-      isShown,
+      areReadyShown,
     ]);
     expect(withClass(page, "show-held").map(({ attributes }) => "checked" in attributes)).toEqual([
       true,

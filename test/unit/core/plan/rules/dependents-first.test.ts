@@ -49,10 +49,13 @@ function withPod(rollout: RolloutStatus): RolloutStatus {
   const { name } = idOf(object);
   const isObserved = valueAt(object, "status", "observedGeneration") === 1;
   const template = objectAt(isObserved ? object : app(name, "2.0.0").body, "spec", "template");
-  const set = { ...ownedBy(uidOf(object), "ReplicaSet"), spec: { template: template ?? {} } };
+  const replicaSet = {
+    ...ownedBy(uidOf(object), "ReplicaSet"),
+    spec: { template: template ?? {} },
+  };
   const status = { phase: "Running", conditions: [{ type: "Ready", status: "True" }] };
   const pod = { ...template, ...ownedBy("ReplicaSet", "Pod"), status };
-  return { ...rollout, replicaSets: [set], pods: [pod] };
+  return { ...rollout, replicaSets: [replicaSet], pods: [pod] };
 }
 
 function ownedBy(uid: string, kind: string): JsonObject {
@@ -69,26 +72,28 @@ function liveWithStatus(each: Manifest, revision: string, status: JsonObject = R
 }
 
 /**
- * Takes a stack from 2.0.0 to 1.0.0, and returns the names that each pass writes. A workload is
- * rolling out in the pass after its write, and then gets its status of `end`, by default ready.
+ * Takes a stack from 2.0.0 to 1.0.0, and returns the names that each pass writes: a space separates
+ * passes, `+` joins the writes of one pass, and `.` is a pass without writes. A workload starts
+ * with its `initialStatuses` entry, is rolling out in the pass after its write, and then gets its
+ * `finalStatuses` entry. Both default to ready.
  */
 function rollBack(
   stack: StackAtVersion,
   {
     isRollback = true,
-    start = {},
-    end = {},
+    initialStatuses = {},
+    finalStatuses = {},
   }: {
     readonly isRollback?: boolean;
-    readonly start?: Readonly<Record<string, JsonObject>>;
-    readonly end?: Readonly<Record<string, JsonObject>>;
+    readonly initialStatuses?: Readonly<Record<string, JsonObject>>;
+    readonly finalStatuses?: Readonly<Record<string, JsonObject>>;
   } = {},
 ): string {
   const [git, before] = [stack("1.0.0"), stack("2.0.0")];
   const live = new Map(
     before.map((each) => [
       objectKey(each.id),
-      liveWithStatus(each, OLD_COMMIT, start[each.id.name]),
+      liveWithStatus(each, OLD_COMMIT, initialStatuses[each.id.name]),
     ]),
   );
   const [planner, base, passes] = [checkedPlanner(), snapshotOf({ git }), new Array<string>()];
@@ -107,7 +112,7 @@ function rollBack(
     const { plan, snapshot } = planWithQueryResults(input, {}, planner);
     history = historyAfterPass(plan, new Map(), snapshot);
     for (const each of written) {
-      live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, end[each.id.name]));
+      live.set(keyOf(each.body), liveWithStatus(each, NEW_COMMIT, finalStatuses[each.id.name]));
     }
     const steps = plan.objects.flatMap(({ step }) => (step ? objectKey(step.ref.id) : []));
     written = git.filter(({ id }) => steps.includes(objectKey(id)));
@@ -154,7 +159,7 @@ describe("a rollback", () => {
       "settings web . db",
     ],
     [
-      "does not wait for a dependent that it does not change",
+      "does not wait for a dependent that the rollback leaves unchanged",
       (v) => [app("db", v), app("api", "1.0.0", after("db"))],
       "db",
     ],
@@ -180,18 +185,20 @@ describe("a rollback", () => {
   });
 
   test("waits for a dependent that stalled on the bad commit", () => {
-    expect(rollBack(threeTiers, { start: { web: STALLED } })).toBe("web . api . db");
+    expect(rollBack(threeTiers, { initialStatuses: { web: STALLED } })).toBe("web . api . db");
   });
 
   test("continues if a dependent stalls during the rollback", () => {
-    expect(rollBack(threeTiers, { end: { web: STALLED } })).toBe("web . api . db");
+    expect(rollBack(threeTiers, { finalStatuses: { web: STALLED } })).toBe("web . api . db");
   });
 
   test("rolls back a stalled target first", () => {
-    expect(rollBack((v) => threeTiers(v).slice(0, 2), { start: { db: STALLED } })).toBe("db . api");
+    expect(rollBack((v) => threeTiers(v).slice(0, 2), { initialStatuses: { db: STALLED } })).toBe(
+      "db . api",
+    );
   });
 
   test("does not wait for a dependent that is held by a stalled object between it and the target", () => {
-    expect(rollBack(withUnchangedApi, { start: { api: STALLED } })).toBe(". db");
+    expect(rollBack(withUnchangedApi, { initialStatuses: { api: STALLED } })).toBe(". db");
   });
 });

@@ -43,7 +43,7 @@ test.each([
   },
 );
 
-test("a rule that needs no reads passes, and only a timed hold sets a time", () => {
+test("a rule that needs no reads passes, and a hold until an event or a backoff sets no end time", () => {
   const checks = [needs([]), holdWith("watched", "event"), holdWith("rejected", "backoff")];
   expect(runChecks(["needs"], checks)).toEqual({
     holds: ["watched", "rejected"],

@@ -104,7 +104,7 @@ describe("a change of a StatefulSet's claim templates", () => {
     expect(plan?.error?.message.includes("kubectl patch")).toBe(advice === RESIZE_COMMAND);
   });
 
-  test("without permission to list claims, the error gives both commands", () => {
+  test("without permission to list claims, the error gives the resize and orphan-delete commands", () => {
     const message = planOf(statefulSet(SMALL), statefulSet(LARGE), undefined)?.error?.message;
     expect(message).toContain(RESIZE_COMMAND);
     expect(message).toContain("kubectl delete statefulset db -n shop --cascade=orphan");
@@ -116,7 +116,7 @@ describe("a change of a StatefulSet's claim templates", () => {
     ["the claims are not bound", statefulSet(LARGE), claims(SMALL, "Pending"), true],
     ["a template is renamed", statefulSet(LARGE, {}, "other"), claims(SMALL), undefined],
     ["the Service changes too", statefulSet(LARGE, { serviceName: "b" }), claims(LARGE), undefined],
-  ])("when %s, it is recreated", (_what, after, claimsAndClasses, keepsPods) => {
+  ])("when %s, the StatefulSet is recreated", (_what, after, claimsAndClasses, keepsPods) => {
     const step = planOf(statefulSet(SMALL), after, claimsAndClasses)?.step;
     expect([step?.why, step?.keepsPods]).toEqual(["recreate", keepsPods]);
   });
@@ -132,7 +132,7 @@ test.each<[string, readonly JsonObject[] | undefined, string | undefined]>([
   ["larger claims", claims(claimSpec("3Gi")), undefined],
   ["claims that cannot be listed", undefined, undefined],
 ])(
-  "an applied StatefulSet with %s is stalled only if they are too small",
+  "an applied StatefulSet with %s is stalled only if its claims are known to be too small",
   (_what, claimsAndClasses, command) => {
     const plan = planOf(statefulSet(LARGE), statefulSet(LARGE), claimsAndClasses);
     expect(plan?.phase === "Stalled").toBe(command !== undefined);

@@ -38,7 +38,7 @@ function selectorYaml(field: string, key: string, operator: string, values: stri
  * A webhook configuration with one webhook per entry of `changes`. An entry is the YAML of the
  * fields that differ from the defaults.
  */
-function configuration(changes: readonly string[], after?: string): Manifest {
+function webhookConfiguration(changes: readonly string[], after?: string): Manifest {
   const webhooks = changes.map(
     (change): JsonObject => ({
       name: "policy.example.org",
@@ -59,14 +59,20 @@ interface Scenario {
   /** The object whose write failed on the webhook. */
   readonly rejected?: Manifest;
   readonly attempts?: number;
-  readonly isStarting?: boolean;
+  readonly isBackendStarting?: boolean;
 }
 
 /** The plan of a commit that upgrades the backend. */
-function planOf({ before, after, rejected, attempts = 1, isStarting = false }: Scenario): Plan {
-  const old = [service, backend("1"), ...before];
-  const conditions = [{ type: "Available", status: isStarting ? "False" : "True" }];
-  const live = old.map((each) =>
+function planOf({
+  before,
+  after,
+  rejected,
+  attempts = 1,
+  isBackendStarting = false,
+}: Scenario): Plan {
+  const oldManifests = [service, backend("1"), ...before];
+  const conditions = [{ type: "Available", status: isBackendStarting ? "False" : "True" }];
+  const live = oldManifests.map((each) =>
     each.id.kind === "Deployment"
       ? withStatus(appliedAt(each), { observedGeneration: 1, conditions })
       : appliedAt(each),
@@ -84,7 +90,7 @@ function planOf({ before, after, rejected, attempts = 1, isStarting = false }: S
     [rejected?.id.kind === "ConfigMap" ? SETTINGS : BACKEND]: { refused },
   });
   const git = [service, backend("2"), ...after];
-  return planWithQueryResults(snapshotOf({ git, before: old, live, history })).plan;
+  return planWithQueryResults(snapshotOf({ git, before: oldManifests, live, history })).plan;
 }
 
 function isWebhookApplied({ objects }: Plan): boolean {
@@ -98,14 +104,14 @@ function deadlocksOf({ objects }: Plan): readonly string[] {
 }
 
 const NAME_LABEL = "kubernetes.io/metadata.name";
-const EXEMPT = selectorYaml("object", "app", "NotIn", "policy");
-const CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
+const BACKEND_EXEMPTION = selectorYaml("object", "app", "NotIn", "policy");
+const MATCH_CONDITION = 'matchConditions: [{name: a, expression: "false"}]';
 
 describe("a change of a webhook configuration, while its backend is upgraded", () => {
   // Columns: the change, when it is applied first, the old fields, and the new fields per webhook.
   // `when rejected` means only after the webhook has rejected the backend's write.
   test.each<[string, "always" | "when rejected" | "never", string, readonly string[]]>([
-    ["an object selector", "always", "", [EXEMPT]],
+    ["an object selector", "always", "", [BACKEND_EXEMPTION]],
     [
       "a namespace selector",
       "always",
@@ -120,7 +126,7 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ],
     ["fewer resources", "always", "", [rulesYaml("statefulsets")]],
     ["no wildcards", "always", rulesYaml('"*"', '"*"'), [rulesYaml("statefulsets")]],
-    ["a match condition", "always", "", [CONDITION]],
+    ["a match condition", "always", "", [MATCH_CONDITION]],
     ["failing open", "always", "", ["failurePolicy: Ignore"]],
     ["other resources", "when rejected", "", [rulesYaml("daemonsets")]],
     ["another operation", "when rejected", "", [rulesYaml("deployments", "CREATE")]],
@@ -130,7 +136,12 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
       `namespaceSelector: {matchLabels: {${NAME_LABEL}: shop}}`,
       [`namespaceSelector: {matchLabels: {${NAME_LABEL}: other}}`],
     ],
-    ["another match condition", "when rejected", CONDITION.replace("false", "true"), [CONDITION]],
+    [
+      "another match condition",
+      "when rejected",
+      MATCH_CONDITION.replace("false", "true"),
+      [MATCH_CONDITION],
+    ],
     [
       "another port",
       "when rejected",
@@ -139,12 +150,20 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
     ],
     ["more resources", "never", "", [rulesYaml('"*"')]],
     ["a subresource", "never", rulesYaml('"*"'), [rulesYaml('"*", deployments/scale')]],
-    ["an exemption with more resources", "never", "", [`${EXEMPT}, ${rulesYaml('"*"')}`]],
-    ["an exemption with a new webhook", "never", "", [EXEMPT, "name: new.example.org"]],
+    [
+      "an exemption with more resources",
+      "never",
+      "",
+      [`${BACKEND_EXEMPTION}, ${rulesYaml('"*"')}`],
+    ],
+    ["an exemption with a new webhook", "never", "", [BACKEND_EXEMPTION, "name: new.example.org"]],
     ["a dropped selector", "never", "objectSelector: {matchLabels: {app: policy}}", [""]],
     ["failing closed", "never", "failurePolicy: Ignore", [""]],
   ])("a change to %s is applied before the backend: %s", (_what, goesFirst, before, after) => {
-    const scenario = { before: [configuration([before])], after: [configuration(after)] };
+    const scenario = {
+      before: [webhookConfiguration([before])],
+      after: [webhookConfiguration(after)],
+    };
     const plans = [planOf(scenario), planOf({ ...scenario, rejected: backend("2") })];
     expect(plans.map(isWebhookApplied)).toEqual([goesFirst === "always", goesFirst !== "never"]);
     expect(plans.map((each) => deadlocksOf(each).length)).toEqual([
@@ -154,14 +173,17 @@ describe("a change of a webhook configuration, while its backend is upgraded", (
   });
 
   test("an exemption that an annotation orders after the backend waits, unless the webhook rejects the backend's write", () => {
-    const scenario = { before: [configuration([""])], after: [configuration([EXEMPT], BACKEND)] };
+    const scenario = {
+      before: [webhookConfiguration([""])],
+      after: [webhookConfiguration([BACKEND_EXEMPTION], BACKEND)],
+    };
     expect(isWebhookApplied(planOf(scenario))).toBe(false);
     expect(isWebhookApplied(planOf({ ...scenario, rejected: backend("2") }))).toBe(true);
   });
 });
 
 describe("a webhook that rejects the repair of its backend", () => {
-  const unchanged = { before: [configuration([""])], after: [configuration([""])] };
+  const unchanged = { before: [webhookConfiguration([""])], after: [webhookConfiguration([""])] };
 
   test("is also a deadlock if it rejects an object that the backend waits for", () => {
     const old = manifest(SETTINGS, { extraFields: "data: {a: old}" });
@@ -172,8 +194,8 @@ describe("a webhook that rejects the repair of its backend", () => {
     ]);
   });
 
-  test("is no deadlock while the backend may still start", () => {
-    const scenario = { ...unchanged, rejected: backend("2"), isStarting: true };
+  test("is a deadlock only after five attempts if the backend is still starting", () => {
+    const scenario = { ...unchanged, rejected: backend("2"), isBackendStarting: true };
     expect(deadlocksOf(planOf({ ...scenario, attempts: 5 }))).toEqual([]);
     expect(deadlocksOf(planOf({ ...scenario, attempts: 6 }))).toHaveLength(1);
   });
@@ -195,7 +217,7 @@ test.each([
   ["False", "prune"],
   ["True", "hold"],
 ])(
-  "if a dropped APIService has Available=%s during a rollout, the action is %s",
+  "if an APIService that was removed from Git has Available=%s during a rollout, the action is %s",
   (status, action) => {
     const api = manifest("APIService.apiregistration.k8s.io/v1.sea.example");
     const conditions = [{ type: "Available", status }];

@@ -41,7 +41,7 @@ test("a Secret shows its keys, but neither data nor annotations", () => {
   );
 });
 
-test("an object with decrypted values shows none, not even in the key of a list item", () => {
+test("an object with decrypted values has all values masked, even in the key of a list item", () => {
   const fieldsV1 = { "f:spec": { "f:hosts": { 'k:{"ip":"hidden/1"}': { "f:ip": {} } } } };
   const serverObjects = [
     {

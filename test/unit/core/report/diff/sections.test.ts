@@ -26,7 +26,7 @@ test("sections that are too long get equal shares", () => {
   expect(first).toBeGreaterThan(28_000);
 });
 
-test("the last of very many sections are left out, and counted", () => {
+test("if there are too many sections, the last ones are omitted and counted", () => {
   const lines = fit(Array<number>(100).fill(5_000));
   expect(lines.at(-1)).toContain(`of ${101 - lines.length} stacks do not fit`);
 });

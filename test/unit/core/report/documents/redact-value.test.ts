@@ -5,7 +5,7 @@ import { parseObjectId } from "../../../../../src/core/model/object/object-id.ts
 import { redactValue } from "../../../../../src/core/report/documents/redaction.ts";
 import { describeDrift } from "../../../../../src/core/report/entries/drift.ts";
 
-function redact(id: string, path: string, value: Json | undefined): string {
+function redactedJson(id: string, path: string, value: Json | undefined): string {
   const objectId = parseObjectId(id);
   return JSON.stringify(objectId && redactValue({ id: objectId, path }, value));
 }
@@ -49,12 +49,12 @@ describe("a value of a Secret", () => {
       body,
       '{"apiVersion":"v1","data":"(secret)","kind":"Secret","metadata":{"annotations":"(secret)","labels":{"app":"db"},"name":"db"},"other":"(secret)","stringData":"(secret)","type":"Opaque"}',
     ],
-  ])("at %s", (path, value, expected) => {
-    expect(redact("Secret/shop/db", path, value)).toBe(expected);
+  ])("is masked unless its path is known to be safe: %j", (path, value, expected) => {
+    expect(redactedJson("Secret/shop/db", path, value)).toBe(expected);
   });
 
   test("a kind named Secret in another API group is not masked", () => {
-    expect(redact("Secret.example.org/shop/db", "/data/x", "plain")).toBe('"plain"');
+    expect(redactedJson("Secret.example.org/shop/db", "/data/x", "plain")).toBe('"plain"');
   });
 });
 
@@ -89,13 +89,13 @@ describe("any other value", () => {
     ],
     ["an absent value becomes null", undefined, "null"],
   ])("%s", (_title, value, expected) => {
-    expect(redact("ConfigMap/shop/a", "/data/x", value)).toBe(expected);
+    expect(redactedJson("ConfigMap/shop/a", "/data/x", value)).toBe(expected);
   });
 
   test("deep nesting does not overflow the stack", () => {
     let deep: Json = [];
     for (let depth = 0; depth < 20_000; depth += 1) deep = [deep];
-    expect(redact("ConfigMap/shop/a", "/data/x", deep)).toContain("(too deep to show)");
+    expect(redactedJson("ConfigMap/shop/a", "/data/x", deep)).toContain("(too deep to show)");
   });
 });
 
@@ -151,7 +151,7 @@ test("credentials in a path are masked although the JSON Pointer escapes the URL
   expect(path).toBe("/data/https:~1~1(credentials)@host~1a~0b");
 });
 
-test("a drift's status entry is redacted", () => {
+test("a drift's status entry masks credentials in its path and truncates the manager's name", () => {
   const id = { group: "", kind: "Secret", namespace: "shop", name: "db" };
   const status = describeDrift(
     {

@@ -32,7 +32,7 @@ function commitStatusLines(status: Partial<StackStatus>, maxLength = 500): reado
 }
 
 describe("commit statuses", () => {
-  test("a stack in sync is a success", () => {
+  test("a stack in sync gives its commit the state success", () => {
     expect(commitStatusLines({ inSync: true })).toEqual([
       expect.stringMatching(/^c0ff success in sync at c0ffee\w* \(1 object\)$/),
     ]);

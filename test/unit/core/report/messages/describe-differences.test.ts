@@ -54,7 +54,7 @@ test.each(rows)("the drift %j has the outcome: %s", (overrides, outcome) => {
   expect(open).toBe(outcome.startsWith("open") ? 1 : 0);
 });
 
-test("reverted drift is listed last, unless it has recurred", () => {
+test("reverted drift is listed after present drift, and only as present if it has recurred", () => {
   const [recurring, past] = [driftStatus(WEB), driftStatus(WEB, { live: 7 })];
   const preview = stackStatus({
     drift: [recurring],

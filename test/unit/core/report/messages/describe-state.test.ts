@@ -24,17 +24,17 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "1a2b3c4 is not rolled out, 0 of 1 object ready",
   ],
   [
-    "a stack that is observed",
+    "a stack in observe mode says that no changes are applied",
     { objects: [objectStatus(WEB, { mode: "observe", modeFrom: "stack" })] },
     "in sync at 1a2b3c4 (1 object); mode: observe, no changes are applied",
   ],
   [
-    "a stack in create-only mode",
+    "a stack in create-only mode says that existing objects are not updated",
     { objects: [objectStatus(WEB, { mode: "create-only", modeFrom: "stack" })] },
     "in sync at 1a2b3c4 (1 object); mode: create-only, existing objects are not updated",
   ],
   [
-    "invalid arguments or configuration",
+    "a stack with a validation error and no revision is not synced",
     { inSync: false, problems: [problem], revision: "", tip: "" },
     "not synced: 1 validation error",
   ],
@@ -64,7 +64,7 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "1a2b3c4 is rolling out, 1 of 3 objects ready, 1 skipped",
   ],
   [
-    "out of sync, and something is skipped",
+    "a stack that is out of sync counts its skipped objects too",
     { inSync: false, objects: [objectStatus(WEB, { phase: "Skipped", action: "skip" })] },
     "out of sync at 1a2b3c4, 1 skipped",
   ],

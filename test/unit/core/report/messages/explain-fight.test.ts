@@ -4,8 +4,9 @@ import { explainFight } from "../../../../../src/core/report/messages/drift.ts";
 
 const FIGHT = { path: "/data/sky", managers: ["painter"], count: 9, contested: false };
 
-// The stored states `quiet` and `again` mean contested earlier, and since then unchanged or changed
-// within the revert budget. `left` means no longer reverted; the field `left` gives the reason.
+// Stored states: a `quiet` field was contested and has not changed since. An `again` field was
+// contested and is changing again, within the revert budget. A `left` field is no longer reverted,
+// and the property `left` gives the reason.
 test.each<readonly [Partial<FightStatus>, string]>([
   [
     { state: "in-budget", count: 2 },

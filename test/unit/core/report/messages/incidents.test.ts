@@ -37,19 +37,22 @@ function shop(overrides: Partial<StackStatus>): StackStatus {
   return stackStatus({ objects: [ready], inSync: false, rollout: "complete", ...overrides });
 }
 
-function parentOf(own: Partial<StackStatus>, ...children: readonly StackStatus[]): StackStatus {
+function parentOf(
+  parentOverrides: Partial<StackStatus>,
+  ...children: readonly StackStatus[]
+): StackStatus {
   const states = children.map((each, index) => childStateOf(`child-${index}`, each));
-  return withChildren(shop({ inSync: true, ...own }), summarizeChildren(states, []));
+  return withChildren(shop({ inSync: true, ...parentOverrides }), summarizeChildren(states, []));
 }
 
 const rolledBack = shop({ rollback: ROLLBACK, tip: BAD });
 const waitingForWindow = shop({ window: WINDOW, tip: FIX });
 const blockers = [blockerStatus("Stack/db", { reason: "WaitingForWindow" })];
-const dependent = shop({
+const heldByDependencyWindow = shop({
   objects: [objectStatus(WEB, { phase: "DelayingChanges", blockers })],
   rollout: "incomplete",
 });
-const WAITS = "f1f1f1f waits for the deployment window at 2026-03-02 08:00 UTC";
+const WINDOW_WAIT_TEXT = "f1f1f1f waits for the deployment window at 2026-03-02 08:00 UTC";
 
 test.each<readonly [StackStatus, string, string]>([
   [rolledBack, "on-hold", "rolled back to 1a2b3c4 from badbadb"],
@@ -81,28 +84,28 @@ test.each<readonly [StackStatus, string, string]>([
   [
     { ...waitingForWindow, rollback: ROLLBACK },
     "on-hold",
-    `rolled back to 1a2b3c4 from badbadb; ${WAITS}`,
+    `rolled back to 1a2b3c4 from badbadb; ${WINDOW_WAIT_TEXT}`,
   ],
   [
-    dependent,
+    heldByDependencyWindow,
     "on-hold",
     "1a2b3c4 waits for the window of a dependency, 0 of 1 object ready, 1 held",
   ],
   [
     shop({ window: { ...WINDOW, inheritedFrom: "apps" } }),
     "on-hold",
-    `on hold at 1a2b3c4; ${WAITS.replace("f1f1f1f", "a change from stack apps")}`,
+    `on hold at 1a2b3c4; ${WINDOW_WAIT_TEXT.replace("f1f1f1f", "a change from stack apps")}`,
   ],
-  [waitingForWindow, "on-hold", `on hold at 1a2b3c4; ${WAITS}`],
+  [waitingForWindow, "on-hold", `on hold at 1a2b3c4; ${WINDOW_WAIT_TEXT}`],
   [
     { ...waitingForWindow, objects: [rolling] },
     "progressing",
-    `1a2b3c4 is rolling out, 0 of 1 object ready; ${WAITS}`,
+    `1a2b3c4 is rolling out, 0 of 1 object ready; ${WINDOW_WAIT_TEXT}`,
   ],
   [
     { ...waitingForWindow, revision: "", objects: [] },
     "on-hold",
-    `no active revision yet; ${WAITS}`,
+    `no active revision yet; ${WINDOW_WAIT_TEXT}`,
   ],
   [
     shop({ window: { ...WINDOW, opensAt: "" } }),
@@ -170,10 +173,10 @@ describe("commit statuses", () => {
     [
       "a commit that waits for a window is pending",
       waitingForWindow,
-      ["1a2b success rolled out 1a2b3c4", `f1f1 pending ${WAITS}`],
+      ["1a2b success rolled out 1a2b3c4", `f1f1 pending ${WINDOW_WAIT_TEXT}`],
     ],
     [
-      "a rolled-back commit fails, and so does a later one that leaves the stack there",
+      "a rolled-back commit fails, and so does a later commit that does not end the rollback",
       { ...rolledBack, tip: FIX },
       [
         "1a2b success rolled out 1a2b3c4",
@@ -193,12 +196,12 @@ describe("commit statuses", () => {
     ],
     [
       "a commit that waits for the window of a dependency is pending",
-      dependent,
+      heldByDependencyWindow,
       [expect.stringMatching(/^1a2b pending .* its change waits for a deployment window$/)],
     ],
     [
-      "the commit of that dependent's parent is pending too",
-      parentOf({}, waitingForWindow, dependent),
+      "a parent's commit is pending if a child waits for the window of a dependency",
+      parentOf({}, waitingForWindow, heldByDependencyWindow),
       [expect.stringMatching(/^1a2b pending .*, 2 waiting for a window/)],
     ],
   ])("%s", (_, status, expected) => {
@@ -226,6 +229,6 @@ test("an object gets one Event when it is rolled back, and when its hot-fix star
       .join(","),
   );
   expect(reasons).toEqual(["", "", "RolledBack", "", "HotfixStarted", "", "HotfixEnded"]);
-  const [applied] = findIncidentEvents(before, { ...rolledBack, objects: [rolling] });
-  expect(applied?.note).toMatch(/^rolling back/);
+  const [rollbackEvent] = findIncidentEvents(before, { ...rolledBack, objects: [rolling] });
+  expect(rollbackEvent?.note).toMatch(/^rolling back/);
 });

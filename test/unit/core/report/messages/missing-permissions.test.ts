@@ -6,7 +6,7 @@ import { markServiceAccountDenial } from "../../../../../src/core/report/message
 import { NOW_MS, objectStatus, stackStatus } from "../../../../support/documents/status-builder.ts";
 
 const AGENT = "system:serviceaccount:lockstep-system:lockstep";
-const RULE =
+const RBAC_RULE_ADVICE =
   'or add the rule {apiGroups: [""], resources: [services], verbs: [create, patch]} to a Role in namespace shop that is bound to this user';
 
 function denied(name: string, { user = AGENT, resource = "services" } = {}) {
@@ -14,15 +14,15 @@ function denied(name: string, { user = AGENT, resource = "services" } = {}) {
   return { id: `Service/shop/${name}`, code: "forbidden", message };
 }
 
-test("objects that lack the same right share a line, and other errors keep theirs", () => {
+test("errors for the same missing permission share a line, and other errors get their own", () => {
   const other = { id: "Pod/shop/p", code: "forbidden", message: "no such account" };
   expect(describeApiErrors([denied("a"), other, denied("b")])).toEqual([
-    `${AGENT} may not patch services in namespace shop (forbidden); run lockstep install and apply its output, ${RULE}`,
+    `${AGENT} may not patch services in namespace shop (forbidden); run lockstep install and apply its output, ${RBAC_RULE_ADVICE}`,
     expect.stringContaining("Pod/shop/p: no such account"),
   ]);
 });
 
-test("many missing rights are counted, and the command has the planned ref", () => {
+test("missing permissions beyond three are counted, and the suggested command names the planned Git ref", () => {
   const errors = ["a", "b", "c", "d", "e"].map((resource) => denied("x", { resource }));
   expect(describeApiErrors(errors, "topic")).toEqual([
     expect.stringMatching(
@@ -31,7 +31,7 @@ test("many missing rights are counted, and the command has the planned ref", () 
   ]);
 });
 
-test("a role that grants more than the agent has is a missing right", () => {
+test("an RBAC escalation error is described as a missing permission", () => {
   const message = `roles.rbac.authorization.k8s.io "web" is forbidden: user "${AGENT}" (groups=["system:authenticated"]) is attempting to grant RBAC permissions not currently held:\n{APIGroups:[""]}`;
   expect(describeApiErrors([{ ...denied("a"), message }])).toEqual([
     `${AGENT} may not write roles that grant more than it has (forbidden); run lockstep install and apply its output`,
@@ -49,7 +49,7 @@ test("install is suggested only for the agent, not for a tenant or a person", ()
   ]);
 });
 
-test("the log and the progress have one line for all held and stalled objects", () => {
+test("the log and the progress each have one line for all objects that the same missing permission blocks", () => {
   const refusals = [denied("a"), denied("b")];
   const [{ message }] = refusals;
   const blocker = { to: "Service/shop/b", reason: "Unreadable", have: message, since: "" };
@@ -76,7 +76,7 @@ test("the log and the progress have one line for all held and stalled objects", 
   }
 });
 
-test("the rule for a state ConfigMap names it, so that it does not cover the configuration", () => {
+test("the suggested RBAC rule names the state ConfigMap, so it grants no access to the agent's configuration", () => {
   const message =
     'configmaps "lockstep-shop" is forbidden: User "oncall" cannot patch resource "configmaps" in API group "" in the namespace "lockstep-system"';
   expect(describeApiErrors([{ ...denied("shop"), message }])[0]).toContain(

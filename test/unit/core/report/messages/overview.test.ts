@@ -18,7 +18,7 @@ const held = objectStatus(WEB, {
 const rolling = objectStatus(DB, { phase: "ApplyingChanges" });
 const cause = { pod: "db-0", reason: "CrashLoopBackOff", message: "exit\ncode 1" };
 const stalled = objectStatus(DB, { phase: "Stalled", cause });
-const action = { type: "ActionRequired", since: "", message: "delete pod db-0" } as const;
+const actionRequired = { type: "ActionRequired", since: "", message: "delete pod db-0" } as const;
 const outage = { id: "", code: "unreachable", message: "no route" };
 const suspended = { reason: "", until: "", since: "" };
 const problems = [{ where: "a.yaml:1:1", what: "is broken", expected: "" }];
@@ -53,7 +53,7 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
   ],
   [
     "waiting for a person",
-    { objects: [{ ...rolling, conditions: [action] }] },
+    { objects: [{ ...rolling, conditions: [actionRequired] }] },
     "failing",
     /db: delete pod db-0$/,
   ],
@@ -116,7 +116,12 @@ test.each<readonly [string, Partial<StackStatus>, StackGroup, RegExp]>([
     /^no route/,
   ],
   ["off", { objects: [objectStatus(WEB, { phase: "Skipped", mode: "off" })] }, "paused", /^$/],
-  ["verbose", { refusals: [{ ...outage, message: "x".repeat(999) }] }, "failing", /^x{399}…$/],
+  [
+    "failing with a very long error",
+    { refusals: [{ ...outage, message: "x".repeat(999) }] },
+    "failing",
+    /^x{399}…$/,
+  ],
 ])("the group and cause of a stack that is %s", (...[, status, group, pattern]) => {
   const assessment = assessStack({ status: stackStatus(status) });
   expect(assessment.group).toBe(group);

@@ -28,20 +28,20 @@ function withHotfix(fields) {
   return { hotfixes: [{ ...HOTFIX, ...fields }] };
 }
 
-function object(id: string, phase: string, ...targets: readonly string[]) {
+function objectInPhase(id: string, phase: string, ...targets: readonly string[]) {
   const blockers = targets.map((to) => ({ to, reason: "NotReady", have: "", want: "" }));
   return { id, phase, blockers, conditions: [], appliedRevision: "a" };
 }
 const [STALLED, ROLLING, READY] = ["Stalled", "ApplyingChanges", "Ready"].map((phase) => ({
-  objects: [object("web", phase)],
+  objects: [objectInPhase("web", phase)],
 }));
-const HELD = object("web", "DelayingChanges", "db");
+const HELD = objectInPhase("web", "DelayingChanges", "db");
 
-function error(service: string) {
+function unreachableStatus(service: string) {
   return { refusals: [{ id: "", code: "unreachable", message: "down", service }] };
 }
 
-function open(): StateChanges {
+function createStateChanges(): StateChanges {
   return new StateChanges({ deadlineMs: 120_000, reportsRollouts: true, digest });
 }
 
@@ -55,25 +55,26 @@ function viewOf(status, minute = 0) {
  * is two minutes.
  */
 function changesOfEach(statuses, { restarts = false } = {}) {
-  let changes = open();
+  let changes = createStateChanges();
   return statuses.map((status, minute) => {
     const result = changes.next(viewOf(status, minute), status.drift ?? []);
     if (restarts) {
       const text = serializeNotified(changes.notified);
-      changes = open();
+      changes = createStateChanges();
       changes.restore(parseNotified(text), viewOf(status, minute));
     }
     return result;
   });
 }
 
-function eventsOf(steps): readonly string[] {
-  return steps.map((step) =>
-    step.map(({ event, repeats }) => (repeats ? `${event}=${repeats}` : event)).join(" "),
+function eventsOf(changesByPass): readonly string[] {
+  return changesByPass.map((changes) =>
+    changes.map(({ event, repeats }) => (repeats ? `${event}=${repeats}` : event)).join(" "),
   );
 }
 
-// Each row is a series of statuses, and the events that each causes ("" for none).
+// Each row is a series of statuses, and the events that each causes ("" for none). `a=b` is an
+// event `a` that repeats the news of an event `b`.
 describe.each([false, true])("with a restart after each pass: %s", (restarts) => {
   test.each([
     [
@@ -88,11 +89,11 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
     ],
     [
       "a stalled event is repeated when a fix stalls too",
-      [STALLED, { objects: [{ ...object("web", "Stalled"), appliedRevision: "b" }] }],
+      [STALLED, { objects: [{ ...objectInPhase("web", "Stalled"), appliedRevision: "b" }] }],
       ["stalled", "stalled"],
     ],
     [
-      "a crash loop is one outage",
+      "a crash loop causes one stalled, one blocked and one recovered event",
       [STALLED, STALLED, STALLED, ROLLING, STALLED, STALLED, STALLED, SYNCED],
       ["stalled", "", "blocked=stalled", "", "", "", "", "recovered rolled-out=recovered"],
     ],
@@ -108,14 +109,14 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
     ],
     ["ignored drift causes no event", [{ drift: [{ ...EDIT, action: "ignored" }] }], [""]],
     [
-      "a field that keeps changing without a revert is one drift",
+      "a field that keeps changing without a revert causes one drift event",
       ["observed", "open", "failed", "reverted", "reverted"].map((action) => ({
         drift: [{ ...EDIT, action, live: action }],
       })),
       ["drift", "", "", "", "drift"],
     ],
     [
-      "a rollback is reported once, and so is the return to the same commit",
+      "a rollback is reported once, and so is the later rollout of the commit that it undid",
       [{ ...SYNCED, revision: "b" }, ROLLBACK, ROLLBACK, { ...SYNCED, revision: "b", tip: "b" }],
       ["rolled-out", "rollback", "", "resumed rolled-out"],
     ],
@@ -172,25 +173,41 @@ describe.each([false, true])("with a restart after each pass: %s", (restarts) =>
 });
 
 test.each([
-  ["a Git error", error("repository"), true],
-  ["a Git error outside a window", { ...error("repository"), window: { opensAt: "" } }, true],
+  ["a Git error", unreachableStatus("repository"), true],
+  [
+    "a Git error outside a window",
+    { ...unreachableStatus("repository"), window: { opensAt: "" } },
+    true,
+  ],
   ["passes that never finish", { rollout: undefined }, true],
-  ["an error without a revision", { ...error("cluster"), revision: "", rollout: undefined }, true],
-  ["a deadlock", { objects: [HELD, object("db", "DelayingChanges", "web")] }, true],
-  ["a gate behind a skip label", { objects: [HELD, object("db", "Skipped")] }, true],
-  ["a held gate beside a rollout", { objects: [HELD, object("x", "ApplyingChanges")] }, true],
+  [
+    "an error without a revision",
+    { ...unreachableStatus("cluster"), revision: "", rollout: undefined },
+    true,
+  ],
+  ["a deadlock", { objects: [HELD, objectInPhase("db", "DelayingChanges", "web")] }, true],
+  ["a wait for a skipped target", { objects: [HELD, objectInPhase("db", "Skipped")] }, true],
+  [
+    "a held object while an unrelated object rolls out",
+    { objects: [HELD, objectInPhase("x", "ApplyingChanges")] },
+    true,
+  ],
   ["a health check", { healthChecks: [{ target: "db", message: "missing" }] }, true],
   ["a finalizer", { orphans: [{ id: "x", action: "prune", terminating: true }] }, true],
-  ["a gate behind a rollout", { objects: [HELD, object("db", "ApplyingChanges")] }, false],
-  ["a gate behind a hot-fix", { objects: [HELD], hotfixes: [HOTFIX] }, false],
+  [
+    "a wait for a target that is rolling out",
+    { objects: [HELD, objectInPhase("db", "ApplyingChanges")] },
+    false,
+  ],
+  ["a wait for a target with a hot-fix", { objects: [HELD], hotfixes: [HOTFIX] }, false],
   ["a kept orphan", { orphans: [{ id: "x", action: "keep" }] }, false],
   ["a window", { tip: "b", window: { opensAt: "" } }, false],
   ["a finished rollback", ROLLBACK, false],
-  ["a forge error", error("forge"), false],
-  ["an error of the report branch", error("reports"), false],
-])("decides whether %s causes a blocked event", (_, status, isOutage) => {
+  ["a forge error", unreachableStatus("forge"), false],
+  ["an error of the report branch", unreachableStatus("reports"), false],
+])("decides whether %s causes a blocked event", (_, status, isBlocked) => {
   const events = eventsOf(changesOfEach([status, status, status, status]));
-  expect(events.slice(1)).toEqual(["", isOutage ? "blocked" : "", ""]);
+  expect(events.slice(1)).toEqual(["", isBlocked ? "blocked" : "", ""]);
 });
 
 test("the deadline for a blocked event counts from the rollout's last progress for a stall, but not for an error", () => {
@@ -198,14 +215,24 @@ test("the deadline for a blocked event counts from the rollout's last progress f
     "stalled blocked=stalled",
   );
   expect(
-    eventsOf(changesOfEach([ROLLING, ROLLING, { ...ROLLING, ...error("repository") }])).at(-1),
+    eventsOf(
+      changesOfEach([ROLLING, ROLLING, { ...ROLLING, ...unreachableStatus("repository") }]),
+    ).at(-1),
   ).toBe("");
 });
 
-test.each([SYNCED, INVALID, FIGHT, STALLED, ROLLBACK, { hotfixes: [HOTFIX] }, error("repository")])(
-  "the state %o of an earlier release is not announced",
+test.each([
+  SYNCED,
+  INVALID,
+  FIGHT,
+  STALLED,
+  ROLLBACK,
+  { hotfixes: [HOTFIX] },
+  unreachableStatus("repository"),
+])(
+  "after an upgrade from a release that stored no notifications, the status %o causes no event",
   (state) => {
-    const changes = open();
+    const changes = createStateChanges();
     changes.restore(undefined, viewOf(state));
     expect([0, 5].flatMap((minute) => changes.next(viewOf(state, minute), []))).toEqual([]);
   },
@@ -227,7 +254,7 @@ test.each([
 });
 
 test("a hot-fix that was stored without its expiry is not announced again", () => {
-  const changes = open();
+  const changes = createStateChanges();
   changes.restore({ hotfixes: [{ id: HOTFIX.id, since: HOTFIX.since }] });
   expect(changes.next(viewOf(withHotfix({})), [])).toEqual([]);
 });
@@ -243,7 +270,9 @@ test.each([
     { commit: "good", outcome: "succeeded", content: goodContent },
   ];
   const view = { ...viewOf({ ...STALLED, children: { rejected: [] } }), rollouts };
-  expect(open().next(view, [])[0].summary).toBe(`1 object stalled at commit a${mention}`);
+  expect(createStateChanges().next(view, [])[0].summary).toBe(
+    `1 object stalled at commit a${mention}`,
+  );
 });
 
 test.each(["{", "[]", '{"outbox":[{"event":"nope"}]}'])(

@@ -82,15 +82,15 @@ test("an unmanaged path names its rule or controller, for every owner", () => {
     by: "ignore",
     controllerOrRule: "ignore /data/b",
   } as const;
-  const scaler = {
+  const autoscalerPath = {
     kind: "path",
     path: "/data/a",
     by: "controller",
     controllerOrRule: "HPA/x",
   } as const;
   const desired = { data: { a: "1", b: "1" } };
-  const explanation = blameLines(live, desired, { unmanaged: [rule, scaler] });
-  expect(explanation.slice(0, 3)).toEqual([
+  const lines = blameLines(live, desired, { unmanaged: [rule, autoscalerPath] });
+  expect(lines.slice(0, 3)).toEqual([
     `data.a = "1": lockstep released: released: HPA/x sets it; the next sync gives up ownership`,
     `data.a = "1": peer released: released: HPA/x sets it`,
     `data.b = "9" (Git: "1"): op released: released by a rule (ignore /data/b)`,
@@ -107,10 +107,10 @@ test("an unmanaged path without an owner is listed with its live value", () => {
   const git = gitOf({ data: { a: "1", free: "3", gone: "4" } }, [rule]);
   const object = { ...live, data: { a: "1", free: "5" } };
   const blame = describeBlame({ id: ID, live: object, manifest: undefined, git, rules: rulesOf() });
-  const explanation = { desired: "3", why: "released by a rule (ignore /data/*)" };
+  const sharedFields = { desired: "3", why: "released by a rule (ignore /data/*)" };
   expect(blame.unowned).toEqual([
-    { ...explanation, path: "/data/free", where: "data.free", value: "5" },
-    { ...explanation, path: "/data/gone", where: "data.gone", value: null, desired: "4" },
+    { ...sharedFields, path: "/data/free", where: "data.free", value: "5" },
+    { ...sharedFields, path: "/data/gone", where: "data.gone", value: null, desired: "4" },
   ]);
 });
 
@@ -131,14 +131,14 @@ test("the live and desired values of a Secret are masked", () => {
   const secret = withManagedFields({ data: { pin: "aHVudGVyMg==" } }, [
     rawEntry("someone", dataFieldSet("pin")),
   ]);
-  const explanation = blameLines(
+  const lines = blameLines(
     secret,
     { data: { pin: "aHVudGVyMQ==" } },
     {
       id: { ...ID, kind: "Secret" },
     },
   );
-  expect(explanation).toEqual([
+  expect(lines).toEqual([
     `data.pin = "(secret)" (Git: "(secret)"): someone foreign: foreign: Git sets it`,
   ]);
 });

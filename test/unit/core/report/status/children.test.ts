@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { withLaggingChildren } from "../../../../../src/core/report/status/children.ts";
 import { emptyStatus } from "../../../../../src/core/report/status/empty-status.ts";
 
-test("no ancestor is in sync while the stored status of a stack below it is not", () => {
+test("no ancestor is in sync while the stored status of one of its descendants is out of sync", () => {
   const statuses = [
     { ...emptyStatus("prod"), inSync: true },
     { ...emptyStatus("team"), inSync: true, parent: "prod" },

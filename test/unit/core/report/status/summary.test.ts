@@ -107,7 +107,7 @@ describe("the status of one object", () => {
       status: "hold Stalled, error invalid: out of sync",
     },
     {
-      title: "drift that is observed keeps the stack out of sync",
+      title: "drift that is reported but not reverted keeps the stack out of sync",
       plan: objectPlan(ID, { drifts: [{ drift: driftOf(ID), action: "observed" }] }),
       status: "keep Ready, changed observed: out of sync",
     },
@@ -146,12 +146,12 @@ describe("the status of one object", () => {
   });
 
   test("appliedRevision advances after a write, but not after a conflict", () => {
-    const applied = (["written", "conflict"] as const).map((kind) => {
+    const appliedRevisions = (["written", "conflict"] as const).map((kind) => {
       const results = resultsOf({ [ID]: { kind } });
       const { status } = summarizePass(passResultOf(planOf(changePlan), { results }));
       return status.objects[0]?.appliedRevision;
     });
-    expect(applied).toEqual([planOf().revision, OLD_COMMIT]);
+    expect(appliedRevisions).toEqual([planOf().revision, OLD_COMMIT]);
   });
 
   test("a revert that conflicted is left for the next pass to report", () => {

@@ -7,7 +7,7 @@ import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder
 
 const unmanagedConfigMap = manifest("ConfigMap/shop/other");
 
-test("only unmanaged blockers are watched, each once, and each manifest's id is read once", () => {
+test("blocker targets outside the stack are listed once each, and each manifest's id is read only once", () => {
   const count = 100;
   const firstTier = Array.from({ length: count }, (_, index) =>
     manifest(`ConfigMap/shop/first-${index}`, { after: "ConfigMap/shop/other@exists" }),

@@ -57,7 +57,7 @@ const upgradingEs = endpointOf(
   }),
 );
 
-const downgradeHeld: EdgeEndpoint = {
+const esWithHeldDowngrade: EdgeEndpoint = {
   ...esReporting("9.1.0"),
   change: "pending",
   isDowngradeHeld: true,
@@ -154,18 +154,28 @@ describe("evaluateGate", () => {
       "RollingOut, wants >=8 <10, has not rolled out, so its highest version is not known",
     ],
     ["the lowest version is in a range without an upper bound", ">=8", upgradingEs, "open"],
-    ["a target whose change waits for a dependent's downgrade", "exists", downgradeHeld, "open"],
-    ["a target whose change waits for a dependent's downgrade", "ready", downgradeHeld, "open"],
+    [
+      "a target whose change waits for a dependent's downgrade",
+      "exists",
+      esWithHeldDowngrade,
+      "open",
+    ],
+    [
+      "a target whose change waits for a dependent's downgrade",
+      "ready",
+      esWithHeldDowngrade,
+      "open",
+    ],
     [
       "a target whose change waits for a dependent's downgrade",
       "rolled-out",
-      downgradeHeld,
+      esWithHeldDowngrade,
       "open",
     ],
     [
       "a running version out of range closes the gate even if the target's change is held",
       ">=8 <9",
-      downgradeHeld,
+      esWithHeldDowngrade,
       "VersionOutOfRange, wants >=8 <9, has 9.1.0",
     ],
     [

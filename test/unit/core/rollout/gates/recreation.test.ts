@@ -36,7 +36,8 @@ describe("an object that is recreated", () => {
       onRecreate: "open",
     },
     {
-      title: "a higher dependent holds both the update and the recreate of a downgraded target",
+      title:
+        "a dependent with a higher version holds both the update and the recreate of a downgraded target",
       target: { spec: "9.1.0", git: "9.0.0" },
       dependent: { spec: "9.1.0", git: "9.0.0" },
       onUpdate: "VersionAhead, wants 9.0.0, has 9.1.0",

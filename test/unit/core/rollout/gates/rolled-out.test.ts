@@ -93,14 +93,18 @@ describe("assessRolledOut by the target's state", () => {
 
 describe("assessRolledOut by versions", () => {
   test.each<[string, RolloutStatus, string]>([
-    ["observed and green, old version", esReporting("8.19.2"), "VersionBehind: 8.19.2"],
     [
-      "new version, old generation observed",
+      "the generation is observed and health is green, but the old version runs",
+      esReporting("8.19.2"),
+      "VersionBehind: 8.19.2",
+    ],
+    [
+      "the new version runs, but observedGeneration is old",
       esReporting("9.1.0", "{observedGeneration: 1, health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed 1",
     ],
     [
-      "new version, nothing observed",
+      "the new version runs, but observedGeneration is missing",
       esReporting("9.1.0", "{health: green}"),
       "NotObserved: generation 2 of the Elasticsearch, observed none",
     ],

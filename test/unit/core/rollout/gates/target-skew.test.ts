@@ -106,7 +106,7 @@ describe("upgrade rule: a dependent is upgraded only after its target", () => {
       "Stalled, wants 9.1.0, has 8.19.2; no progress",
     ],
     [
-      "a rejected target holds the dependent",
+      "a target whose write was rejected holds the dependent",
       endpoint(KB, PENDING_UPGRADE),
       endpoint(ES, PENDING_UPGRADE, { error: "denied" }),
       "Refused, wants applied, has denied",
@@ -242,7 +242,7 @@ describe("rollout rule: a dependent's change waits for its target's change", () 
       "open",
     ],
     [
-      "a downgrade proceeds if the target's downgrade waits for it",
+      "a downgrade proceeds if the target's downgrade waits for this dependent",
       endpoint(KB, { git: "8.19.2", spec: "9.1.0" }),
       endpoint(ES, { git: "8.19.2", spec: "9.1.0" }),
       "open",

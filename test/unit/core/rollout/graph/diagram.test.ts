@@ -93,7 +93,7 @@ describe("renderGraph", () => {
     );
   });
 
-  test("Mermaid highlights the members of a cycle", () => {
+  test("Mermaid highlights the objects in a cycle", () => {
     expect(renderGraph(CYCLE, "mermaid")).toContain("  class n0,n1 cycle\n");
   });
 

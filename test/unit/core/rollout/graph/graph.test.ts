@@ -51,12 +51,12 @@ describe("buildGraph, tiers", () => {
   });
 
   test("informational references affect neither tiers nor cycles", () => {
-    const logs = "{monitoring: {logs: {elasticsearchRefs: [{name: OTHER}]}}}";
-    const remote =
+    const logsSpec = "{monitoring: {logs: {elasticsearchRefs: [{name: OTHER}]}}}";
+    const remoteClustersSpec =
       "{remoteClusters: [{elasticsearchRef: {name: OTHER}}, {elasticsearchRef: {name: a}}]}";
     const graph = graphOf([
-      manifest("Elasticsearch/n/a", { spec: logs.replace("OTHER", "b") }),
-      manifest("Elasticsearch/n/b", { spec: remote.replace("OTHER", "b") }),
+      manifest("Elasticsearch/n/a", { spec: logsSpec.replace("OTHER", "b") }),
+      manifest("Elasticsearch/n/b", { spec: remoteClustersSpec.replace("OTHER", "b") }),
     ]);
     expect(tiersOf(graph)).toBe("Elasticsearch/n/a=0 Elasticsearch/n/b=0");
     expect(graph.edges.map(formatEdge)).toEqual([
@@ -85,7 +85,7 @@ describe("buildGraph, tiers", () => {
   });
 });
 
-describe("cycles are reported with their origins, and only their members are rejected", () => {
+describe("cycles are reported with their origins, and only the objects in them are rejected", () => {
   test.each<[string, string[], string]>([
     ["a: b; b: a", ["a → b (after) → a (after)"], "a b"],
     ["b: a; a: b; c: a; d", ["a → b (after) → a (after)"], "a b"],
@@ -107,7 +107,7 @@ describe("cycles are reported with their origins, and only their members are rej
     expect([...graph.refused.keys()].map(abbreviate).join(" ")).toBe(refused);
   });
 
-  test("each member's error names its cycles and its file", () => {
+  test("each object in a cycle gets an error that names the cycle and the object's file", () => {
     const problems = [...graphOf(parseConfigMaps("a: b; b: a c; c: b")).refused.values()].flat();
     expect(problems.map(({ where, what }) => `${where} ${abbreviate(what)}`)).toEqual([
       "stack.yaml:1:1 a is in a dependency cycle: a → b (after) → a (after)",
@@ -136,7 +136,7 @@ describe("cycles are reported with their origins, and only their members are rej
     expect(abbreviate(cycle?.text ?? "")).toContain("→ c21 (after) → … 28 more … → c10 (after)");
   });
 
-  test("a component with many cycles reports ten and rejects all members", () => {
+  test("of many connected cycles, ten are reported, and all their objects are rejected", () => {
     const spokes = Array.from({ length: 30 }, (_, index) => `s${index}: hub`);
     const hub = `hub: ${spokes.map((spoke) => spoke.split(":")[0]).join(" ")}`;
     const graph = graphOf(parseConfigMaps([hub, ...spokes].join(";")));

@@ -40,9 +40,13 @@ describe("an ordering annotation without effect gives a warning", () => {
         `Deployment.apps/n/web: ${key} on the pod template has no effect; it belongs on the object itself`,
       ],
     ),
-    ["but not another annotation on a pod template", [workload("example.org/note", "1")], ""],
     [
-      "but not a Namespace in the wave of its first object",
+      "no warning for an unrelated annotation on a pod template",
+      [workload("example.org/note", "1")],
+      "",
+    ],
+    [
+      "no warning for a Namespace in the wave of its first object",
       [
         manifest("Namespace/n", { annotations: { [WAVE]: "-1" } }),
         configMap("a", { [WAVE]: "-1" }),

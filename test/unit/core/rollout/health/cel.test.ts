@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { compileCelRule, findCelError } from "../../../../../src/core/rollout/health/cel.ts";
 import { yaml } from "../../../../support/plan/graph-builders.ts";
 
-const BY_CONDITION = {
+const READY_CONDITION_RULE = {
   inProgress: "has(status.phase) && status.phase in ['Starting', 'Upgrading']",
   failed: "status.conditions.filter(e, e.type == 'Ready').all(e, e.status == 'False')",
   current: "status.conditions.filter(e, e.type == 'Ready').all(e, e.status == 'True')",
@@ -16,7 +16,7 @@ test.each([
   ["status: {}", "waiting"],
   ["spec: {}", "waiting"],
 ])("the first true expression decides: %s is %s", (object, kind) => {
-  expect(compileCelRule(BY_CONDITION)(yaml(object)).kind).toBe(kind);
+  expect(compileCelRule(READY_CONDITION_RULE)(yaml(object)).kind).toBe(kind);
 });
 
 test.each([

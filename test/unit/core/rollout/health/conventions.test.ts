@@ -21,9 +21,9 @@ test.each(
   expect(assessState(state)).toBe(state.expectedVerdict);
 });
 
-// These counts are the figures in docs/concepts/health.md: wrongly ready, unhealthy, wrongly held,
-// healthy, reported as failed, and failed. If a rule is adjusted to the held-out sample, measure on
-// a new one.
+// The counts are the figures in docs/concepts/health.md. In order, they count the states that are
+// wrongly ready, unhealthy, wrongly held, healthy, reported as failed, and labelled as failed. If
+// you tune a rule on the held-out sample, collect a new sample to measure it.
 test.each([
   ["tuning", readStateFolder("operators"), [1, 334, 11, 166, 66, 123]],
   ["held-out", readStates("held-out"), [3, 93, 6, 46, 16, 46]],
@@ -64,7 +64,7 @@ test.each([
   "ready | Available=True | lastBackup: {state: Failed}, history: [{state: Failed}]",
   "ready | Ready=True | backup: {state: Failed}",
 ])(
-  "with a running or ready status, only an unfinished run or component holds the gate: %s",
+  "an active flag or a Running, Ready or Available condition is weighed against the other status fields: %s",
   (line) => {
     const state = parseState(KIND, line);
     expect(assessState(state)).toBe(state.expectedVerdict);
@@ -93,9 +93,15 @@ test.each([
 );
 
 test.each([
-  ["a subresource without fields", true, [], "|", "ok"],
-  ["a subresource with fields", true, ["url"], "|", "NotReady: it has no status yet"],
-  ["a phase without a subresource", false, ["phase"], "|", "NotReady: it has no status yet"],
+  ["a status subresource without fields", true, [], "|", "ok"],
+  ["a status subresource with fields", true, ["url"], "|", "NotReady: it has no status yet"],
+  [
+    "a phase field, but no status subresource",
+    false,
+    ["phase"],
+    "|",
+    "NotReady: it has no status yet",
+  ],
   ["no status", false, [], "|", "ok"],
   [
     "a ready count that is omitted at zero",
@@ -105,7 +111,7 @@ test.each([
     "NotReady: status.readyReplicas is 0 of 2",
   ],
 ])(
-  "the health of a status whose CRD has %s",
+  "the health of an object whose CRD has %s",
   (_title, hasStatusSubresource, ...[fields, line, expected]) => {
     const facts = {
       hasStatusSubresource,

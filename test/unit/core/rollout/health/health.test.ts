@@ -22,19 +22,19 @@ describe("observedGeneration is checked according to the kind's schema", () => {
   const withoutSubresource = { hasStatusSubresource: false, declaresObservedGeneration: true };
   test.each([
     [
-      "declared and absent means not observed",
+      "declared in the schema but missing from the status means not observed",
       withObservedGeneration,
       `{status: {${ready}}}`,
       "NotObserved: generation 2 of the Thing, observed none",
     ],
     [
-      "declared and current",
+      "declared in the schema, and equal to the generation",
       withObservedGeneration,
       `{status: {observedGeneration: 2, ${ready}}}`,
       "ok",
     ],
     [
-      "declared and ahead of the cached generation",
+      "declared in the schema, and ahead of the cached generation",
       withObservedGeneration,
       `{status: {observedGeneration: 3, ${ready}}}`,
       "ok",
@@ -63,9 +63,14 @@ describe("observedGeneration is checked according to the kind's schema", () => {
       `{status: {conditions: [{type: Ready, status: "True", observedGeneration: "1"}]}}`,
       "NotObserved: generation 2 of the Thing, observed none",
     ],
-    ["not declared and absent", withoutObservedGeneration, `{status: {${ready}}}`, "ok"],
     [
-      "not declared and behind",
+      "in neither the schema nor the status",
+      withoutObservedGeneration,
+      `{status: {${ready}}}`,
+      "ok",
+    ],
+    [
+      "not declared in the schema, but present and behind the generation",
       withoutObservedGeneration,
       `{status: {observedGeneration: 1, ${ready}}}`,
       "NotObserved: generation 2 of the Thing, observed 1",

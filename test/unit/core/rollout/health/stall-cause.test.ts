@@ -7,11 +7,11 @@ import { briefVerdict, type PodOptions, workload } from "../../../../support/rol
 
 const HEALTHY: PodOptions = { version: "9.1.0" };
 
-function waitingPod(reason: string, containers = "containerStatuses"): PodOptions {
+function waitingPod(reason: string, statusField = "containerStatuses"): PodOptions {
   const waiting = `{reason: ${reason}, message: it does not work}`;
   return {
     version: "9.1.0",
-    status: `{phase: Pending, ${containers}: [{name: app, state: {waiting: ${waiting}}}]}`,
+    status: `{phase: Pending, ${statusField}: [{name: app, state: {waiting: ${waiting}}}]}`,
   };
 }
 

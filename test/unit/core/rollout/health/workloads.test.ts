@@ -6,7 +6,7 @@ import { briefVerdict, type PodOptions, workload } from "../../../../support/rol
 
 const NEW: PodOptions = { version: "9.1.0" };
 const OLD: PodOptions = { version: "8.19.2", revision: "old" };
-const TERMINATING: PodOptions = { ...OLD, isTerminating: true };
+const TERMINATING_OLD: PodOptions = { ...OLD, isTerminating: true };
 
 function healthOf(rollout: RolloutStatus): string {
   return briefVerdict(assessHealth(rollout));
@@ -17,13 +17,13 @@ describe("Deployment health", () => {
   test.each([
     ["all updated and available", { pods: threeNewPods }, "ok"],
     [
-      "old pod alive, counts complete",
+      "the status counts all pods as updated, but an old pod still runs",
       { pods: [...threeNewPods, OLD] },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [
       "old pods terminating",
-      { pods: [...threeNewPods, TERMINATING, TERMINATING] },
+      { pods: [...threeNewPods, TERMINATING_OLD, TERMINATING_OLD] },
       "RollingOut: 3 of 3 pods updated, 2 old pods remaining",
     ],
     [
@@ -62,12 +62,12 @@ describe("Deployment health", () => {
       "NotReady: 1 of 3 pods available",
     ],
     [
-      "available, one not ready",
+      "all pods available, but one not ready",
       { pods: threeNewPods, status: "{readyReplicas: 2}" },
       "NotReady: 2 of 3 pods ready",
     ],
     [
-      "paused though complete",
+      "paused, although all pods are updated",
       { pods: threeNewPods, spec: "{paused: true}" },
       "RollingOut: it is paused (spec.paused)",
     ],
@@ -104,7 +104,7 @@ describe("Deployment health", () => {
       "NotReady: Available is False: MinimumReplicasUnavailable",
     ],
     [
-      "its own deadline exceeded",
+      "progressDeadlineSeconds exceeded",
       {
         pods: [NEW, OLD],
         status: `{conditions: [{type: Progressing, status: "False", reason: ProgressDeadlineExceeded, message: timed out}]}`,
@@ -139,13 +139,13 @@ describe("StatefulSet health", () => {
   test.each([
     ["all updated", { pods: threeNewPods }, "ok"],
     [
-      "rolling",
+      "in the middle of a rollout",
       { pods: [OLD, NEW, NEW], status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     [
-      "terminating",
-      { pods: [TERMINATING, NEW, NEW], status: "{updatedReplicas: 2}" },
+      "the last old pod is terminating",
+      { pods: [TERMINATING_OLD, NEW, NEW], status: "{updatedReplicas: 2}" },
       "RollingOut: 2 of 3 pods updated, 1 old pod remaining",
     ],
     // kstatus reports Current here, because the partition is reached.
@@ -159,7 +159,7 @@ describe("StatefulSet health", () => {
       "RollingOut: 1 of 3 pods updated, 2 old pods remaining (partition 2)",
     ],
     [
-      "partition with one revision",
+      "a partition, with all pods updated",
       { pods: threeNewPods, spec: "{updateStrategy: {rollingUpdate: {partition: 2}}}" },
       "ok",
     ],
@@ -208,8 +208,8 @@ describe("DaemonSet health", () => {
   test.each([
     ["all updated", { pods: threeNewPods }, "ok"],
     [
-      "counts complete, an old pod terminating",
-      { pods: [...threeNewPods, TERMINATING] },
+      "the status counts all pods as updated, but an old pod is terminating",
+      { pods: [...threeNewPods, TERMINATING_OLD] },
       "RollingOut: 3 of 3 pods updated, 1 old pod remaining",
     ],
     [

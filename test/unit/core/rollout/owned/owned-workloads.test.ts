@@ -21,7 +21,7 @@ import {
 } from "../../../../support/rollout/builders.ts";
 
 const THING = liveObject("Thing.example.com/shop/thing", "status: {phase: Ready}");
-const ROLLOUT = liveObject("Rollout.argoproj.io/shop/api", "status: {phase: Healthy}");
+const ARGO_ROLLOUT = liveObject("Rollout.argoproj.io/shop/api", "status: {phase: Healthy}");
 const NEW: PodOptions = { version: "2.0.0" };
 const OLD: PodOptions = { version: "1.0.0", revision: "old" };
 const RUNNING = `status: {phase: Running, conditions: [{type: Ready, status: "True"}]}`;
@@ -133,7 +133,7 @@ describe("a custom resource whose operator reports ready", () => {
   test("does not fail for a crashing pod of a ReplicaSet that is scaled down", () => {
     const [oldReplicaSet = {}, lastPod = {}] = replicaSet("a", { replicas: 0 });
     const status = { ...objectAt(oldReplicaSet, "status"), replicas: 1 };
-    const rollout = rolloutOwning(ROLLOUT, [
+    const rollout = rolloutOwning(ARGO_ROLLOUT, [
       { ...oldReplicaSet, status },
       { ...lastPod, status: yaml(CRASHING) },
     ]);
@@ -141,11 +141,11 @@ describe("a custom resource whose operator reports ready", () => {
     expect(findStallCause(rollout)).toBeUndefined();
   });
 
-  test("may keep a ReplicaSet for a rollback", () => {
+  test("is ready while Argo Rollouts keeps an old ReplicaSet for a rollback", () => {
     const rollbackObjects = replicaSet("a", {
       metadata: "{annotations: {scale-down-deadline: soon}}",
     });
-    const rollout = rolloutOwning(ROLLOUT, [...rollbackObjects, ...replicaSet("b")]);
+    const rollout = rolloutOwning(ARGO_ROLLOUT, [...rollbackObjects, ...replicaSet("b")]);
     expect(healthOf(rollout)).toBe("ok");
     expect(findRollbackPods(rollout)).toEqual([rollbackObjects[1]]);
   });
@@ -165,7 +165,7 @@ describe("a custom resource whose operator reports ready", () => {
   });
 });
 
-test("a resource without a status whose pods are not ready does not count as unknown", () => {
+test("a resource without a status has unknown health only if its pods are ready", () => {
   const withoutStatus = liveObject("Thing.example.com/shop/thing");
   expect(isHealthUnknown(rolloutOwning(withoutStatus, [pod(RUNNING)]))).toBe(true);
   expect(isHealthUnknown(rolloutOwning(withoutStatus, [pod("status: {phase: Pending}")]))).toBe(
@@ -209,7 +209,7 @@ describe("a resource that takes its template from a Deployment", () => {
     "is ready only if it has observed the Deployment's generation 2 (observed: %s)",
     (workloadObservedGeneration, expected) => {
       const status = { phase: "Healthy", workloadObservedGeneration };
-      expect(healthOf(rolloutOwning({ ...ROLLOUT, status }, [], { templateWorkload }))).toBe(
+      expect(healthOf(rolloutOwning({ ...ARGO_ROLLOUT, status }, [], { templateWorkload }))).toBe(
         expected,
       );
     },

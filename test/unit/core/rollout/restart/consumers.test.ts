@@ -6,8 +6,11 @@ import type { RestartRules } from "../../../../../src/core/rollout/restart/rules
 import { rulesOf } from "../../../../support/plan/snapshot-builder.ts";
 
 const SOURCE = { group: "", kind: "Secret", namespace: "shop", name: "db" };
-const POD = { containers: [{ name: "web", envFrom: [{ secretRef: { name: "db" } }] }] };
-const POD_WITH_PULL_SECRET = { containers: [{ name: "web" }], imagePullSecrets: [{ name: "db" }] };
+const POD_SPEC = { containers: [{ name: "web", envFrom: [{ secretRef: { name: "db" } }] }] };
+const POD_SPEC_WITH_PULL_SECRET = {
+  containers: [{ name: "web" }],
+  imagePullSecrets: [{ name: "db" }],
+};
 
 interface Row {
   readonly what: string;
@@ -20,34 +23,34 @@ interface Row {
   readonly expected: string;
 }
 
-const TEMPLATE = { spec: { template: { spec: POD } } };
+const WORKLOAD_BODY = { spec: { template: { spec: POD_SPEC } } };
 
 test.each<Row>([
   {
     what: "a Secret labelled for this agent",
     kind: "apps/v1 Deployment",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     labels: { "lockstep.dev/watched-by": "lockstep" },
     expected: "restart: it has the label lockstep.dev/watched-by: lockstep",
   },
   {
     what: "a Secret labelled for another agent",
     kind: "apps/v1 Deployment",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     labels: { "lockstep.dev/watched-by": "other" },
     expected: "none: it has no label lockstep.dev/watched-by: lockstep",
   },
   {
     what: "a workload with restart: on",
     kind: "apps/v1 StatefulSet",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     annotations: { "lockstep.dev/restart": "on" },
     expected: "restart: lockstep.dev/restart is on",
   },
   {
     what: "a workload with restart: off",
     kind: "apps/v1 DaemonSet",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     annotations: { "lockstep.dev/restart": "off" },
     restarts: { watch: "all" },
     expected: "none: lockstep.dev/restart is off",
@@ -55,7 +58,7 @@ test.each<Row>([
   {
     what: "a custom kind with a configured template path",
     kind: "machines.example/v1 Engine",
-    body: { spec: { machine: { template: { spec: POD } } } },
+    body: { spec: { machine: { template: { spec: POD_SPEC } } } },
     restarts: {
       watch: "all",
       templates: new Map([["Engine.machines.example", ["spec", "machine", "template"]]]),
@@ -65,21 +68,21 @@ test.each<Row>([
   {
     what: "secrets.watch is all",
     kind: "apps/v1 Deployment",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     restarts: { watch: "all" },
     expected: "restart: secrets.watch is all",
   },
   {
     what: "secrets.watch is off",
     kind: "apps/v1 Deployment",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     restarts: { watch: "off" },
     expected: "none: secrets.watch is off",
   },
   {
     what: "an image pull secret",
     kind: "apps/v1 Deployment",
-    body: { spec: { template: { spec: POD_WITH_PULL_SECRET } } },
+    body: { spec: { template: { spec: POD_SPEC_WITH_PULL_SECRET } } },
     restarts: { watch: "all" },
     expected:
       "none: it is only used as an image pull secret, and secrets.imagePullSecrets is false",
@@ -87,7 +90,7 @@ test.each<Row>([
   {
     what: "a mode that writes nothing",
     kind: "apps/v1 Deployment",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     annotations: { "lockstep.dev/mode": "observe" },
     restarts: { watch: "all" },
     expected: "none: its mode is observe",
@@ -95,37 +98,37 @@ test.each<Row>([
   {
     what: "a CronJob",
     kind: "batch/v1 CronJob",
-    body: { spec: { jobTemplate: { spec: { template: { spec: POD } } } } },
+    body: { spec: { jobTemplate: { spec: { template: { spec: POD_SPEC } } } } },
     expected: "next-run: its next run reads the current content",
   },
   {
     what: "a Job",
     kind: "batch/v1 Job",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     expected: "none: a Job is immutable and reads the content when it starts",
   },
   {
     what: "a Pod",
     kind: "v1 Pod",
-    body: { spec: POD },
+    body: { spec: POD_SPEC },
     expected: "none: a standalone Pod has no controller to recreate it",
   },
   {
     what: "Elastic's operator",
     kind: "kibana.k8s.elastic.co/v1 Kibana",
-    body: { spec: { podTemplate: { spec: POD } } },
+    body: { spec: { podTemplate: { spec: POD_SPEC } } },
     expected: "none: its operator handles restarts",
   },
   {
-    what: "another kind",
+    what: "a custom kind without a configured template path",
     kind: "argoproj.io/v1alpha1 Rollout",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     expected: "none: secrets.templates has no pod template path for Rollout.argoproj.io",
   },
   {
-    what: "another kind that is configured",
+    what: "an Argo Rollout with a configured template path",
     kind: "argoproj.io/v1alpha1 Rollout",
-    body: TEMPLATE,
+    body: WORKLOAD_BODY,
     restarts: {
       watch: "all",
       templates: new Map([["Rollout.argoproj.io", ["spec", "template"]]]),

@@ -56,9 +56,9 @@ interface Row {
   readonly state: ConfigSourceState;
   readonly isOptional?: boolean;
   /** The expected marks without a restart: `<baseline digest> <pod template digest>`. */
-  readonly recorded: string;
-  /** The expected marks after a restart. The default is `recorded`, which means no restart. */
-  readonly restarted?: string;
+  readonly expectedMarks: string;
+  /** The expected marks after a restart. The default is `expectedMarks`, which means no restart. */
+  readonly expectedMarksAfterRestart?: string;
 }
 
 const MARK_WITH_CONTENT = { baseline: "k2.one", content: "k2.one" };
@@ -69,116 +69,125 @@ describe("the mark of a live workload for one source", () => {
     {
       what: "a source that is seen for the first time",
       state: presentSource("one"),
-      recorded: "k2.one",
+      expectedMarks: "k2.one",
     },
     {
       what: "the same content",
       mark: MARK_WITH_CONTENT,
       state: presentSource("one"),
-      recorded: "k2.one k2.one",
+      expectedMarks: "k2.one k2.one",
     },
     {
       what: "the same content, without a template annotation",
       mark: BASELINE_ONLY,
       state: presentSource("one"),
-      recorded: "k2.one",
+      expectedMarks: "k2.one",
     },
     {
       what: "changed content",
       mark: BASELINE_ONLY,
       state: presentSource("two"),
-      recorded: "k2.one",
-      restarted: "k2.two k2.two",
+      expectedMarks: "k2.one",
+      expectedMarksAfterRestart: "k2.two k2.two",
     },
     {
       what: "content that changed again",
       mark: MARK_WITH_CONTENT,
       state: presentSource("two"),
-      recorded: "k2.one k2.one",
-      restarted: "k2.two k2.two",
+      expectedMarks: "k2.one k2.one",
+      expectedMarksAfterRestart: "k2.two k2.two",
     },
     {
-      what: "a rotated key does not change the template",
+      what: "a rotated digest key does not change the template",
       mark: { baseline: "k1.one", content: "k1.one" },
       state: presentSource("one"),
-      recorded: "k2.one k1.one",
+      expectedMarks: "k2.one k1.one",
     },
     {
-      what: "changed content under an older key",
+      what: "changed content with a digest from an older key",
       mark: { baseline: "k1.one", content: undefined },
       state: presentSource("two"),
-      recorded: "k1.one",
-      restarted: "k2.two k2.two",
+      expectedMarks: "k1.one",
+      expectedMarksAfterRestart: "k2.two k2.two",
     },
     {
-      what: "a lost key records a new baseline",
+      what: "a lost digest key records a new baseline",
       mark: { baseline: "k7.one", content: "k7.one" },
       state: presentSource("two"),
-      recorded: "k2.two k7.one",
+      expectedMarks: "k2.two k7.one",
     },
     {
       what: "a malformed digest records a new baseline",
       mark: { baseline: "x y", content: undefined },
       state: presentSource("two"),
-      recorded: "k2.two",
+      expectedMarks: "k2.two",
     },
     {
       what: "a deleted source keeps its mark",
       mark: MARK_WITH_CONTENT,
       state: { kind: "absent" },
-      recorded: "k2.one k2.one",
+      expectedMarks: "k2.one k2.one",
     },
-    { what: "a required source that is missing", state: { kind: "absent" }, recorded: "" },
+    { what: "a required source that is missing", state: { kind: "absent" }, expectedMarks: "" },
     {
       what: "an optional source that is missing",
       state: { kind: "absent" },
       isOptional: true,
-      recorded: "absent",
+      expectedMarks: "absent",
     },
     {
       what: "a source that is created later",
       mark: { baseline: "absent", content: undefined },
       state: presentSource("one"),
-      recorded: "absent",
-      restarted: "k2.one k2.one",
+      expectedMarks: "absent",
+      expectedMarksAfterRestart: "k2.one k2.one",
     },
     {
       what: "a source that is no longer watched",
       mark: MARK_WITH_CONTENT,
       state: { kind: "unwatched" },
-      recorded: "none k2.one",
+      expectedMarks: "none k2.one",
     },
     {
       what: "an unwatched source without a template annotation",
       mark: BASELINE_ONLY,
       state: { kind: "unwatched" },
-      recorded: "",
+      expectedMarks: "",
     },
     {
       what: "a source that is watched again records a new baseline",
       mark: { baseline: "none", content: "k2.one" },
       state: presentSource("two"),
-      recorded: "k2.two k2.one",
+      expectedMarks: "k2.two k2.one",
     },
     {
       what: "an unreadable source keeps its mark",
       mark: MARK_WITH_CONTENT,
       state: { kind: "unknown" },
-      recorded: "k2.one k2.one",
+      expectedMarks: "k2.one k2.one",
     },
-    { what: "a source that has never been read", state: { kind: "unknown" }, recorded: "" },
-  ])("$what", ({ mark, state, isOptional = false, recorded, restarted = recorded }) => {
-    const decision = decideMarks([source(state, isOptional)], {
-      liveMarks: marksWith(mark),
-      keys: KEYS,
-      isTemplateChanging: false,
-    });
-    expect([marksText(decision.ifNotRestarted), marksText(decision.ifRestarted)]).toEqual([
-      recorded,
-      restarted,
-    ]);
-    expect(decision.changed).toHaveLength(restarted === recorded ? 0 : 1);
-  });
+    { what: "a source that has never been read", state: { kind: "unknown" }, expectedMarks: "" },
+  ])(
+    "$what",
+    ({
+      mark,
+      state,
+      isOptional = false,
+      expectedMarks,
+      expectedMarksAfterRestart = expectedMarks,
+    }) => {
+      const decision = decideMarks([source(state, isOptional)], {
+        liveMarks: marksWith(mark),
+        keys: KEYS,
+        isTemplateChanging: false,
+      });
+      expect([marksText(decision.ifNotRestarted), marksText(decision.ifRestarted)]).toEqual([
+        expectedMarks,
+        expectedMarksAfterRestart,
+      ]);
+      expect(decision.changed).toHaveLength(expectedMarksAfterRestart === expectedMarks ? 0 : 1);
+    },
+  );
 });
 
 describe("the marks of a whole workload", () => {
@@ -203,7 +212,7 @@ describe("the marks of a whole workload", () => {
     [false, "none k2.one"],
     [true, ""],
   ])(
-    "the mark of an unreferenced source is removed only when the template changes (%s)",
+    "the mark of an unreferenced source is removed only when the template changes (changing: %s)",
     (isTemplateChanging, expected) => {
       const decision = decideMarks([], {
         ...inputs,
@@ -223,7 +232,7 @@ describe("the marks of a whole workload", () => {
     expect([marksText(ifNotRestarted), changed]).toEqual(["k2.one k2.one", []]);
   });
 
-  test("uid labels follow the existing sources, but none is removed while a source is unreadable", () => {
+  test("the labels with the sources' uids are updated, but none is removed while a source is unreadable", () => {
     const before = marksWith(BASELINE_ONLY, ["old"]);
     const whenReadable = decideMarks([source(presentSource("one", "new"))], {
       ...inputs,

@@ -12,15 +12,19 @@ import { keyFrom } from "../../../../support/plan/snapshot-builder.ts";
 
 const MINUTE_MS = 60_000;
 const RULES = rateLimitRules({ budget: 3 }, { windowMs: 10 * MINUTE_MS });
-const DB = keyFrom("Secret/shop/db");
-const LOGIN = keyFrom("Secret/shop/login");
+const DB_SECRET = keyFrom("Secret/shop/db");
+const LOGIN_SECRET = keyFrom("Secret/shop/login");
 
 /** The history after restarts for the Secret at these minutes. */
 function restartedAt(...minutes: readonly number[]): RestartRateLimit {
   // `NO_FIGHTS` is the empty history, which has the same type for restarts and for fights.
   return minutes.reduce<RestartRateLimit>((rateLimit, minute) => {
     const context = { rules: RULES, nowMs: minute * MINUTE_MS };
-    return recordRestart(recordChangedSources(rateLimit, [DB], context), [DB], context);
+    return recordRestart(
+      recordChangedSources(rateLimit, [DB_SECRET], context),
+      [DB_SECRET],
+      context,
+    );
   }, NO_FIGHTS);
 }
 
@@ -59,15 +63,17 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     "$what: the next restart is deferred until minute $nextMinute",
     ({ minutes, nowMinute, nextMinute }) => {
       const context = { rules: RULES, nowMs: nowMinute * MINUTE_MS };
-      const rateLimit = recordChangedSources(restartedAt(...minutes), [DB], context);
-      const deferredUntil = findDeferredUntil(rateLimit, [DB], context);
+      const rateLimit = recordChangedSources(restartedAt(...minutes), [DB_SECRET], context);
+      const deferredUntil = findDeferredUntil(rateLimit, [DB_SECRET], context);
       expect(deferredUntil === undefined ? undefined : deferredUntil / MINUTE_MS).toBe(nextMinute);
     },
   );
 
-  test("a change to another source allows an immediate restart for both", () => {
+  test("a restart is not deferred if a second Secret, still within its budget, changed too", () => {
     const context = { rules: RULES, nowMs: 2 * MINUTE_MS };
-    expect(findDeferredUntil(restartedAt(0, 1, 2), [DB, LOGIN], context)).toBeUndefined();
+    expect(
+      findDeferredUntil(restartedAt(0, 1, 2), [DB_SECRET, LOGIN_SECRET], context),
+    ).toBeUndefined();
   });
 
   test("many sources that change in turn share a budget four times as large", () => {
@@ -77,7 +83,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
       (before, name) => recordRestart(before, [name], context),
       NO_FIGHTS,
     );
-    expect(findDeferredUntil(rateLimit, [LOGIN], context)).toBe(MINUTE_MS);
+    expect(findDeferredUntil(rateLimit, [LOGIN_SECRET], context)).toBe(MINUTE_MS);
     expect(listRateLimitedSources(rateLimit, context)).toEqual([
       { source: "", count: 12, firstMs: 0, endsMs: 10 * MINUTE_MS },
     ]);
@@ -85,7 +91,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
 
   test("a rate-limited source is listed with its count until a window passes without restarts", () => {
     const rateLimit = restartedAt(0, 1, 2);
-    const rateLimitedSource = { source: DB, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
+    const rateLimitedSource = { source: DB_SECRET, count: 3, firstMs: 0, endsMs: 12 * MINUTE_MS };
     expect(listRateLimitedSources(rateLimit, { rules: RULES, nowMs: 11 * MINUTE_MS })).toEqual([
       rateLimitedSource,
     ]);
@@ -94,7 +100,7 @@ describe("restarts of one workload, budget 3 in 10 minutes", () => {
     expect(recordChangedSources(rateLimit, [], later)).toBe(NO_FIGHTS);
   });
 
-  test("a check that finds nothing new returns the same history object", () => {
+  test("recording no changed sources returns the same history object", () => {
     const context = { rules: RULES, nowMs: 3 * MINUTE_MS };
     const rateLimit = recordChangedSources(restartedAt(0, 1, 2), [], context);
     expect(recordChangedSources(rateLimit, [], context)).toBe(rateLimit);

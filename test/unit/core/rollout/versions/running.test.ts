@@ -67,14 +67,18 @@ describe("a workload's versions are those of all its live pods", () => {
   });
 
   const midRollout = workload("Deployment", "9.1.0", { pods: [OLD, NEW] });
-  const all = "declared 9.1.0; running 8.19.2,9.1.0; all 8.19.2,9.1.0";
+  const bothVersions = "declared 9.1.0; running 8.19.2,9.1.0; all 8.19.2,9.1.0";
   const newOnly = "declared 9.1.0; running 9.1.0; all 9.1.0";
   test.each([
     ["a pod that the selector does not match", { metadata: { labels: {} } }, newOnly],
-    ["a pod without owner", { metadata: { ownerReferences: [] } }, newOnly],
+    ["a pod without an owner", { metadata: { ownerReferences: [] } }, newOnly],
     ["a pod of a DaemonSet with the same labels", ownedBy("DaemonSet", "x"), newOnly],
     ["a pod of another Deployment's ReplicaSet", ownedBy("ReplicaSet", "other"), newOnly],
-    ["a pod whose ReplicaSet is deleted is matched by name", ownedBy("ReplicaSet", "x-gone"), all],
+    [
+      "a pod whose ReplicaSet is deleted is matched by name",
+      ownedBy("ReplicaSet", "x-gone"),
+      bothVersions,
+    ],
   ])("%s", (_name, change, expected) => {
     const otherReplicaSet = {
       ...liveObject("ReplicaSet.apps/shop/other"),
@@ -118,11 +122,11 @@ describe("a CronJob's pods count for version skew, but not as running versions",
 });
 
 describe("declared and running versions are read from the same field", () => {
-  const labelled = {
+  const labelledTemplate = {
     ...podTemplateAt("1.0.0"),
     metadata: { labels: { app: "x", "app.kubernetes.io/version": "9.1.0" } },
   };
-  const spec = { replicas: 1, selector: { matchLabels: { app: "x" } }, template: labelled };
+  const spec = { replicas: 1, selector: { matchLabels: { app: "x" } }, template: labelledTemplate };
 
   test("a pod without its template's version label is unknown, whatever its image", () => {
     const rollout = workload("StatefulSet", "1.0.0", { pods: [{ version: "1.0.0" }] });

@@ -133,7 +133,10 @@ describe("isSameVersion", () => {
     v1.30.1+k3s1  | v1.30.1       | yes
     v1.30.1+k3s1  | v1.30.1+k3s2  | no
     `),
-  )("%s and %s are the same version: %s", (a = "", b = "", expected = "") => {
-    expect(isSameVersion(a, b)).toBe(expected === "yes");
-  });
+  )(
+    "the running version %s matches the declared version %s: %s",
+    (a = "", b = "", expected = "") => {
+      expect(isSameVersion(a, b)).toBe(expected === "yes");
+    },
+  );
 });

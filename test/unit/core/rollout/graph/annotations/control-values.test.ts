@@ -10,13 +10,13 @@ function errorsFor(key: string, value: string | boolean | null): readonly string
     .map(({ where, what, expected }) => `${where}: ${what}; expected ${expected}`);
 }
 
-const MODES =
+const EXPECTED_MODES_TEXT =
   'one of enforce, observe, create-only, off; quote "off", because YAML reads it as false otherwise';
 
 describe("an annotation with a fixed set of values", () => {
   test.each<[string, string | boolean, string]>([
-    ["mode", "obsreve", `is "obsreve"; did you mean observe?; expected ${MODES}`],
-    ["mode", "paused", `is "paused"; expected ${MODES}`],
+    ["mode", "obsreve", `is "obsreve"; did you mean observe?; expected ${EXPECTED_MODES_TEXT}`],
+    ["mode", "paused", `is "paused"; expected ${EXPECTED_MODES_TEXT}`],
     [
       "restart",
       "Off",

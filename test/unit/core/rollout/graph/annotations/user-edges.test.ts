@@ -124,7 +124,7 @@ describe("argocd.argoproj.io/sync-wave", () => {
     expect(formatGraph(graphOf([kibana, es, wave("m", "1")]))).toBe("m → kb, es → m");
   });
 
-  test("a wave that agrees with a reference keeps its version gate", () => {
+  test("a reference keeps its version gate if the waves give the same order", () => {
     const kibana = manifest("Kibana/n/kb", {
       spec: "{elasticsearchRef: {name: es}}",
       annotations: { [WAVE]: "1" },

@@ -140,7 +140,7 @@ test("a KafkaTopic comes after the Kafka cluster that its label names", () => {
   expect(edgesOf(topic, manifest(KAFKA))).toEqual([`${KAFKA}@ready`]);
 });
 
-test("a built-in reference yields to the user's order instead of forming a cycle", () => {
+test("a built-in edge is dropped if it would form a cycle with the user's annotations", () => {
   const between = manifest("ConfigMap/shop/between", { after: objectKey(topic.id) });
   expect(graphOf([topic, between, manifest(KAFKA, { after: "ConfigMap/between" })]).cycles).toEqual(
     [],
