@@ -59,6 +59,8 @@ export class FailureResponder {
   #trackedStalls: TrackedStalls | undefined;
   /** When the current stall will have lasted for `onFailure.after`. */
   #actsAtMs: number | undefined;
+  /** Why no rollback will start at `#actsAtMs`, if that is already known. */
+  #knownObstacle: string | undefined;
   #leadershipTerm: number | undefined;
   #lastFailureText = "";
 
@@ -72,9 +74,12 @@ export class FailureResponder {
   get status(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
     const { failure } = this.#storedFailure;
     const { pullRequest, noPullRequest } = this.#describeRevert(failure);
-    const noRollback = failure && this.#isRollbackWanted ? failure.noRollback : undefined;
+    const obstacle = this.#knownObstacle ?? failure?.noRollback;
+    const noRollback = this.#isRollbackWanted ? obstacle : undefined;
+    const willAct =
+      this.#knownObstacle === undefined || this.#parts.setup.config.onFailure?.pullRequest === true;
     const onFailure = {
-      ...(this.#actsAtMs !== undefined && { actsAt: formatTime(this.#actsAtMs) }),
+      ...(this.#actsAtMs !== undefined && willAct && { actsAt: formatTime(this.#actsAtMs) }),
       ...(noRollback !== undefined && { noRollback }),
       ...(noPullRequest !== undefined && { noPullRequest }),
     };
@@ -123,6 +128,7 @@ export class FailureResponder {
       await this.#respond(snapshot, status, isLeader);
       await this.#revertPublisher?.update(isLeader);
     }
+    this.#knownObstacle = this.#actsAtMs === undefined ? undefined : this.explainNoRollback(status);
     const { onFailure, revertPullRequest } = this.status;
     if (!dequal([onFailure, revertPullRequest], [status.onFailure, status.revertPullRequest])) {
       queue.requestPass();

@@ -55,7 +55,7 @@ function assessDeadline(body: JsonObject): Verdict {
 function assessSurgePods(body: JsonObject, desiredCount: number): Verdict {
   const surgeCount = (statusCount(body, "replicas") ?? 0) - desiredCount;
   return surgeCount > 0
-    ? waiting("RollingOut", `${surgeCount} pods more than the desired ${desiredCount}`)
+    ? waiting("RollingOut", `${countText(surgeCount, "pod")} more than the desired ${desiredCount}`)
     : OK;
 }
 

@@ -144,6 +144,22 @@ test("nothing is rolled back after a hook has started, and the pull request warn
   expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/Hooks have run/) }]);
 });
 
+test.each([
+  { pullRequest: false, actsAt: undefined },
+  { pullRequest: true, actsAt: expect.any(String) },
+])(
+  "the status says at once that a hook rules out the rollback (pullRequest: $pullRequest)",
+  async ({ pullRequest, actsAt }) => {
+    const onFailure = { rollback: true, pullRequest, after: "5m" };
+    const agent = await runFailingParent(FILES, { apply: { preflight: false }, onFailure });
+    await agent.pushAndWait({ ...FAILING_CHANGE, "apps/web/hook.yaml": HOOK });
+    expect(agent.statusOf("web")?.onFailure).toEqual({
+      actsAt,
+      noRollback: expect.stringContaining("a hook has started"),
+    });
+  },
+);
+
 test("a suspended stack is not rolled back", async () => {
   const agent = await runFailingParent(FILES);
   await agent.push(FAILING_CHANGE);

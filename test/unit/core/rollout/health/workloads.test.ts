@@ -54,7 +54,7 @@ describe("Deployment health", () => {
     [
       "a surge pod of the new revision",
       { pods: [...threeNewPods, NEW], status: "{replicas: 4}" },
-      "RollingOut: 1 pods more than the desired 3",
+      "RollingOut: 1 pod more than the desired 3",
     ],
     [
       "ready, not available for minReadySeconds yet",
