@@ -98,7 +98,7 @@ test.each([
   expect(requests).toHaveLength(isAccepted ? 1 : 0);
 });
 
-test("a stored notification has the same id in every process", async () => {
+test("separate receivers give the same id to notifications with the same content and time", async () => {
   const { url, requests } = await startReceiver();
   for (const time of ["1", "1", "2"]) {
     const config = { type: "webhook", url, secretEnv: "KEY" };

@@ -329,9 +329,9 @@ export class Pins {
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
     const contentDigest = (): string =>
       this.#digestContent(revision.desired.manifests, ports.digest);
-    const isOverriddenByAncestor = this.#parts.parentPin()?.overrodeWindow === true;
+    const areAncestorWindowsOverridden = this.#parts.parentPin()?.overrodeWindow === true;
     return decideWindow(
-      { commit, inputs, message: revision.message, isOverriddenByAncestor, contentDigest },
+      { commit, inputs, message: revision.message, areAncestorWindowsOverridden, contentDigest },
       { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
   }

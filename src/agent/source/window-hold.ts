@@ -28,8 +28,8 @@ interface Parts {
 interface Candidate extends CommitWithInputs {
   readonly message: string;
   readonly contentDigest: () => string;
-  /** Whether the revision comes from an ancestor whose windows a commit trailer has overridden. */
-  readonly isOverriddenByAncestor: boolean;
+  /** Whether a commit trailer let this commit through an ancestor stack's closed window. */
+  readonly areAncestorWindowsOverridden: boolean;
 }
 
 export type WindowDecision =
@@ -62,11 +62,11 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   );
   const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, parts.state);
   const hasBegunInAncestor =
-    candidate.isOverriddenByAncestor || (isInAncestorRollout && !wasSkipped);
+    candidate.areAncestorWindowsOverridden || (isInAncestorRollout && !wasSkipped);
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
-    return candidate.isOverriddenByAncestor ? { kind: "overridden" } : verdict;
+    return candidate.areAncestorWindowsOverridden ? { kind: "overridden" } : verdict;
   }
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
   // that commit.
@@ -112,8 +112,8 @@ export function findClosedWindow(
 ): Pick<StackStatus, "closedWindow"> {
   if (["observe", "off"].includes(config.mode)) return {};
   const { parent, windows = [] } = config;
-  // Check the inherited windows under the parent's name too. The parent's window holds a commit for all
-  // children that share it, even if the trailer names one of them.
+  // Check the inherited windows under the parent's name too. A child that syncs its parent's commit is
+  // held whenever the parent is, even if the trailer names that child.
   const withParentWindows = parent?.sharesCommit === true && {
     ...config,
     name: parent.name,
@@ -185,8 +185,9 @@ async function findBegunRollout(
   const recorded = { commit: revision, inputs: newest.inputs };
   const difference = await comparer.compare(newest, recorded);
   // The comparison fails if a force-push removed the commit of an old rollout.
-  const isLost = difference === "unknown" && newest.outcome === "succeeded";
-  return isSame(difference) || (isLost && (await state.readStatus())?.rollout === "complete")
+  const succeededButIsIncomparable = difference === "unknown" && newest.outcome === "succeeded";
+  return isSame(difference) ||
+    (succeededButIsIncomparable && (await state.readStatus())?.rollout === "complete")
     ? recorded
     : newest;
 }

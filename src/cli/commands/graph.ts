@@ -37,8 +37,8 @@ export async function showGraph(
     ...findRejectedDeclarations(loaded),
     ...checkouts.flatMap((each) => (each.ok ? [] : each.problems)),
   ];
-  // Only a top-level stack that fails to render stops the command. For a failed child, the other graphs
-  // are still printed.
+  // Stop if a selected stack fails to render and has no selected parent. If one of its descendants fails,
+  // still print the other graphs.
   const hasFailedTopmostStack = topmostStacks(stacks).some(
     (each) => !checkouts[stacks.indexOf(each)]?.ok,
   );

@@ -5,8 +5,8 @@ import type { Verb, Write } from "./history.ts";
 
 const WRITE_COUNT = 20;
 /**
- * The replica counts of scale writes. The range is wide so that a count rarely repeats. The real server
- * stores a repeated write only if a new second has begun, which would make the result depend on timing.
+ * The replica counts of scale writes. The range is wide so that a count rarely repeats. A repeat changes only
+ * a timestamp in whole seconds, so whether the real server stores it would depend on timing.
  */
 const REPLICAS = { min: 10, max: 9999 };
 const MANAGERS = ["alice", "bob", "carol", "dave"] as const;

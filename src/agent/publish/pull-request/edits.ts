@@ -11,7 +11,7 @@ import {
   type StoredProposals,
 } from "../../../core/drift/proposals/proposal.ts";
 import {
-  type NewestAdoption,
+  type AdoptionWithinLimits,
   planNewestAdoption,
 } from "../../../core/drift/proposals/pull-request.ts";
 import {
@@ -84,7 +84,7 @@ interface EditContext extends Pick<PullRequestContext, "setup" | "source" | "ele
 }
 
 /** The edits to propose for a commit. */
-export interface PlannedEdits extends NewestAdoption {
+export interface PlannedEdits extends AdoptionWithinLimits {
   /** The commit that the edits are based on. The stack's revision may change meanwhile. */
   readonly revision: string;
   readonly publishedInputs: Pick<PullRequestInputs, "proposalsKey" | "resolvedIds">;
@@ -155,7 +155,7 @@ async function planStacks(
   context: EditContext,
   children: ReadonlyMap<string, Pick<EditContext, "setup" | "source">>,
   proposals: ProposalList,
-): Promise<NewestAdoption> {
+): Promise<AdoptionWithinLimits> {
   const byStack = groupBy(proposals, ({ stack = "" }) => stack);
   // Read each stack's desired state before the first `await`, so that all of them belong to the same tip.
   const stacks = [["", context] as const, ...children].map(([name, { setup, source }]) => ({
@@ -193,7 +193,7 @@ async function planFiles(
   context: EditContext,
   drifts: readonly ProposedDrift[],
   initialCapacity: ProposalBudget,
-): Promise<NewestAdoption> {
+): Promise<AdoptionWithinLimits> {
   const {
     budget,
     desired: { manifests },

@@ -224,7 +224,7 @@ function renderTable(table: MarkdownTable, rowLimit: number): readonly string[] 
 }
 
 /** The edits that fit into one pull request. */
-export interface NewestAdoption {
+export interface AdoptionWithinLimits {
   readonly adoption: Adoption<ProposedDrift>;
   /** The number of adoptable changes that exceed the limit. */
   readonly deferredCount: number;
@@ -237,7 +237,7 @@ export interface NewestAdoption {
 export function planNewestAdoption(
   request: AdoptionRequest<ProposedDrift>,
   budget: ProposalBudget,
-): NewestAdoption {
+): AdoptionWithinLimits {
   const fullAdoption = planAdoption(request);
   const newestFirst = fullAdoption.edited.map(({ drift }) => drift).toReversed();
   const deferredCount =

@@ -144,8 +144,8 @@ function withStableName(manifest: ParsedManifest, other: ParsedManifest): Parsed
 }
 
 /**
- * Enables Lockstep's restarts on a workload with a generated checksum annotation. The annotation
- * keeps its live value, so it no longer rolls the pods when their Secret changes.
+ * A generated checksum annotation keeps its live value, so it no longer rolls the pods when their Secret
+ * changes. To make up for that, this turns on Lockstep's own restarts for the workload.
  */
 function withRestarts(body: JsonObject, generated: readonly GeneratedField[]): JsonObject {
   const hasGeneratedChecksum = generated.some(({ path }) =>

@@ -4,7 +4,7 @@ import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 
-test("a stack searches only those objects of another stack that may refer to its own", async () => {
+test("another stack's `referring` set has only its objects that may have references", async () => {
   const registry = new StackRegistry();
   const source = new FakeSource();
   const shop = openFakeStack({ sibling: { name: "billing", source }, registry });

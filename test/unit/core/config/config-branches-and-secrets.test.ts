@@ -35,7 +35,7 @@ stacks:
   });
 });
 
-describe("secrets in the configuration are rejected and never quoted", () => {
+describe("secrets in the configuration are rejected and never appear in error messages", () => {
   test.each([
     [
       "token: hunter2secret",

@@ -59,7 +59,8 @@ test.each([
     fixture: "immutable-priority-class",
     message: "value: Forbidden: may not be changed in an update.",
   },
-  // The Service's allocated values do not fit the change, but a new Service would be valid.
+  // The new type or IP family conflicts with the Service's `clusterIPs`. Recreating the Service would work,
+  // so this counts as immutable.
   {
     fixture: "headless-node-port",
     message:

@@ -79,7 +79,7 @@ test.each([
     { written: [], held: { login: expect.stringContaining("data.auth is a salted hash") } },
   ],
 ])(
-  "when the inputs change, the hash of a computed password %s",
+  "when a Helm value changes, the hash of a password that the template builds from it %s",
   async (_, otherFields, outcome) => {
     const release = new GeneratedRelease();
     async function sync(prefix: string) {
