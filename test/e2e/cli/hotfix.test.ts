@@ -151,6 +151,7 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     );
     const expiredPullNumber = await shop.untilPullRequestNumber();
     expect(await running("worker")).toBe("worker:3#3");
+    await eventually("the hot-fix is announced", async () => messages.includes("hotfix"));
     expect((await hotfix("deploy/worker --for 2s")).stdout).toContain("extended");
     await shop.untilHotfixEnded("expired");
     expect(await running("worker")).toBe("worker:2#4");
@@ -158,7 +159,8 @@ describeReal("hot-fixes with Gitea and kubectl", () => {
     expect(await fixture().commentsOf(repository, expiredPullNumber)).toEqual([
       expect.stringContaining("expired"),
     ]);
-    expect(takeMessages()).toEqual(["hotfix", "hotfix-ended"]);
+    // The second message announces the new expiry.
+    expect(takeMessages()).toEqual(["hotfix", "hotfix", "hotfix-ended"]);
     expect((await shop.listPullRequests()).map(({ state }) => state)).toEqual([
       "closed",
       "closed",
