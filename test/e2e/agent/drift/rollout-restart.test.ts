@@ -24,6 +24,8 @@ async function openRestarted(config: readonly string[]): Promise<{
   await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
   const target = targetIn(stack.namespace, WEB);
   await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
+  // Let the rollout finish, so that the controller's status updates do not conflict with a revert.
+  await runKubectl(["rollout", "status", "deployment/web", `--namespace=${stack.namespace}`]);
   expect(
     ownersOf(await admin().get(target), `spec.template.metadata.annotations.${RESTARTED_AT}`),
   ).toEqual(["kubectl-rollout Update"]);

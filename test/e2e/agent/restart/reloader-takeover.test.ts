@@ -15,6 +15,7 @@ import {
   secretConsumer,
   setData,
 } from "../../../support/plan/restart-fixture.ts";
+import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 
@@ -38,6 +39,7 @@ describeReal("Taking over restarts from another tool", () => {
     const stack = await openTestStack({ config: [SHORT_WINDOW] });
     await create(stack, secret("db", { a: "one" }, {}));
     await create(stack, withMetadata(WEB, { annotations: RELOADER_ANNOTATIONS }));
+    await eventually("the first ReplicaSet", async () => (await countRollouts(stack, WEB)) === 1);
     await admin().patch(
       targetIn(stack.namespace, WEB),
       { strategic: RELOADER_PATCH },
