@@ -91,8 +91,8 @@ export function openRenderers(
     builder: new Builder(host, sops),
     downloads,
     postRender,
-    // A top-level stack's chart host is allowed implicitly. A child's chart is chosen by whoever
-    // can commit, so its host must be in `source.allowHosts`.
+    // A top-level stack's chart host is allowed implicitly. Any user who can commit may choose a
+    // child's chart, so its host must be in `source.allowHosts`.
     downloadsFrom: (repository: string) =>
       openRemotes(
         stack.parent === undefined ? withRepositoryHost(stack.remotes, repository) : stack.remotes,
