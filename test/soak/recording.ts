@@ -1,0 +1,104 @@
+// The folder that a soak run leaves, and that the judge reads. All times are epoch milliseconds.
+
+export const RECORDING_FILES = {
+  /** The API server's audit log across its restarts: every write, at the level `RequestResponse`. */
+  audit: "audit.log",
+  /** A bare mirror with all branches. */
+  repository: "repo.git",
+  /** The age identity that decrypts the repository's SOPS files. */
+  ageKey: "age.key",
+  /** The forge's pull requests, comments and commit statuses, in any shape. */
+  forge: "forge.json",
+  /** One `JournalEntry` per line. */
+  journal: "journal.jsonl",
+  /** One `ClaimSample` per line. */
+  claims: "claims.jsonl",
+  /** One `ResourceSample` per line. */
+  resources: "resources.jsonl",
+  /** A folder of text files: logs, status documents, metrics and notifications. */
+  output: "output",
+} as const;
+
+/** In every chart, the Secret of this name holds the generated values. No other object is random. */
+export const GENERATED_SECRET = "generated";
+
+/** One process of a replica. `life` counts the replica's starts. */
+export interface Life {
+  readonly replica: string;
+  readonly life: number;
+}
+
+/** The first entry of the journal. */
+export interface RunEntry {
+  readonly type: "run";
+  readonly atMs: number;
+  readonly seed: number;
+  /** The configured stack. It has no objects of its own. */
+  readonly parent: string;
+  /** The synced branch. Its history is linear and is never rewritten. */
+  readonly branch: string;
+  /**
+   * Each subfolder of these is a child, and gives it its name, namespace and release name. It holds all
+   * that the child renders: a `Chart.yaml`, a `kustomization.yaml` or plain files.
+   */
+  readonly folders: readonly string[];
+  readonly agentNamespace: string;
+  /** The replicas' user name in the audit log. */
+  readonly agentUser: string;
+  /** The interval of the stack's `schedule`. */
+  readonly fetchIntervalMs: number;
+}
+
+export type FaultKind =
+  | "kill"
+  | "pause"
+  | "api-restart"
+  | "compaction"
+  | "git-outage"
+  | "forge-outage"
+  | "token-expiry"
+  | "full-disk";
+
+export interface FaultEntry {
+  readonly type: "fault";
+  readonly kind: FaultKind;
+  /** Absent if the fault hits all replicas. */
+  readonly replica?: string;
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+export type JournalEntry =
+  | RunEntry
+  | FaultEntry
+  /** The branch moved to `commit` at some time between `startMs` and `endMs`. */
+  | {
+      readonly type: "push";
+      readonly commit: string;
+      readonly startMs: number;
+      readonly endMs: number;
+    }
+  | ({ readonly type: "start"; readonly atMs: number } & Life)
+  /** A token that only this life uses. `jti` is its claim of that name, which the audit log records. */
+  | ({ readonly type: "token"; readonly jti: string } & Life)
+  /** A value that no output may contain. The judge adds the content of each Secret in the audit log. */
+  | { readonly type: "secret"; readonly name: string; readonly value: string }
+  /** The last entry, written while the replicas still run. */
+  | { readonly type: "end"; readonly atMs: number };
+
+/** One response of a replica's `/status.json`. */
+export interface ClaimSample extends Life {
+  readonly startMs: number;
+  readonly endMs: number;
+  /** The `revision` of each stack that has `inSync: true`, by name. */
+  readonly inSync: Readonly<Record<string, string>>;
+}
+
+export interface ResourceSample extends Life {
+  readonly atMs: number;
+  readonly rssBytes: number;
+  readonly openFiles: number;
+  readonly sockets: number;
+  readonly childProcesses: number;
+  readonly workBytes: number;
+}
