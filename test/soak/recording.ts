@@ -22,7 +22,10 @@ export const RECORDING_FILES = {
 /** In every chart, the Secret of this name holds the generated values. No other object is random. */
 export const GENERATED_SECRET = "generated";
 
-/** One process of a replica. `life` counts the replica's starts. */
+/**
+ * One process of a replica. `life` counts the replica's starts. Its tokens are bound to pods that are named
+ * `<replica>-<life>-<serial>`, which identifies its requests in the audit log.
+ */
 export interface Life {
   readonly replica: string;
   readonly life: number;
@@ -38,10 +41,10 @@ export interface RunEntry {
   /** The synced branch. Its history is linear and is never rewritten. */
   readonly branch: string;
   /**
-   * Each subfolder of these is a child, and gives it its name, namespace and release name. It holds all
-   * that the child renders: a `Chart.yaml`, a `kustomization.yaml` or plain files.
+   * The parent's folder. Its file `<namespace>.yaml` declares the child that renders `apps/<namespace>`: a
+   * chart, a kustomization or plain files.
    */
-  readonly folders: readonly string[];
+  readonly path: string;
   readonly agentNamespace: string;
   /** The replicas' user name in the audit log. */
   readonly agentUser: string;
@@ -79,8 +82,6 @@ export type JournalEntry =
       readonly endMs: number;
     }
   | ({ readonly type: "start"; readonly atMs: number } & Life)
-  /** A token that only this life uses. `jti` is its claim of that name, which the audit log records. */
-  | ({ readonly type: "token"; readonly jti: string } & Life)
   /** A value that no output may contain. The judge adds the content of each Secret in the audit log. */
   | { readonly type: "secret"; readonly name: string; readonly value: string }
   /** The last entry, written while the replicas still run. */
