@@ -1,7 +1,9 @@
 import { join } from "node:path";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { KubeClient } from "../cluster/kube-client.ts";
 import type { ChildProgram, ChildPrograms } from "./child-programs.ts";
 import { addressOf, type ControlPlanePlan } from "./control-plane-plan.ts";
+import { KUBERNETES_RELEASE, minorOf } from "./kubernetes-version.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 
@@ -27,6 +29,7 @@ export class ApiServer {
     );
     this.#program = program;
     await untilReady(program, async () => this.#isReady());
+    await this.#requireSelectedVersion();
   }
 
   async stop(): Promise<void> {
@@ -34,9 +37,22 @@ export class ApiServer {
   }
 
   async #isReady(): Promise<boolean> {
+    return (await this.#get("/readyz")).status === 200;
+  }
+
+  /** A server from the PATH may have any version, and the tests would then report on the wrong one. */
+  async #requireSelectedVersion(): Promise<void> {
+    const version = textAt((await this.#get("/version")).body, "gitVersion") ?? "";
+    if (minorOf(version) === minorOf(KUBERNETES_RELEASE)) return;
+    throw new Error(
+      `kube-apiserver is ${version}, not ${KUBERNETES_RELEASE}. Set LOCKSTEP_TEST_KUBERNETES, or run: npm run parts`,
+    );
+  }
+
+  async #get(path: string): ReturnType<KubeClient["request"]> {
     const client = new KubeClient(await addressOf(this.#plan));
     try {
-      return (await client.request({ method: "GET", path: "/readyz" })).status === 200;
+      return await client.request({ method: "GET", path });
     } finally {
       await client.close();
     }
@@ -67,8 +83,6 @@ export class ApiServer {
       "--enable-priority-and-fairness=false",
       "--max-requests-inflight=2000",
       "--max-mutating-requests-inflight=1000",
-      // Watches end at once when a test restarts the server.
-      "--shutdown-watch-termination-grace-period=0s",
     ];
   }
 }

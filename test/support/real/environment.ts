@@ -7,6 +7,8 @@ export const ENVIRONMENT = {
   cacheDir: join(variable("XDG_CACHE_HOME") ?? join(homedir(), ".cache"), "lockstep-test"),
   /** The search path for programs. */
   path: variable("PATH") ?? "/usr/local/bin:/usr/bin:/bin",
+  /** The minor version of the control plane, such as `1.34`. */
+  kubernetes: variable("LOCKSTEP_TEST_KUBERNETES"),
 } as const;
 
 function variable(name: string): string | undefined {

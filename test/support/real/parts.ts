@@ -1,15 +1,7 @@
-import { goProgramPath } from "./go-programs.ts";
 import { installPrograms } from "./programs.ts";
 
 // Fills the cache folder with what `npm run test:real` needs, and lists everything that is still missing.
 const missing = installPrograms();
-for (const name of ["etcd", "kwok"] as const) {
-  try {
-    goProgramPath(name);
-  } catch (error) {
-    missing.push(error instanceof Error ? error.message : String(error));
-  }
-}
 if (missing.length > 0) {
   process.stderr.write(`The real test suites cannot run:\n- ${missing.join("\n- ")}\n`);
   process.exitCode = 1;

@@ -3,12 +3,16 @@ import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { IS_SOAK } from "../runner/soak.ts";
 import { ENVIRONMENT } from "./environment.ts";
+import { type GoProgramName, goProgramPath } from "./go-programs.ts";
+import { BUILT_RELEASE, KUBERNETES_RELEASE } from "./kubernetes-version.ts";
 
 interface Program {
   /** The executable's file name, if it differs from the key. */
   readonly file?: string;
   /** A pinned conda-forge package, installed into the cache folder. */
   readonly conda?: string;
+  /** The recipe, for a program that is built with Go. */
+  readonly go?: GoProgramName;
   /** The Debian package that provides the program. */
   readonly debian?: string;
   /** What `<file> version` must print for a program on the PATH to be accepted. */
@@ -17,7 +21,11 @@ interface Program {
   readonly isSoakOnly?: boolean;
 }
 
-const KUBERNETES = { conda: "kubernetes-server=1.34.3" };
+function kubernetes(name: GoProgramName): Program {
+  return KUBERNETES_RELEASE === BUILT_RELEASE
+    ? { go: name }
+    : { conda: `kubernetes-server=${KUBERNETES_RELEASE}` };
+}
 
 const PROGRAMS = {
   helm: { conda: "kubernetes-helm=4.2.0", version: /Version:"v?4\./ },
@@ -26,9 +34,11 @@ const PROGRAMS = {
   sops: { conda: "go-sops=3.13.1" },
   // The recorded kubectl sessions hold the output of this minor version.
   kubectl: { conda: "kubernetes-client=1.33.4" },
-  "kube-apiserver": KUBERNETES,
-  "kube-controller-manager": KUBERNETES,
-  "kube-scheduler": KUBERNETES,
+  "kube-apiserver": kubernetes("kube-apiserver"),
+  "kube-controller-manager": kubernetes("kube-controller-manager"),
+  "kube-scheduler": kubernetes("kube-scheduler"),
+  etcd: { go: "etcd" },
+  kwok: { go: "kwok" },
   gitea: { conda: "gitea=1.25.5" },
   "node-20": { file: "node", conda: "nodejs=20.19.6", isSoakOnly: true },
   "node-24": { file: "node", conda: "nodejs=24.16.0", isSoakOnly: true },
@@ -68,7 +78,10 @@ export function pathWith(...names: readonly ProgramName[]): string {
   return [...new Set([...pinnedFolders, ...folders]), ENVIRONMENT.path].join(delimiter);
 }
 
-/** Installs the pinned packages if micromamba is available. Returns one message for each program that is still missing. */
+/**
+ * Builds the Go programs, and installs the pinned packages if micromamba is available. Returns one
+ * message for each program that is still missing.
+ */
 export function installPrograms(): string[] {
   const [micromamba] = onPath("micromamba");
   return Object.entries<Program>(PROGRAMS).flatMap(([name, program]) => {
@@ -77,7 +90,11 @@ export function installPrograms(): string[] {
     if (micromamba !== undefined && conda !== undefined && !isInstalled(conda)) {
       installPackage(micromamba, conda);
     }
-    return findProgram(name, program) === undefined ? [missingMessage(name, program)] : [];
+    try {
+      return findProgram(name, program) === undefined ? [missingMessage(name, program)] : [];
+    } catch (error) {
+      return [error instanceof Error ? error.message : String(error)];
+    }
   });
 }
 
@@ -93,7 +110,10 @@ function installPackage(micromamba: string, conda: string): void {
   if (status === 0) writeFileSync(join(prefix, INSTALLED_MARKER), "");
 }
 
-function findProgram(name: string, { file = name, conda, version }: Program): string | undefined {
+/** @throws {Error} if a Go build fails. */
+function findProgram(name: string, program: Program): string | undefined {
+  const { file = name, conda, go, version } = program;
+  if (go !== undefined) return goProgramPath(go);
   if (conda !== undefined && isInstalled(conda)) return join(prefixOf(conda), "bin", file);
   return onPath(file).find(
     (path) => version?.test(spawnSync(path, ["version"], { encoding: "utf8" }).stdout) ?? true,

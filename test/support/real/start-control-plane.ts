@@ -16,7 +16,6 @@ import {
   type ControlPlaneUser,
   planControlPlane,
 } from "./control-plane-plan.ts";
-import { goProgramPath } from "./go-programs.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
@@ -65,7 +64,7 @@ export async function startControlPlane(
 }
 
 async function startEtcd(plan: ControlPlanePlan, programs: ChildPrograms): Promise<void> {
-  const etcd = programs.start("etcd", goProgramPath("etcd"), [
+  const etcd = programs.start("etcd", programPath("etcd"), [
     `--data-dir=${join(plan.folder, "etcd")}`,
     `--listen-client-urls=${plan.etcdUrl}`,
     `--advertise-client-urls=${plan.etcdUrl}`,
@@ -109,7 +108,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
     "--kube-api-qps=1000",
     "--kube-api-burst=2000",
   ]);
-  programs.start("kwok", goProgramPath("kwok"), [
+  programs.start("kwok", programPath("kwok"), [
     `--kubeconfig=${await kubeconfigOf("kwok", plan)}`,
     "--manage-all-nodes=true",
     "--node-lease-duration-seconds=0",

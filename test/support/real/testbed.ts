@@ -3,6 +3,7 @@ import { KubeClient } from "../cluster/kube-client.ts";
 import type { ClusterAddress } from "./cluster-address.ts";
 import { runFakeElasticOperator } from "./fake-elastic-operator.ts";
 import { installElasticCrds } from "./install-elastic-crds.ts";
+import { KUBERNETES_RELEASE } from "./kubernetes-version.ts";
 import { startControlPlane } from "./start-control-plane.ts";
 
 // `npm run testbed`: runs a real control plane and a fake Elastic operator until Ctrl-C.
@@ -37,7 +38,7 @@ await controlPlane.stop();
 
 function welcomeText({ kubeconfig, auditLog, folder }: ClusterAddress): string {
   return `
-A real Kubernetes 1.34 control plane runs; pods are simulated by kwok. Ctrl-C stops it.
+A real Kubernetes ${KUBERNETES_RELEASE} control plane runs; pods are simulated by kwok. Ctrl-C stops it.
 
   export KUBECONFIG=${kubeconfig}
   audit log: ${auditLog}    (the programs' own logs are beside it: ${folder}/*.log)
