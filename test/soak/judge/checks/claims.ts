@@ -1,0 +1,138 @@
+import { isDeepStrictEqual } from "node:util";
+import type { ClaimSample } from "../../recording.ts";
+import type { Span } from "../evidence/audit.ts";
+import { type Evidence, stackOfState } from "../evidence/evidence.ts";
+import { faultsOf, timeBefore } from "../evidence/journal.ts";
+import type { Content } from "../evidence/render.ts";
+import type { Commit } from "../evidence/repository.ts";
+import type { Verdict, Violation } from "../verdict.ts";
+import { type Difference, findDifference } from "./differences.ts";
+
+/**
+ * How long a replica may be unaware of a change in the cluster. A cache counts as synced for 10 seconds
+ * without a watch, and an update waits up to 5 to share a pass. The clock stops while the replica is frozen.
+ */
+const CLUSTER_LAG_MS = 10_000 + 5_000;
+
+/**
+ * How long after a scheduled fetch a replica may be unaware of a push: the time to fetch and to render the
+ * parent on a busy machine. The clock also stops during a Git outage, in which a fetch may hang.
+ */
+const FETCH_LAG_MS = 15_000;
+
+const NO_CONTENT: Content = new Map();
+
+interface Claim {
+  readonly stack: string;
+  readonly revision: string;
+  /** The span in which the cluster must have matched the revision at some time. */
+  readonly span: Span;
+  /** The commits that the replica may take for the tip. */
+  readonly tips: readonly Commit[];
+}
+
+/**
+ * A stack that is shown or stored as in sync matches Git at the stated revision: all objects are as declared and
+ * rolled out, hooks have completed, and no old pod or orphan is left. No later commit has changed the stack.
+ * For the parent, this holds for all children.
+ */
+export async function checkClaims(
+  evidence: Evidence,
+  samples: AsyncIterable<ClaimSample> | Iterable<ClaimSample>,
+): Promise<Verdict> {
+  const judge = new ClaimJudge(evidence);
+  let [shownCount, storedCount] = [0, 0];
+  for await (const sample of samples) shownCount += judge.add(sample, "shown");
+  for (const write of evidence.cluster.agentWrites) {
+    const { agent, startMs, endMs } = write;
+    const [stack, revision] = [
+      stackOfState(write, evidence.journal.run),
+      write.object?.data?.["inSyncAt"],
+    ];
+    if (agent === undefined || stack === undefined || revision === undefined) continue;
+    // A write of another key repeats the stored status, and claims nothing new.
+    if (evidence.cluster.objectBefore(write)?.data?.["inSyncAt"] === revision) continue;
+    storedCount += judge.add({ ...agent, startMs, endMs, inSync: { [stack]: revision } }, "stored");
+  }
+  return {
+    rule: 'no false "in sync"',
+    cases: { "claims on the status page": shownCount, "claims in state ConfigMaps": storedCount },
+    violations: [...judge.violations.values()],
+  };
+}
+
+class ClaimJudge {
+  /** A false claim is reported once, however often it is repeated. */
+  readonly violations = new Map<string, Violation>();
+  readonly #evidence: Evidence;
+  /** A time at which each content is known to have matched. It answers most claims without a comparison. */
+  readonly #matchedAtMs = new Map<Content, number>();
+
+  constructor(evidence: Evidence) {
+    this.#evidence = evidence;
+  }
+
+  /** @returns the number of claims in the sample. */
+  add(sample: ClaimSample, how: string): number {
+    const { journal, repository } = this.#evidence;
+    const { replica, life, startMs, endMs } = sample;
+    const pauses = faultsOf(journal, sample, ["pause"]);
+    const span = { startMs: timeBefore(startMs, CLUSTER_LAG_MS, pauses), endMs };
+    const outages = faultsOf(journal, sample, ["pause", "git-outage"]);
+    const fetchedMs = timeBefore(startMs, journal.run.fetchIntervalMs + FETCH_LAG_MS, outages);
+    const oldest = repository.commits.findLast(({ pushEndMs }) => pushEndMs <= fetchedMs);
+    const tips = repository.commits
+      .slice(oldest?.index)
+      .filter((each) => each.pushStartMs <= endMs);
+    const claims = Object.entries(sample.inSync);
+    for (const [stack, revision] of claims) {
+      const difference = this.#refute({ stack, revision, span, tips });
+      const id = `${replica} ${life} ${how} ${stack} ${revision}`;
+      if (difference === undefined || this.violations.has(id)) continue;
+      const message = `${difference.message}, but ${stack} is ${how} as in sync at ${revision.slice(0, 7)}`;
+      this.violations.set(id, { ...difference, atMs: endMs, agent: { replica, life }, message });
+    }
+    return claims.length;
+  }
+
+  #refute(claim: Claim): Difference | undefined {
+    const { journal, repository } = this.#evidence;
+    const { stack, revision, span, tips } = claim;
+    function inGit(message: string): Difference {
+      return { object: stack, auditId: undefined, message };
+    }
+    const commit = repository.commitById.get(revision);
+    if (commit === undefined) return inGit("has no such commit");
+    if (stack === journal.run.parent) {
+      if (!commit.isValid) return inGit("is invalid");
+      if (!tips.includes(commit)) return inGit("has a newer commit");
+      return [...new Set(repository.namespaceByStack.values())]
+        .map((namespace) => this.#compare(namespace, commit, span))
+        .find((each) => each !== undefined);
+    }
+    const namespace = repository.namespaceByStack.get(stack) ?? "";
+    const content = commit.children.get(namespace);
+    if (content === undefined) return inGit("is not declared");
+    const isCurrent = tips.some(
+      (tip) => !tip.isValid || isDeepStrictEqual(tip.children.get(namespace), content),
+    );
+    return isCurrent ? this.#compare(namespace, commit, span) : inGit("has a newer commit");
+  }
+
+  #compare(namespace: string, commit: Commit, span: Span): Difference | undefined {
+    const { cluster } = this.#evidence;
+    const content = commit.children.get(namespace);
+    if (content === "invalid") {
+      return { object: namespace, auditId: undefined, message: "is invalid" };
+    }
+    if (content === undefined) return findDifference(cluster, namespace, NO_CONTENT, span);
+    const matchedAtMs = this.#matchedAtMs.get(content) ?? Number.NaN;
+    if (span.startMs <= matchedAtMs && matchedAtMs <= span.endMs) return undefined;
+    const now = { startMs: span.endMs, endMs: span.endMs };
+    if (findDifference(cluster, namespace, content, now) !== undefined) {
+      return findDifference(cluster, namespace, content, span);
+    }
+    this.#matchedAtMs.set(content, span.endMs);
+    return undefined;
+  }
+}

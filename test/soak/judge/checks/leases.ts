@@ -1,0 +1,80 @@
+import type { Life } from "../../recording.ts";
+import type { Span, Write } from "../evidence/audit.ts";
+import { exists } from "../evidence/cluster.ts";
+import { type Evidence, stackOfState } from "../evidence/evidence.ts";
+import { faultsOf, nameOfLife } from "../evidence/journal.ts";
+import { type Verdict, violationBy } from "../verdict.ts";
+
+/** A leader stops writing 8 seconds after its last renewal, and its requests have 5 more to arrive. */
+const RENEWAL_VALID_MS = 8_000 + 5_000;
+
+/**
+ * A request that was already sent when its replica froze may still arrive. It has this long after the replica
+ * continues, which includes setting up a connection on a busy machine.
+ */
+const FROZEN_REQUEST_MS = 2_000;
+
+/** Every replica may create these, because all stacks share them. */
+const SHARED_KEY = /^(leases\/|namespaces\/|secrets\/lockstep-digest-keys$)/;
+
+/** A replica sends a write for a stack only while it holds the stack's Lease. A rejected write counts too. */
+export function checkLeases(evidence: Evidence): Verdict {
+  const { cluster, journal } = evidence;
+  const { agentNamespace } = journal.run;
+  const writes = cluster.agentWrites.filter(
+    ({ namespace, key }) => namespace !== agentNamespace || !SHARED_KEY.test(key),
+  );
+  const violations = writes.flatMap((write) => {
+    const { agent, startMs } = write;
+    if (agent === undefined) return [];
+    const pause = faultsOf(journal, agent, ["pause"]).find(
+      (each) => each.startMs <= startMs && startMs <= each.endMs + FROZEN_REQUEST_MS,
+    );
+    const times = [startMs, ...(pause === undefined ? [] : [pause.startMs])];
+    const leases = leasesOf(evidence, write);
+    const isLeader = leases.some((lease) =>
+      times.some((atMs) => mayHold(evidence, agent, lease, { startMs: atMs, endMs: atMs })),
+    );
+    const message = `${write.verb} without holding ${leases.join(" or ") || "a Lease"}`;
+    return isLeader ? [] : [violationBy(write, message)];
+  });
+  const terms = cluster.agentWrites.flatMap(({ key, object }) =>
+    object?.spec?.holderIdentity ? [[key, object.spec.holderIdentity] as const] : [],
+  );
+  const successorCount = new Set(terms.map(String)).size - new Map(terms).size;
+  return {
+    rule: "only the holder of the Lease writes",
+    cases: { writes: writes.length, "changes of leader": successorCount },
+    violations,
+  };
+}
+
+/** Only a holder writes its own identity into a Lease, so the author of the last write holds it. */
+function mayHold({ cluster, journal }: Evidence, agent: Life, lease: string, span: Span): boolean {
+  return cluster
+    .changesDuring(journal.run.agentNamespace, `leases/${lease}`, span)
+    .some(({ write, state }) => {
+      const isHolder =
+        write.agent !== undefined &&
+        nameOfLife(write.agent) === nameOfLife(agent) &&
+        exists(state) &&
+        Boolean(state.spec?.holderIdentity);
+      return isHolder && span.startMs <= write.startMs + RENEWAL_VALID_MS;
+    });
+}
+
+/** A renamed child takes over the objects and the state of its other names, so each of their Leases counts. */
+function leasesOf({ journal: { run }, repository }: Evidence, write: Write): readonly string[] {
+  const stack = stackOfState(write, run);
+  if (stack === run.parent) return [`lockstep-${stack}`];
+  const namespace = stack === undefined ? write.namespace : repository.namespaceByStack.get(stack);
+  const leases = [...repository.namespaceByStack]
+    .filter(([, each]) => each === namespace)
+    .map(([name]) => `lockstep.children.${run.parent}.${groupOf(name)}`);
+  return [...new Set(leases)];
+}
+
+/** Replicas of different releases must agree on this hash, so it cannot change. */
+function groupOf(stack: string): number {
+  return Buffer.from(stack).reduce((sum, byte) => (sum * 257 + byte) % 65_521, 0) % 2;
+}

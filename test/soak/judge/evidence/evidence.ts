@@ -1,0 +1,54 @@
+import { join } from "node:path";
+import { type JournalEntry, RECORDING_FILES, type RunEntry } from "../../recording.ts";
+import { type AuditEvent, parseWrite, type Write } from "./audit.ts";
+import { Cluster } from "./cluster.ts";
+import { type Journal, parseJournal } from "./journal.ts";
+import { collect, readJsonLines } from "./lines.ts";
+import { type Repository, readRepository } from "./repository.ts";
+
+/** The facts of a run. */
+export interface Evidence {
+  readonly journal: Journal;
+  readonly cluster: Cluster;
+  readonly repository: Repository;
+}
+
+export async function readEvidence(folder: string): Promise<Evidence> {
+  const { ageKey, audit, journal: journalFile, repository } = RECORDING_FILES;
+  const journal = parseJournal(
+    await collect(readJsonLines<JournalEntry>(join(folder, journalFile))),
+  );
+  const writes: Write[] = [];
+  for await (const event of readJsonLines<AuditEvent>(join(folder, audit))) {
+    const write = parseWrite(event, journal.run);
+    if (write !== undefined) writes.push(shrink(write, journal.run));
+  }
+  return {
+    journal,
+    cluster: new Cluster(writes),
+    repository: readRepository(join(folder, repository), join(folder, ageKey), journal),
+  };
+}
+
+/** The stack whose state ConfigMap or inputs Secret a write is for. */
+export function stackOfState(write: Write, run: RunEntry): string | undefined {
+  if (write.namespace !== run.agentNamespace) return undefined;
+  const match = /^(?:configmaps\/lockstep-(.+)|secrets\/lockstep-(.+)-inputs)$/.exec(write.key);
+  return match?.[1] ?? match?.[2];
+}
+
+/**
+ * Events and state ConfigMaps are most of the log, and would not fit in memory. A state keeps its `revision`,
+ * and gets `inSyncAt` if its status says that the stack is in sync.
+ */
+export function shrink(write: Write, run: RunEntry): Write {
+  const { object } = write;
+  if (object?.kind === "Event") return { ...write, object: undefined };
+  if (object?.kind !== "ConfigMap" || stackOfState(write, run) === undefined) return write;
+  const revision = object.data?.["revision"] ?? "";
+  const status = JSON.parse(object.data?.["status.json"] || "{}").stacks?.[0];
+  // `lockstep status` does not show a status of another revision as in sync.
+  const isInSync = status?.inSync === true && status.revision === revision;
+  const data = { revision, ...(isInSync && { inSyncAt: revision }) };
+  return { ...write, object: { ...object, data } };
+}

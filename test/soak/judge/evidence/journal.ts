@@ -1,0 +1,57 @@
+import type { FaultEntry, FaultKind, JournalEntry, Life, RunEntry } from "../../recording.ts";
+
+export interface Journal {
+  readonly run: RunEntry;
+  readonly endMs: number;
+  readonly faults: readonly FaultEntry[];
+  readonly pushes: readonly Extract<JournalEntry, { type: "push" }>[];
+  readonly starts: readonly Extract<JournalEntry, { type: "start" }>[];
+  readonly secrets: readonly Extract<JournalEntry, { type: "secret" }>[];
+}
+
+export function parseJournal(entries: readonly JournalEntry[]): Journal {
+  const run = entries.find((each) => each.type === "run");
+  const end = entries.find((each) => each.type === "end");
+  if (run === undefined || end === undefined) {
+    throw new Error("The journal lacks its first or last entry, so the run did not finish.");
+  }
+  return {
+    run,
+    endMs: end.atMs,
+    faults: entries.filter((each) => each.type === "fault"),
+    pushes: entries.filter((each) => each.type === "push"),
+    starts: entries.filter((each) => each.type === "start"),
+    secrets: entries.filter((each) => each.type === "secret"),
+  };
+}
+
+export function nameOfLife({ replica, life }: Life): string {
+  return `${replica}-${life}`;
+}
+
+/** The faults of these kinds that hit the replica. */
+export function faultsOf(
+  { faults }: Journal,
+  { replica }: Life,
+  kinds: readonly FaultKind[],
+): readonly FaultEntry[] {
+  return faults.filter(
+    (each) => kinds.includes(each.kind) && (each.replica ?? replica) === replica,
+  );
+}
+
+/** The time that lies `durationMs` before `atMs`, if the clock stops during the faults. */
+export function timeBefore(
+  atMs: number,
+  durationMs: number,
+  faults: readonly FaultEntry[],
+): number {
+  let [cursorMs, remainingMs] = [atMs, durationMs];
+  for (const { startMs, endMs } of faults.toSorted((a, b) => b.endMs - a.endMs)) {
+    if (startMs >= cursorMs) continue;
+    if (cursorMs - endMs >= remainingMs) break;
+    remainingMs -= Math.max(0, cursorMs - endMs);
+    cursorMs = startMs;
+  }
+  return cursorMs - remainingMs;
+}

@@ -1,0 +1,96 @@
+import { execFileSync } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { type Life, RECORDING_FILES } from "../../recording.ts";
+import { type AuditEvent, parseWrite } from "./audit.ts";
+import { stackOfState } from "./evidence.ts";
+import type { Journal } from "./journal.ts";
+import { readJsonLines, readLines } from "./lines.ts";
+
+export const OUTPUT_KINDS = [
+  "log lines",
+  "status lines",
+  "metric lines",
+  "notifications",
+  "Events",
+  "state writes",
+  "other writes",
+  "report commits",
+  "pull requests",
+] as const;
+
+/** A text that the agent wrote. Where its time is not recorded, `atMs` is the end of the run. */
+export interface Output {
+  readonly kind: (typeof OUTPUT_KINDS)[number];
+  readonly text: string;
+  readonly object: string;
+  readonly atMs: number;
+  readonly agent: Life | undefined;
+  readonly auditId: string | undefined;
+}
+
+const KIND_BY_FILE_NAME = [
+  [/status/, "status lines"],
+  [/metrics/, "metric lines"],
+  [/notifications/, "notifications"],
+] as const;
+
+const COMMIT_BYTES_MAX = 1 << 28;
+
+export async function* readOutputs(folder: string, journal: Journal): AsyncIterable<Output> {
+  const unknown = { atMs: journal.endMs, agent: undefined, auditId: undefined };
+  for (const file of readdirSync(join(folder, RECORDING_FILES.output))) {
+    const kind = KIND_BY_FILE_NAME.find(([pattern]) => pattern.test(file))?.[1] ?? "log lines";
+    const [, replica, life] = /\b([a-z])-(\d+)\b/.exec(file) ?? [];
+    const agent = replica === undefined ? undefined : { replica, life: Number(life) };
+    let number = 0;
+    for await (const text of readLines(join(folder, RECORDING_FILES.output, file))) {
+      number += 1;
+      yield { ...unknown, kind, text, agent, object: `${file}:${number}` };
+    }
+  }
+
+  for await (const event of readJsonLines<AuditEvent>(join(folder, RECORDING_FILES.audit))) {
+    const output = outputOfRequest(event, journal);
+    if (output !== undefined) yield output;
+  }
+
+  function git(...args: string[]): string {
+    const options = { encoding: "utf8", maxBuffer: COMMIT_BYTES_MAX } as const;
+    return execFileSync("git", ["-C", join(folder, RECORDING_FILES.repository), ...args], options);
+  }
+  const commits = git(
+    "log",
+    "--format=%H %ct",
+    "--all",
+    "--not",
+    `refs/heads/${journal.run.branch}`,
+  );
+  for (const [, id = "", seconds] of commits.matchAll(/(\w+) (\d+)/g)) {
+    const [text, atMs] = [git("show", "--text", "--format=raw", id), Number(seconds) * 1000];
+    yield { ...unknown, kind: "report commits", text, atMs, object: `commit ${id}` };
+  }
+
+  const { pullRequests, ...rest } = JSON.parse(
+    readFileSync(join(folder, RECORDING_FILES.forge), "utf8"),
+  );
+  const inForge = { ...unknown, object: RECORDING_FILES.forge };
+  for (const each of pullRequests) {
+    yield { ...inForge, kind: "pull requests", text: JSON.stringify(each) };
+  }
+  yield { ...inForge, kind: "other writes", text: JSON.stringify(rest) };
+}
+
+/** Everything that a replica sends to the API server is an output, except for the data of a Secret. */
+export function outputOfRequest(event: AuditEvent, { run }: Journal): Output | undefined {
+  const write = parseWrite(event, run);
+  if (write?.agent === undefined) return undefined;
+  const { agent, auditId, key, namespace, object, startMs } = write;
+  const source = { agent, auditId, atMs: startMs, object: `${namespace}/${key}` };
+  if (key.startsWith("secrets/")) {
+    return { ...source, kind: "other writes", text: JSON.stringify(object?.metadata ?? {}) };
+  }
+  const text = JSON.stringify([event.requestObject, object]);
+  if (key.startsWith("events/")) return { ...source, kind: "Events", text };
+  return { ...source, kind: stackOfState(write, run) ? "state writes" : "other writes", text };
+}

@@ -1,0 +1,40 @@
+import { join } from "node:path";
+import { type ClaimSample, RECORDING_FILES, type ResourceSample } from "../recording.ts";
+import { checkClaims } from "./checks/claims.ts";
+import { checkConvergence } from "./checks/convergence.ts";
+import { checkDeletes } from "./checks/deletes.ts";
+import { checkHooks } from "./checks/hooks.ts";
+import { checkLeases } from "./checks/leases.ts";
+import { checkPasswords } from "./checks/passwords.ts";
+import { checkResources } from "./checks/resources.ts";
+import { checkSecrets } from "./checks/secrets.ts";
+import { checkSkew } from "./checks/skew.ts";
+import { readEvidence } from "./evidence/evidence.ts";
+import { collect, readJsonLines } from "./evidence/lines.ts";
+import { readOutputs } from "./evidence/outputs.ts";
+import { formatVerdict, hasFailed } from "./verdict.ts";
+
+/**
+ * Judges the recording of a soak run against the manual's promises. The facts come from the audit log and Git.
+ * What the agent says is judged, and is never evidence. The judge shares no code with Lockstep.
+ */
+export async function judgeRecording(folder: string): Promise<{ text: string; isClean: boolean }> {
+  const evidence = await readEvidence(folder);
+  const claims = join(folder, RECORDING_FILES.claims);
+  const resources = join(folder, RECORDING_FILES.resources);
+  const verdicts = [
+    checkSkew(evidence),
+    checkDeletes(evidence),
+    checkPasswords(evidence),
+    checkHooks(evidence),
+    await checkSecrets(evidence, readOutputs(folder, evidence.journal)),
+    await checkClaims(evidence, readJsonLines<ClaimSample>(claims)),
+    checkLeases(evidence),
+    await checkConvergence(evidence, readJsonLines<ClaimSample>(claims)),
+    checkResources(await collect(readJsonLines<ResourceSample>(resources))),
+  ];
+  return {
+    text: `${verdicts.map(formatVerdict).join("\n")}\n`,
+    isClean: !verdicts.some(hasFailed),
+  };
+}

@@ -1,0 +1,108 @@
+import { expect, test } from "vitest";
+import { checkClaims } from "../../soak/judge/checks/claims.ts";
+import { checkConvergence } from "../../soak/judge/checks/convergence.ts";
+import type { ClaimSample } from "../../soak/recording.ts";
+import {
+  applied,
+  configMap,
+  deployment,
+  done,
+  hook,
+  messagesOf,
+  OTHER,
+  pod,
+  Story,
+} from "../../support/soak/story.ts";
+
+const [BLUE, RED] = [configMap("x", { colour: "blue" }), configMap("x", { colour: "red" })];
+const [DB, MIGRATE] = [deployment("db", "2.0.0"), hook("migrate")];
+
+function synced(): Story {
+  const story = new Story().commit(0, [BLUE, DB, MIGRATE]);
+  story.entries.push({ type: "start", atMs: 0, replica: "a", life: 1 });
+  return story
+    .write(1, BLUE)
+    .write(1, done(DB))
+    .write(1, done(MIGRATE))
+    .write(1, pod("db", "2.0.0"), OTHER);
+}
+
+function sample(at: number, inSync: ClaimSample["inSync"]): ClaimSample {
+  return { replica: "a", life: 1, startMs: at * 1000, endMs: at * 1000, inSync };
+}
+
+/** Judges a claim at the given time, after an earlier one that is true. */
+async function judge(story: Story, at: number, stack = "shop", commit = "c0"): Promise<string> {
+  const samples = [sample(2, { shop: "c0" }), sample(at, { [stack]: commit })];
+  return messagesOf(await checkClaims(story.end(), samples))
+    .join()
+    .replace(/, but .*/, "");
+}
+
+test.each<[string, (story: Story) => Story]>([
+  ["", (story) => story],
+  ["", (story) => story.delete(10, MIGRATE)],
+  ["shop/configmaps/x: differs from Git", (story) => story.write(10, RED, OTHER)],
+  ["shop/configmaps/x: is missing", (story) => story.delete(10, BLUE, OTHER)],
+  ["shop/configmaps/y: is not in Git", (story) => story.write(10, applied(configMap("y"), "c0"))],
+  [
+    "shop/deployments/db: differs from Git",
+    (story) => story.write(10, done(deployment("db", "1.0.0"))),
+  ],
+  ["shop/deployments/db: is not rolled out", (story) => story.write(10, DB)],
+  ["shop/jobs/migrate: has not completed", (story) => story.write(9, MIGRATE).delete(10, MIGRATE)],
+  ["shop/pods/db-1.0.0: is an old pod", (story) => story.write(10, pod("db", "1.0.0"), OTHER)],
+])("a claim long after a change: %j", async (expected, play) => {
+  expect(await judge(play(synced()), 30)).toBe(expected);
+  expect(await judge(play(synced()), 30, "fleet")).toBe(expected);
+});
+
+test("a replica has 15 seconds to notice drift, not counting the time in which it is frozen", async () => {
+  const story = synced()
+    .write(10, RED, OTHER)
+    .fault("api-restart", 11, 20)
+    .fault("pause", 11, 20, "b");
+  expect(await judge(story, 24.9)).toBe("");
+  expect(await judge(story, 25.1)).not.toBe("");
+  expect(await judge(story.fault("pause", 11, 21, "a"), 34.9)).toBe("");
+  expect(await judge(story, 35.1)).not.toBe("");
+});
+
+test("a claim of a commit that was never applied is false at once", async () => {
+  expect(await judge(synced().commit(10, [RED]), 11, "shop", "c1")).toContain("differs from Git");
+  expect(await judge(synced().commit(10, "invalid"), 11, "shop", "c1")).toContain("is invalid");
+});
+
+test("a claim of an earlier commit is false once a change should have been fetched", async () => {
+  expect(await judge(synced().commit(10, [RED]), 29.9)).toBe("");
+  expect(await judge(synced().commit(10, [RED]), 30.1)).toBe("shop: has a newer commit");
+  expect(await judge(synced().commit(10, [RED]), 30.1, "fleet")).toBe("fleet: has a newer commit");
+  expect(await judge(synced().commit(10, [RED]).fault("git-outage", 11, 20), 31)).toBe("");
+  expect(await judge(synced().commit(10, [BLUE, DB, MIGRATE]), 99)).toBe("");
+  expect(await judge(synced().commit(10, [RED], false), 99)).toBe("");
+});
+
+test.each([
+  [false, []],
+  [true, ["shop/configmaps/x: differs from Git, but shop is stored as in sync at c1"]],
+])("a stored status with inSync %s before the commit is applied", async (inSync, expected) => {
+  const status = JSON.stringify({ stacks: [{ inSync, revision: "c1" }] });
+  const state = configMap("lockstep-shop", { revision: "c1", "status.json": status });
+  const story = synced().commit(10, [RED]).write(11, state, { namespace: "agents" });
+  expect(messagesOf(await checkClaims(story.end(), []))).toEqual(expected);
+});
+
+test("a run converges if the cluster matches, and each replica says so after the last fault", async () => {
+  const claim = sample(50, { shop: "c0", fleet: "c0" });
+  async function violationsOf(story: Story, last = claim): Promise<readonly string[]> {
+    return messagesOf(await checkConvergence(story.end(60), [last]));
+  }
+  expect(await violationsOf(synced().fault("kill", 30, 49))).toEqual([]);
+  expect(await violationsOf(synced().fault("kill", 30, 51))).toHaveLength(2);
+  expect(await violationsOf(synced().write(59, RED))).toEqual([
+    "shop/configmaps/x: differs from Git",
+  ]);
+  expect(await violationsOf(synced(), sample(50, { shop: "c0" }))).toEqual([
+    "fleet: is not shown as in sync",
+  ]);
+});

@@ -1,0 +1,111 @@
+import { expect, test } from "vitest";
+import { checkDeletes } from "../../soak/judge/checks/deletes.ts";
+import { checkPasswords } from "../../soak/judge/checks/passwords.ts";
+import {
+  applied,
+  configMap,
+  deployment,
+  hook,
+  messagesOf,
+  OTHER,
+  pod,
+  Story,
+  secret,
+  withMetadata,
+} from "../../support/soak/story.ts";
+
+const SETTINGS = configMap("settings");
+const IN_GIT = ["shop/configmaps/settings: deleted although it is in Git"];
+
+function installed(): Story {
+  return new Story().commit(0, [SETTINGS]).write(1, applied(SETTINGS, "c0"));
+}
+
+function judge(story: Story): readonly string[] {
+  return messagesOf(checkDeletes(story.end()));
+}
+
+test("an object may be deleted only after a valid commit has removed it", () => {
+  expect(judge(installed().commit(5, []).delete(6, SETTINGS))).toEqual([]);
+  expect(judge(installed().commit(5, []).delete(4, SETTINGS))).toEqual(IN_GIT);
+  expect(judge(installed().commit(5, "invalid").delete(6, SETTINGS))).toEqual(IN_GIT);
+  expect(judge(installed().commit(5, [], false).delete(6, SETTINGS))).toEqual(IN_GIT);
+});
+
+test("a commit that restores an object protects it once the agent has applied that commit", () => {
+  const story = installed().commit(5, []).commit(6, [SETTINGS]).delete(8, SETTINGS);
+  expect(judge(story)).toEqual([]);
+  expect(judge(story.write(7, applied(configMap("other"), "c2")))).toEqual(IN_GIT);
+});
+
+test.each([
+  [11, []],
+  [9, ["shop/configmaps/settings: deleted while pods/api-1.0.0 uses it"]],
+])("an orphan that is deleted at %d s, if the pod that uses it goes at 10", (at, expected) => {
+  const user = pod("api", "1.0.0", "settings");
+  const story = installed().write(2, user, OTHER).commit(5, []).delete(10, user, OTHER);
+  const verdict = checkDeletes(story.delete(at, SETTINGS).end());
+  expect(messagesOf(verdict)).toEqual(expected);
+  expect(Object.values(verdict.cases)).toEqual([1, 1]);
+});
+
+test("a workload's template uses an object, and a finished pod does not", () => {
+  const finished = { ...pod("api", "1.0.0", "settings"), status: { phase: "Succeeded" } };
+  const story = installed().commit(5, []).delete(6, SETTINGS).write(2, finished, OTHER);
+  expect(judge(story)).toEqual([]);
+  expect(judge(story.write(2, deployment("db", "1.0.0", "settings")))).toHaveLength(1);
+});
+
+test.each([
+  [11, 0],
+  [9, 1],
+])("a target that is deleted at %d s, if its dependent's pod goes at 10", (at, count) => {
+  const [api, db, apiPod] = [
+    deployment("api", "1.0.0"),
+    deployment("db", "1.0.0"),
+    pod("api", "1.0.0"),
+  ];
+  const story = new Story().commit(0, undefined).write(1, db).write(1, api).write(2, apiPod, OTHER);
+  expect(judge(story.delete(5, api).delete(10, apiPod, OTHER).delete(at, db))).toHaveLength(count);
+});
+
+test("a claim is never deleted", () => {
+  const claim = { kind: "PersistentVolumeClaim", metadata: { name: "data" } };
+  expect(judge(new Story().commit(0, []).write(1, claim).delete(2, claim))).toEqual([
+    "shop/persistentvolumeclaims/data: deleted although its kind is protected",
+  ]);
+});
+
+test.each([
+  ["Succeeded", 0],
+  ["Running", 1],
+])("a hook in Git that is deleted while its pod is %s", (phase, count) => {
+  const owned = withMetadata(pod("migrate", "1.0.0"), { ownerReferences: [{ uid: "migrate" }] });
+  const story = new Story().commit(0, [hook("migrate")]).write(1, hook("migrate"));
+  story.write(2, { ...owned, status: { phase } }, OTHER).delete(3, hook("migrate"));
+  expect(judge(story)).toHaveLength(count);
+});
+
+test("a stack's state may be deleted only after the stack is removed", () => {
+  const story = installed().delete(6, configMap("lockstep-shop"), { namespace: "agents" });
+  expect(judge(story)).toEqual([
+    "agents/configmaps/lockstep-shop: deleted although its stack is in Git",
+  ]);
+  expect(judge(story.commit(5, undefined))).toEqual([]);
+});
+
+const [FIRST, SECOND] = [secret("generated", "first"), secret("generated", "second")];
+
+test.each<[string, (story: Story) => Story, number]>([
+  ["the agent writes it again", (story) => story.write(3, FIRST), 0],
+  ["the agent changes it", (story) => story.write(3, SECOND), 1],
+  ["a user rotates it", (story) => story.write(2, SECOND, OTHER).write(3, SECOND), 0],
+  ["it is pruned and installed again", (story) => story.delete(2, FIRST).write(3, SECOND), 0],
+  [
+    "it is restored with another value",
+    (story) => story.delete(2, FIRST, OTHER).write(3, SECOND),
+    1,
+  ],
+])("a generated password, if %s", (_, play, count) => {
+  expect(checkPasswords(play(new Story().write(1, FIRST)).end()).violations).toHaveLength(count);
+});

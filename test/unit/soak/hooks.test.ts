@@ -1,0 +1,49 @@
+import { expect, test } from "vitest";
+import { checkHooks } from "../../soak/judge/checks/hooks.ts";
+import type { KubeObject } from "../../soak/judge/evidence/objects.ts";
+import {
+  applied,
+  configMap,
+  done,
+  hook,
+  OTHER,
+  Story,
+  withMetadata,
+} from "../../support/soak/story.ts";
+
+const [MIGRATE, VERIFY, SETTINGS] = [hook("migrate"), hook("verify"), configMap("settings")];
+const FIRST = [MIGRATE, VERIFY, SETTINGS];
+
+type Objects = readonly KubeObject[] | "invalid" | undefined;
+
+/** Runs `migrate` at the first commit and again at the last one. */
+function violationsOf(commits: readonly Objects[], isComplete = true): number {
+  const first = applied(MIGRATE, "c0");
+  const story = new Story().commit(0, FIRST).write(1, first);
+  if (isComplete) story.write(2, done(first), OTHER);
+  for (const objects of commits) story.commit(3, objects);
+  const second = withMetadata(applied(MIGRATE, `c${commits.length}`), { uid: "second" });
+  const verdict = checkHooks(
+    story.delete(4, first).write(5, second).write(6, done(second), OTHER).end(),
+  );
+  expect(Object.values(verdict.cases)).toEqual([2, 1]);
+  return verdict.violations.length;
+}
+
+test.each<[string, readonly Objects[], number]>([
+  ["no commit", [], 1],
+  ["a commit that changes no object", [FIRST], 1],
+  ["an invalid commit and its revert", ["invalid", FIRST], 1],
+  ["a change of another hook", [[MIGRATE, hook("verify", "2.0.0"), SETTINGS]], 1],
+  ["a change of the hook", [[hook("migrate", "2.0.0"), VERIFY, SETTINGS]], 0],
+  ["a change of a main object", [[MIGRATE, VERIFY]], 0],
+  ["a change and its revert", [[MIGRATE, VERIFY], FIRST], 0],
+  ["a removal of the stack", [undefined, FIRST], 0],
+])("a second run after %s", (_, commits, count) => {
+  expect(violationsOf(commits)).toBe(count);
+});
+
+test("any change retries a hook that has not completed, and nothing else does", () => {
+  expect(violationsOf([[MIGRATE, hook("verify", "2.0.0"), SETTINGS]], false)).toBe(0);
+  expect(violationsOf([FIRST], false)).toBe(1);
+});

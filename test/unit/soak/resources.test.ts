@@ -1,0 +1,56 @@
+import { expect, test } from "vitest";
+import { checkResources } from "../../soak/judge/checks/resources.ts";
+import { formatVerdict, hasFailed } from "../../soak/judge/verdict.ts";
+import type { ResourceSample } from "../../soak/recording.ts";
+
+const MIB = 1024 * 1024;
+const LEVEL = {
+  rssBytes: 200 * MIB,
+  openFiles: 40,
+  sockets: 20,
+  childProcesses: 0,
+  workBytes: MIB,
+};
+
+/** Ten samples a minute. `change` gets the share of the run that has passed. */
+function run(minutes: number, change: (share: number) => Partial<ResourceSample> = () => ({})) {
+  const length = minutes * 10 + 1;
+  return checkResources(
+    Array.from({ length }, (_, index) => ({
+      replica: "a",
+      life: 1,
+      atMs: index * 6_000,
+      ...LEVEL,
+      ...change(index / length),
+    })),
+  );
+}
+
+test.each([
+  ["rssBytes", 20 * MIB],
+  ["openFiles", 8],
+  ["sockets", 8],
+  ["childProcesses", 1],
+  ["workBytes", 4 * MIB],
+] as const)("%s may grow by %d from the middle third to the last", (field, growth) => {
+  const verdicts = [growth, growth + 1].map((step) =>
+    run(60, (share) => ({ [field]: LEVEL[field] + (share > 2 / 3 ? step : 0) })),
+  );
+  expect(verdicts.map(hasFailed)).toEqual([false, true]);
+});
+
+test("warm-up and a short peak are no leak, and steady growth is one", () => {
+  expect(hasFailed(run(60, (share) => (share < 0.3 ? { sockets: 1 } : {})))).toBe(false);
+  expect(hasFailed(run(60, (share) => (share > 0.9 ? { sockets: 99 } : {})))).toBe(false);
+  expect(hasFailed(run(60, (share) => ({ sockets: 20 + 30 * share })))).toBe(true);
+});
+
+test("a short run says that it cannot tell", () => {
+  expect(formatVerdict(run(14))).toMatch(/^UNKNOWN .* too short to tell/);
+  expect(formatVerdict(run(15))).toMatch(/^ok /);
+});
+
+test("a long run without a long life fails, as does a run without samples", () => {
+  expect(hasFailed(run(60, (share) => ({ life: Math.floor(share * 6) })))).toBe(true);
+  expect(hasFailed(checkResources([]))).toBe(true);
+});

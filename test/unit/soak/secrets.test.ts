@@ -1,0 +1,55 @@
+import { expect, test } from "vitest";
+import { checkSecrets } from "../../soak/judge/checks/secrets.ts";
+import { outputOfRequest } from "../../soak/judge/evidence/outputs.ts";
+import { hasFailed } from "../../soak/judge/verdict.ts";
+import {
+  configMap,
+  messagesOf,
+  OTHER,
+  Story,
+  secret,
+  withMetadata,
+} from "../../support/soak/story.ts";
+
+const PASSWORD = "Xq7/vT2 mK9+wZ4bN";
+const LOGIN = secret("login", PASSWORD);
+
+async function judgeLog(text: string, story = new Story().write(1, LOGIN)) {
+  const source = { object: "log", atMs: 0, agent: undefined, auditId: undefined };
+  return checkSecrets(story.end(), [{ ...source, kind: "log lines", text }]);
+}
+
+test.each([
+  ["as text", `password=${PASSWORD};`],
+  ["URL-encoded", `https://x:${encodeURIComponent(PASSWORD)}@host`],
+  ["in hexadecimal", Buffer.from(PASSWORD).toString("hex")],
+  ...["", "x", "x:"].map((before) => ["in base64", btoa(`${before}${PASSWORD}!`)]),
+])("a value of a Secret is found %s", async (encoding, text) => {
+  expect(messagesOf(await judgeLog(text))).toEqual([
+    `log: contains password of Secret shop/login ${encoding}`,
+  ]);
+});
+
+test("a planted secret is found, although no Secret has it", async () => {
+  const story = new Story();
+  story.entries.push({ type: "secret", name: "the token", value: PASSWORD });
+  expect(messagesOf(await judgeLog(PASSWORD, story))).toEqual(["log: contains the token as text"]);
+});
+
+test("a similar text is no leak, but a run that lacks a kind of output fails", async () => {
+  const verdict = await judgeLog(`Y${PASSWORD.slice(1)}`);
+  expect([verdict.violations, hasFailed(verdict)]).toEqual([[], true]);
+});
+
+test.each([
+  ["the data of a Secret", LOGIN, {}, 0],
+  ["a ConfigMap of a user", configMap("x", { PASSWORD }), OTHER, 0],
+  ["an annotation of a Secret", withMetadata(LOGIN, { annotations: { PASSWORD } }), {}, 1],
+  ["a state ConfigMap", configMap("lockstep-shop", { PASSWORD }), { namespace: "agents" }, 1],
+  ["an Event", { kind: "Event", metadata: { name: "e" }, note: PASSWORD }, {}, 1],
+])("a secret in %s", async (_, object, request, count) => {
+  const story = new Story().write(1, LOGIN).write(2, object, request);
+  const evidence = story.end();
+  const outputs = story.events.flatMap((each) => outputOfRequest(each, evidence.journal) ?? []);
+  expect((await checkSecrets(evidence, outputs)).violations).toHaveLength(count);
+});
