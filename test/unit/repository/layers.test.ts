@@ -222,6 +222,12 @@ test("the observer of the real-server tests shares no code with Lockstep", () =>
   ).toEqual([]);
 });
 
+test("the judge of the soak run shares no code with Lockstep or the player", () => {
+  const imports = filesBelow(join(ROOT, "test/soak/judge")).flatMap(importsOf);
+  const foreignImports = imports.filter((path) => /\/(src|simulator|play|support)\//.test(path));
+  expect(foreignImports).toEqual(["../../../support/real/programs.ts"]);
+});
+
 test("every folder of src is in MAY_IMPORT", () => {
   expect([...new Set(layeredFiles.map(layerOf))].filter((layer) => !(layer in MAY_IMPORT))).toEqual(
     [],
