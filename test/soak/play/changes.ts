@@ -1,0 +1,209 @@
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { stringify } from "yaml";
+import type { Random } from "../../property/simulation/random.ts";
+import { KubeError } from "../../support/cluster/kube-client.ts";
+import { programPath } from "../../support/real/programs.ts";
+import type { Cluster } from "./cluster.ts";
+import { type App, filesOf, firstApp } from "./fleet.ts";
+import type { Forge } from "./forge.ts";
+import { externalSecretOf } from "./installation.ts";
+import type { Recorder } from "./recorder.ts";
+
+const CHILD_COUNT = 50;
+/** Children that can be added. The first commit has them, so that the derived roles cover them. */
+const SPARE_COUNT = 2;
+
+/** A commit that edits a few children. */
+interface Commit {
+  readonly fits: (app: App) => boolean;
+  readonly edit: (app: App, changes: Changes) => Partial<App>;
+  /** The most children that it edits. The default is one. */
+  readonly countMax?: number;
+}
+
+const COMMITS = {
+  upgrade: { fits: isDeclared, edit: moveVersion(1), countMax: 4 },
+  "upgrade chart": {
+    fits: (app) => app.isDeclared && app.renderer === "helm",
+    edit: moveVersion(1),
+  },
+  downgrade: {
+    fits: (app) => app.isDeclared && app.minorVersion > 0,
+    edit: moveVersion(-1),
+    countMax: 4,
+  },
+  "add object": {
+    fits: isDeclared,
+    edit: ({ extras }) => ({ extras: [...extras, (extras.at(-1) ?? 0) + 1] }),
+  },
+  "remove object": {
+    fits: (app) => app.isDeclared && app.extras.length > 0,
+    edit: ({ extras }) => ({ extras: extras.slice(1) }),
+  },
+  "rename object": {
+    fits: isDeclared,
+    edit: ({ settings }) => ({ settings: settings + 1 }),
+    countMax: 3,
+  },
+  "add child": { fits: (app) => !app.isDeclared, edit: () => ({ isDeclared: true }) },
+  "remove child": {
+    // Removing a child with data would need a confirmation.
+    fits: (app) => app.isDeclared && !app.hasClaim,
+    edit: () => ({ isDeclared: false }),
+  },
+  "rename child": {
+    fits: (app) => app.isDeclared && !app.isFlux,
+    edit: ({ renames }) => ({ renames: renames + 1 }),
+  },
+  "rotate encrypted Secret": {
+    fits: (app) => app.isDeclared && app.hasSops,
+    edit: (app, changes) => ({ credentials: changes.encryptNewPassword(app) }),
+  },
+  break: {
+    fits: (app) => app.isDeclared && app.hasHooks,
+    edit: (app, { random }) => ({
+      minorVersion: app.minorVersion + 1,
+      defect: random.pick(["invalid-file", "invalid-parent", "unready-db", "failing-hook"]),
+    }),
+  },
+  fix: { fits: (app) => app.defect !== undefined, edit: () => ({ defect: undefined }) },
+} satisfies Record<string, Commit>;
+
+export type Change = keyof typeof COMMITS | "revert" | "manual edit" | "rotate live Secret";
+
+/** One round plays all of these, in a random order. Each leaves the repository valid. */
+export const STORIES: readonly (readonly Change[])[] = [
+  ["upgrade", "manual edit", "revert"],
+  ["upgrade chart"],
+  ["upgrade", "rename object"],
+  ["downgrade", "manual edit"],
+  ["add object", "remove object"],
+  ["add child"],
+  ["remove child"],
+  ["rename child"],
+  ["rotate encrypted Secret"],
+  ["rotate live Secret"],
+  ["break", "manual edit", "fix"],
+];
+
+function isDeclared(app: App): boolean {
+  return app.isDeclared;
+}
+
+function moveVersion(step: number): Commit["edit"] {
+  return ({ minorVersion }) => ({ minorVersion: minorVersion + step });
+}
+
+interface Parts {
+  readonly cluster: Cluster;
+  readonly forge: Forge;
+  readonly recorder: Recorder;
+}
+
+/** What people do to the repository and the cluster. */
+export class Changes {
+  readonly random: Random;
+  apps: readonly App[];
+  readonly #parts: Parts;
+  #previous: { readonly subject: string; readonly apps: readonly App[] } = {
+    subject: "",
+    apps: [],
+  };
+  /** The namespaces of the latest commit. */
+  #recent: readonly string[] = [];
+  #editCount = 0;
+
+  constructor(random: Random, parts: Parts) {
+    this.random = random;
+    this.#parts = parts;
+    execFileSync(programPath("age-keygen"), ["-o", parts.recorder.pathOf("ageKey")], {
+      stdio: "ignore",
+    });
+    parts.recorder.plantSecret("age key", this.#findInKey(/(?<=AGE-SECRET-KEY-)\w+/));
+    this.apps = Array.from({ length: CHILD_COUNT + SPARE_COUNT }, (_, index) => {
+      const app = firstApp(index + 1);
+      return app.hasSops ? { ...app, credentials: this.encryptNewPassword(app) } : app;
+    });
+  }
+
+  async pushAll(): Promise<void> {
+    await this.#push("Add all children", this.apps);
+  }
+
+  async removeSpares(): Promise<void> {
+    const apps = this.apps.map((app, index) => ({ ...app, isDeclared: index < CHILD_COUNT }));
+    await this.#push("Remove the spare children", apps);
+  }
+
+  async play(change: Change): Promise<void> {
+    const { cluster, recorder } = this.#parts;
+    if (change === "revert") {
+      await this.#push(`Revert "${this.#previous.subject}"`, this.#previous.apps);
+    } else if (change === "manual edit") {
+      await this.#editByHand(this.#pick(isDeclared));
+    } else if (change === "rotate live Secret") {
+      await cluster.apply(externalSecretOf(this.#pick(isDeclared), recorder));
+    } else {
+      const { fits, edit, countMax = 1 }: Commit = COMMITS[change];
+      const length = 1 + this.random.int(countMax);
+      const chosen = new Set(Array.from({ length }, () => this.#pick(fits)));
+      this.#recent = [...chosen].map((app) => app.namespace);
+      await this.#push(
+        `${change}: ${this.#recent.join(", ")}`,
+        this.apps.map((app) => (chosen.has(app) ? { ...app, ...edit(app, this) } : app)),
+      );
+    }
+  }
+
+  encryptNewPassword({ namespace }: App): string {
+    const input = stringify({
+      apiVersion: "v1",
+      kind: "Secret",
+      metadata: { name: "credentials", namespace },
+      stringData: { password: this.#parts.recorder.plantSecret(`${namespace}/credentials`) },
+    });
+    const flags = ["--age", this.#findInKey(/age1\w+/), "--encrypted-regex", "^stringData$"];
+    const args = ["encrypt", ...flags, "--filename-override", "credentials.yaml"];
+    return execFileSync(programPath("sops"), args, { input, encoding: "utf8" });
+  }
+
+  #findInKey(pattern: RegExp): string {
+    return pattern.exec(readFileSync(this.#parts.recorder.pathOf("ageKey"), "utf8"))?.[0] ?? "";
+  }
+
+  /** Often picks a child of the latest commit, so that changes meet rollouts in progress. */
+  #pick(fits: (app: App) => boolean): App {
+    const all = this.apps.filter(fits);
+    const recent = all.filter((app) => this.#recent.includes(app.namespace));
+    const [first, ...rest] = recent.length > 0 && this.random.chance(0.3) ? recent : all;
+    if (first === undefined) throw new Error("no child fits the change");
+    return this.random.pick([first, ...rest]);
+  }
+
+  async #push(subject: string, apps: readonly App[]): Promise<void> {
+    const { forge } = this.#parts;
+    await forge.push(subject, filesOf(apps, forge.gitUrl));
+    this.#previous = { subject, apps: this.apps };
+    this.apps = apps;
+  }
+
+  async #editByHand({ namespace, settings }: App): Promise<void> {
+    const edits = [
+      ["v1", "ConfigMap", `settings-${settings}`, { data: { colour: "red" } }],
+      ["apps/v1", "Deployment", "api", { spec: { replicas: 2 } }],
+      ["v1", "Service", "api", undefined],
+    ] as const;
+    const [apiVersion, kind, name, merge] = edits[this.#editCount % edits.length] ?? edits[0];
+    this.#editCount += 1;
+    const address = { apiVersion, kind, namespace, name };
+    try {
+      await this.#parts.cluster.send(async (admin) => {
+        await (merge === undefined ? admin.delete(address) : admin.patch(address, { merge }));
+      });
+    } catch (error) {
+      // The agent may not have created the object yet.
+      if (!(error instanceof KubeError && error.status === 404)) throw error;
+    }
+  }
+}

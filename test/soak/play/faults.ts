@@ -1,0 +1,60 @@
+import { setTimeout as delay } from "node:timers/promises";
+import type { FaultKind } from "../recording.ts";
+import type { Cluster } from "./cluster.ts";
+import type { Forge } from "./forge.ts";
+import type { Replica } from "./replica.ts";
+
+/** Longer than the Lease's 15 seconds. */
+const PAUSE_MS = 18_000;
+/** Longer than the 10 seconds for which the API server caches a token, plus a renewal of the Lease. */
+const OUTAGE_MS = 15_000;
+const RESTART_DELAY_MS = 2_000;
+
+type Faults<Target> = readonly (readonly [FaultKind, (target: Target) => Promise<void>])[];
+
+/** Each function returns when its fault has ended. */
+export const REPLICA_FAULTS: Faults<Replica> = [
+  [
+    "kill",
+    async (replica) => {
+      await replica.kill();
+      await delay(RESTART_DELAY_MS);
+      await replica.start();
+    },
+  ],
+  ["pause", async (replica) => replica.pause(PAUSE_MS)],
+  [
+    "token-expiry",
+    async (replica) => {
+      await replica.revokeToken();
+      await delay(OUTAGE_MS);
+      await replica.rotateToken();
+    },
+  ],
+  [
+    "full-disk",
+    async ({ disk, pid }) => {
+      if (pid !== undefined) await disk.fillDuring(pid, async () => delay(OUTAGE_MS));
+    },
+  ],
+];
+
+export const SERVER_FAULTS: Faults<{ readonly cluster: Cluster; readonly forge: Forge }> = [
+  [
+    "api-restart",
+    async ({ cluster }) => {
+      await cluster.plane.stopApiServer();
+      await cluster.plane.startApiServer();
+    },
+  ],
+  // etcd refuses to compact a revision twice, so this is repeated until there has been a write.
+  ["compaction", async ({ cluster }) => cluster.send(async () => cluster.plane.compactEtcd())],
+  ["git-outage", async ({ forge }) => interrupt(forge, "git")],
+  ["forge-outage", async ({ forge }) => interrupt(forge, "api")],
+];
+
+async function interrupt({ outages }: Forge, service: "git" | "api"): Promise<void> {
+  outages.add(service);
+  await delay(OUTAGE_MS);
+  outages.delete(service);
+}

@@ -1,0 +1,89 @@
+import { execFile } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { isJsonObject, type JsonObject, listAt } from "../../../src/core/model/object/json.ts";
+import { pathWith } from "../../support/real/programs.ts";
+import type { Cluster } from "./cluster.ts";
+import { type App, PARENT } from "./fleet.ts";
+import type { Forge } from "./forge.ts";
+import type { Recorder } from "./recorder.ts";
+
+export const FETCH_INTERVAL_SECONDS = 3;
+
+/** What all replicas have in common. */
+export interface Installation {
+  readonly folder: string;
+  /** The path of the built `main.js`. */
+  readonly program: string;
+  readonly variables: Readonly<Record<string, string>>;
+  readonly config: { readonly cluster: { readonly name: string }; readonly stacks: JsonObject[] };
+}
+
+/** Applies what `lockstep install` prints for the repository's tip, with derived roles, except the Deployment. */
+export async function install(
+  { folder, program }: Pick<Installation, "folder" | "program">,
+  { cluster, forge, recorder }: { cluster: Cluster; forge: Forge; recorder: Recorder },
+): Promise<Installation> {
+  const variables = {
+    PATH: pathWith("helm", "kustomize", "sops"),
+    FORGE_TOKEN: forge.token,
+    WEBHOOK_KEY: recorder.plantSecret("webhook key"),
+  };
+  const api = `${forge.proxyUrl}/api/v1`;
+  const stack = {
+    name: PARENT.name,
+    schedule: `*/${FETCH_INTERVAL_SECONDS} * * * * *`,
+    source: { url: forge.gitUrl, path: PARENT.path, tokenEnv: "FORGE_TOKEN" },
+    children: { from: ["lockstep", "flux"] },
+    decryption: { ageKeyFile: recorder.pathOf("ageKey") },
+    reports: {
+      every: "20s",
+      history: true,
+      pullRequest: { forge: "gitea", api, repository: forge.repository, tokenEnv: "FORGE_TOKEN" },
+    },
+    notifications: [
+      { type: "webhook", url: `${forge.proxyUrl}/notifications`, secretEnv: "WEBHOOK_KEY" },
+    ],
+  };
+  const { kubeconfig } = cluster.plane.address;
+  const config = { cluster: { name: "soak", connect: "kubeconfig", kubeconfig }, stacks: [stack] };
+  await writeFile(join(folder, "agent.config.yaml"), JSON.stringify(config));
+  const { stdout, stderr } = await promisify(execFile)(
+    process.execPath,
+    [program, "install", "--image", "lockstep:soak", "--output", "json"],
+    { cwd: folder, env: variables, maxBuffer: 2 ** 26 },
+  );
+  recorder.appendOutput("install.log", stdout + stderr);
+  const objects = listAt(JSON.parse(stdout), "items").filter(isJsonObject);
+  for (const object of objects) {
+    if (object["kind"] !== "Deployment") await cluster.apply(object);
+  }
+  return { folder, program, variables, config };
+}
+
+/** A Secret that is not in Git, as an operator for an external store would write it. */
+export function externalSecretOf({ namespace }: App, recorder: Recorder): JsonObject {
+  const password = recorder.plantSecret(`${namespace}/external`);
+  return {
+    apiVersion: "v1",
+    kind: "Secret",
+    metadata: { name: "external", namespace },
+    data: { password: Buffer.from(password).toString("base64") },
+  };
+}
+
+/** The volume for an app's claim. The simulated node never mounts it. */
+export function volumeOf({ namespace }: App): JsonObject {
+  return {
+    apiVersion: "v1",
+    kind: "PersistentVolume",
+    metadata: { name: namespace },
+    spec: {
+      accessModes: ["ReadWriteOnce"],
+      capacity: { storage: "1Gi" },
+      claimRef: { namespace, name: "data" },
+      hostPath: { path: `/volumes/${namespace}` },
+    },
+  };
+}

@@ -1,0 +1,156 @@
+import { rmSync } from "node:fs";
+import { copyFile, mkdtemp } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { seededRandom } from "../../property/simulation/random.ts";
+import { startControlPlane } from "../../support/real/start-control-plane.ts";
+import { startGitea } from "../../support/real/start-gitea.ts";
+import { Changes } from "./changes.ts";
+import { AGENT, Cluster } from "./cluster.ts";
+import { PARENT } from "./fleet.ts";
+import { Forge } from "./forge.ts";
+import { externalSecretOf, FETCH_INTERVAL_SECONDS, install, volumeOf } from "./installation.ts";
+import { Recorder } from "./recorder.ts";
+import { Replica } from "./replica.ts";
+import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
+import { Schedule, type Stage } from "./schedule.ts";
+
+const CONVERGENCE_MAX_MS = 180_000;
+const SAMPLERS = [
+  [sampleClaims, 1_500],
+  [sampleResources, 5_000],
+  [sampleOutput, 30_000],
+] as const;
+
+interface PlayOptions {
+  /** An empty folder for the recording. */
+  readonly folder: string;
+  readonly seed: number;
+  readonly durationMs: number;
+  readonly program: string;
+  readonly print: (line: string) => void;
+}
+
+/** Plays a soak run and leaves its recording. Returns the problems that need no judge, such as a crash. */
+export async function play(options: PlayOptions): Promise<readonly string[]> {
+  const startMs = Date.now();
+  function print(line: string): void {
+    options.print(`${String(Math.round((Date.now() - startMs) / 1000)).padStart(5)} s  ${line}`);
+  }
+  // The servers do not keep the event loop alive.
+  const keepAlive = setInterval(() => {}, 60_000);
+  const recorder = new Recorder(options.folder);
+  recorder.append("journal", {
+    type: "run",
+    atMs: startMs,
+    seed: options.seed,
+    parent: PARENT.name,
+    branch: "main",
+    path: PARENT.path,
+    agentNamespace: AGENT.namespace,
+    agentUser: `system:serviceaccount:${AGENT.namespace}:${AGENT.account}`,
+    fetchIntervalMs: FETCH_INTERVAL_SECONDS * 1000,
+  });
+  const auditPolicy = join(import.meta.dirname, "audit-policy.yaml");
+  const [plane, gitea] = await Promise.all([
+    startControlPlane({ hasControllers: true, auditPolicy }),
+    startGitea(),
+  ]);
+  const parts = { recorder, cluster: new Cluster(plane), forge: new Forge(gitea, recorder) };
+  try {
+    print("The control plane and Gitea are running.");
+    return await playOn(await setUp(options, parts), { ...options, print });
+  } finally {
+    await copyFile(plane.address.auditLog, recorder.pathOf("audit"));
+    parts.forge.close();
+    await Promise.all([parts.cluster.close(), gitea.stop()]);
+    clearInterval(keepAlive);
+  }
+}
+
+async function setUp(
+  { seed, program }: PlayOptions,
+  parts: Pick<Stage, "cluster" | "forge" | "recorder">,
+): Promise<Stage> {
+  const { cluster, forge, recorder } = parts;
+  const folder = await mkdtemp(join(tmpdir(), "lockstep-replicas-"));
+  const started: Replica[] = [];
+  process.once("exit", () => {
+    for (const replica of started) replica.disk.unmount();
+    rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+  });
+  await forge.open();
+  const changes = new Changes(seededRandom(seed), parts);
+  await changes.pushAll();
+  const installation = await install({ folder, program }, parts);
+  for (const app of changes.apps) {
+    await cluster.apply(externalSecretOf(app, recorder));
+    if (app.hasClaim) await cluster.apply(volumeOf(app));
+  }
+  await changes.removeSpares();
+  const replicas = [
+    new Replica("a", installation, cluster, recorder),
+    new Replica("b", installation, cluster, recorder),
+  ] as const;
+  started.push(...replicas);
+  return { ...parts, changes, replicas };
+}
+
+async function playOn(stage: Stage, options: PlayOptions): Promise<readonly string[]> {
+  const { replicas, recorder, forge } = stage;
+  const { print, seed, durationMs } = options;
+  if (!replicas[0].disk.isMounted) print("A tmpfs cannot be mounted: a file size limit stands in.");
+  for (const replica of replicas) await replica.start();
+  const timers = replicas.flatMap((replica) =>
+    SAMPLERS.map(([sample, ms]) => setInterval(() => void sample(replica, recorder), ms)),
+  );
+  const problems: string[] = [];
+  try {
+    print("Two replicas are running.");
+    problems.push(...(await converge(stage, "the installation")));
+    if (problems.length === 0) {
+      print("All stacks are in sync.");
+      const schedule = new Schedule(stage, durationMs);
+      await schedule.play(seed);
+      print(`${forge.commits.length} commits. ${describe("changes", schedule.changeCounts)}`);
+      print(describe("faults", schedule.faultCounts));
+      problems.push(...(await converge(stage, "the last change")));
+    }
+    for (const replica of replicas) await sampleOutput(replica, recorder);
+    recorder.append("journal", { type: "end", atMs: Date.now() });
+    print("The run has ended.");
+  } finally {
+    for (const timer of timers) clearInterval(timer);
+    for (const replica of replicas) await replica.kill();
+  }
+  await forge.record();
+  return [...problems, ...replicas.flatMap((each) => each.crashes)];
+}
+
+/** Waits until both replicas call all stacks in sync twice in a row, or else says which they do not. */
+async function converge({ replicas, recorder, forge }: Stage, event: string): Promise<string[]> {
+  async function findProblems(replica: Replica): Promise<string[]> {
+    const stacks = await sampleClaims(replica, recorder);
+    const names = new Set(stacks.filter((each) => !each.inSync).map((each) => each.name));
+    const parent = stacks.find((each) => each.name === PARENT.name);
+    if (parent?.revision !== forge.commits.at(-1)) names.add(PARENT.name);
+    const when = `${CONVERGENCE_MAX_MS / 1000} s after ${event}`;
+    const problem = `Not in sync on replica ${replica.name}, ${when}: ${[...names].join(", ")}`;
+    return names.size === 0 ? [] : [problem];
+  }
+  const deadlineMs = Date.now() + CONVERGENCE_MAX_MS;
+  for (let cleanCount = 0; cleanCount < 2; ) {
+    await delay(1_000);
+    const problems = (await Promise.all(replicas.map(findProblems))).flat();
+    if (problems.length > 0 && Date.now() > deadlineMs) return problems;
+    cleanCount = problems.length === 0 ? cleanCount + 1 : 0;
+  }
+  return [];
+}
+
+function describe(noun: string, counts: ReadonlyMap<string, number>): string {
+  const total = [...counts.values()].reduce((sum, each) => sum + each, 0);
+  const kinds = [...counts].map(([kind, count]) => `${kind} ${count}`).toSorted();
+  return `${total} ${noun}: ${kinds.join(", ")}.`;
+}

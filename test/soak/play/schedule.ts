@@ -1,0 +1,111 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { type Random, seededRandom } from "../../property/simulation/random.ts";
+import type { FaultKind } from "../recording.ts";
+import { type Changes, STORIES } from "./changes.ts";
+import type { Cluster } from "./cluster.ts";
+import { REPLICA_FAULTS, SERVER_FAULTS } from "./faults.ts";
+import type { Forge } from "./forge.ts";
+import type { Recorder } from "./recorder.ts";
+import type { Replica } from "./replica.ts";
+
+/** No fault starts this close to the end, so that it is over in time. */
+const FAULT_MAX_MS = 25_000;
+
+export interface Stage {
+  readonly cluster: Cluster;
+  readonly forge: Forge;
+  readonly recorder: Recorder;
+  readonly changes: Changes;
+  readonly replicas: readonly [Replica, Replica];
+}
+
+/**
+ * Plays three sequences at once: changes, faults of a replica and faults of a server. The seed fixes each
+ * sequence, but not how they interleave. Each plays all its kinds in every round, and finishes the first.
+ */
+export class Schedule {
+  readonly changeCounts = new Map<string, number>();
+  readonly faultCounts = new Map<string, number>();
+  readonly #stage: Stage;
+  readonly #durationMs: number;
+  readonly #startMs = Date.now();
+
+  constructor(stage: Stage, durationMs: number) {
+    this.#stage = stage;
+    this.#durationMs = durationMs;
+  }
+
+  async play(seed: number): Promise<void> {
+    await Promise.all([
+      this.#playChanges(),
+      this.#playReplicaFaults(seededRandom(-3 * seed - 2)),
+      this.#playServerFaults(seededRandom(-3 * seed - 3)),
+    ]);
+  }
+
+  get #leftMs(): number {
+    return this.#startMs + this.#durationMs - Date.now();
+  }
+
+  async #playChanges(): Promise<void> {
+    const { changes } = this.#stage;
+    const { random } = changes;
+    for await (const story of this.#rounds(STORIES, random, { marginMs: 10_000, restMs: 10_000 })) {
+      for (const change of story) {
+        await changes.play(change);
+        count(this.changeCounts, change);
+        await delay(1_000 + random.int(6_000));
+      }
+    }
+  }
+
+  async #playReplicaFaults(random: Random): Promise<void> {
+    const { replicas } = this.#stage;
+    for await (const [kind, inject] of this.#rounds(REPLICA_FAULTS, random)) {
+      await delay(random.int(5_000));
+      // Only a long life shows a leak, so `a` is killed only in the first sixth, and `b` not in the last third.
+      const progress = 1 - this.#leftMs / this.#durationMs;
+      const picked = random.pick(replicas);
+      const replica = kind === "kill" && progress > 1 / 6 ? replicas[1] : picked;
+      if (kind === "kill" && progress > 2 / 3 && this.faultCounts.has(kind)) continue;
+      await this.#inject(kind, async () => inject(replica), replica.name);
+      // The kubelet would restart a replica that has crashed.
+      for (const each of replicas)
+        await (each.pid === undefined ? each.start() : each.rotateToken());
+    }
+  }
+
+  async #playServerFaults(random: Random): Promise<void> {
+    for await (const [kind, inject] of this.#rounds(SERVER_FAULTS, random)) {
+      await delay(random.int(10_000));
+      await this.#inject(kind, async () => inject(this.#stage));
+    }
+  }
+
+  async #inject(kind: FaultKind, inject: () => Promise<void>, replica?: string): Promise<void> {
+    const startMs = Date.now();
+    await inject();
+    const entry = { kind, ...(replica !== undefined && { replica }), startMs, endMs: Date.now() };
+    this.#stage.recorder.append("journal", { type: "fault", ...entry });
+    count(this.faultCounts, kind);
+  }
+
+  /** Yields all items in a random order, round after round, with a rest of `restMs` to twice that between. */
+  async *#rounds<Item>(
+    items: readonly Item[],
+    random: Random,
+    { marginMs, restMs } = { marginMs: FAULT_MAX_MS, restMs: 40_000 },
+  ): AsyncGenerator<Item> {
+    for (let round = 0; this.#leftMs > 0 || round === 0; round += 1) {
+      const left = [...items];
+      while (left.length > 0 && (round === 0 || this.#leftMs > marginMs)) {
+        yield* left.splice(random.int(left.length), 1);
+      }
+      await delay(Math.max(0, Math.min(restMs + random.int(restMs), this.#leftMs)));
+    }
+  }
+}
+
+function count(counts: Map<string, number>, key: string): void {
+  counts.set(key, (counts.get(key) ?? 0) + 1);
+}
