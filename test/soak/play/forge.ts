@@ -68,7 +68,10 @@ export class Forge {
     const comments = await this.#list("issues/comments");
     const statuses: Json[] = [];
     for (const commit of this.commits) statuses.push(...(await this.#list(`statuses/${commit}`)));
-    await writeFile(this.#recorder.pathOf("forge"), JSON.stringify({ pullRequests, comments, statuses }));
+    await writeFile(
+      this.#recorder.pathOf("forge"),
+      JSON.stringify({ pullRequests, comments, statuses }),
+    );
   }
 
   close(): void {
