@@ -13,9 +13,15 @@ import { untilReady } from "./until-ready.ts";
 export class ApiServer {
   readonly #plan: ControlPlanePlan;
   readonly #programs: ChildPrograms;
+  readonly #auditPolicy: string;
   #program: ChildProgram | undefined;
 
-  constructor(plan: ControlPlanePlan, programs: ChildPrograms) {
+  constructor(
+    plan: ControlPlanePlan,
+    programs: ChildPrograms,
+    auditPolicy = join(import.meta.dirname, "audit-policy.yaml"),
+  ) {
+    this.#auditPolicy = auditPolicy;
     this.#plan = plan;
     this.#programs = programs;
   }
@@ -73,7 +79,7 @@ export class ApiServer {
       `--token-auth-file=${join(folder, "tokens.csv")}`,
       "--authorization-mode=RBAC",
       "--service-cluster-ip-range=10.0.0.0/24",
-      `--audit-policy-file=${join(import.meta.dirname, "audit-policy.yaml")}`,
+      `--audit-policy-file=${this.#auditPolicy}`,
       `--audit-log-path=${auditLog}`,
       // In blocking mode, a request is in the log before its response arrives. The large size
       // limit prevents log rotation.

@@ -36,6 +36,8 @@ export interface ControlPlane {
 interface ControlPlaneOptions {
   /** Without controllers, no pods run and nothing is garbage collected. */
   readonly hasControllers: boolean;
+  /** The path of an audit policy to use instead of `audit-policy.yaml`. */
+  readonly auditPolicy?: string;
 }
 
 /** Starts etcd, kube-apiserver, the controllers and kwok with one ready Node, on free loopback ports. */
@@ -46,7 +48,7 @@ export async function startControlPlane(
   const programs = new ChildPrograms(plan.folder);
   try {
     await startEtcd(plan, programs);
-    const api = new ApiServer(plan, programs);
+    const api = new ApiServer(plan, programs, options.auditPolicy);
     await api.start();
     if (options.hasControllers) await startControllers(plan, programs);
     return {
