@@ -6,6 +6,7 @@ import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
 import { admin, describeReal, realCluster } from "../../support/cluster/real-cluster.ts";
+import { AUTOSCALING } from "../../support/cluster/server-features.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
@@ -25,7 +26,7 @@ const INGRESS = {
   spec: { defaultBackend: { service: { name: "web", port: { number: 80 } } } },
 };
 const AUTOSCALER = {
-  apiVersion: "autoscaling/v2",
+  apiVersion: AUTOSCALING,
   kind: "HorizontalPodAutoscaler",
   metadata: { name: "web" },
   spec: {

@@ -4,6 +4,7 @@ import { configMapManifest } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { KubeError, type ObjectAddress } from "./kube-client.ts";
 import { admin } from "./real-cluster.ts";
+import { requireFeature } from "./server-features.ts";
 
 const API_VERSION = "admissionregistration.k8s.io/v1";
 
@@ -117,6 +118,7 @@ interface Policy {
 }
 
 async function denyByPolicy(namespace: string, { rule, expression, probe }: Policy): Promise<void> {
+  requireFeature("ValidatingAdmissionPolicy");
   const name = `no-forbidden-${namespace}`;
   const policy = { apiVersion: API_VERSION, kind: "ValidatingAdmissionPolicy", name };
   const binding = bindingIn(namespace);

@@ -11,6 +11,7 @@ import type {
 } from "../../../src/core/report/documents/status-document.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
+import { AUTOSCALING } from "../cluster/server-features.ts";
 import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
 import type { TestStack } from "../stack/test-stack.ts";
@@ -31,7 +32,7 @@ export function web(
 
 export function autoscaler(): JsonObject {
   return {
-    apiVersion: "autoscaling/v2",
+    apiVersion: AUTOSCALING,
     kind: "HorizontalPodAutoscaler",
     metadata: { name: "web" },
     spec: {

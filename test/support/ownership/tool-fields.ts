@@ -1,6 +1,7 @@
 import { type JsonObject, valueAt } from "../../../src/core/model/object/json.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
+import { AUTOSCALING } from "../cluster/server-features.ts";
 import { installThirdPartyCrd, thirdPartyObject } from "../manifests/third-party-kinds.ts";
 import { mutatingWebhook } from "../manifests/webhook-manifests.ts";
 import {
@@ -138,7 +139,7 @@ function apiService(name: string): JsonObject {
 
 function autoscaler(name: string): JsonObject {
   return {
-    apiVersion: "autoscaling/v2",
+    apiVersion: AUTOSCALING,
     kind: "HorizontalPodAutoscaler",
     metadata: { name },
     spec: {

@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { AUTOSCALING } from "../cluster/server-features.ts";
 import { configMapManifest, deployment, service } from "../manifests/kube-manifests.ts";
 import { template } from "../manifests/workload-manifests.ts";
 import { elasticObject } from "../rollout/elastic-objects.ts";
@@ -133,7 +134,7 @@ export const OBJECT_TEMPLATES = {
   }),
   HorizontalPodAutoscaler: ({ name, workload }) => ({
     body: {
-      ...emptyObject("autoscaling/v2", "HorizontalPodAutoscaler", name),
+      ...emptyObject(AUTOSCALING, "HorizontalPodAutoscaler", name),
       spec: {
         minReplicas: 1,
         maxReplicas: 3,

@@ -1,4 +1,5 @@
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
+import { hasFeature } from "../cluster/server-features.ts";
 import { configMapManifest, idIn } from "../manifests/kube-manifests.ts";
 import { type ExpectedEdge, edgesOf, randomAfter } from "../plan/random-edges.ts";
 import {
@@ -87,7 +88,7 @@ export function generateState(seed: number, namespace: string): RandomState {
   }
   if (random.chance(0.3)) edges.push(...addSecondNamespace(scenario));
   if (random.chance(0.08)) edges.push(...addCustomKind(scenario));
-  if (random.chance(0.06)) addPolicy(scenario);
+  if (random.chance(0.06) && hasFeature("ValidatingAdmissionPolicy")) addPolicy(scenario);
   const { hasNamespace, hasHistory } = scenario;
   return {
     seed,

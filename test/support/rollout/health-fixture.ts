@@ -11,6 +11,7 @@ import type { ClusterPort } from "../../../src/ports/cluster-port.ts";
 import { connectTestCluster } from "../cluster/connect-test-cluster.ts";
 import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin, freshNamespace } from "../cluster/real-cluster.ts";
+import { AUTOSCALING } from "../cluster/server-features.ts";
 import { eventually } from "../runner/eventually.ts";
 import { SYSTEM_CLOCK } from "../time/system-ports.ts";
 import { briefVerdict } from "./builders.ts";
@@ -61,7 +62,7 @@ export async function openHealthFixture(): Promise<HealthFixture> {
     autoscaler(deploymentName) {
       const scaleTargetRef = { apiVersion: "apps/v1", kind: "Deployment", name: deploymentName };
       const spec = { scaleTargetRef, maxReplicas: 3 };
-      return withName(deploymentName, object("autoscaling/v2", "HorizontalPodAutoscaler", spec));
+      return withName(deploymentName, object(AUTOSCALING, "HorizontalPodAutoscaler", spec));
     },
     job(name, spec, pod = {}) {
       const template = { spec: { ...JOB_POD_SPEC, ...pod } };

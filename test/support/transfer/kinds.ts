@@ -1,4 +1,5 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
+import { AUTOSCALING } from "../cluster/server-features.ts";
 
 /** Fields that Git may set and later drop. Their values differ from the server's defaults. */
 export interface DroppableFields {
@@ -214,7 +215,7 @@ const SCHEMALESS: FuzzKind = {
 };
 
 const AUTOSCALER: FuzzKind = {
-  apiVersion: "autoscaling/v2",
+  apiVersion: AUTOSCALING,
   otherVersion: "autoscaling/v1",
   kind: "HorizontalPodAutoscaler",
   base: {

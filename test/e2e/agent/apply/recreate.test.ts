@@ -8,6 +8,7 @@ import {
   summarizeEntry,
 } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { hasFeature } from "../../../support/cluster/server-features.ts";
 import {
   claim,
   crd,
@@ -223,14 +224,14 @@ describeReal("Immutable fields", () => {
       crd(namespace, "Namespaced"),
       volume(namespace, "/a"),
       unprunableConfigMap("1"),
-      withClaims("a"),
+      ...(hasFeature("StatefulSetAutoDeletePVC") ? [withClaims("a")] : []),
     ];
     const after = [
       claim("data", "ReadWriteMany"),
       crd(namespace, "Cluster"),
       volume(namespace, "/b"),
       unprunableConfigMap("2"),
-      withClaims("b"),
+      ...(hasFeature("StatefulSetAutoDeletePVC") ? [withClaims("b")] : []),
     ];
     await stack.commit(
       manifestFiles(...before.map((each) => withMetadata(each, RECREATE_ALLOWED))),

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import { RECREATE_ALLOWED, statefulSet } from "../../../support/manifests/immutable-objects.ts";
 import { withMetadata } from "../../../support/manifests/kube-manifests.ts";
@@ -137,7 +138,9 @@ describeReal("StatefulSets that need a manual step", () => {
 
   test.concurrent("the plan warns of data loss when pruning a StatefulSet would delete its claims", async ({
     onTestFinished,
+    skip,
   }) => {
+    requireFeature("StatefulSetAutoDeletePVC", skip);
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
     await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));

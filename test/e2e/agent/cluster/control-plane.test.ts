@@ -88,10 +88,8 @@ describeReal("The test control plane", () => {
     await expect(listing).rejects.toThrow(KubeError);
     await client.close();
 
-    const result = await kubectl(["auth", "whoami", "-o", "json"], { kubeconfig: user.kubeconfig });
-    expect(JSON.parse(result.stdout)).toMatchObject({
-      status: { userInfo: { username: user.name } },
-    });
+    const result = await kubectl(["get", "secrets"], { kubeconfig: user.kubeconfig });
+    expect(result.stderr).toContain(`User "${user.name}" cannot list`);
   });
 
   test("the fake Elastic operator writes status without changing the generation", async () => {

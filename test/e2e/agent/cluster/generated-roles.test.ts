@@ -5,6 +5,7 @@ import { annotationOf } from "../../../../src/core/model/object/live-object.ts";
 import { makeStackPair, openFirst } from "../../../support/agent/stack-pair.ts";
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import {
   configMapManifest,
   deployment,
@@ -117,6 +118,7 @@ describeReal("the generated roles", () => {
   });
 
   test("an admission policy with parameters is applied", async () => {
+    requireFeature("ValidatingAdmissionPolicy");
     const stack = await openTestStack();
     const { name, namespace } = stack;
     const apiVersion = "admissionregistration.k8s.io/v1";

@@ -10,6 +10,7 @@ import {
   freshNamespace,
   reserveUser,
 } from "../../../support/cluster/real-cluster.ts";
+import { hasFeature, requireFeature } from "../../../support/cluster/server-features.ts";
 
 describeReal("ClusterPort on a real API server", () => {
   describe("kinds", () => {
@@ -24,7 +25,7 @@ describeReal("ClusterPort on a real API server", () => {
       { kind: "Job.batch", expected: "batch/v1 jobs namespaced status" },
       {
         kind: "HorizontalPodAutoscaler.autoscaling",
-        expected: "autoscaling/v2 horizontalpodautoscalers namespaced status observedGeneration",
+        expected: `autoscaling/${hasFeature("autoscaling/v2") ? "v2" : "v1"} horizontalpodautoscalers namespaced status observedGeneration`,
       },
       {
         kind: "Beat.beat.k8s.elastic.co",
@@ -49,6 +50,7 @@ describeReal("ClusterPort on a real API server", () => {
     });
 
     test("discovery is cached, and repeated at most once a second for a missing kind", async () => {
+      requireFeature("apidiscovery.k8s.io/v2");
       const { cluster, user } = await connectTestCluster();
       const mark = await auditMark();
       await cluster.findKind({ group: "apps", kind: "Deployment" });

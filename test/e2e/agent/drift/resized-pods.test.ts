@@ -3,6 +3,7 @@ import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -27,6 +28,7 @@ const POD = {
 
 describeReal("A resized Pod", () => {
   test("an in-place resize is attributed, and its rejected revert is reported and not retried", async () => {
+    requireFeature("InPlacePodVerticalScaling");
     const stack = await openTestStack();
     const target = { ...objectAddressOf(POD), namespace: stack.namespace };
     await stack.commit(manifestFiles(POD));

@@ -2,6 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import {
   type HealthFixture,
   openHealthFixture,
@@ -49,6 +50,7 @@ describeReal("Health of workloads that leave old pods in place", () => {
   });
 
   test("a StatefulSet whose start ordinal changes is healthy once it has the new pods", async () => {
+    requireFeature("StatefulSetStartOrdinal");
     const fixture = await openHealthFixture();
     const workload = statefulSet(fixture, { replicas: 2 });
     await fixture.create(workload);
