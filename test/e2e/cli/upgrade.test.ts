@@ -1,11 +1,7 @@
-import { execFile } from "node:child_process";
-import { mkdir, mkdtemp, rm, symlink } from "node:fs/promises";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../src/core/model/object/json.ts";
 import { openEmbeddedWorkspace } from "../../support/cli/embedded-workspace.ts";
+import { RELEASES, useReleases } from "../../support/cli/releases.ts";
 import { lockstep, MAIN, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/audit-log.ts";
@@ -26,38 +22,7 @@ import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
 
-const PAGE_BUILD = "tsc -p tsconfig.page.json --noCheck";
-
-/**
- * The build command of each release, by commit. A shallow clone lacks these commits: run `git fetch
- * --unshallow`.
- */
-const BUILDS = new Map([
-  ["e4b1e2e", `tsc -p tsconfig.build.json --noCheck && ${PAGE_BUILD}`],
-  ["3eaf4ae", `rolldown -c && ${PAGE_BUILD}`],
-]);
-const RELEASES = [...BUILDS.keys()];
-const ROOT = join(import.meta.dirname, "../../..");
-const exec = promisify(execFile);
-
-const buildsFolder = await mkdtemp(join(tmpdir(), "lockstep-release-"));
-
-// Releases are built against the installed packages, so the test needs no registry.
-beforeAll(async () => {
-  for (const [release, command] of BUILDS) {
-    const cwd = join(buildsFolder, release);
-    await mkdir(cwd);
-    await exec("git", ["archive", "--output", join(cwd, "source.tar"), release], { cwd: ROOT });
-    await exec("tar", ["-xf", "source.tar"], { cwd });
-    await symlink(join(ROOT, "node_modules"), join(cwd, "node_modules"));
-    await exec("sh", ["-c", `PATH="$PWD/node_modules/.bin:$PATH"; ${command}`], { cwd });
-  }
-}, 240_000);
-afterAll(async () => rm(buildsFolder, { recursive: true, force: true }));
-
-function mainOf(release: string): string {
-  return join(buildsFolder, release, "dist/main.js");
-}
+const mainOf = useReleases();
 
 function job(name: string, annotations: JsonObject = {}): JsonObject {
   const spec = { restartPolicy: "Never", containers: [{ name, image: "job:1.0.0" }] };
