@@ -1,17 +1,21 @@
 # syntax=docker/dockerfile:1
 
-# Go verifies each pinned module against its checksum database, and builds for the image's architecture.
-FROM golang:1.26-bookworm AS tools
+# Go verifies each pinned module against its checksum database, and cross-compiles for the image's architecture.
+FROM --platform=$BUILDPLATFORM golang:1.26-bookworm AS tools
 ARG HELM_VERSION=v4.2.0
 ARG KUSTOMIZE_VERSION=v5.8.1
 ARG SOPS_VERSION=v3.13.1
-ENV CGO_ENABLED=0 GOBIN=/tools GOFLAGS=-trimpath
+ARG TARGETARCH
+ENV CGO_ENABLED=0 GOARCH=$TARGETARCH GOFLAGS=-trimpath
 RUN go install -ldflags "-s -w -X helm.sh/helm/v4/internal/version.version=${HELM_VERSION}" \
     "helm.sh/helm/v4/cmd/helm@${HELM_VERSION}"
 RUN go install -ldflags "-s -w" "sigs.k8s.io/kustomize/kustomize/v5@${KUSTOMIZE_VERSION}"
 RUN go install -ldflags "-s -w" "github.com/getsops/sops/v3/cmd/sops@${SOPS_VERSION}"
+# Go refuses GOBIN when it cross-compiles, and installs into a subfolder instead.
+RUN mkdir /tools && find "$(go env GOPATH)/bin" -type f -exec mv {} /tools/ \;
 
-FROM node:22-bookworm-slim AS build
+# The program and its runtime dependencies are JavaScript, so one build serves every architecture.
+FROM --platform=$BUILDPLATFORM node:22-bookworm-slim AS build
 WORKDIR /app
 COPY package.json package-lock.json .npmrc ./
 RUN npm ci --ignore-scripts
