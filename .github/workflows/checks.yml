@@ -1,0 +1,61 @@
+name: Checks
+
+on:
+  pull_request:
+  push:
+    branches: [main]
+  workflow_call:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: checks-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+
+jobs:
+  tests:
+    name: ${{ matrix.kubernetes && format('Kubernetes {0}', matrix.kubernetes) || 'All checks' }}
+    strategy:
+      fail-fast: false
+      matrix:
+        # The default version runs every check, and the others only the real-server suites.
+        kubernetes: ["", "1.30", "1.35"]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # .ci/run expects Debian and root. The tests kill processes, which --init reaps.
+    container:
+      image: node:20-bookworm
+      options: --init
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          # The upgrade tests build earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Own the checkout, or Git refuses to read it
+        run: chown -R "$(id -u):$(id -g)" .
+      - uses: actions/setup-go@b7ad1dad31e06c5925ef5d2fc7ad053ef454303e # v7.0.0
+        with:
+          go-version: "1.26"
+          cache-dependency-path: test/support/real/*/go.sum
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
+        with:
+          init-shell: none
+      - if: matrix.kubernetes == ''
+        run: .ci/run
+      - if: matrix.kubernetes != ''
+        run: .ci/run real
+        env:
+          LOCKSTEP_TEST_KUBERNETES: ${{ matrix.kubernetes }}
+
+  image:
+    name: Image
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - run: docker build --tag lockstep .
+      - run: .ci/release check-image lockstep linux/amd64
