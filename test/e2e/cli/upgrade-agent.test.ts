@@ -100,9 +100,10 @@ async function grantRoles(release: string, workspace: Workspace, env: Record<str
 }
 
 /** A stack on Gitea with drift pull requests, and an agent that has only the release's roles. */
-async function openInstallation(release: string, { gitea, token, makeRepository }: GiteaFixture) {
+async function openInstallation(release: string, fixture: GiteaFixture) {
+  const { gitea, token } = fixture;
   const forge = gitea.admin;
-  const repository = await makeRepository();
+  const repository = await fixture.makeRepository();
   const workspace = await openWorkspace();
   const env = { TOKEN: token, PATH: pathWith("helm") };
   const credentials = { tokenEnv: "TOKEN" };
