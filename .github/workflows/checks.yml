@@ -20,7 +20,7 @@ jobs:
       fail-fast: false
       matrix:
         # The default version runs every check, and the others only the real-server suites.
-        kubernetes: ["", "1.30", "1.35"]
+        kubernetes: ["", "1.22", "1.37"]
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     # .ci/run expects Debian and root. The tests kill processes, which --init reaps.

@@ -1,18 +1,21 @@
 import { execFile } from "node:child_process";
 import { existsSync } from "node:fs";
-import { cp, mkdir, mkdtemp, readdir, rm, symlink, writeFile } from "node:fs/promises";
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, symlink, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, join, relative } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { readVersion } from "../../../src/adapters/files/version.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import { configMapManifest, manifestFiles } from "../../support/manifests/kube-manifests.ts";
-import { pathWith } from "../../support/real/programs.ts";
+import { pathWith, programPath } from "../../support/real/programs.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const exec = promisify(execFile);
 const folder = await mkdtemp(join(tmpdir(), "lockstep-package-"));
+const released = join(folder, "released");
+const version = await readVersion();
 const fileList = await git(ROOT, ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]);
 const sources = fileList.split("\0").filter((path) => path !== "" && existsSync(join(ROOT, path)));
 
@@ -31,8 +34,8 @@ beforeAll(async () => {
     await git(clone, ["commit", "--quiet", "--message=Snapshot"]);
   }
   await symlink(join(ROOT, "node_modules"), join(clone, "node_modules"));
-  const { stdout } = await exec("npm", ["pack", "--silent", "--offline"], { cwd: clone });
-  await install("tarball", join(clone, stdout.trim()));
+  await exec("env", [`PATH=${pathWith("helm")}`, ".ci/release", "files", released], { cwd: clone });
+  await install("tarball", join(released, `lockstep-${version}.tgz`));
   if (IS_SOAK) await install("git", `git+file://${clone}`);
   await rm(clone, { recursive: true });
 }, 230_000);
@@ -71,6 +74,28 @@ test.each(INSTALLS)(
     expect(files.filter((path) => /^((simulator\/)?test\/|\.)|\.(ts|map)$/.test(path))).toEqual([]);
   },
 );
+
+test("a release has the chart, an SBOM and the tarball, with their checksums", async () => {
+  const chart = `lockstep-chart-${version}.tgz`;
+  const { stdout } = await exec("sha256sum", ["--check", "SHA256SUMS"], { cwd: released });
+  expect(stdout.trim().split("\n").toSorted()).toEqual(
+    [`lockstep-${version}.tgz`, chart, "lockstep.cdx.json"].map((name) => `${name}: OK`),
+  );
+  const shown = await exec(programPath("helm"), ["show", "chart", chart], { cwd: released });
+  expect(shown.stdout).toContain(`\nversion: ${version}\n`);
+});
+
+test("the SBOM lists every bundled library, and no development tool", async () => {
+  const sbom = JSON.parse(await readFile(join(released, "lockstep.cdx.json"), "utf8"));
+  const listed: string[] = sbom.components.map((each) => `${each.name}@${each.version}`);
+  const licenses = join(folder, "tarball/node_modules/lockstep/dist/THIRD-PARTY-LICENSES.txt");
+  const bundled = [
+    ...(await readFile(licenses, "utf8")).matchAll(/^{"name":"(.+?)","version":"(.+?)"/gm),
+  ].map((match) => `${match[1]}@${match[2]}`);
+  expect(bundled).toContainEqual(expect.stringMatching(/^yaml@/));
+  expect(bundled.filter((each) => !listed.includes(each))).toEqual([]);
+  expect(listed.filter((each) => each.startsWith("vitest@"))).toEqual([]);
+});
 
 type NodeVersion = "current" | "node-20" | "node-24" | "node-26";
 
