@@ -216,9 +216,9 @@ export class ClusterCache {
     }
     if (this.#ownedObjects.needsWatchUpdate) this.#queue.requestPass();
     if (changedKeys.size > 0 || this.#version === 0) this.#version += 1;
-    const listFailures = this.kinds.findListFailures();
+    const { unservedKinds, ...listFailures } = this.kinds.findListFailures();
     return {
-      index: withoutUnservedKinds(index, listFailures.listFailed),
+      index: withoutUnservedKinds(index, unservedKinds),
       changedKeys,
       observations: this.#observations,
       rollouts: this.#rolloutStatuses,

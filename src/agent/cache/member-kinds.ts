@@ -13,7 +13,7 @@ import {
 import { ANY_KIND } from "../../core/plan/inventory/apply-set.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
-import type { ClusterPort, Selection, WatchState } from "../../ports/cluster-port.ts";
+import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   type KindAtVersion,
@@ -36,6 +36,11 @@ const API_DEFINITION_GROUPS: ReadonlySet<string> = new Set([
 ]);
 
 const NOT_SERVED = "the cluster does not currently serve it";
+
+interface ListFailures extends Pick<Snapshot, "listFailed" | "listForbidden"> {
+  /** The kinds in `listFailed` that the cluster does not serve. */
+  readonly unservedKinds: ReadonlySet<string>;
+}
 
 type State = Pick<StateStore, "read" | "addKinds" | "applySetIds">;
 
@@ -106,10 +111,8 @@ export class MemberKinds {
 
   /** Finds out which of the unserved kinds were removed from the cluster. */
   async detectRemovedKinds(): Promise<void> {
-    for (const [kind, reason] of this.findListFailures().listFailed) {
-      if (reason !== NOT_SERVED || this.#kindsInGit.includes(kind) || !this.#isLookupDue(kind)) {
-        continue;
-      }
+    for (const kind of this.findListFailures().unservedKinds) {
+      if (this.#kindsInGit.includes(kind) || !this.#isLookupDue(kind)) continue;
       if (await isKindRemoved(this.#ports.agentCluster, kind)) {
         this.#removedKinds.add(kind);
         continue;
@@ -124,23 +127,28 @@ export class MemberKinds {
    * Returns the kinds whose members may not all be visible. Call it when reading the members,
    * because a watch can fail at any time.
    */
-  findListFailures(): Pick<Snapshot, "listFailed" | "listForbidden"> {
-    const listFailed = new Map(this.#unservedKinds.map((kind) => [kind, NOT_SERVED]));
+  findListFailures(): ListFailures {
+    const unservedKinds = new Set(this.#unservedKinds);
+    const listFailed = new Map<string, string>();
     const listForbidden = new Map<string, string>();
     for (const selection of this.#selections()) {
       const kind = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
-      const reason = explainListFailure(state);
+      if (state?.kind === "synced") continue;
+      if (state?.kind === "not-served") {
+        unservedKinds.add(kind);
+        continue;
+      }
+      const reason = state?.reason || "the initial list is still in progress";
       const isForbidden =
         state?.kind === "unreadable" &&
         state.code === "forbidden" &&
         !this.#kindsInGit.includes(kind);
-      if (reason !== undefined) (isForbidden ? listForbidden : listFailed).set(kind, reason);
+      (isForbidden ? listForbidden : listFailed).set(kind, reason);
     }
-    for (const kind of this.#removedKinds) {
-      if (listFailed.get(kind) === NOT_SERVED) listFailed.delete(kind);
-    }
-    return { listFailed, listForbidden };
+    for (const kind of [...this.#removedKinds, ...listFailed.keys()]) unservedKinds.delete(kind);
+    for (const kind of unservedKinds) listFailed.set(kind, NOT_SERVED);
+    return { listFailed, listForbidden, unservedKinds };
   }
 
   /**
@@ -202,17 +210,11 @@ export class MemberKinds {
  */
 export function withoutUnservedKinds(
   index: RevisionIndex,
-  listFailed: Snapshot["listFailed"],
+  unservedKinds: ReadonlySet<string>,
 ): RevisionIndex {
-  const kinds = index.scope.kinds.filter((kind) => listFailed.get(kind) !== NOT_SERVED);
+  const kinds = index.scope.kinds.filter((kind) => !unservedKinds.has(kind));
   const isSame = kinds.length === index.scope.kinds.length;
   return isSame ? index : { ...index, scope: { ...index.scope, kinds } };
-}
-
-function explainListFailure(state: WatchState | undefined): string | undefined {
-  if (state?.kind === "synced") return undefined;
-  if (state?.kind === "not-served") return NOT_SERVED;
-  return state?.reason || "the initial list is still in progress";
 }
 
 /**

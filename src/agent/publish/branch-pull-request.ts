@@ -3,6 +3,7 @@ import { followsBranch } from "../../core/config/git/ref.ts";
 import { repositoryOrFolderKey } from "../../core/config/values/git.ts";
 import { AgentError, SourceError } from "../../core/model/base/errors.ts";
 import { truncate } from "../../core/model/base/text.ts";
+import type { ErrorStatus } from "../../core/report/documents/status-document.ts";
 import type { PullRequest } from "../../ports/forge-port.ts";
 import type { ProposalChange } from "../../ports/proposal-branch-port.ts";
 import type { PullRequestPorts } from "../../ports/pull-request-ports.ts";
@@ -76,6 +77,7 @@ export class BranchPullRequest {
   #isStopped = false;
   #needsLabels = false;
   #failureCount = 0;
+  #lastError: ErrorStatus | undefined;
 
   constructor(parts: Parts, branch: string) {
     this.branch = branch;
@@ -248,22 +250,20 @@ export class BranchPullRequest {
     if (!(error instanceof AgentError)) throw error;
     if (this.#isStopped) return;
     const { errors, queue, setup } = this.#parts;
-    const message = `${this.#errorPrefix}${error.message}`;
+    const message = `cannot update the pull request of branch ${this.branch}: ${error.message}`;
     if (errors.set("branchPullRequest", { code: error.code, message })) queue.requestPass();
+    this.#lastError = errors.get("branchPullRequest");
     this.#failureCount += 1;
     const atMs = setup.ports.clock.now();
     this.#schedule(nextAttemptAtMs(BACKOFF, { atMs, count: this.#failureCount, error }) - atMs);
-  }
-
-  get #errorPrefix(): string {
-    return `cannot update the pull request of branch ${this.branch}: `;
   }
 
   /** A stack may have several of these pull requests, so only this one's error is cleared. */
   #clearError(): void {
     const { errors, queue } = this.#parts;
     this.#failureCount = 0;
-    if (errors.get("branchPullRequest")?.message.startsWith(this.#errorPrefix) !== true) return;
+    const error = errors.get("branchPullRequest");
+    if (error === undefined || error !== this.#lastError) return;
     errors.clear("branchPullRequest");
     queue.requestPass();
   }

@@ -123,7 +123,7 @@ function listClosedWindows(stacks: readonly StackStatus[], nowMs: number): reado
 
 function warnOfRejectedConfig(stacks: readonly StackStatus[]): readonly Line[] {
   const { where, what } = CONFIG_REJECTED;
-  const isRejected = stacks.some(({ lints }) => lints.some((each) => each.what === what));
+  const isRejected = stacks.some(({ lints }) => lints.some((each) => each.where === where));
   return isRejected ? [findingLine("warning", `${where}: ${what}`, "wait")] : [];
 }
 

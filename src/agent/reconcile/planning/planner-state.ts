@@ -12,7 +12,7 @@ import { findHistoryUpdates } from "../../../core/plan/history.ts";
 import { Receipts } from "../../../core/plan/inventory/receipts.ts";
 import { confirmsPrune, type StoredState } from "../../../core/plan/inventory/state-config-map.ts";
 import type { Plan } from "../../../core/plan/model/plan.ts";
-import type { Snapshot } from "../../../core/plan/model/snapshot.ts";
+import { findLive, type Snapshot } from "../../../core/plan/model/snapshot.ts";
 import type { Planner } from "../../../core/plan/planner.ts";
 import type { StackSet } from "../../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../../core/report/documents/status-document.ts";
@@ -280,10 +280,9 @@ export class PlannerState {
     const pendingCreates = slowWriteKeys.filter(
       (key) => !observed.index.refs.has(key) && !observed.members.has(key),
     );
-    const liveOrphans = [...cache.orphans].flatMap((key) => {
-      const observation = observed.observations.get(key);
-      return observation?.kind === "present" ? [observation.object] : [];
-    });
+    const liveOrphans = [...cache.orphans]
+      .map((key) => findLive(key, observed))
+      .filter((each) => each !== undefined);
     return {
       ...clusterState,
       ...this.#builder.parts,

@@ -521,7 +521,10 @@ export interface RecordedSources {
 }
 
 /** The live object, if the snapshot shows one. */
-export function findLive(key: ObjectKey, { observations }: Snapshot): JsonObject | undefined {
+export function findLive(
+  key: ObjectKey,
+  { observations }: Pick<Snapshot, "observations">,
+): JsonObject | undefined {
   const observation = observations.get(key);
   return observation?.kind === "present" ? observation.object : undefined;
 }
