@@ -1,25 +1,29 @@
-// Takes the README's screenshot: runs the example, commits an upgrade, and captures the status
-// page during the rollout.
+// Takes the manual's screenshots from a run of the example, with its repository on a real Gitea:
+// the pull request for a manual edit, and the status page during an upgrade.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { cp, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { textAt } from "../../../src/core/model/object/json.ts";
 import { freePorts } from "../real/free-ports.ts";
+import { programPath } from "../real/programs.ts";
+import { startGitea } from "../real/start-gitea.ts";
 import { eventually } from "../runner/eventually.ts";
 import { launchChromium } from "../web/page-browser.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
+const WAIT = { timeoutMs: 120_000 };
 
 const browser = await launchChromium();
+const gitea = await startGitea();
 const folder = await mkdtemp(join(tmpdir(), "lockstep-screenshot-"));
 const [pagePort, probesPort] = await freePorts(2);
-const config = await readFile(join(ROOT, "agent.config.yaml"), "utf8");
-await writeFile(
-  join(folder, "agent.config.yaml"),
-  config.replace(":8080", `:${pagePort}`).replace(":8081", `:${probesPort}`),
-);
-await cp(join(ROOT, "manifests-example"), join(folder, "manifests-example"), { recursive: true });
+const account = await gitea.admin.makeUser("lockstep");
+const { path: repository } = await account.makeRepository("shop");
+const files = await readExample();
+await account.commitFiles(repository, { branch: "main", files });
+await writeConfig();
 
 const agent = spawn(process.execPath, [join(ROOT, "dist/main.js"), "run"], { cwd: folder });
 const agentExited = once(agent, "close");
@@ -31,29 +35,76 @@ for (const stream of [agent.stdout, agent.stderr]) {
 }
 
 try {
-  await eventually("in sync", () => output.includes("example: in sync"), { timeoutMs: 120_000 });
+  await eventually("in sync", () => output.includes("example: in sync"), WAIT);
+  await captureUpgrade();
+  await capturePullRequest();
+} finally {
+  agent.kill();
+  await Promise.all([agentExited, browser.close(), gitea.stop()]);
+  await rm(folder, { recursive: true });
+}
+
+async function readExample(): Promise<Record<string, string>> {
+  const example = join(ROOT, "manifests-example");
+  const names = await readdir(example, { recursive: true });
+  const entries = names
+    .filter((name) => /\.(yaml|lockstepignore)$/.test(name))
+    .map(async (name) => [name, await readFile(join(example, name), "utf8")] as const);
+  return Object.fromEntries(await Promise.all(entries));
+}
+
+async function writeConfig(): Promise<void> {
+  await writeFile(join(folder, "token"), account.token);
+  const stack = {
+    name: "example",
+    source: { url: `${gitea.url}/${repository}.git`, username: account.user, tokenFile: "token" },
+    namespace: "default",
+    schedule: "*/2 * * * * *",
+    reports: { every: "1s", pullRequest: { forge: "gitea" } },
+  };
+  const config = {
+    cluster: { name: "demo", connect: "embedded" },
+    agent: { page: `127.0.0.1:${pagePort}`, probes: `127.0.0.1:${probesPort}`, workDir: "work" },
+    stacks: [stack],
+  };
+  await writeFile(join(folder, "agent.config.yaml"), JSON.stringify(config));
+}
+
+async function captureUpgrade(): Promise<void> {
   const page = await browser.newPage({ viewport: { width: 1400, height: 510 } });
   await page.goto(`http://127.0.0.1:${pagePort}`);
-  await commitUpgrade(join(folder, ".lockstep/repository"));
-  await page.getByText("4 of 10 objects ready").first().waitFor();
+  const upgraded = Object.entries(files).map(
+    ([name, text]) =>
+      [name, text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0")] as const,
+  );
+  await account.commitFiles(repository, { branch: "main", files: Object.fromEntries(upgraded) });
+  await page.getByText("4 of 10 objects ready").first().waitFor({ timeout: WAIT.timeoutMs });
   await page.screenshot({
     path: join(ROOT, "docs/images/status-page.png"),
     animations: "disabled",
   });
-} finally {
-  agent.kill();
-  await Promise.all([agentExited, browser.close()]);
-  await rm(folder, { recursive: true });
+  output = "";
+  await eventually("in sync", () => output.includes("example: in sync"), WAIT);
 }
 
-async function commitUpgrade(repository: string): Promise<void> {
-  const files = await readdir(repository, { recursive: true });
-  for (const file of files.filter((name) => name.endsWith(".yaml"))) {
-    const text = await readFile(join(repository, file), "utf8");
-    await writeFile(
-      join(repository, file),
-      text.replaceAll("8.19.2", "9.1.0").replaceAll("1.4.0", "1.5.0"),
-    );
+async function capturePullRequest(): Promise<void> {
+  const target = ["--kubeconfig", join(folder, "work/kubeconfig"), "--namespace", "shop"];
+  for (const edit of [
+    ["scale", "deployment/web", "--replicas=5"],
+    ["patch", "configmap", "settings", "--patch", '{"data":{"banner":"Winter sale"}}'],
+  ]) {
+    execFileSync(programPath("kubectl"), [...target, ...edit]);
   }
-  execFileSync("git", ["commit", "-qam", "Upgrade Elastic and the shop"], { cwd: repository });
+  async function listsBothEdits(): Promise<boolean> {
+    const pulls = await account.request("GET", `/repos/${repository}/pulls`);
+    return ["replicas", "Winter sale"].every((value) => textAt(pulls, 0, "body")?.includes(value));
+  }
+  await eventually("the pull request", listsBothEdits, WAIT);
+  const page = await browser.newPage({ viewport: { width: 1240, height: 800 } });
+  await page.goto(`${gitea.url}/${repository}/pulls/1`);
+  await page.screenshot({
+    path: join(ROOT, "docs/images/drift-pull-request.png"),
+    // From the title to the end of the table.
+    clip: { x: 0, y: 142, width: 916, height: 554 },
+  });
 }
