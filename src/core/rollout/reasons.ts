@@ -39,9 +39,17 @@ interface Reason {
   readonly message: Message;
 }
 
-/** Every reason for a closed gate. The codes are public and stable: see docs/reference/reason-codes.md. */
+/** The row of a code in docs/reference/reason-codes.md, which `npm run docs` generates. */
+interface Documentation {
+  readonly cause: string;
+  readonly nextStep: string;
+}
+
+/** Every reason for a closed gate. The codes are public and stable. */
 export const REASONS = {
   TargetNotFound: {
+    cause: "The target is neither in Git nor in the cluster.",
+    nextStep: "Fix the reference, add the target, or use `@none`.",
     endsBy: "unknown",
     failsPreview: "always",
     becomesStalled: false,
@@ -51,42 +59,56 @@ export const REASONS = {
     message: summaryWithDetail("it is neither in the cluster nor in Git"),
   },
   TargetNotApplied: {
+    cause: "The target's own change is not applied yet.",
+    nextStep: "Check the target's blockers and mode.",
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
     message: summaryWithDetail("its own change is not applied yet"),
   },
   TargetTerminating: {
+    cause: "The target is being deleted.",
+    nextStep: "Wait, or check its finalizers.",
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: false,
     message: summaryWithDetail("it is being deleted"),
   },
   NotObserved: {
+    cause: "The target's controller has not seen its latest generation.",
+    nextStep: "Check that the controller runs.",
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: true,
     message: summaryWithDetail("its controller has not seen the change yet"),
   },
   RollingOut: {
+    cause: "The target is rolling out.",
+    nextStep: "Wait.",
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: true,
     message: summaryWithDetail("it is rolling out"),
   },
   NotReady: {
+    cause: "The target is not ready.",
+    nextStep: "Run `kubectl describe` on it.",
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
     message: summaryWithDetail("it is not ready"),
   },
   VersionUnknown: {
+    cause: "The target's running version is unknown, or the held object's version is invalid.",
+    nextStep: "Declare a version, or set `gates.unknownVersion: allow`.",
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
     message: withWantedVersion(describeUnknownVersion),
   },
   VersionBehind: {
+    cause: "The target runs too low a version.",
+    nextStep: "Wait, or check its rollout.",
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
@@ -94,12 +116,16 @@ export const REASONS = {
     message: withWantedVersion(describeRunningVersion),
   },
   VersionAhead: {
+    cause: "This downgrade would go below a dependent's version.",
+    nextStep: "Downgrade the dependent too.",
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
     message: (gate) => `${describeRunningVersion(gate)}, which is above ${gate.want}`,
   },
   DependentFirst: {
+    cause: "A rollback waits until this dependent is back.",
+    nextStep: "Wait.",
     endsBy: "progress",
     failsPreview: "never",
     becomesStalled: false,
@@ -107,6 +133,8 @@ export const REASONS = {
     message: ({ have }) => `a rollback returns dependents first, and ${have}`,
   },
   VersionOutOfRange: {
+    cause: "The target runs a version outside the range.",
+    nextStep: "Change the target or the range.",
     endsBy: "write",
     failsPreview: "never",
     becomesStalled: true,
@@ -114,6 +142,8 @@ export const REASONS = {
     message: (gate) => `${describeRunningVersion(gate)}, which is outside of ${gate.want}`,
   },
   VersionUnsatisfiable: {
+    cause: "Git gives the target too low a version.",
+    nextStep: "Commit a fix; waiting will not help.",
     endsBy: "user",
     failsPreview: "always",
     becomesStalled: false,
@@ -122,24 +152,32 @@ export const REASONS = {
       `Git declares ${have} for it, but ${want} is required; change one of the versions in Git`,
   },
   StatusBehindPods: {
+    cause: "The target's status shows an older version than its pods.",
+    nextStep: "Check its operator, or set `trust: pods` on the association.",
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: true,
     message: withWantedVersion(summaryWithDetail("its status is behind its pods")),
   },
   ExternalUnreachable: {
+    cause: "An external target did not report its version.",
+    nextStep: "Check `external.allow` and the Secret.",
     endsBy: "unknown",
     failsPreview: "never",
     becomesStalled: false,
     message: summaryWithDetail("the external target is unavailable"),
   },
   Stalled: {
+    cause: "The target failed or missed its progress deadline.",
+    nextStep: "Fix the reported cause.",
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
     message: summaryWithDetail("it is making no progress"),
   },
   WaitingForWindow: {
+    cause: "A stack of `dependsOn` has a change that waits for a window.",
+    nextStep: "Wait, or override the window.",
     // A window may open days later, so `sync` does not wait for it.
     endsBy: "user",
     failsPreview: "never",
@@ -148,18 +186,24 @@ export const REASONS = {
     message: () => "its change waits for a deployment window",
   },
   Cycle: {
+    cause: "Two stacks wait for each other. An object in a cycle is reported as `Refused`.",
+    nextStep: "Remove one of the dependencies.",
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
     message: summaryWithDetail("the two are in a dependency cycle"),
   },
   Unreadable: {
+    cause: "The target cannot be read. With `Kind/*`, possible dependents cannot be listed.",
+    nextStep: "Check the agent's permissions and the API server.",
     endsBy: "unknown",
     failsPreview: "own-object",
     becomesStalled: false,
     message: summaryWithDetail("it could not be read"),
   },
   NotServed: {
+    cause: "The cluster does not serve the kind.",
+    nextStep: "Install its CRD, or add it to Git.",
     endsBy: "user",
     failsPreview: "own-object",
     becomesStalled: false,
@@ -167,19 +211,23 @@ export const REASONS = {
     message: summaryWithDetail("the cluster does not serve its kind yet"),
   },
   Refused: {
+    cause: "The target was rejected, is in a cycle, or has an invalid annotation.",
+    nextStep: "Fix the target.",
     endsBy: "user",
     failsPreview: "never",
     becomesStalled: false,
     message: summaryWithDetail("it was rejected"),
   },
   OwnedByOther: {
+    cause: "The held object belongs to another stack.",
+    nextStep: "Remove it there, or set `lockstep.dev/take-over`.",
     endsBy: "user",
     failsPreview: "always",
     becomesStalled: false,
     isWholeSentence: true,
     message: ({ have, want }) => `belongs to ${have}; managing it here requires ${want}`,
   },
-} as const satisfies Record<string, Reason>;
+} as const satisfies Record<string, Reason & Documentation>;
 
 /** The fallback for an unknown code, which a newer version of Lockstep may have stored. */
 const UNKNOWN_REASON: Reason = {

@@ -5,23 +5,33 @@ import { z } from "zod";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
-import { codeBlocks, PAGES, ROOT, read, tableRows } from "./manual.ts";
+import { expectGeneratedParts, table } from "./generated-parts.ts";
+import { codeBlocks, PAGES, ROOT, read } from "./manual.ts";
 
-type JsonSchema = z.core.JSONSchema.JSONSchema;
-
-const REFERENCE_ROWS = new Map(
-  tableRows(read("docs/reference/configuration.md")).map(
-    ([key = "", defaultValue = "", text = ""]) => [
-      key.replaceAll("`", ""),
-      { defaultCell: defaultValue, description: text.replaceAll(/\[([^\]]+)\]\([^)]+\)/g, "$1") },
-    ],
-  ),
-);
-const SCHEMA_FIELDS = new Map(listFields(configFileSchema, ""));
-const SCHEMA = withDescriptions(
-  z.toJSONSchema(configFileSchema, { io: "input", target: "draft-7" }),
-  "",
-);
+/** The tables of the reference, with their keys below `stacks[]`. The first match wins. */
+const TABLES = Object.entries({
+  agent: /^(cluster|agent)\./,
+  rendering:
+    /^(helm|kustomize|decryption|substitute|commonMetadata|source\.(allowHosts|credentials))\b/,
+  source: /^source\./,
+  children: /^(children|applicationSet)\./,
+  ordering: /^(dependsOn|onFailure|windows|promote|gates|associations|health|external)\b/,
+  drift: /^(ownership|ignore|fights|prune)\b/,
+  restarts: /^secrets\./,
+  notifications: /^notifications\b/,
+  previews: /^previews\./,
+  reports: /^reports\./,
+  stack: /^/,
+});
+const FIELDS = listFields(configFileSchema, "");
+const SCHEMA = z.toJSONSchema(configFileSchema, {
+  io: "input",
+  target: "draft-7",
+  // Zod leaves out the default of a field that has a transform.
+  override: ({ zodSchema, jsonSchema }) => {
+    if (zodSchema instanceof z.ZodDefault) jsonSchema.default = writtenDefault(zodSchema);
+  },
+});
 const editorSchema = z.fromJSONSchema(SCHEMA);
 
 /** A manifest, or a block whose first line is a comment that names another file. */
@@ -32,17 +42,30 @@ const EXAMPLES = PAGES.flatMap((page) =>
     .filter(([, code]) => !NOT_CONFIGURATION.test(code)),
 );
 
-test("the reference lists exactly the keys of the configuration", () => {
-  expect([...REFERENCE_ROWS.keys()].toSorted()).toEqual([...SCHEMA_FIELDS.keys()].toSorted());
+test("every key has a description", () => {
+  expect(FIELDS.filter(([, field]) => !field.description).map(([key]) => key)).toEqual([]);
 });
 
-test.each([...SCHEMA_FIELDS])("the reference gives the default of %s", (key, field) => {
-  const cell = REFERENCE_ROWS.get(key)?.defaultCell ?? "";
-  const parsedDefault = z.safeParse(field, undefined);
-  expect(parsedDefault.success).toBe(cell !== "required");
-  expect(parsedDefault.data).toEqual(
-    cell.startsWith("`") ? z.parse(field, parseDefault(cell)) : undefined,
-  );
+test("every default is valid as the reference prints it", () => {
+  const wrong = FIELDS.filter(([, field]) => {
+    const written = writtenDefault(field);
+    return written !== undefined && !field.safeParse(written).success;
+  });
+  expect(wrong.map(([key]) => key)).toEqual([]);
+});
+
+test("the reference is up to date (npm run docs)", async () => {
+  const tableOf = (key: string) =>
+    TABLES.find(([, keys]) => keys.test(key.replace("stacks[].", "")))?.[0];
+  const parts = TABLES.map(([name]) => {
+    const rows = FIELDS.filter(([key]) => tableOf(key) === name).map(([key, field]) => [
+      `\`${key}\``,
+      defaultCell(field),
+      field.description ?? "",
+    ]);
+    return [name, table(["Key", "Default", "Description"], rows)] as const;
+  });
+  await expectGeneratedParts("docs/reference/configuration.md", Object.fromEntries(parts));
 });
 
 test("the JSON Schema is up to date (npm run docs)", async () => {
@@ -90,16 +113,17 @@ function completeExample(code: string): object {
   return { cluster: { name: "demo", connect: "embedded" }, ...config, stacks };
 }
 
-/** The keys that hold values rather than sections, as in `stacks[].source.url`. */
-function listFields(schema: z.core.$ZodType, key: string): [string, z.core.$ZodType][] {
+/** The keys that hold values, as in `stacks[].source.url`, and the sections that have a description. */
+function listFields(schema: z.ZodType, key: string): [string, z.ZodType][] {
   const inner = unwrap(schema);
-  if (inner instanceof z.ZodArray && inner.element instanceof z.ZodObject) {
-    return listFields(inner.element, `${key}[]`);
-  }
-  if (!(inner instanceof z.ZodObject)) return [[key, schema]];
-  return Object.entries<z.ZodType>(inner.shape).flatMap(([name, field]) =>
-    listFields(field, childKey(key, name)),
+  const isList = inner instanceof z.ZodArray;
+  const section = isList ? inner.element : inner;
+  if (!(section instanceof z.ZodObject)) return [[key, schema]];
+  const prefix = key === "" ? "" : `${key}${isList ? "[]" : ""}.`;
+  const fields = Object.entries<z.ZodType>(section.shape).flatMap(([name, field]) =>
+    listFields(field, `${prefix}${name}`),
   );
+  return schema.description === undefined ? fields : [[key, schema], ...fields];
 }
 
 function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
@@ -111,37 +135,16 @@ function unwrap(schema: z.core.$ZodType): z.core.$ZodType {
   return isWrapper ? unwrap(schema.unwrap()) : schema;
 }
 
-/**
- * Adds descriptions and defaults from the reference page. The code has only parsed defaults, such
- * as 600000 for `10m`.
- */
-function withDescriptions(schema: JsonSchema, key: string): JsonSchema {
-  const row = REFERENCE_ROWS.get(key);
-  if (row !== undefined) {
-    const defaultValue = row.defaultCell.startsWith("`")
-      ? { default: parseDefault(row.defaultCell) }
-      : {};
-    return { description: row.description, ...schema, ...defaultValue };
-  }
-  if (typeof schema.items === "object" && !Array.isArray(schema.items)) {
-    return { ...schema, items: withDescriptions(schema.items, `${key}[]`) };
-  }
-  const properties = Object.entries(schema.properties ?? {}).map(
-    ([name, each]) =>
-      [
-        name,
-        typeof each === "object" ? withDescriptions(each, childKey(key, name)) : each,
-      ] as const,
-  );
-  return { ...schema, properties: Object.fromEntries(properties) };
+/** A default that parsing converts, such as `10m`, must be a `prefault` to be known in this form. */
+function writtenDefault(field: z.ZodType): unknown {
+  return field instanceof z.ZodDefault || field instanceof z.ZodPrefault
+    ? field.def.defaultValue
+    : undefined;
 }
 
-function childKey(parent: string, name: string): string {
-  return parent === "" ? name : `${parent}.${name}`;
-}
-
-function parseDefault(cell: string): unknown {
-  const text = cell.slice(1, -1);
-  // YAML would read a cron expression as an alias.
-  return text.startsWith("*") ? text : parse(text);
+function defaultCell(field: z.ZodType): string {
+  const value = writtenDefault(field);
+  if (value === undefined) return field.safeParse(undefined).success ? "" : "required";
+  if (Array.isArray(value)) return `\`[${value.join(", ")}]\``;
+  return `\`${typeof value === "string" ? value : JSON.stringify(value)}\``;
 }

@@ -1,6 +1,6 @@
-import { expect, test } from "vitest";
+import { test } from "vitest";
 import { PROTECTIONS } from "../../../src/core/catalogue/protections/protections.ts";
-import { read, tableRows } from "./manual.ts";
+import { expectGeneratedParts, table } from "./generated-parts.ts";
 
 const EFFECTS = {
   keep: "Do not delete",
@@ -20,11 +20,9 @@ const COMPARISONS = {
   any: "any value",
 } as const;
 
-test("the manual lists the protections of other tools as the code has them", () => {
-  const rows = tableRows(read("docs/reference/protections.md")).filter(([cell]) =>
-    cell?.startsWith("`"),
-  );
-  expect(rows).toEqual(
+test("the protections of other tools are up to date (npm run docs)", async () => {
+  const marks = table(
+    ["Annotation", "Meaning", "Value", "Tool"],
     PROTECTIONS.map(({ tool, key, value, comparison, isAlsoLabel, effect, source }) => [
       value === "" ? `\`${key}\`` : `\`${key}: ${value}\``,
       EFFECTS[effect],
@@ -32,4 +30,5 @@ test("the manual lists the protections of other tools as the code has them", () 
       `[${tool}](${source})`,
     ]),
   );
+  await expectGeneratedParts("docs/reference/protections.md", { marks });
 });

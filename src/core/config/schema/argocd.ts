@@ -6,31 +6,42 @@ const plainString = text(STRING_CHECKS.plain);
 
 /** `stacks[].source.directory`. */
 export const directoryConfig = section({
-  recurse: z.boolean().optional(),
-  include: plainString.optional(),
-  exclude: plainString.optional(),
-  build: z.enum(["helm", "kustomize"]).optional(),
-  /** The name of the Argo CD Application, which selects the override file `.argocd-source-<name>.yaml`. */
-  application: plainString.optional(),
+  recurse: z.boolean().optional().describe("Read plain manifests in subfolders, as Argo CD does."),
+  include: plainString.optional().describe("Glob of the files to read."),
+  exclude: plainString.optional().describe("Glob of the files to skip."),
+  build: z
+    .enum(["helm", "kustomize"])
+    .optional()
+    .describe("`helm` or `kustomize`: require this build."),
+  application: plainString
+    .optional()
+    .describe("The Application whose `.argocd-source*.yaml` files apply."),
 });
 
 /** `stacks[].namespaceMetadata`. */
 export const namespaceMetadataConfig = section({
-  labels: z.record(z.string(), z.string()).optional(),
-  annotations: z.record(z.string(), z.string()).optional(),
+  labels: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("Labels of that namespace. The stack then owns it, but never deletes it."),
+  annotations: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("Annotations of that namespace."),
 });
 
 const patterns = boundedList(plainString, 1_000, "at most 1000 patterns").default([]);
 
 /** An entry of `stacks[].allow.projects`. */
 export const projectConfig = section({
-  name: plainString,
-  /** The namespace that Argo CD is installed in. Argo CD reads AppProjects only from there. */
-  namespace: text(STRING_CHECKS.label),
-  namespaces: patterns,
-  deniedNamespaces: patterns,
-  kinds: patterns,
-  deniedKinds: patterns,
-  clusterKinds: patterns,
-  deniedClusterKinds: patterns,
+  name: plainString.describe("An Argo CD project whose limits also apply."),
+  namespace: text(STRING_CHECKS.label).describe(
+    "Namespace that Argo CD is installed in. It reads projects only from there.",
+  ),
+  namespaces: patterns.describe("Globs of the permitted namespaces. A leading `!` negates."),
+  deniedNamespaces: patterns.describe("Exceptions to them."),
+  kinds: patterns.describe("Globs of the permitted namespaced kinds, as `group/kind`."),
+  deniedKinds: patterns.describe("Exceptions to them."),
+  clusterKinds: patterns.describe("The same for cluster-scoped kinds, or `group/kind/name`."),
+  deniedClusterKinds: patterns.describe("Exceptions to them."),
 });

@@ -21,11 +21,17 @@ const VERSION_ERROR = {
 
 /** `stacks[].helm.chart`. A digest becomes part of the version. */
 export const chartConfig = section({
-  repository: text(checkRepository),
-  name: text(STRING_CHECKS.folder),
-  version: text(checkVersion).optional(),
-  digest: text(checkDigest).optional(),
-  insecure: z.boolean().optional(),
+  repository: text(checkRepository).describe(
+    "`https://`, `oci://` or `git+` URL of a published chart's repository.",
+  ),
+  name: text(STRING_CHECKS.folder).describe("Name of that chart, or its folder in Git."),
+  version: text(checkVersion)
+    .optional()
+    .describe("Its version, a range, a tag or a Git revision. Required without `digest`."),
+  digest: text(checkDigest)
+    .optional()
+    .describe("Digest of the chart's manifest in a registry. It overrides `version`."),
+  insecure: z.boolean().optional().describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
 })
   .refine(

@@ -9,20 +9,49 @@ const DECLARATION_FORMATS = ["lockstep", ...CONVENTIONS] as const;
 
 /** `stacks[].children`. */
 export const childrenConfig = section({
-  folders: z.array(text(checkFolderPattern)).default([]),
-  from: z.array(z.enum(DECLARATION_FORMATS)).default([]),
-  /** Other URLs by which Flux or Argo CD objects refer to the stack's own repository. */
-  aliases: z.array(text(STRING_CHECKS.plain)).optional(),
-  /** Unsupported fields of Flux or Argo CD objects that cause no error or warning, such as `OCIRepository.spec.verify`. */
-  accept: z.array(text(checkFieldName)).optional(),
+  folders: z
+    .array(text(checkFolderPattern))
+    .default([])
+    .describe("Patterns of folders that each become a child, such as `/apps/*`."),
+  from: z
+    .array(z.enum(DECLARATION_FORMATS))
+    .default([])
+    .describe(
+      "Makes a child of each `Stack` document (`lockstep`), or of each object of `flux` or `argocd`.",
+    ),
+  aliases: z
+    .array(text(STRING_CHECKS.plain))
+    .optional()
+    .describe("Other URLs by which Flux or Argo CD objects name the stack's repository."),
+  accept: z
+    .array(text(checkFieldName))
+    .optional()
+    .describe(
+      "Unsupported fields of Flux or Argo CD objects to ignore, such as `OCIRepository.spec.verify`.",
+    ),
   allow: section({
-    repositories: z.array(text(STRING_CHECKS.plain)).default([]),
-    serviceAccounts: z.array(text(checkAccountPattern)).default([]),
-    stacks: z.array(text(STRING_CHECKS.stackName)).default([]),
+    repositories: z
+      .array(text(STRING_CHECKS.plain))
+      .default([])
+      .describe(
+        "URLs whose repositories and refs a child may follow. `*` matches within one name.",
+      ),
+    serviceAccounts: z
+      .array(text(checkAccountPattern))
+      .default([])
+      .describe("Accounts that a child may use, as `namespace/name`, with `*` as a wildcard."),
+    stacks: z
+      .array(text(STRING_CHECKS.stackName))
+      .default([])
+      .describe("Names of former stacks whose state and objects a child may take over."),
   }).prefault({}),
   limit: section({
-    stacks: wholeNumber({ min: 1, max: 100_000 }).default(2_000),
-    depth: wholeNumber({ min: 1, max: 32 }).default(8),
+    stacks: wholeNumber({ min: 1, max: 100_000 })
+      .default(2_000)
+      .describe("Most stacks below this one, up to 100,000."),
+    depth: wholeNumber({ min: 1, max: 32 })
+      .default(8)
+      .describe("Most levels of children, up to 32."),
   }).prefault({}),
 });
 

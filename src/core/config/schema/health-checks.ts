@@ -7,11 +7,17 @@ const CHECKS_MAX = 100;
 const CEL_LENGTH_MAX = 4096;
 
 const healthCheck = section({
-  stack: text(STRING_CHECKS.stackName).optional(),
-  apiVersion: text(checkApiVersion).optional(),
-  kind: text(STRING_CHECKS.kind).optional(),
-  namespace: text(STRING_CHECKS.label).optional(),
-  name: text(checkNamePattern).optional(),
+  stack: text(STRING_CHECKS.stackName)
+    .optional()
+    .describe("Instead of an object, a stack that must have rolled out."),
+  apiVersion: text(checkApiVersion)
+    .optional()
+    .describe("Its API version; `v1` if omitted. Only the group matters."),
+  kind: text(STRING_CHECKS.kind)
+    .optional()
+    .describe("Kind of an object that must be ready for the stack to count as rolled out."),
+  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace, if not the stack's."),
+  name: text(checkNamePattern).optional().describe("Its name."),
 }).refine(
   ({ stack, ...object }) =>
     stack === undefined
@@ -32,9 +38,13 @@ export const healthChecksConfig = boundedList(
 
 /** `stacks[].health[].cel`. */
 export const celConfig = section({
-  current: text(checkCel),
-  inProgress: text(checkCel).optional(),
-  failed: text(checkCel).optional(),
+  current: text(checkCel).describe("CEL expression that is true when the object is ready."),
+  inProgress: text(checkCel)
+    .optional()
+    .describe("CEL expression that is true during a rollout. It is evaluated first."),
+  failed: text(checkCel)
+    .optional()
+    .describe("CEL expression that is true when the object has failed. It is evaluated second."),
 });
 
 function checkApiVersion(value: string): Checked<string> {

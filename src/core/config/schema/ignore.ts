@@ -19,24 +19,41 @@ const selector = text(checkSelector).optional();
 
 /** An entry of `stacks[].ignore`. */
 export const ignoreConfig = section({
-  kinds: z.array(text(STRING_CHECKS.kind)).default([]),
-  names: z.array(text(checkNamePattern)).default([]),
-  namespaces: z.array(text(checkNamePattern)).optional(),
+  kinds: z
+    .array(text(STRING_CHECKS.kind))
+    .default([])
+    .describe("Kinds that the rule applies to. Empty means all."),
+  names: z
+    .array(text(checkNamePattern))
+    .default([])
+    .describe("Object names or patterns such as `worker-*`. Empty means all."),
+  namespaces: z
+    .array(text(checkNamePattern))
+    .optional()
+    .describe("Namespaces or patterns. If omitted, all."),
   target: section({
-    group: regex,
-    version: regex,
-    kind: regex,
-    name: regex,
-    namespace: regex,
-    labelSelector: selector,
-    annotationSelector: selector,
+    group: regex.describe("Regular expression for the whole API group."),
+    version: regex.describe("Regular expression for the whole API version."),
+    kind: regex.describe("Regular expression for the whole kind."),
+    name: regex.describe("Regular expression for the whole name."),
+    namespace: regex.describe("Regular expression for the whole namespace."),
+    labelSelector: selector.describe("Selector for the labels in Git."),
+    annotationSelector: selector.describe("Selector for the annotations in Git."),
   }).optional(),
-  path: text(checkPath).optional(),
-  pointer: text(checkPointer).optional(),
-  /** If true, only drift is ignored: a commit that changes the value at `pointer` is still applied. */
-  driftOnly: z.boolean().optional(),
-  manager: text(checkManagerPattern).optional(),
-  until: text(checkTime).optional(),
+  path: text(checkPath)
+    .optional()
+    .describe("Path to set only on create. With `manager`, `/*` is any."),
+  pointer: text(checkPointer)
+    .optional()
+    .describe("Instead of `path`, a JSON pointer. It may have list indexes."),
+  driftOnly: z
+    .boolean()
+    .optional()
+    .describe("If `true`, a commit that changes the value at `pointer` is applied."),
+  manager: text(checkManagerPattern)
+    .optional()
+    .describe("Ignore the path only while this field manager owns it."),
+  until: text(checkTime).optional().describe("RFC 3339 time at which the rule expires."),
 })
   .refine(({ path, pointer }) => (path === undefined) !== (pointer === undefined), {
     message: "has both path and pointer, or neither",

@@ -29,29 +29,51 @@ const expression = text(keepOriginalString(checkExpression));
 
 /** An entry of `ownership.autoscalers`: a kind of autoscaler, and the fields that it manages. */
 export const autoscalerConfig = section({
-  kind,
-  version: text(STRING_CHECKS.label),
-  target: kind,
-  targetName: field,
-  policies: field.optional(),
-  items: text(keepOriginalString(checkDottedPath)).optional(),
-  match: section({ policy: field, item: z.array(field) }).optional(),
+  kind: kind.describe("Kind of an autoscaler. Replaces the built-in entry for it."),
+  version: text(STRING_CHECKS.label).describe("Its API version, without the group."),
+  target: kind.describe("Kind that it scales, in its own namespace."),
+  targetName: field.describe("Its field that names the target."),
+  policies: field
+    .optional()
+    .describe("Its list of policies. If unset, the autoscaler is the policy."),
+  items: text(keepOriginalString(checkDottedPath))
+    .optional()
+    .describe("The target's list of named items. If unset, the target is the item."),
+  match: section({
+    policy: field.describe("Field of a policy that selects the items with the same set of values."),
+    item: z
+      .array(field)
+      .describe("Fields of an item; the first that is set counts. With none, it matches."),
+  }).optional(),
   fields: z.array(
-    section({ paths: z.array(text(STRING_CHECKS.pathPattern)), when: expression.optional() }),
+    section({
+      paths: z
+        .array(text(STRING_CHECKS.pathPattern))
+        .describe("Paths that a policy scales, starting at the item."),
+      when: expression.optional().describe("Expression about the policy that must be true."),
+    }),
   ),
 });
 
 /** An entry of `apply.neverRecreate`. */
 export const recreateConfig = section({
-  kind,
-  unless: expression.optional(),
-  reason: text(STRING_CHECKS.plain).default("apply.neverRecreate lists its kind"),
+  kind: kind.describe(
+    "Kind that is never deleted to be recreated. Replaces the built-in entry for it.",
+  ),
+  unless: expression
+    .optional()
+    .describe("Expression that is true when the live object is safe to delete."),
+  reason: text(STRING_CHECKS.plain)
+    .default("apply.neverRecreate lists its kind")
+    .describe("Shown in the status."),
 });
 
 /** An entry of `external.endpoints`: where a service outside the cluster reports its version. */
 export const endpointConfig = section({
-  kind,
-  path: text(checkUrlPath),
-  version: field,
-  serverless: expression.optional(),
+  kind: kind.describe("Target kind of an association. Replaces the built-in entry for that kind."),
+  path: text(checkUrlPath).describe("Appended to the URL in the Secret."),
+  version: field.describe("Field of the JSON response that holds the version, as in `1.2.3`."),
+  serverless: expression
+    .optional()
+    .describe("Expression that is true for the response of a target that is always up to date."),
 });

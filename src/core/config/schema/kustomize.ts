@@ -11,23 +11,23 @@ const plainString = text(STRING_CHECKS.plain);
 export const stringMap = z.record(z.string(), z.string());
 
 export const patch = section({
-  patch: text(checkPatch),
+  patch: text(checkPatch).describe("Strategic merge or JSON patch, as text."),
   target: section({
-    group: z.string().optional(),
-    version: plainString.optional(),
-    kind: plainString.optional(),
-    name: plainString.optional(),
-    namespace: plainString.optional(),
-    labelSelector: plainString.optional(),
-    annotationSelector: plainString.optional(),
+    group: z.string().optional().describe("API group of the objects to patch."),
+    version: plainString.optional().describe("Their API version."),
+    kind: plainString.optional().describe("Their kind."),
+    name: plainString.optional().describe("Their name, as a regular expression."),
+    namespace: plainString.optional().describe("Their namespace."),
+    labelSelector: plainString.optional().describe("Selector for their labels."),
+    annotationSelector: plainString.optional().describe("Selector for their annotations."),
   }).optional(),
 });
 
 export const image = section({
-  name: plainString,
-  newName: plainString.optional(),
-  newTag: plainString.optional(),
-  digest: plainString.optional(),
+  name: plainString.describe("Image to change."),
+  newName: plainString.optional().describe("Its new name."),
+  newTag: plainString.optional().describe("Its new tag."),
+  digest: plainString.optional().describe("Its new digest."),
 });
 
 export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
@@ -35,29 +35,47 @@ export function entries<Item extends z.ZodType>(item: Item): z.ZodArray<Item> {
 }
 
 const patchOptions = section({
-  allowNameChange: z.boolean().optional(),
-  allowKindChange: z.boolean().optional(),
+  allowNameChange: z.boolean().optional().describe("If true, the patch may rename its target."),
+  allowKindChange: z
+    .boolean()
+    .optional()
+    .describe("If true, the patch may change its target's kind."),
 });
 
 const labels = section({
-  pairs: stringMap,
-  includeSelectors: z.boolean().optional(),
-  includeTemplates: z.boolean().optional(),
+  pairs: stringMap.describe("Labels for every object."),
+  includeSelectors: z
+    .boolean()
+    .optional()
+    .describe("If true, also for selectors and pod templates."),
+  includeTemplates: z.boolean().optional().describe("If true, also for pod templates."),
 });
 
-const replicas = section({ name: plainString, count: wholeNumber({ min: 0, max: 2 ** 31 - 1 }) });
+const replicas = section({
+  name: plainString.describe("Name of a workload."),
+  count: wholeNumber({ min: 0, max: 2 ** 31 - 1 }).describe("Its number of replicas."),
+});
 
 /** `stacks[].kustomize`. */
 export const kustomizeConfig = section({
-  namespace: text(STRING_CHECKS.label).optional(),
-  components: entries(text(checkComponent)).default([]),
+  namespace: text(STRING_CHECKS.label)
+    .optional()
+    .describe("Namespace that replaces that of every object."),
+  components: entries(text(checkComponent))
+    .default([])
+    .describe("Folders of components, relative to `source.path`."),
   patches: entries(section({ ...patch.shape, options: patchOptions.optional() })).default([]),
   images: entries(image).default([]),
-  ignoreMissingComponents: z.boolean().optional(),
-  namePrefix: plainString.optional(),
-  nameSuffix: plainString.optional(),
+  ignoreMissingComponents: z
+    .boolean()
+    .optional()
+    .describe("If true, skips components that do not exist."),
+  namePrefix: plainString.optional().describe("Prefix of every name."),
+  nameSuffix: plainString.optional().describe("Suffix of every name."),
   labels: entries(labels).optional(),
-  commonAnnotations: stringMap.optional(),
+  commonAnnotations: stringMap
+    .optional()
+    .describe("Annotations for every object and pod template."),
   replicas: entries(replicas).optional(),
 });
 

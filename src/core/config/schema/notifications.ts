@@ -8,13 +8,18 @@ const optionalString = text(STRING_CHECKS.plain).optional();
 
 /** An entry of `stacks[].notifications`. */
 export const receiverConfig = section({
-  type: z.enum(["slack", "webhook"]),
-  url: text(checkReceiverUrl).optional(),
-  urlFile: optionalString,
-  urlEnv: optionalString,
-  secretFile: optionalString,
-  secretEnv: optionalString,
-  events: z.array(z.enum(NOTIFICATION_EVENTS)).default([...NOTIFICATION_EVENTS]),
+  type: z.enum(["slack", "webhook"]).describe("`slack` or `webhook`."),
+  url: text(checkReceiverUrl)
+    .optional()
+    .describe("The receiver's URL. Set exactly one of the three URL keys."),
+  urlFile: optionalString.describe("File that holds the URL."),
+  urlEnv: optionalString.describe("Environment variable that holds the URL."),
+  secretFile: optionalString.describe("File with the signing secret of a `webhook`."),
+  secretEnv: optionalString.describe("Environment variable with the signing secret."),
+  events: z
+    .array(z.enum(NOTIFICATION_EVENTS))
+    .default([...NOTIFICATION_EVENTS])
+    .describe("The events to send."),
 })
   .refine(({ url, urlFile, urlEnv }) => countSet(url, urlFile, urlEnv) === 1, {
     message: "needs one URL",

@@ -1,8 +1,10 @@
 import { z } from "zod";
 import { type Checked, invalid } from "../values/checked.ts";
 import { STRING_CHECKS } from "../values/text.ts";
+import { chartConfig } from "./chart.ts";
 import { section, text } from "./fields.ts";
 import { entries, image, patch, stringMap } from "./kustomize.ts";
+import { valuesFromConfig } from "./values-from.ts";
 
 /** A parameter is one argument of `helm`, and Linux allows 128 KiB for that. */
 const VALUE_LENGTH_MAX = 32_000;
@@ -18,47 +20,135 @@ const crdPolicy = z.enum(["create", "replace", "skip"]);
 
 /** The keys of `stacks[].helm` that adjust how a chart is rendered. All are optional. */
 export const helmRenderKeys = {
-  ignoreMissingValuesFiles: z.boolean().optional(),
-  /** The values files take the place of the chart's `values.yaml`. */
-  replacesDefaultValues: z.boolean().optional(),
-  /**
-   * Ends the chart's version with the counter that Helm's last release has (or 1). Flux appends such a
-   * counter to a chart with values files.
-   */
-  versionCounter: z.boolean().optional(),
+  ignoreMissingValuesFiles: z
+    .boolean()
+    .optional()
+    .describe("If true, skips values files that do not exist."),
+  replacesDefaultValues: z
+    .boolean()
+    .optional()
+    .describe("If true, the values files replace the chart's `values.yaml`, as in Flux."),
+  versionCounter: z
+    .boolean()
+    .optional()
+    .describe(
+      "If true, ends the chart's version with the counter of Helm's last release, or 1, as in Flux.",
+    ),
   /** Helm's `--set` and `--set-string`. */
   parameters: entries(
-    section({ name: plainString, value: parameterValue, forceString: z.boolean().optional() }),
+    section({
+      name: plainString.describe("Path of a value for `helm --set`. It overrides `values`."),
+      value: parameterValue.describe("Its value, in the syntax of `--set`: escape commas."),
+      forceString: z.boolean().optional().describe("If true, uses `--set-string`."),
+    }),
   ).optional(),
   /** Helm's `--set-file`. Paths are like those of `valuesFiles`. */
   fileParameters: entries(
-    section({ name: text(checkFileParameter), path: plainString }),
+    section({
+      name: text(checkFileParameter).describe("Path of a value for `helm --set-file`."),
+      path: plainString.describe("File with its text, written as in `valuesFiles`."),
+    }),
   ).optional(),
   postRenderers: entries(
     section({ patches: entries(patch).optional(), images: entries(image).optional() }),
-  ).optional(),
-  /** Whether hooks are post-rendered with the other objects (the default), separately, or not at all. */
-  postRenderStrategy: z.enum(["combined", "separate", "nohooks"]).optional(),
+  )
+    .optional()
+    .describe("Patches and image changes that kustomize applies to the output of the chart."),
+  postRenderStrategy: z
+    .enum(["combined", "separate", "nohooks"])
+    .optional()
+    .describe(
+      "`separate` post-renders hooks on their own, and `nohooks` not at all. If unset, `combined`.",
+    ),
   crds: section({
-    install: crdPolicy.optional(),
-    upgrade: crdPolicy.optional(),
-    skipOtherKinds: z.boolean().optional(),
+    install: crdPolicy
+      .optional()
+      .describe("`create`, `replace` or `skip`: the policy for `crds/` in the first revision."),
+    upgrade: crdPolicy.optional().describe("The same for later revisions."),
+    skipOtherKinds: z
+      .boolean()
+      .optional()
+      .describe("If true, leaves out the objects in `crds/` that are not CRDs, as Flux does."),
   }).optional(),
-  /** Renders like plain `helm template`, as Argo CD does: always an install, and without `lookup`. */
-  templateOnly: z.boolean().optional(),
-  skipHooks: z.boolean().optional(),
-  skipSchemaValidation: z.boolean().optional(),
-  /** Overrides `.Capabilities.KubeVersion`, which otherwise comes from the cluster. */
-  kubeVersion: text(checkKubeVersion).optional(),
-  /** Overrides `.Capabilities.APIVersions`, which otherwise comes from the cluster. */
-  apiVersions: entries(plainString).optional(),
+  templateOnly: z
+    .boolean()
+    .optional()
+    .describe("If true, every render is an install and `lookup` finds nothing, as in Argo CD."),
+  skipHooks: z.boolean().optional().describe("If true, leaves out Helm's hooks."),
+  skipSchemaValidation: z
+    .boolean()
+    .optional()
+    .describe("If true, ignores `values.schema.json`. Needs Helm 3.16."),
+  kubeVersion: text(checkKubeVersion)
+    .optional()
+    .describe("Kubernetes version that charts see instead of the cluster's."),
+  apiVersions: entries(plainString)
+    .optional()
+    .describe(
+      "APIs that charts see instead of the cluster's, besides the built-in ones. `lookup` then finds nothing.",
+    ),
 };
+
+/** `stacks[].helm`. */
+export const helmConfig = section({
+  chart: chartConfig.optional(),
+  versionSuffix: z
+    .enum(["digest", "commit"])
+    .optional()
+    .describe("`digest` or `commit`: add 12 digits of it to the chart's version, as Flux does."),
+  releaseName: text(checkReleaseName)
+    .optional()
+    .describe("Release name. If unset, the stack's name."),
+  storageNamespace: text(STRING_CHECKS.label)
+    .optional()
+    .describe(
+      "Namespace of Helm's records of a release that is taken over. If unset, the stack's.",
+    ),
+  valuesFiles: z
+    .array(plainString)
+    .default([])
+    .describe(
+      "Values files, relative to the chart (or `source.path`), or to the root with a leading `/`. Later files win.",
+    ),
+  values: z
+    .record(z.string(), z.json())
+    .default({})
+    .describe("Inline values, which override the files. Read as Helm reads them: `no` is false."),
+  valuesFrom: valuesFromConfig.optional(),
+  skipCrds: z
+    .boolean()
+    .optional()
+    .describe("If true, leaves out the `crds/` folders, and no CRD of the stack is pruned."),
+  takeOverCrds: z
+    .boolean()
+    .optional()
+    .describe(
+      "If true, applies `crds/` even where that narrows a CRD that someone else installed.",
+    ),
+  wait: z
+    .boolean()
+    .default(true)
+    .describe("If false, Helm's post hooks start without waiting for readiness."),
+  ...helmRenderKeys,
+});
 
 /** `stacks[].commonMetadata`. */
 export const commonMetadataConfig = section({
-  labels: stringMap.optional(),
-  annotations: stringMap.optional(),
+  labels: stringMap
+    .optional()
+    .describe("Labels for every object except a chart's `crds/`. Pod templates do not get them."),
+  annotations: stringMap.optional().describe("Annotations for the same objects."),
 });
+
+/**
+ * Allows dots and up to 253 characters, so that the name of any Argo CD Application passes as the
+ * default release name. Helm enforces its own, shorter limit.
+ */
+function checkReleaseName(value: string): Checked<string> {
+  const isValid =
+    value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.label(each).ok);
+  return isValid ? { ok: true, value } : STRING_CHECKS.label(value);
+}
 
 /** Rejects `=` and `,`, with which a name could make `--set-file` read an arbitrary file. */
 function checkFileParameter(name: string): Checked<string> {

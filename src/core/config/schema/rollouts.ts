@@ -6,24 +6,43 @@ import { boundedList, section, text } from "./fields.ts";
 
 /** `stacks[].onFailure`: what happens when a rollout stalls. */
 export const onFailureConfig = section({
-  pullRequest: z.boolean().optional(),
-  rollback: z.boolean().optional(),
-  /** How long an object must be stalled before the pull request is opened or the rollback starts. */
-  after: text(checkDuration("0s", "24h")).optional(),
+  pullRequest: z
+    .boolean()
+    .optional()
+    .describe("Open a pull request that reverts a failed rollout. Off unless set or inherited."),
+  rollback: z
+    .boolean()
+    .optional()
+    .describe(
+      "Roll the cluster back after a failed rollout, unless a hook has started. Off unless set or inherited.",
+    ),
+  after: text(checkDuration("0s", "24h"))
+    .optional()
+    .describe(
+      "How long an object must be stalled before either happens, 0s to 24h. 2m unless set or inherited.",
+    ),
 });
 
 /** `stacks[].windows`: when rollouts may begin. */
 export const windowsConfig = boundedList(
   section({
-    kind: z.enum(["allow", "deny"]),
+    kind: z
+      .enum(["allow", "deny"])
+      .describe("`allow` or `deny`: whether rollouts may begin during this window. At most 50."),
     schedule: text((written) => {
       const parsed = parseWindowSchedule(written);
       return parsed.ok ? { ok: true, value: parsed.value.text } : parsed;
-    }),
-    duration: text(checkWindowDuration),
-    timeZone: text(checkTimeZone).optional(),
-    /** Whether a commit trailer may override the window. */
-    allowOverride: z.boolean().optional(),
+    }).describe("Its start, as five cron fields."),
+    duration: text(checkWindowDuration).describe("Its length on the local clock, 1s to 366d."),
+    timeZone: text(checkTimeZone)
+      .optional()
+      .describe("An IANA name, such as `Europe/Berlin`. UTC if not set."),
+    allowOverride: z
+      .boolean()
+      .optional()
+      .describe(
+        "Let a commit with the trailer `Lockstep-Override-Window` begin anyway. Off if not set.",
+      ),
   }),
   50,
   "at most fifty windows",

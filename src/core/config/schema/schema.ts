@@ -1,26 +1,9 @@
 import { z } from "zod";
 import { REFERENCE_FORMATS } from "../../catalogue/schema/integration.ts";
-import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { MODES } from "../../model/base/mode.ts";
 import { type Checked, invalid } from "../values/checked.ts";
-import { DEFAULTS } from "../values/defaults.ts";
 import { checkDuration } from "../values/duration.ts";
-import {
-  checkForgeApi,
-  checkForgeLabel,
-  checkForgeRepository,
-  FORGES,
-} from "../values/forge-address.ts";
-import {
-  checkBranch,
-  checkCommit,
-  checkEmail,
-  checkPersonName,
-  checkSemverRange,
-  checkSourceUrl,
-  checkTag,
-  checkTrailer,
-} from "../values/git.ts";
+import { checkBranch } from "../values/git.ts";
 import {
   checkDottedPath,
   checkExpression,
@@ -29,26 +12,32 @@ import {
 } from "../values/rules.ts";
 import { checkSchedule } from "../values/schedule.ts";
 import { checkFieldPattern, STRING_CHECKS } from "../values/text.ts";
-import { directoryConfig, namespaceMetadataConfig, projectConfig } from "./argocd.ts";
-import { chartConfig } from "./chart.ts";
+import { agentConfig, clusterConfig } from "./agent.ts";
+import { namespaceMetadataConfig, projectConfig } from "./argocd.ts";
 import { childrenConfig } from "./children.ts";
-import { boundedList, section, text, wholeNumber } from "./fields.ts";
+import { section, text, wholeNumber } from "./fields.ts";
 import { celConfig, healthChecksConfig } from "./health-checks.ts";
 import { ignoreConfig } from "./ignore.ts";
 import { autoscalerConfig, endpointConfig, recreateConfig } from "./integrations.ts";
 import { kustomizeConfig } from "./kustomize.ts";
 import { receiverConfig } from "./notifications.ts";
-import { commonMetadataConfig, helmRenderKeys } from "./render.ts";
+import { commonMetadataConfig, helmConfig } from "./render.ts";
+import { previewsConfig, reportsConfig } from "./reports.ts";
 import { onFailureConfig, windowsConfig } from "./rollouts.ts";
-import { artifactConfig, checkRevision, secretRefConfig, secretRefKeys } from "./sources.ts";
+import { secretRefConfig, sourceConfig } from "./sources.ts";
 import { substituteConfig } from "./substitution.ts";
-import { valuesFromConfig } from "./values-from.ts";
 
 const serviceAccountConfig = text(checkServiceAccount);
 
 const allowConfig = section({
-  namespaces: z.array(text(STRING_CHECKS.label)).default([]),
-  kinds: z.array(text(STRING_CHECKS.kind)).default([]),
+  namespaces: z
+    .array(text(STRING_CHECKS.label))
+    .default([])
+    .describe("The namespaces that the stack may use. Empty allows all."),
+  kinds: z
+    .array(text(STRING_CHECKS.kind))
+    .default([])
+    .describe("The kinds that the stack may write. Empty allows all."),
   projects: z.array(projectConfig).optional(),
 });
 
@@ -64,131 +53,47 @@ function checkServiceAccount(rawValue: string): Checked<{ namespace?: string; na
   return { ok: true, value: namespace === undefined ? { name } : { namespace, name } };
 }
 
-/**
- * Allows dots and up to 253 characters, so that the name of any Argo CD Application passes as the
- * default release name. Helm enforces its own, shorter limit.
- */
-function checkReleaseName(value: string): Checked<string> {
-  const isValid =
-    value.length <= 253 && value.split(".").every((each) => STRING_CHECKS.label(each).ok);
-  return isValid ? { ok: true, value } : STRING_CHECKS.label(value);
-}
-
-const HOUR_MS = 3_600_000;
-
 const dnsLabel = text(STRING_CHECKS.label);
 const plainString = text(STRING_CHECKS.plain);
 const kind = text(STRING_CHECKS.kind);
 const pathPattern = text(STRING_CHECKS.pathPattern);
-const listen = text(STRING_CHECKS.listen);
-const loopbackListen = text(STRING_CHECKS.loopbackListen);
 const mode = z.enum(MODES);
-/** Whether dependents are held while their target's version is unknown. */
 const unknownVersion = z.enum(["hold", "allow"]).default("hold");
 
-const cluster = section({
-  name: dnsLabel,
-  connect: z.enum(["embedded", "in-cluster", "kubeconfig"]),
-  kubeconfig: plainString.optional(),
-  context: plainString.optional(),
-  labels: z.record(z.string(), z.string()).optional(),
-  annotations: z.record(z.string(), z.string()).optional(),
-  embedded: section({
-    listen: loopbackListen.default({ host: "127.0.0.1", port: 0 }),
-    podStart: text(checkDuration("0s", "1h")).default(1600),
-  }).prefault({}),
-});
-
-const webhooks = section({
-  listen: listen.default(DEFAULTS.webhooks),
-  secretFile: plainString.optional(),
-  secretEnv: plainString.optional(),
-});
-
-const agent = section({
-  name: dnsLabel.default("lockstep"),
-  renamedFrom: z.array(plainString).default([]),
-  namespace: dnsLabel.default("lockstep-system"),
-  workDir: plainString.default(".lockstep"),
-  /** The listen address of the status page. */
-  page: listen.default(DEFAULTS.page),
-  probes: listen.default(DEFAULTS.probes),
-  /** The listener for webhooks from a forge. */
-  hooks: webhooks.optional(),
-  concurrency: wholeNumber({ min: 1, max: 256 }).default(16),
-});
-
-const credentials = section({
-  host: text(STRING_CHECKS.externalHost),
-  username: plainString.optional(),
-  tokenFile: plainString.optional(),
-  tokenEnv: plainString.optional(),
-  caFile: plainString.optional(),
-}).refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
-  message: "has both tokenFile and tokenEnv",
-  params: { expected: "only one of them" },
-});
-
-const helm = section({
-  chart: chartConfig.optional(),
-  versionSuffix: z.enum(["digest", "commit"]).optional(),
-  releaseName: text(checkReleaseName).optional(),
-  storageNamespace: dnsLabel.optional(),
-  valuesFiles: z.array(plainString).default([]),
-  values: z.record(z.string(), z.json()).default({}),
-  valuesFrom: valuesFromConfig.optional(),
-  skipCrds: z.boolean().optional(),
-  takeOverCrds: z.boolean().optional(),
-  wait: z.boolean().default(true),
-  ...helmRenderKeys,
-});
-
-const source = section({
-  url: text(checkSourceUrl),
-  branch: text(checkBranch).default(DEFAULTS.sourceBranch),
-  tag: text(checkTag).optional(),
-  semver: text(checkSemverRange).optional(),
-  commit: text(checkCommit).optional(),
-  revision: text(checkRevision).optional(),
-  artifact: artifactConfig.optional(),
-  ...secretRefKeys,
-  /** Further rules in the format of `.sourceignore`. */
-  ignore: z.string().optional(),
-  path: text(STRING_CHECKS.folder).default(DEFAULTS.sourcePath),
-  /** Skips the files that Flux or Argo CD would skip. */
-  conventions: z.enum(CONVENTIONS).optional(),
-  directory: directoryConfig.optional(),
-  username: plainString.optional(),
-  tokenFile: plainString.optional(),
-  tokenEnv: plainString.optional(),
-  caFile: plainString.optional(),
-  mirror: z.boolean().optional(),
-  githubApp: section({
-    appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }),
-    privateKeyFile: plainString,
-  }).optional(),
-  sshKeyFile: plainString.optional(),
-  knownHostsFile: plainString.optional(),
-  verify: section({ keysFile: plainString }).optional(),
-  allowHosts: z.array(text(STRING_CHECKS.hostPattern)).default([]),
-  credentials: z.array(credentials).default([]),
-});
-
 const association = section({
-  kind: text(STRING_CHECKS.kindPattern),
-  field: text(STRING_CHECKS.field),
-  target: kind,
-  gate: text(STRING_CHECKS.gate).default("lockstep"),
-  compare: z.enum(["full", "minor"]).default("full"),
-  /** Shows the dependency without waiting for it. */
-  informational: z.boolean().default(false),
-  optional: z.boolean().optional(),
-  /** The format of the reference in `field`, such as `labels` or `ObjectSelector`. */
-  selector: z.enum(REFERENCE_FORMATS).optional(),
-  unknownVersion,
-  /** Where the target's running version is read: from its status, or from its pods. */
-  trust: z.enum(["status", "pods"]).default("status"),
-  enabled: z.boolean().default(true),
+  kind: text(STRING_CHECKS.kindPattern).describe(
+    "Kind or kind pattern of the dependent. Replaces a built-in association with the same kind and field.",
+  ),
+  field: text(STRING_CHECKS.field).describe(
+    "Field with the target's name, or with an object of `name` and `namespace`.",
+  ),
+  target: kind.describe("Kind of the target, unless the reference has a `kind`."),
+  gate: text(STRING_CHECKS.gate)
+    .default("lockstep")
+    .describe("`lockstep`, `rolled-out`, `ready`, `exists` or a semver range."),
+  compare: z
+    .enum(["full", "minor"])
+    .default("full")
+    .describe("`minor` compares only major and minor versions."),
+  informational: z.boolean().default(false).describe("Show the dependency without waiting for it."),
+  optional: z
+    .boolean()
+    .optional()
+    .describe(
+      "If true, applies only to targets in the same stack, and is dropped if it forms a cycle.",
+    ),
+  selector: z
+    .enum(REFERENCE_FORMATS)
+    .optional()
+    .describe(
+      "`labels` or `labelsInAllNamespaces` if the field is a label selector. A type name from the catalogue, such as `ObjectSelector`, sets its fields.",
+    ),
+  unknownVersion: unknownVersion.describe("`hold` or `allow`, for this association."),
+  trust: z
+    .enum(["status", "pods"])
+    .default("status")
+    .describe("`status`, or `pods` to trust the pods' version when `status.version` lags."),
+  enabled: z.boolean().default(true).describe("Set to false to disable a built-in association."),
 }).refine((entry) => !entry.enabled || entry.gate !== "lockstep" || !entry.kind.includes("*"), {
   // Before a downgrade, Lockstep lists the dependents of each `lockstep` gate (a version gate), and
   // a kind pattern cannot be listed.
@@ -197,22 +102,61 @@ const association = section({
 });
 
 const health = section({
-  kind: text(STRING_CHECKS.kindPattern),
-  ready: text(checkExpression).optional(),
-  progressing: text(checkExpression).optional(),
-  failed: text(checkExpression).optional(),
+  kind: text(STRING_CHECKS.kindPattern).describe(
+    "Kind that the rule applies to, or a pattern: `*.group` or `Kind.*.group`.",
+  ),
+  ready: text(checkExpression)
+    .optional()
+    .describe("Expression that is true when the object is ready."),
+  progressing: text(checkExpression)
+    .optional()
+    .describe("Expression that is true during a rollout, whatever `ready` says."),
+  failed: text(checkExpression)
+    .optional()
+    .describe("Expression that is true when the object has failed."),
   cel: celConfig.optional(),
-  observedGeneration: z.enum(["required", "optional", "ignored"]).optional(),
-  workloads: z.enum(["required", "ignored"]).optional(),
+  observedGeneration: z
+    .enum(["required", "optional", "ignored"])
+    .optional()
+    .describe(
+      "`required`, `optional` or `ignored`. By default, required if the CRD has `status.observedGeneration`.",
+    ),
+  workloads: z
+    .enum(["required", "ignored"])
+    .optional()
+    .describe(
+      "`required` or `ignored`. By default, a custom resource is ready only when the pods that it runs are.",
+    ),
   version: section({
-    declared: text(checkFieldPath),
-    running: text(checkFieldPath).optional(),
-    container: plainString.optional(),
-    podLabel: text(STRING_CHECKS.skipLabel).optional(),
-    podField: text(checkFieldPath).optional(),
-    replicas: text(checkFieldPath).optional(),
-    runningReplicas: z.array(text(checkFieldPath)).optional(),
-    unless: text(checkExpression).optional(),
+    declared: text(checkFieldPath).describe("Field to use instead of `spec.version`."),
+    running: text(checkFieldPath)
+      .optional()
+      .describe("Field with the running version. If omitted, it is read from the resource's pods."),
+    container: plainString
+      .optional()
+      .describe("Container whose image tag is a pod's version. Pods without it are ignored."),
+    podLabel: text(STRING_CHECKS.skipLabel)
+      .optional()
+      .describe(
+        "Pod label whose value is the resource's name. If omitted, owner references are followed.",
+      ),
+    podField: text(checkFieldPath)
+      .optional()
+      .describe("Field of a pod that holds its version, if the image tag does not."),
+    replicas: text(checkFieldPath)
+      .optional()
+      .describe(
+        "Field to use instead of `spec.replicas`. At zero, the declared version counts as running.",
+      ),
+    runningReplicas: z
+      .array(text(checkFieldPath))
+      .optional()
+      .describe("Status fields that count what still runs, if not `status.replicas`."),
+    unless: text(checkExpression)
+      .optional()
+      .describe(
+        "Expression that is true when the version fields cannot be trusted. The object then has no version.",
+      ),
   }).optional(),
 });
 
@@ -220,148 +164,252 @@ const ownership = section({
   allow: z
     .array(
       section({
-        manager: text(checkManagerPattern),
-        operation: z.enum(["Apply", "Update"]).optional(),
-        kinds: z.array(kind).default([]),
-        paths: z.array(pathPattern).default([]),
-        addsOnly: z.boolean().optional(),
-        annotation: plainString.optional(),
-        /** The rule applies only while the manager owns this annotation. */
-        marker: plainString.optional(),
-        reason: plainString.optional(),
+        manager: text(checkManagerPattern).describe(
+          "Field manager to allow: a name, `prefix*` or `/regular expression/`.",
+        ),
+        operation: z
+          .enum(["Apply", "Update"])
+          .optional()
+          .describe("`Apply` or `Update`. If unset, both."),
+        kinds: z.array(kind).default([]).describe("Kinds that it may change. Empty means all."),
+        paths: z
+          .array(pathPattern)
+          .default([])
+          .describe("Paths that it may change. Empty means all."),
+        addsOnly: z
+          .boolean()
+          .optional()
+          .describe("If `true`, it may add fields, but not change values that Git sets."),
+        annotation: plainString
+          .optional()
+          .describe("Limits the rule to objects that have this annotation in Git."),
+        marker: plainString
+          .optional()
+          .describe("Applies the rule only while the manager owns this live annotation."),
+        reason: plainString.optional().describe("Shown by `lockstep blame`."),
       }),
     )
     .default([]),
   autoscalers: z.array(autoscalerConfig).optional(),
-  revert: z.array(pathPattern).default([]),
-  strict: z.boolean().default(false),
+  revert: z
+    .array(pathPattern)
+    .default([])
+    .describe("Paths to revert that are left alone by default."),
+  strict: z.boolean().default(false).describe("Also revert what operators add."),
 });
 
 const prune = section({
-  enabled: z.boolean().default(true),
+  enabled: z.boolean().default(true).describe("Delete objects that are removed from Git."),
   limit: section({
-    objects: wholeNumber({ min: 0, max: 100_000 }).default(10),
-    percent: wholeNumber({ min: 0, max: 100 }).default(20),
+    objects: wholeNumber({ min: 0, max: 100_000 })
+      .default(10)
+      .describe("A prune above both this count and `percent` needs confirmation."),
+    percent: wholeNumber({ min: 0, max: 100 })
+      .default(20)
+      .describe("A prune above both this share of the stack and `objects` needs confirmation."),
   }).prefault({}),
-  allowKinds: z.array(kind).default([]),
-  /** The deprecated name of `allowKinds`: protected kinds that may be pruned. */
-  protected: z.array(kind).default([]),
+  allowKinds: z
+    .array(kind)
+    .default([])
+    .describe("Normally protected kinds that Lockstep may delete."),
+  protected: z
+    .array(kind)
+    .default([])
+    .describe("Deprecated alias of `allowKinds`: it removes protection. Setting both is an error."),
 });
 
 const external = section({
   endpoints: z.array(endpointConfig).optional(),
-  allow: z.array(text(STRING_CHECKS.externalHost)).default([]),
-  poll: text(checkDuration("1s", "1h")).default(30_000),
+  allow: z
+    .array(text(STRING_CHECKS.externalHost))
+    .default([])
+    .describe("External hosts that may be polled for a version, as `host` or `host:port`."),
+  poll: text(checkDuration("1s", "1h"))
+    .prefault("30s")
+    .describe("Polling interval while an object waits, 1s to 1h."),
 });
 
 const fights = section({
-  budget: wholeNumber({ min: 1, max: 100 }).default(5),
-  window: text(checkDuration("1s", "24h")).default(600_000),
-  /** Whether reverts slow down or stop after `budget` reverts within one `window`. */
-  onBudget: z.enum(["slow", "stop"]).default("slow"),
+  budget: wholeNumber({ min: 1, max: 100 })
+    .default(5)
+    .describe("Reverts per path and window, 1 to 100. An object gets four times as many."),
+  window: text(checkDuration("1s", "24h"))
+    .prefault("10m")
+    .describe("Window of the revert and restart budgets, 1s to 24h."),
+  onBudget: z
+    .enum(["slow", "stop"])
+    .default("slow")
+    .describe("Whether reverts `slow` down or `stop` over budget."),
 });
 
 const secrets = section({
-  watch: z.enum(["labelled", "all", "off"]).default("labelled"),
-  window: text(checkDuration("0s", "1h")).default(5_000),
-  imagePullSecrets: z.boolean().default(false),
-  /** How many workloads may restart at the same time. */
-  rollAtOnce: wholeNumber({ min: 1, max: 1_000 }).default(3),
-  /** How often a workload may restart within `fights.window` before its restarts slow down. */
-  budget: wholeNumber({ min: 1, max: 100 }).default(10),
-  duringRollout: z.enum(["restart", "wait"]).default("restart"),
-  templates: z.array(section({ kind, path: text(checkDottedPath) })).default([]),
+  watch: z
+    .enum(["labelled", "all", "off"])
+    .default("labelled")
+    .describe("Which referenced Secrets and ConfigMaps restart pods: `labelled`, `all` or `off`."),
+  window: text(checkDuration("0s", "1h"))
+    .prefault("5s")
+    .describe("Changes within this time cause one restart, 0s to 1h."),
+  imagePullSecrets: z.boolean().default(false).describe("Also watch image pull Secrets."),
+  rollAtOnce: wholeNumber({ min: 1, max: 1_000 })
+    .default(3)
+    .describe("Workloads that restart at the same time, 1 to 1,000."),
+  budget: wholeNumber({ min: 1, max: 100 })
+    .default(10)
+    .describe(
+      "Restarts per workload, referenced object and `fights.window` before they slow down, 1 to 100. A workload gets four times as many in total.",
+    ),
+  duringRollout: z
+    .enum(["restart", "wait"])
+    .default("restart")
+    .describe("`wait` delays a restart until the running rollout finishes or stalls."),
+  templates: z
+    .array(
+      section({
+        kind: kind.describe("Custom kind to restart. One entry per kind."),
+        path: text(checkDottedPath).describe("Field that holds its pod template."),
+      }),
+    )
+    .default([]),
   references: z
     .array(
       section({
-        kinds: z.array(text(STRING_CHECKS.kindPattern)),
-        secrets: z.array(text(checkFieldPattern)).default([]),
-        configMaps: z.array(text(checkFieldPattern)).default([]),
-        namespace: dnsLabel.optional(),
-        annotation: plainString.optional(),
-        uidLabel: z.boolean().default(true),
-        enabled: z.boolean().default(true),
+        kinds: z
+          .array(text(STRING_CHECKS.kindPattern))
+          .describe(
+            "Kinds or kind patterns that name Secrets or ConfigMaps outside a pod template.",
+          ),
+        secrets: z
+          .array(text(checkFieldPattern))
+          .default([])
+          .describe("Patterns of the fields that name a Secret."),
+        configMaps: z
+          .array(text(checkFieldPattern))
+          .default([])
+          .describe("Patterns of the fields that name a ConfigMap."),
+        namespace: dnsLabel
+          .optional()
+          .describe("Namespace of references that give none, if not the resource's own."),
+        annotation: plainString
+          .optional()
+          .describe(
+            "Counts only Secrets and ConfigMaps with this annotation, without a uid label.",
+          ),
+        uidLabel: z
+          .boolean()
+          .default(true)
+          .describe("Set to false if the operator copies labels to its pod templates."),
+        enabled: z
+          .boolean()
+          .default(true)
+          .describe("Set to false to disable built-in references with the same kind and pattern."),
       }),
     )
     .default([]),
 });
 
-const forgeKeys = {
-  forge: z.enum(FORGES).optional(),
-  api: text(checkForgeApi).optional(),
-  repository: text(checkForgeRepository).optional(),
-  tokenFile: plainString.optional(),
-  tokenEnv: plainString.optional(),
-  caFile: plainString.optional(),
-};
-
-const pullRequest = section({
-  ...forgeKeys,
-  /** Also proposes changes to RBAC and admission webhooks. */
-  includeRights: z.boolean().default(false),
-  labels: boundedList(text(checkForgeLabel), 10, "at most ten labels").default([]),
-});
-
-const reports = section({
-  path: text(STRING_CHECKS.reportFolder).default(DEFAULTS.reportPath),
-  branch: text(STRING_CHECKS.branchPattern).default(DEFAULTS.reportBranch),
-  every: text(checkDuration("1s", "168h")).default(300_000),
-  /** How long a reverted change stays in the pull request. */
-  offer: text(checkDuration("1s", "576h")).default(168 * HOUR_MS),
-  /** Additional field managers whose changes count as manual edits by people. */
-  people: z.array(text(checkManagerPattern)).default([]),
-  /** Whether every rollout is recorded on the report branch. */
-  history: z.boolean().optional(),
-  /** Whether drift reports show field values. */
-  values: z.boolean().default(true),
-  author: section({ name: text(checkPersonName), email: text(checkEmail) }).optional(),
-  trailers: boundedList(text(checkTrailer), 20, "at most twenty trailers").default([]),
-  signingKeyFile: plainString.optional(),
-  pullRequest: pullRequest.optional(),
-});
-
 const promote = section({
-  branch: text(checkBranch),
-  after: text(checkDuration("0s", "168h")).default(0),
-  pullRequest: z.boolean().default(false),
+  branch: text(checkBranch).describe("Branch that healthy commits are promoted to."),
+  after: text(checkDuration("0s", "168h"))
+    .prefault("0s")
+    .describe("Time for which a commit must stay healthy, 0s to 168h."),
+  pullRequest: z
+    .boolean()
+    .default(false)
+    .describe("Open a pull request instead of pushing. Needs `reports.pullRequest`."),
 });
 
 const stack = section({
-  name: text(STRING_CHECKS.stackName),
-  renamedFrom: z.array(text(STRING_CHECKS.stackName)).default([]),
-  source,
-  namespace: dnsLabel.default("default"),
-  createNamespace: z.boolean().optional(),
+  name: text(STRING_CHECKS.stackName).describe("Up to 40 lower-case letters, digits and hyphens."),
+  renamedFrom: z
+    .array(text(STRING_CHECKS.stackName))
+    .default([])
+    .describe(
+      "Earlier names, not used by another stack. Their objects move to this stack, or are pruned if Git lacks them.",
+    ),
+  source: sourceConfig,
+  namespace: dnsLabel.default("default").describe("Namespace for objects that specify none."),
+  createNamespace: z
+    .boolean()
+    .optional()
+    .describe("If true, creates that namespace if it is missing."),
   namespaceMetadata: namespaceMetadataConfig.optional(),
-  helm: helm.prefault({}),
+  helm: helmConfig.prefault({}),
   kustomize: kustomizeConfig.optional(),
   commonMetadata: commonMetadataConfig.optional(),
   decryption: section({
-    ageKeyFile: plainString.optional(),
-    secretRef: secretRefConfig.optional(),
+    ageKeyFile: plainString
+      .optional()
+      .describe(
+        "File with the age private keys for SOPS. For a cloud KMS, write `decryption: {}` instead.",
+      ),
+    secretRef: secretRefConfig
+      .optional()
+      .describe("Secret with age private keys in entries named `*.agekey`."),
   }).optional(),
   substitute: substituteConfig.optional(),
-  serviceAccount: serviceAccountConfig.optional(),
+  serviceAccount: serviceAccountConfig
+    .optional()
+    .describe("`name` or `namespace/name` of the account to impersonate."),
   allow: allowConfig.optional(),
-  allowSkip: z.boolean().default(true),
-  schedule: text(checkSchedule).default("*/1 * * * *"),
-  mode: mode.default("enforce"),
-  modes: z.array(section({ kind, mode })).default([]),
+  allowSkip: z
+    .boolean()
+    .default(true)
+    .describe("Honour the skip label on live objects. If false, the label is reported as denied."),
+  schedule: text(checkSchedule)
+    .default("*/1 * * * *")
+    .describe(
+      "Cron schedule for polling a remote repository; six fields start with seconds. Local repositories and the cluster are also watched.",
+    ),
+  mode: mode.default("enforce").describe("Mode: `enforce`, `observe`, `create-only` or `off`."),
+  modes: z
+    .array(
+      section({
+        kind: kind.describe("Kind with its own mode. One entry per kind."),
+        mode: mode.describe("Mode for that kind."),
+      }),
+    )
+    .default([]),
   apply: section({
-    preflight: z.boolean().default(true),
+    preflight: z
+      .boolean()
+      .default(true)
+      .describe("Dry-run each changed object before the first write of a revision."),
     neverRecreate: z.array(recreateConfig).optional(),
-    force: z.boolean().optional(),
-    selfHeal: z.boolean().optional(),
-    manual: z.boolean().optional(),
+    force: z
+      .boolean()
+      .optional()
+      .describe(
+        "If `true`, recreate an object whose immutable field changes, unless it holds data.",
+      ),
+    selfHeal: z.boolean().optional().describe("If `false`, report drift without reverting it."),
+    manual: z
+      .boolean()
+      .optional()
+      .describe("If `true`, only `lockstep sync --stack` writes to the stack and its children."),
   }).prefault({}),
   gates: section({
-    progressDeadline: text(checkDuration("1s", "168h")).default(600_000),
-    unknownVersion,
+    progressDeadline: text(checkDuration("1s", "168h"))
+      .prefault("10m")
+      .describe("Time without progress before an object is `Stalled`, 1s to 168h."),
+    unknownVersion: unknownVersion.describe(
+      "`hold` or `allow` dependents when a target's version is unknown.",
+    ),
     healthChecks: healthChecksConfig.optional(),
   }).prefault({}),
-  dependsOn: z.array(text(STRING_CHECKS.stackName)).optional(),
+  dependsOn: z
+    .array(text(STRING_CHECKS.stackName))
+    .optional()
+    .describe("Stacks that roll out first."),
   children: childrenConfig.optional(),
-  applicationSet: section({ namespace: dnsLabel, spec: z.record(z.string(), z.json()) }).optional(),
+  applicationSet: section({
+    namespace: dnsLabel.describe("Namespace of its Applications."),
+    spec: z
+      .record(z.string(), z.json())
+      .describe(
+        "An ApplicationSet's `spec`, which yields up to 2,000 children in 2 minutes. No manifests are read.",
+      ),
+  }).optional(),
   promote: promote.optional(),
   onFailure: onFailureConfig.optional(),
   windows: windowsConfig.optional(),
@@ -372,21 +420,20 @@ const stack = section({
   ownership: ownership.prefault({}),
   ignore: z.array(ignoreConfig).default([]),
   fights: fights.prefault({}),
-  skipLabels: z.array(text(STRING_CHECKS.skipLabel)).default([]),
+  skipLabels: z
+    .array(text(STRING_CHECKS.skipLabel))
+    .default([])
+    .describe("More label keys that act like `lockstep.dev/skip-reconciliation`."),
   secrets: secrets.prefault({}),
-  reports: reports.prefault({}),
-  previews: section({
-    enabled: z.boolean().default(false),
-    commitStatus: z.boolean().default(true),
-    ...forgeKeys,
-  }).optional(),
+  reports: reportsConfig.prefault({}),
+  previews: previewsConfig.optional(),
   notifications: z.array(receiverConfig).optional(),
 });
 
-/** The schema of the configuration file: every key, its validation and its default. */
+/** The schema of the configuration file: every key, its validation, default and description. */
 export const configFileSchema = section({
-  cluster,
-  agent: agent.prefault({}),
+  cluster: clusterConfig,
+  agent: agentConfig.prefault({}),
   stacks: z.array(stack).refine((stacks) => stacks.length > 0, {
     message: "is empty",
     params: { expected: "at least one stack" },

@@ -1,34 +1,123 @@
 import { z } from "zod";
+import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { DIGEST, OCI_TAG, parseVersionRange } from "../../manifests/render/published-chart.ts";
 import { type Checked, invalid } from "../values/checked.ts";
-import { checkBranch } from "../values/git.ts";
+import { DEFAULTS } from "../values/defaults.ts";
+import {
+  checkBranch,
+  checkCommit,
+  checkSemverRange,
+  checkSourceUrl,
+  checkTag,
+} from "../values/git.ts";
 import { checkExternalHost } from "../values/network.ts";
 import { STRING_CHECKS } from "../values/text.ts";
-import { section, text } from "./fields.ts";
+import { directoryConfig } from "./argocd.ts";
+import { section, text, wholeNumber } from "./fields.ts";
+
+const plainString = text(STRING_CHECKS.plain);
 
 export const secretRefConfig = section({
-  name: text(checkSecretName),
-  namespace: text(STRING_CHECKS.label),
+  name: text(checkSecretName).describe("Name of the Secret."),
+  namespace: text(STRING_CHECKS.label).describe("Its namespace."),
 });
 
 /** The Secrets with a server's credentials and certificates. */
 export const secretRefKeys = {
-  secretRef: secretRefConfig.optional(),
-  certSecretRef: secretRefConfig.optional(),
+  secretRef: secretRefConfig
+    .optional()
+    .describe("Secret with the credentials for the repository or registry."),
+  certSecretRef: secretRefConfig
+    .optional()
+    .describe("Secret with `ca.crt`, or `tls.crt` and `tls.key`."),
 };
 
 /** `stacks[].source.artifact`. */
-export const artifactConfig = section({
-  url: text(checkArtifactUrl),
-  tag: text(checkArtifactTag).optional(),
-  semver: text(checkRange).optional(),
-  digest: text(checkDigest).optional(),
-  mediaType: text(STRING_CHECKS.plain).optional(),
-  insecure: z.boolean().optional(),
+const artifactConfig = section({
+  url: text(checkArtifactUrl).describe("`oci://` URL of an artifact to sync instead."),
+  tag: text(checkArtifactTag)
+    .optional()
+    .describe("Tag of the artifact. Without `tag`, `semver` and `digest`, `latest`."),
+  semver: text(checkRange).optional().describe("Sync the highest tag in this range."),
+  digest: text(checkDigest).optional().describe("Digest of its manifest."),
+  mediaType: text(STRING_CHECKS.plain)
+    .optional()
+    .describe("Type of the layer to read. If unset, the first layer."),
+  insecure: z.boolean().optional().describe("Set to `true` for a registry on plain HTTP."),
   ...secretRefKeys,
 }).refine(({ tag, semver, digest }) => [tag, semver, digest].filter(Boolean).length <= 1, {
   message: "has more than one of tag, semver and digest",
   params: { expected: "only one of them" },
+});
+
+const credentials = section({
+  host: text(STRING_CHECKS.externalHost).describe("Allowed host that these credentials are for."),
+  username: plainString.optional().describe("User name for that host."),
+  tokenFile: plainString.optional().describe("File with the password or token."),
+  tokenEnv: plainString.optional().describe("Environment variable with the password or token."),
+  caFile: plainString.optional().describe("PEM file of that host's private CA."),
+}).refine(({ tokenFile, tokenEnv }) => tokenFile === undefined || tokenEnv === undefined, {
+  message: "has both tokenFile and tokenEnv",
+  params: { expected: "only one of them" },
+});
+
+/** `stacks[].source`. */
+export const sourceConfig = section({
+  url: text(checkSourceUrl).describe(
+    "HTTPS or SSH URL, or a local repository, bare or not. Plain HTTP works only on loopback.",
+  ),
+  branch: text(checkBranch).default(DEFAULTS.sourceBranch).describe("Branch to sync."),
+  tag: text(checkTag).optional().describe("Tag to sync instead of a branch."),
+  semver: text(checkSemverRange).optional().describe("Sync the highest tag in this semver range."),
+  commit: text(checkCommit).optional().describe("Full id of a commit to sync."),
+  revision: text(checkRevision)
+    .optional()
+    .describe("`HEAD`, a branch, a tag, a full commit id or a range, as in Argo CD."),
+  artifact: artifactConfig.optional(),
+  ...secretRefKeys,
+  ignore: z
+    .string()
+    .optional()
+    .describe(
+      "More rules in the format of `.sourceignore`, applied after its own. Implies `conventions: flux`.",
+    ),
+  path: text(STRING_CHECKS.folder)
+    .default(DEFAULTS.sourcePath)
+    .describe("Folder or single file in the repository."),
+  conventions: z
+    .enum(CONVENTIONS)
+    .optional()
+    .describe("`flux` or `argocd`: skip the files that this tool skips."),
+  directory: directoryConfig.optional(),
+  username: plainString.optional().describe("User name for HTTPS. If unset, `x-access-token`."),
+  tokenFile: plainString.optional().describe("File with the token for HTTPS."),
+  tokenEnv: plainString.optional().describe("Environment variable with the token for HTTPS."),
+  caFile: plainString.optional().describe("PEM file of a private CA."),
+  mirror: z.boolean().optional().describe("Set to `true` for a mirror that may lag."),
+  githubApp: section({
+    appId: wholeNumber({ min: 1, max: 2 ** 31 - 1 }).describe(
+      "ID of a GitHub App to use instead of a token.",
+    ),
+    privateKeyFile: plainString.describe("PEM file with the app's private key."),
+  }).optional(),
+  sshKeyFile: plainString
+    .optional()
+    .describe("Private key for SSH. If unset, the user's own SSH setup."),
+  knownHostsFile: plainString
+    .optional()
+    .describe("Trusted SSH host keys. If unset, `~/.ssh/known_hosts`."),
+  verify: section({
+    keysFile: plainString.describe(
+      "SSH or OpenPGP public keys, one of which must have signed the commit.",
+    ),
+  }).optional(),
+  allowHosts: z
+    .array(text(STRING_CHECKS.hostPattern))
+    .default([])
+    .describe(
+      'Hosts of charts and remote bases: `host`, `*.domain` or `"*"`, with optional `:port`.',
+    ),
+  credentials: z.array(credentials).default([]),
 });
 
 export function checkDigest(digest: string): Checked<string> {

@@ -6,10 +6,12 @@ import { boundedList, section, text } from "./fields.ts";
 const FROM_ENTRIES_MAX = 100;
 
 const fromEntry = section({
-  kind: z.enum(["ConfigMap", "Secret"]),
-  name: text(STRING_CHECKS.plain),
-  namespace: text(STRING_CHECKS.label).optional(),
-  optional: z.boolean().default(false),
+  kind: z
+    .enum(["ConfigMap", "Secret"])
+    .describe("`ConfigMap` or `Secret` that holds variables. Later entries win."),
+  name: text(STRING_CHECKS.plain).describe("Name of that object."),
+  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace. If unset, the stack's."),
+  optional: z.boolean().default(false).describe("Continue if the object does not exist."),
 });
 
 /**
@@ -34,12 +36,17 @@ export const substituteConfig = section({
       message: "has an invalid variable name",
       params: { expected: "letters, digits and underscores, with no digit first" },
     })
-    .default({}),
+    .default({})
+    .describe("Variables by name. They override `from`."),
   from: boundedList(
     fromEntry,
     FROM_ENTRIES_MAX,
     `at most ${FROM_ENTRIES_MAX} ConfigMaps and Secrets`,
   ).default([]),
-  /** Substitutes even if there are no variables, like Flux's `substituteStrategy: Always`. */
-  always: z.boolean().optional(),
+  always: z
+    .boolean()
+    .optional()
+    .describe(
+      "Make the child of a Flux object substitute even if it has no variables, like `substituteStrategy: Always`.",
+    ),
 });

@@ -5,19 +5,29 @@ import { boundedList, section, text } from "./fields.ts";
 const ENTRIES_MAX = 100;
 
 const entry = section({
-  kind: z.enum(["ConfigMap", "Secret"]),
-  name: text(STRING_CHECKS.plain),
-  namespace: text(STRING_CHECKS.label).optional(),
-  valuesKey: text(STRING_CHECKS.plain).optional(),
+  kind: z
+    .enum(["ConfigMap", "Secret"])
+    .describe(
+      "`ConfigMap` or `Secret` that holds values. Later entries win, and `values` overrides them.",
+    ),
+  name: text(STRING_CHECKS.plain).describe("Name of that object."),
+  namespace: text(STRING_CHECKS.label).optional().describe("Its namespace. If unset, the stack's."),
+  valuesKey: text(STRING_CHECKS.plain)
+    .optional()
+    .describe("The key that holds the values. If unset, `values.yaml`."),
   targetPath: z
     .string()
     .refine((path) => path.length <= 250 && /^(?:[\w.\\/-]|\[\d{1,5}\])+$/.test(path), {
       message: "is not a path of a value",
       params: { expected: "a path as in helm --set, such as auth.users[0].name" },
     })
-    .optional(),
-  optional: z.boolean().optional(),
-  literal: z.boolean().optional(),
+    .optional()
+    .describe("Set the key's content at this path, as `helm --set` does."),
+  optional: z.boolean().optional().describe("Continue if the object or the key does not exist."),
+  literal: z
+    .boolean()
+    .optional()
+    .describe("With `targetPath`: take the content as a string, without the syntax of `--set`."),
 });
 
 /** The schema of `stacks[].helm.valuesFrom`, which has the fields of Flux's `ValuesReference`. */

@@ -1,0 +1,74 @@
+import { z } from "zod";
+import { DEFAULTS } from "../values/defaults.ts";
+import { checkDuration } from "../values/duration.ts";
+import { STRING_CHECKS } from "../values/text.ts";
+import { section, text, wholeNumber } from "./fields.ts";
+
+const dnsLabel = text(STRING_CHECKS.label);
+const plainString = text(STRING_CHECKS.plain);
+const listen = ({ host, port }: { readonly host: string; readonly port: number }) =>
+  text(STRING_CHECKS.listen).prefault(`${host}:${port}`);
+
+/** `cluster`. */
+export const clusterConfig = section({
+  name: dnsLabel.describe("Name used in report branches and folders."),
+  connect: z
+    .enum(["embedded", "in-cluster", "kubeconfig"])
+    .describe("`kubeconfig`, `in-cluster` or `embedded`."),
+  kubeconfig: plainString
+    .optional()
+    .describe("Kubeconfig file. If unset, `$KUBECONFIG`, then `~/.kube/config`."),
+  context: plainString
+    .optional()
+    .describe("Kubeconfig context. If unset, the one that is current at startup."),
+  labels: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("Labels that the cluster generator of an ApplicationSet selects by, and passes on."),
+  annotations: z
+    .record(z.string(), z.string())
+    .optional()
+    .describe("Annotations that the cluster generator passes on."),
+  embedded: section({
+    listen: text(STRING_CHECKS.loopbackListen)
+      .prefault("127.0.0.1:0")
+      .describe("Loopback address of the embedded cluster. Port 0 picks a free port."),
+    podStart: text(checkDuration("0s", "1h"))
+      .prefault("1600ms")
+      .describe("Start-up time of a simulated pod, 0s to 1h. Other delays scale with it."),
+  }).prefault({}),
+});
+
+const webhooks = section({
+  listen: listen(DEFAULTS.webhooks).describe(
+    "Address for webhooks. Opened only if `agent.hooks` is set.",
+  ),
+  secretFile: plainString
+    .optional()
+    .describe("File with the webhook secret. Set this or `secretEnv`."),
+  secretEnv: plainString.optional().describe("Environment variable with the webhook secret."),
+});
+
+/** `agent`. */
+export const agentConfig = section({
+  name: dnsLabel.default("lockstep").describe("Field manager of all writes."),
+  renamedFrom: z
+    .array(plainString)
+    .default([])
+    .describe("Earlier agent names, whose fields are taken over."),
+  namespace: dnsLabel
+    .default("lockstep-system")
+    .describe("Namespace of the state ConfigMaps and Leases. Created if missing."),
+  workDir: plainString
+    .default(".lockstep")
+    .describe(
+      "Directory for disposable clones and caches, and for the embedded cluster's only copy of its data.",
+    ),
+  page: listen(DEFAULTS.page).describe("Address of the status page and `/status.json`."),
+  probes: listen(DEFAULTS.probes).describe("Address of `/healthz`, `/readyz` and `/metrics`."),
+  /** The listener for webhooks from a forge. */
+  hooks: webhooks.optional(),
+  concurrency: wholeNumber({ min: 1, max: 256 })
+    .default(16)
+    .describe("Concurrent API requests, 1 to 256."),
+});
