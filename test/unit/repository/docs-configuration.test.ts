@@ -5,8 +5,10 @@ import { z } from "zod";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { configFileSchema } from "../../../src/core/config/schema/schema.ts";
 import { formatJson } from "../../support/documents/format-json.ts";
-import { expectGeneratedParts, table } from "./generated-parts.ts";
+import { table, withGeneratedParts } from "./generated-parts.ts";
 import { codeBlocks, PAGES, ROOT, read } from "./manual.ts";
+
+const PAGE = "docs/reference/configuration.md";
 
 /** The tables of the reference, with their keys below `stacks[]`. The first match wins. */
 const TABLES = Object.entries({
@@ -55,8 +57,6 @@ test("every default is valid as the reference prints it", () => {
 });
 
 test("the reference is up to date (npm run docs)", async () => {
-  const tableOf = (key: string) =>
-    TABLES.find(([, keys]) => keys.test(key.replace("stacks[].", "")))?.[0];
   const parts = TABLES.map(([name]) => {
     const rows = FIELDS.filter(([key]) => tableOf(key) === name).map(([key, field]) => [
       `\`${key}\``,
@@ -65,7 +65,9 @@ test("the reference is up to date (npm run docs)", async () => {
     ]);
     return [name, table(["Key", "Default", "Description"], rows)] as const;
   });
-  await expectGeneratedParts("docs/reference/configuration.md", Object.fromEntries(parts));
+  await expect(withGeneratedParts(PAGE, Object.fromEntries(parts))).toMatchFileSnapshot(
+    join(ROOT, PAGE),
+  );
 });
 
 test("the JSON Schema is up to date (npm run docs)", async () => {
@@ -140,6 +142,10 @@ function writtenDefault(field: z.ZodType): unknown {
   return field instanceof z.ZodDefault || field instanceof z.ZodPrefault
     ? field.def.defaultValue
     : undefined;
+}
+
+function tableOf(key: string): string | undefined {
+  return TABLES.find(([, keys]) => keys.test(key.replace("stacks[].", "")))?.[0];
 }
 
 function defaultCell(field: z.ZodType): string {

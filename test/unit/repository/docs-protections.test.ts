@@ -1,6 +1,10 @@
-import { test } from "vitest";
+import { join } from "node:path";
+import { expect, test } from "vitest";
 import { PROTECTIONS } from "../../../src/core/catalogue/protections/protections.ts";
-import { expectGeneratedParts, table } from "./generated-parts.ts";
+import { table, withGeneratedParts } from "./generated-parts.ts";
+import { ROOT } from "./manual.ts";
+
+const PAGE = "docs/reference/protections.md";
 
 const EFFECTS = {
   keep: "Do not delete",
@@ -30,5 +34,5 @@ test("the protections of other tools are up to date (npm run docs)", async () =>
       `[${tool}](${source})`,
     ]),
   );
-  await expectGeneratedParts("docs/reference/protections.md", { marks });
+  await expect(withGeneratedParts(PAGE, { marks })).toMatchFileSnapshot(join(ROOT, PAGE));
 });

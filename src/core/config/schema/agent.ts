@@ -6,8 +6,10 @@ import { section, text, wholeNumber } from "./fields.ts";
 
 const dnsLabel = text(STRING_CHECKS.label);
 const plainString = text(STRING_CHECKS.plain);
-const listen = ({ host, port }: { readonly host: string; readonly port: number }) =>
-  text(STRING_CHECKS.listen).prefault(`${host}:${port}`);
+
+function listen(byDefault: { readonly host: string; readonly port: number }) {
+  return text(STRING_CHECKS.listen).prefault(`${byDefault.host}:${byDefault.port}`);
+}
 
 /** `cluster`. */
 export const clusterConfig = section({
