@@ -62,7 +62,8 @@ export function filesOf(apps: readonly App[], url: string): Record<string, strin
 }
 
 function yamlOf(...objects: readonly JsonObject[]): string {
-  const options = { aliasDuplicateObjects: false, lineWidth: 0 };
+  // Kubernetes reads YAML 1.1, in which "on" and "off" need quotes.
+  const options = { aliasDuplicateObjects: false, lineWidth: 0, version: "1.1" } as const;
   return objects.map((each) => stringify(each, options)).join("---\n");
 }
 
