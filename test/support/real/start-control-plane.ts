@@ -16,6 +16,7 @@ import {
   type ControlPlaneUser,
   planControlPlane,
 } from "./control-plane-plan.ts";
+import { KUBERNETES_RELEASE, minorOf } from "./kubernetes-version.ts";
 import { programPath } from "./programs.ts";
 import { untilReady } from "./until-ready.ts";
 import { writeKubeconfig } from "./write-kubeconfig.ts";
@@ -92,6 +93,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
       "--controllers=*,-nodeipam,-attachdetach",
       "--leader-elect=false",
       "--secure-port=0",
+      ...noInsecurePortBefore(22),
       `--service-account-private-key-file=${join(plan.folder, "service-account.key")}`,
       `--root-ca-file=${join(plan.folder, "ca.pem")}`,
       "--kube-api-qps=1000",
@@ -105,6 +107,7 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
     `--kubeconfig=${await kubeconfigOf("scheduler", plan)}`,
     "--leader-elect=false",
     "--bind-address=127.0.0.1",
+    ...noInsecurePortBefore(23),
     `--secure-port=${plan.schedulerPort}`,
     `--cert-dir=${join(plan.folder, "scheduler-certificates")}`,
     "--kube-api-qps=1000",
@@ -118,6 +121,11 @@ async function startControllers(plan: ControlPlanePlan, programs: ChildPrograms)
     `--config=${join(import.meta.dirname, "stages", "pod.yaml")}`,
   ]);
   await untilPodsCanRun(plan, manager);
+}
+
+/** Old versions listen on a fixed port on every interface, so a second control plane would not start. */
+function noInsecurePortBefore(minor: number): readonly string[] {
+  return minorOf(KUBERNETES_RELEASE) < minor ? ["--port=0"] : [];
 }
 
 async function kubeconfigOf(program: ControlPlaneUser, plan: ControlPlanePlan): Promise<string> {
