@@ -27,6 +27,8 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
       /([?&;](?:access_token|private_token|token|password|passwd|secret|client_secret|api_?key|signature|sig|x-amz-signature)=)[^\s&#"'<>]+/gi,
     replacement: `$1${MASK}`,
   },
+  // An installation token of a GitHub App, in the format `ghs_<app id>_<JWT>`.
+  { pattern: /\bghs_[\w-]{16,}(?:\.[\w-]+){0,2}/g, replacement: MASK },
   {
     pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[A-Za-z0-9_-]{16,}/g,
     replacement: MASK,

@@ -114,6 +114,7 @@ describe("credentials in a text", () => {
     ["Basic Ym90OnBhc3M=", "Basic (credentials)"],
     ["/x?access_token=abc&y=1", "/x?access_token=(credentials)&y=1"],
     ["ghp_0123456789abcdefABCDEF", "(credentials)"],
+    ["ghs_7_eyJhbGciOiJFUzI1NiJ9.eyJpc3MiOiJnaXRodWIifQ.c2ln-bmF0_dXJl", "(credentials)"],
     ["eyJhbGciOiJI.eyJzdWIiOiIx.c2ln", "(credentials)"],
     ["-----BEGIN RSA PRIVATE KEY-----\nMIIE\n-----END RSA PRIVATE KEY-----", "(credentials)"],
     ["-----BEGIN PRIVATE KEY-----\nMIIE", "(credentials)"],
