@@ -28,6 +28,7 @@ export function createGiteaForge(
     // the text of a commit status.
     limits: { title: 255, body: 262_144, description: 255 },
     filePathPrefix: "src/branch",
+    pageSizeParameter: "limit",
     find: async (criteria, parse) => await findPullRequest({ http, root, parse }, criteria),
     chooseLabels: async (names, action) => {
       const labelIds = await readLabelIdsByName(http, root, action);

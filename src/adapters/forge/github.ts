@@ -28,6 +28,7 @@ export function createGitHubForge(
     api: target.api,
     root,
     filePathPrefix: "blob",
+    pageSizeParameter: "per_page",
     // In characters. `description` is the text of a commit status.
     limits: { title: 256, body: 65_536, description: 140 },
     async find(criteria, parse) {

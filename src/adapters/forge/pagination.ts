@@ -24,7 +24,7 @@ const PAGES_MAX = 20;
 export const PULL_REQUESTS_PER_PAGE = 30;
 
 /** The page size in a query string: `per_page` at GitHub and GitLab, and `limit` at Gitea. */
-const PAGE_SIZE = /(?<=[?&](?:per_page|limit)=)\d+/g;
+const PAGE_SIZE = /(?<=[?&](?:per_page|limit)=)\d+/;
 
 /** Yields the pages of a list. A page that is too large is read as several smaller ones. */
 export async function* readPages(
@@ -36,7 +36,7 @@ export async function* readPages(
   let offset = 0;
   while (offset < preferredSize * PAGES_MAX) {
     const page = offset / size + 1;
-    const pagePath = `${path.replaceAll(PAGE_SIZE, String(size))}&page=${page}`;
+    const pagePath = `${path.replace(PAGE_SIZE, String(size))}&page=${page}`;
     const request = { method: "GET", path: pagePath, action, isConditional: true } as const;
     const response =
       size === 1 ? await http.send(request) : await sendUnlessTooLarge(http, request);

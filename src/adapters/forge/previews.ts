@@ -16,12 +16,6 @@ import { escapeQuickActions } from "./gitlab.ts";
 import { findHeadPipeline } from "./gitlab-pipeline.ts";
 import { readPages } from "./pagination.ts";
 
-/**
- * The page size as a query string. Forges name the parameter differently, and each ignores the
- * other name.
- */
-const PAGE_SIZE_QUERY = "per_page=100&limit=100";
-
 /** The most open pull requests that are listed. */
 const PULL_REQUESTS_MAX = 600;
 
@@ -36,18 +30,23 @@ export class PreviewApi implements PreviewForge {
   readonly #http: ForgeClient;
   readonly #forge: PullRequestConfig["forge"];
   readonly #repositoryPath: string;
+  readonly #pageSizeQuery: string;
+  /** The id of the GitHub App that our token belongs to, if any. */
+  readonly #appId: number | undefined;
   readonly #statusPort: StatusPort;
   /** The user that our token belongs to, once requested. `id` is unset if the token may not read it. */
   #tokenUser: { readonly id: number | undefined } | undefined;
 
   constructor(
     http: ForgeClient,
-    { forge, repository }: Pick<PullRequestConfig, "forge" | "repository">,
+    { forge, repository, githubApp }: Pick<PullRequestConfig, "forge" | "repository" | "githubApp">,
     statusPort: StatusPort,
   ) {
     this.#statusPort = statusPort;
     this.#http = http;
     this.#forge = forge;
+    this.#pageSizeQuery = forge === "gitea" ? "limit=100" : "per_page=100";
+    this.#appId = githubApp?.appId;
     this.#repositoryPath =
       forge === "gitlab" ? `/projects/${encodeURIComponent(repository)}` : `/repos/${repository}`;
   }
@@ -58,7 +57,7 @@ export class PreviewApi implements PreviewForge {
       github: "pulls?state=open&base",
       gitlab: "merge_requests?state=opened&target_branch",
     }[this.#forge];
-    const path = `${this.#repositoryPath}/${listPathPrefix}=${encodeURIComponent(base)}&${PAGE_SIZE_QUERY}`;
+    const path = `${this.#repositoryPath}/${listPathPrefix}=${encodeURIComponent(base)}&${this.#pageSizeQuery}`;
     const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
     const pulls: OpenPullRequest[] = [];
     let listedCount = 0;
@@ -118,7 +117,7 @@ export class PreviewApi implements PreviewForge {
         ? `merge_requests/${number}/notes?sort=asc&`
         : `issues/${number}/comments?`;
     const request = {
-      path: `${this.#repositoryPath}/${listPath}${PAGE_SIZE_QUERY}`,
+      path: `${this.#repositoryPath}/${listPath}${this.#pageSizeQuery}`,
       action: `read the comments of pull request ${number}`,
     };
     const found: ForgeComment[] = [];
@@ -153,11 +152,16 @@ export class PreviewApi implements PreviewForge {
   }
 
   /**
-   * Whether a comment may have been written with our token. A GitHub App, and a Gitea token without
-   * `read:user`, cannot read their own user id. In that case, any bot's comment may be ours on GitHub,
-   * and any comment at all on the other forges.
+   * Whether a comment may have been written with our token. An installation token, and a Gitea token
+   * without `read:user`, cannot read their own user id. In that case, any comment may be ours, except
+   * that on GitHub it must come from a bot, and not from an app other than the configured one.
    */
   async #mayBeOurs(comment: Json): Promise<boolean> {
+    const isFromBot = textAt(comment, "user", "type") === "Bot";
+    if (this.#appId !== undefined) {
+      const appId = numberAt(comment, "performed_via_github_app", "id");
+      return isFromBot && (appId === undefined || appId === this.#appId);
+    }
     try {
       const request = { method: "GET", path: "/user", action: "read its own user" } as const;
       this.#tokenUser ??= { id: numberAt(await this.#http.request(request), "id") };
@@ -165,9 +169,7 @@ export class PreviewApi implements PreviewForge {
       if (!(error instanceof ForgeError) || error.code !== "forbidden") throw error;
       this.#tokenUser = { id: undefined };
     }
-    if (this.#tokenUser.id === undefined) {
-      return this.#forge !== "github" || textAt(comment, "user", "type") === "Bot";
-    }
+    if (this.#tokenUser.id === undefined) return this.#forge !== "github" || isFromBot;
     return (
       this.#tokenUser.id === numberAt(comment, this.#forge === "gitlab" ? "author" : "user", "id")
     );

@@ -19,6 +19,7 @@ export interface ReposDialect {
   /** The repository's path in the API: `/repos/owner/name`. */
   readonly root: string;
   readonly limits: ForgeLimits;
+  readonly pageSizeParameter: "per_page" | "limit";
   /** The path between the repository's web URL and the branch name, in a file's URL. */
   readonly filePathPrefix: string;
   /**
@@ -109,12 +110,11 @@ async function findPullRequest(
 
 /** The commit's newest status for a context, from the forge's combined status. */
 async function findStatus(
-  { http, root }: ReposDialect,
+  { http, root, pageSizeParameter }: ReposDialect,
   commit: string,
   context: string,
 ): Promise<PostedStatus | undefined> {
-  // The page size is `per_page` at GitHub, and `limit` at Gitea.
-  const path = `${root}/commits/${encodeURIComponent(commit)}/status?per_page=100&limit=100`;
+  const path = `${root}/commits/${encodeURIComponent(commit)}/status?${pageSizeParameter}=100`;
   const action = `read the status of commit ${commit}`;
   for await (const page of readPages(http, { path, action, field: "statuses" })) {
     const found = page.find((each) => textAt(each, "context") === context);
