@@ -3,13 +3,16 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { openGitHubApp } from "../../../src/adapters/forge/connection.ts";
+import { openForge, openGitHubApp } from "../../../src/adapters/forge/connection.ts";
 import { configMapText } from "../../support/agent/fake-stack.ts";
 import { lockstep } from "../../support/cli/run-lockstep.ts";
+import { type MockResponse, startMockForge } from "../../support/forge/mock-forge.ts";
+import { GITHUB } from "../../support/forge/mock-github.ts";
 import { commitFiles, git } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 
-const TOKEN = "installation-t0ken";
+/** In the format `ghs_<app id>_<JWT>`. */
+const TOKEN = `ghs_7_eyJhbGciOiJFUzI1NiJ9.${"p".repeat(400)}.${"s".repeat(86)}`;
 const KEYS = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const PEM = KEYS.privateKey.export({ type: "pkcs1", format: "pem" });
 const APP = { appId: 7, privateKeyFile: "app.pem" };
@@ -29,23 +32,31 @@ async function openGitHub() {
   const folder = await mkdtemp(join(tmpdir(), "github-app-"));
   await writeFile(join(folder, "app.pem"), PEM);
   const server = await startGitServer({ root: folder, user: "x-access-token", token: TOKEN });
+  const forge = await startMockForge({ ...GITHUB, isAuthorized: () => true }, TOKEN);
   onTestFinished(async () => {
     await server.close();
     await rm(folder, { recursive: true });
+    await forge.close();
   });
   const clock = { aheadMs: 0, now: () => Date.now() + clock.aheadMs };
-  function respond(requestLine: string, bearer: string): [number, object] {
-    if (bearer === TOKEN) return [200, []];
-    if (!isAppJwt(bearer, clock.now())) return [401, { message: `Bad credentials ${bearer}` }];
-    if (requestLine === "GET /api/v3/repos/team/shop/installation") return [200, { id: 42 }];
-    return requestLine === TOKEN_REQUEST
-      ? [201, { token: TOKEN }]
-      : [404, { message: "Not Found" }];
-  }
-  server.intercept = ({ method, url = "", headers }, response) => {
-    if (!url.startsWith("/api/")) return false;
-    const [status, body] = respond(`${method} ${url}`, headers.authorization?.slice(7) ?? "");
-    return Boolean(response.writeHead(status).end(JSON.stringify(body)));
+  forge.override = ({ method, path, headers }): MockResponse | undefined => {
+    const bearer = headers.authorization?.slice("Bearer ".length) ?? "";
+    if (bearer === TOKEN) {
+      const message = "Resource not accessible by integration";
+      return path === "/user" ? { status: 403, json: { message } } : undefined;
+    }
+    if (!isAppJwt(bearer, clock.now())) {
+      return { status: 401, json: { message: `Bad credentials ${bearer}` } };
+    }
+    if (path === "/repos/team/shop/installation") return { status: 200, json: { id: 42 } };
+    return `${method} ${GITHUB.base}${path}` === TOKEN_REQUEST
+      ? { status: 201, json: { token: TOKEN } }
+      : { status: 404, json: GITHUB.notFoundBody };
+  };
+  server.intercept = (request, response) => {
+    const isForApi = request.url?.startsWith(GITHUB.base) === true;
+    if (isForApi) forge.handle(request, response);
+    return isForApi;
   };
   const config = {
     ...APP,
@@ -56,15 +67,17 @@ async function openGitHub() {
   function openApp(changes = {}) {
     return openGitHubApp({ ...config, ...changes }, { configFolder: folder, now: clock.now });
   }
-  return { folder, server, clock, openApp };
+  return { folder, server, forge, config, clock, openApp };
 }
 
 test("a URL and a GitHub App are enough to sync and to post the commit status", async () => {
-  const { folder, server } = await openGitHub();
+  const { folder, server, forge } = await openGitHub();
   await git(folder, ["init", "--bare", "-b", "main", "team/shop.git"]);
   const commit = await commitFiles(join(folder, "team/shop.git"), {
     files: { "a.yaml": configMapText("a", "1") },
   });
+  const repository = forge.addRepository("team/shop");
+  repository.branches.set("main", commit);
   const source = { url: `${server.url}/team/shop.git`, caFile: server.caFile, githubApp: APP };
   const stacks = [{ name: "shop", source, reports: { pullRequest: {} } }];
   await writeFile(
@@ -73,8 +86,27 @@ test("a URL and a GitHub App are enough to sync and to post the commit status", 
   );
   const result = await lockstep(["sync"], { folder });
   expect(result).toMatchObject({ code: 0, stderr: expect.not.stringContaining("cannot") });
-  expect(server.requests).toContain(`POST /api/v3/repos/team/shop/statuses/${commit}`);
+  expect(repository.statuses[0]).toMatchObject({ commit, state: "success" });
   expect(JSON.stringify(result)).not.toContain(TOKEN);
+});
+
+test("another app's comment is not taken for a preview, even with Lockstep's marker", async () => {
+  const { folder, forge, config } = await openGitHub();
+  const comments = [
+    { id: 1, user: { type: "Bot" }, performed_via_github_app: { id: APP.appId } },
+    { id: 2, user: { type: "Bot" }, performed_via_github_app: { id: 8 } },
+    { id: 3, user: { type: "User" }, performed_via_github_app: { id: APP.appId } },
+    { id: 4, user: { type: "Bot" }, performed_via_github_app: null },
+    { id: 5, user: null },
+  ].map((each) => ({ ...each, body: "marker" }));
+  const { override } = forge;
+  forge.override = (request) => override(request) ?? { status: 200, json: comments };
+  const client = openForge(
+    { ...config, forge: "github", githubApp: config },
+    { configFolder: folder },
+  );
+  onTestFinished(async () => client.close());
+  expect((await client.previews.listComments(1, "marker")).map(({ id }) => id)).toEqual([1, 4]);
 });
 
 test("a token is shared by concurrent requests, and renewed after ten minutes", async () => {

@@ -42,7 +42,7 @@ describe.each([
     await fixture.close();
   });
   beforeEach(async () => {
-    fixture.forge.intercept = () => false;
+    fixture.forge.fault = () => false;
     repository = await fixture.makeRepository();
     await fixture.push(repository, HEAD);
     forge = fixture.open(repository);
@@ -85,7 +85,7 @@ describe.each([
       },
     ],
   ])("%s", async (_title, code, respond) => {
-    fixture.forge.intercept = (request, response) => {
+    fixture.forge.fault = (request, response) => {
       respond(request, response);
       return true;
     };
@@ -98,7 +98,7 @@ describe.each([
     const other = await createFixture();
     const { origin, pathname } = new URL(fixture.forge.api);
     const tokens: unknown[] = [];
-    other.forge.intercept = (request) => tokens.push(request.headers.authorization) === 0;
+    other.forge.fault = (request) => tokens.push(request.headers.authorization) === 0;
     for (const location of [
       `${other.forge.api}/stolen`,
       `${origin}/users/sign_in?token=hunter2secret`,
@@ -107,7 +107,7 @@ describe.each([
       "http://localhost:1/x",
       "https://[",
     ]) {
-      fixture.forge.intercept = (_request, response) => {
+      fixture.forge.fault = (_request, response) => {
         response.writeHead(307, { location }).end();
         return true;
       };
@@ -123,7 +123,7 @@ describe.each([
 
   test.each([301, 307, 308])("a redirect within the API is followed: %s", async (status) => {
     let isFirst = true;
-    fixture.forge.intercept = (request, response) => {
+    fixture.forge.fault = (request, response) => {
       if (!isFirst) return false;
       isFirst = false;
       response.writeHead(status, { location: request.url ?? "" }).end("{}");
@@ -133,7 +133,7 @@ describe.each([
   });
 
   test("a redirect loop is an error", async () => {
-    fixture.forge.intercept = (request, response) => {
+    fixture.forge.fault = (request, response) => {
       response.writeHead(302, { location: request.url ?? "" }).end();
       return true;
     };
@@ -145,7 +145,7 @@ describe.each([
   });
 
   test("endless pagination stops at a limit", async () => {
-    fixture.forge.intercept = (_request, response) => {
+    fixture.forge.fault = (_request, response) => {
       response.writeHead(200, { link: `<${fixture.forge.api}/x?page=2>; rel="next"` }).end("[{}]");
       return true;
     };

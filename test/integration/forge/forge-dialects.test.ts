@@ -1,4 +1,3 @@
-import { json } from "node:stream/consumers";
 import { describe, expect, test } from "vitest";
 import { makeGitHubFixture, makeGitLabFixture } from "../../support/forge/forge-fixture.ts";
 import { errorOf } from "../../support/git/source-helpers.ts";
@@ -11,12 +10,9 @@ describe("GitLab", () => {
     const fixture = await makeGitLabFixture();
     const repository = await fixture.makeRepository();
     let sent: unknown;
-    fixture.forge.intercept = (request, response) => {
-      void json(request).then((body) => {
-        sent = body;
-        return response.writeHead(201, { "content-type": "application/json" }).end("{}");
-      });
-      return true;
+    fixture.forge.override = ({ body }) => {
+      sent = body;
+      return { status: 201, json: {} };
     };
     const status = { context: "c", state: "success", description: "d", branch: "staging" } as const;
     await fixture.open(repository).setCommitStatus("c0ffee", status);
@@ -27,10 +23,7 @@ describe("GitLab", () => {
   test("the error for a write to a renamed project names the setting to change", async () => {
     const fixture = await makeGitLabFixture();
     const repository = await fixture.makeRepository();
-    fixture.forge.intercept = (_, response) => {
-      response.writeHead(405, { "content-type": "application/json" }).end("{}");
-      return true;
-    };
+    fixture.forge.override = () => ({ status: 405, json: {} });
     expect(await errorOf(fixture.open(repository).comment(1, "b"))).toContain(
       "renamed or moved, update reports.pullRequest.repository",
     );
@@ -54,12 +47,8 @@ describe("GitLab", () => {
     const fixture = await makeGitLabFixture();
     const repository = await fixture.makeRepository();
     const commit = await fixture.push(repository, "main");
-    fixture.forge.intercept = (request, response) => {
-      if (request.method !== "POST") return false;
-      response.writeHead(400, { "content-type": "application/json" });
-      response.end(JSON.stringify({ message: "name is too long" }));
-      return true;
-    };
+    fixture.forge.override = ({ method }) =>
+      method === "POST" ? { status: 400, json: { message: "name is too long" } } : undefined;
     const status = { context: "c", state: "pending", description: "d" } as const;
     expect(await errorOf(fixture.open(repository).setCommitStatus(commit, status))).toMatch(
       // `refused` is the code for a valid request that the forge rejected.
@@ -75,12 +64,10 @@ describe("GitHub", () => {
     const repository = await fixture.makeRepository();
     await fixture.push(repository, HEAD);
     const forge = fixture.open(repository);
-    fixture.forge.intercept = (request, response) => {
-      if (request.url?.endsWith("/labels") !== true) return false;
-      response.writeHead(403, { "content-type": "application/json" });
-      response.end(JSON.stringify({ message: "Resource not accessible" }));
-      return true;
-    };
+    fixture.forge.override = ({ path }) =>
+      path.endsWith("/labels")
+        ? { status: 403, json: { message: "Resource not accessible" } }
+        : undefined;
     await forge.createPullRequest(REQUEST);
     expect(await errorOf(forge.addLabels(1, ["drift"]))).toMatch(
       /^forbidden: .*the token lacks permission to label pull request 1 \(403/,
@@ -99,9 +86,9 @@ describe("GitHub", () => {
     for (let index = 1; index < 120; index += 1) {
       pulls.push({ ...pulls[0], number: index + 1, head: `b${index}` });
     }
-    fixture.forge.intercept = (request) => {
-      request.url = request.url?.replace(/head=[^&]*&/, "") ?? "";
-      return false;
+    fixture.forge.override = ({ query }) => {
+      query.delete("head");
+      return undefined;
     };
     expect(await forge.findPullRequest(REQUEST)).toBeUndefined();
     expect((await forge.findPullRequest({ head: "b3", base: "main" }))?.number).toBe(4);

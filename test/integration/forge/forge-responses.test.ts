@@ -15,7 +15,10 @@ const NOW_MS = Date.parse("2030-01-01T12:00:00Z");
 interface MockResponse {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
-  readonly body?: Json;
+  /** A response of the API. It is judged by the forge's description. */
+  readonly json?: Json;
+  /** Instead of `json`: a body that is broken on purpose, or comes from a gateway or another forge. */
+  readonly faultyBody?: Json;
 }
 
 function dateIn(seconds: number): string {
@@ -40,7 +43,8 @@ describe.each([
     await fixture.close();
   });
   beforeEach(async () => {
-    fixture.forge.intercept = () => false;
+    fixture.forge.fault = () => false;
+    fixture.forge.override = () => undefined;
     repository = await fixture.makeRepository();
     await fixture.push(repository, HEAD);
     forge = fixture.open(repository, { connection: { now: () => NOW_MS } });
@@ -50,44 +54,48 @@ describe.each([
    * Makes the forge send this response to every request. `TOKEN` in the body is replaced by the
    * token.
    */
-  function respondWith({ status, headers = {}, body = "" }: MockResponse): void {
-    fixture.forge.intercept = (_request, response) => {
-      const text = typeof body === "string" ? body : JSON.stringify(body);
-      response.writeHead(status, { date: dateIn(0), ...headers });
-      response.end(text.replaceAll("TOKEN", fixture.token));
-      return true;
-    };
+  function respondWith({ status, json = {}, faultyBody, ...rest }: MockResponse): void {
+    const headers = { date: dateIn(0), ...rest.headers };
+    const body = faultyBody ?? json;
+    const template = typeof body === "string" ? body : JSON.stringify(body);
+    const text = template.replaceAll("TOKEN", fixture.token);
+    if (faultyBody === undefined) {
+      fixture.forge.override = () => ({ status, headers, json: JSON.parse(text) });
+    } else {
+      fixture.forge.fault = (_, response) => Boolean(response.writeHead(status, headers).end(text));
+    }
   }
 
   // `refused`: the forge rejected a valid request. `bad-answer`: the response is malformed.
   test.each<[string, MockResponse, string]>([
-    ["401", { status: 401, body: { message: "Bad credentials: TOKEN" } }, "unauthorized"],
+    ["401", { status: 401, json: { message: "Bad credentials: TOKEN" } }, "unauthorized"],
     [
       "403",
-      { status: 403, body: { message: "Resource not accessible by personal access token" } },
+      { status: 403, json: { message: "Resource not accessible by personal access token" } },
       "forbidden",
     ],
-    ["403 from a proxy", { status: 403, body: "<html>TOKEN</html>" }, "forbidden"],
-    ["404", { status: 404, body: { message: "Not Found" } }, "not-found"],
-    ["410", { status: 410 }, "not-found"],
-    ["400", { status: 400, body: { message: { title: ["is TOKEN"] } } }, "refused"],
-    ["451", { status: 451, body: { message: "blocked" } }, "refused"],
-    ["500", { status: 500, body: "<html>TOKEN</html>" }, "unreachable"],
-    ["502 from a proxy", { status: 502, body: "<html>Bad Gateway</html>" }, "unreachable"],
-    ["503", { status: 503 }, "unreachable"],
-    ["504", { status: 504 }, "timed-out"],
+    ["403 from a proxy", { status: 403, faultyBody: "<html>TOKEN</html>" }, "forbidden"],
+    ["404", { status: 404, json: { message: "Not Found" } }, "not-found"],
+    ["422", { status: 422, json: { message: "Validation Failed: TOKEN" } }, "refused"],
+    ["410", { status: 410, faultyBody: "" }, "not-found"],
+    ["400", { status: 400, faultyBody: { message: { title: ["is TOKEN"] } } }, "refused"],
+    ["451", { status: 451, faultyBody: { message: "blocked" } }, "refused"],
+    ["500", { status: 500, faultyBody: "<html>TOKEN</html>" }, "unreachable"],
+    ["502 from a proxy", { status: 502, faultyBody: "<html>Bad Gateway</html>" }, "unreachable"],
+    ["503", { status: 503, faultyBody: "" }, "unreachable"],
+    ["504", { status: 504, faultyBody: "" }, "timed-out"],
     [
       "a sign-in page",
-      { status: 200, body: "<!doctype html><title>Sign in</title>TOKEN" },
+      { status: 200, faultyBody: "<!doctype html><title>Sign in</title>TOKEN" },
       "bad-answer",
     ],
-    ["truncated JSON", { status: 200, body: '[{"number": 1, "tok": "TOKEN' }, "bad-answer"],
+    ["truncated JSON", { status: 200, faultyBody: '[{"number": 1, "tok": "TOKEN' }, "bad-answer"],
     [
       "JSON that is not a pull request",
-      { status: 201, body: { number: "1", iid: null } },
+      { status: 201, faultyBody: { number: "1", iid: null } },
       "bad-answer",
     ],
-    ["an empty body", { status: 200 }, "bad-answer"],
+    ["an empty body", { status: 200, faultyBody: "" }, "bad-answer"],
   ])("%s is reported with its error code", async (_title, mockResponse, code) => {
     respondWith(mockResponse);
     const error = await forgeErrorOf(forge.createPullRequest(REQUEST), fixture.token);
@@ -105,7 +113,7 @@ describe.each([
       {
         status: 403,
         headers: { "x-ratelimit-remaining": "4999", "x-ratelimit-reset": epochSecondsIn(3_000) },
-        body: { message: "You have exceeded a secondary rate limit." },
+        json: { message: "You have exceeded a secondary rate limit." },
       },
       60,
     ],
@@ -114,7 +122,7 @@ describe.each([
       {
         status: 403,
         headers: { "x-ratelimit-remaining": "0", "x-ratelimit-reset": epochSecondsIn(1_800) },
-        body: { message: "API rate limit exceeded for user ID 1." },
+        json: { message: "API rate limit exceeded for user ID 1." },
       },
       1800,
     ],
@@ -123,7 +131,7 @@ describe.each([
       {
         status: 429,
         headers: { "ratelimit-remaining": "0", "ratelimit-reset": epochSecondsIn(45) },
-        body: "Retry later",
+        faultyBody: "Retry later",
       },
       45,
     ],
@@ -135,7 +143,7 @@ describe.each([
     ["no headers", { status: 429 }, 60],
     [
       "503 with Retry-After",
-      { status: 503, headers: { "retry-after": "120" }, body: "<html>" },
+      { status: 503, headers: { "retry-after": "120" }, faultyBody: "<html>" },
       120,
     ],
     [
@@ -170,7 +178,7 @@ describe.each([
     const message = `no\r\n\u202e ${"long ".repeat(200)}`;
     respondWith({
       status: 400,
-      body: { message: `Bearer abcdefghijklmnop https://u:p@x/ ${message}` },
+      faultyBody: { message: `Bearer abcdefghijklmnop https://u:p@x/ ${message}` },
     });
     const error = await forgeErrorOf(forge.createPullRequest(REQUEST), "abcdefghijklmnop");
     expect(error.message).not.toMatch(/u:p@|[\n\r\u202e]/);

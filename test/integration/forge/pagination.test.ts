@@ -6,15 +6,23 @@ function range(length: number): number[] {
   return Array.from({ length }, (_, index) => index + 1);
 }
 
-/** A pull request with the fields of GitHub, Gitea and GitLab at once. `length` is its description's. */
+const SIDE = { ref: "main", sha: "a".repeat(40), repo: { id: 1 } };
+
+function gitHubPull(number: number) {
+  return { number, head: SIDE, base: SIDE };
+}
+
+/** GitHub repeats the repository twice in each pull request, so a page needs a higher limit. */
+async function openGitHub(pulls: readonly ReturnType<typeof gitHubPull>[]) {
+  return openScriptedForge("github", (request) => pageOf(pulls, request), 8_000_000);
+}
+
+/** A pull request with the fields of Gitea and GitLab at once. `length` is its description's. */
 function pull(number: number, length = 0) {
-  const side = { ref: "main", sha: "a".repeat(40), repo: { id: 1 } };
   return {
-    number,
-    head: side,
-    base: side,
+    ...gitHubPull(number),
     iid: number,
-    sha: side.sha,
+    sha: SIDE.sha,
     source_branch: "bump",
     target_branch: "main",
     source_project_id: 1,
@@ -28,8 +36,8 @@ async function listNumbers({ previews }): Promise<number[]> {
 }
 
 test("an unchanged list is answered with 304 Not Modified, and a changed page is read again", async () => {
-  const pulls = range(120).map((number) => pull(number));
-  const forge = await openScriptedForge("github", (request) => pageOf(pulls, request));
+  const pulls = range(120).map(gitHubPull);
+  const forge = await openGitHub(pulls);
   await listNumbers(forge);
   expect(await listNumbers(forge)).toEqual(range(120));
   pulls.pop();
@@ -38,10 +46,10 @@ test("an unchanged list is answered with 304 Not Modified, and a changed page is
 });
 
 test("a list that grows beyond an unchanged full page is read to its end", async () => {
-  const pulls = range(100).map((number) => pull(number));
-  const forge = await openScriptedForge("github", (request) => pageOf(pulls, request));
+  const pulls = range(100).map(gitHubPull);
+  const forge = await openGitHub(pulls);
   await listNumbers(forge);
-  pulls.push(pull(101));
+  pulls.push(gitHubPull(101));
   expect(await listNumbers(forge)).toEqual(range(101));
 });
 

@@ -3,13 +3,15 @@ import { openForge } from "../../../src/adapters/forge/connection.ts";
 import { startMockForge } from "../../support/forge/mock-forge.ts";
 import { GITHUB } from "../../support/forge/mock-github.ts";
 import { GITLAB } from "../../support/forge/mock-gitlab.ts";
+import { openScriptedForge } from "../../support/forge/scripted-forge.ts";
 
 const [HEAD, TIP, BASE] = ["a", "b", "c"].map((digit) => digit.repeat(40));
+const PULL_URL = "https://forge.example/a/b/pull/1";
 
 function pull(number: number, repo: object | null, base = "main") {
   return {
     number,
-    html_url: "pull-request-url",
+    html_url: PULL_URL,
     head: { ref: "bump", sha: HEAD, repo },
     base: { ref: base, repo: { id: 1 } },
   };
@@ -18,7 +20,7 @@ function pull(number: number, repo: object | null, base = "main") {
 function mergeRequest(iid: number, project: number) {
   return {
     iid,
-    web_url: "pull-request-url",
+    web_url: PULL_URL,
     sha: HEAD,
     source_branch: "bump",
     target_branch: "main",
@@ -36,12 +38,7 @@ function comments(authorField: string) {
 }
 
 const GITHUB_ROUTES = {
-  "GET /repos/a/b/pulls": [
-    pull(1, { id: 1 }),
-    pull(2, { id: 2 }),
-    pull(3, null),
-    pull(4, { id: 1 }, "other"),
-  ],
+  "GET /repos/a/b/pulls": [pull(1, { id: 1 }), pull(2, { id: 2 }), pull(4, { id: 1 }, "other")],
   [`GET /repos/a/b/compare/${TIP}...${HEAD}`]: {
     merge_base_commit: { sha: BASE },
     total_commits: 1,
@@ -68,7 +65,7 @@ test.each([
     expectedBody: "/merge",
   },
   {
-    name: "GitHub as an app",
+    name: "GitHub with a token that cannot read its user",
     forge: "github",
     dialect: GITHUB,
     routes: GITHUB_ROUTES,
@@ -103,9 +100,7 @@ test.each([
       await server.close();
     });
     const openPulls = await client.previews.listOpen("main");
-    expect(openPulls).toEqual([
-      { number: 1, url: "pull-request-url", branch: "bump", headCommit: HEAD },
-    ]);
+    expect(openPulls).toEqual([{ number: 1, url: PULL_URL, branch: "bump", headCommit: HEAD }]);
     expect(await client.previews.compare({ base: TIP, head: HEAD })).toEqual({
       mergeBase: BASE,
       commits: [HEAD],
@@ -117,3 +112,10 @@ test.each([
     expect(bodies).toEqual([{ body: expectedBody }]);
   },
 );
+
+test("GitHub: a pull request from a deleted fork is skipped", async () => {
+  // The description does not allow `head.repo` to be null.
+  const response = { json: [pull(1, null)], isUndocumented: true } as const;
+  const { previews } = await openScriptedForge("github", () => response);
+  expect(await previews.listOpen("main")).toEqual([]);
+});

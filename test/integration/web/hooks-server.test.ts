@@ -4,6 +4,7 @@ import { writeFile } from "node:fs/promises";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { beforeEach, describe, expect, onTestFinished, test } from "vitest";
+import { gitHubPushBody } from "../../support/forge/github/judge.ts";
 import {
   openWebhookFixture,
   WEBHOOK_SECRET,
@@ -18,15 +19,12 @@ import {
   sendWebhook,
 } from "../../support/web/webhook-request.ts";
 
-const GITHUB_PUSH = JSON.stringify({
-  ref: "refs/heads/main",
-  repository: {
-    full_name: "team/stack",
-    html_url: "https://github.com/team/stack",
-    git_url: "git://github.com/team/stack.git",
-    ssh_url: "git@github.com:team/stack.git",
-    clone_url: "https://github.com/team/stack.git",
-  },
+const GITHUB_PUSH = gitHubPushBody({
+  full_name: "team/stack",
+  html_url: "https://github.com/team/stack",
+  git_url: "git://github.com/team/stack.git",
+  ssh_url: "git@github.com:team/stack.git",
+  clone_url: "https://github.com/team/stack.git",
 });
 const GITLAB_PUSH = JSON.stringify({
   object_kind: "push",

@@ -46,12 +46,28 @@ export interface MockRequest {
   readonly query: URLSearchParams;
   readonly headers: IncomingMessage["headers"];
   readonly body: JsonObject;
+  /** The body as it was sent. */
+  readonly text: string;
 }
 
 export interface MockResponse {
   readonly status: number;
   readonly json: Json;
   readonly headers?: Readonly<Record<string, string>>;
+  /** Exempts the response from the judge: the real forge sends it, but its description omits it. */
+  readonly isUndocumented?: true;
+}
+
+/** Compares exchanges with the forge's own API description. */
+export interface Judge {
+  /** The id of the request's operation in the description. */
+  operationOf(request: MockRequest): string | undefined;
+  checkRequest(request: MockRequest): readonly string[];
+  /** Checks a response after adding the required fields that it lacks. `json` is the result. */
+  checkResponse(
+    request: MockRequest,
+    response: MockResponse,
+  ): { readonly json: Json; readonly problems: readonly string[] };
 }
 
 /** The API of one forge. `respond` returns `undefined` for "not found". */
@@ -65,10 +81,8 @@ export interface MockDialect {
     request: MockRequest,
     repositories: readonly MockRepository[],
   ) => MockResponse | undefined;
+  readonly openJudge?: () => Judge | undefined;
 }
-
-/** A hook that runs before the mock handles a request. Returns true if it has sent the response. */
-type Intercept = (request: IncomingMessage, response: ServerResponse) => boolean;
 
 export interface MockForge {
   readonly api: string;
@@ -77,75 +91,114 @@ export interface MockForge {
   readonly repositories: MockRepository[];
   /** The requests received, oldest first, such as `GET /repos/…`. */
   readonly requests: string[];
-  /** The HTTP statuses of the responses, oldest first, except responses that `intercept` sent. */
+  /** The HTTP statuses of the responses, oldest first, except responses that `fault` sent. */
   readonly statuses: number[];
-  intercept: Intercept;
+  /** The operation of each exchange whose request and response were both judged, oldest first. */
+  readonly judgedOperations: string[];
+  /** What the judge has objected to. */
+  readonly violations: string[];
+  /** Replaces the dialect's response, unless it returns `undefined`. The result is judged. */
+  override: (request: MockRequest) => MockResponse | undefined;
+  /**
+   * Sends a response that is broken on purpose or comes from a gateway, and returns true if it did.
+   * Only the request is then judged.
+   */
+  fault: (request: IncomingMessage, response: ServerResponse) => boolean;
+  /** Serves a request that another server has received. */
+  handle(request: IncomingMessage, response: ServerResponse): void;
   addRepository(path: string): MockRepository;
+  /** @throws {Error} if there are violations. */
   close(): Promise<void>;
 }
 
 /** A mock forge with TLS, whose responses follow the public documentation of the real API. */
 export async function startMockForge(dialect: MockDialect, token: string): Promise<MockForge> {
+  const judge = dialect.openJudge?.();
   const folder = await mkdtemp(join(tmpdir(), "mock-forge-"));
   const { caFile, keyFile } = await makeCertificate(folder);
-  const repositories: MockRepository[] = [];
-  const requests: string[] = [];
-  const statuses: number[] = [];
-  const state: { intercept: Intercept } = { intercept: () => false };
 
-  async function handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    requests.push(`${request.method} ${(request.url ?? "").slice(dialect.base.length)}`);
-    if (state.intercept(request, response)) return;
-    const url = new URL(request.url ?? "/", "https://localhost");
-    const parsedBody: unknown = JSON.parse((await text(request)) || "{}");
-    const mockRequest = {
-      method: request.method ?? "",
+  function record({ method, path }: MockRequest, problems: readonly string[]): void {
+    forge.violations.push(...problems.map((problem) => `${method} ${path}: ${problem}`));
+  }
+
+  function chooseResponse(request: MockRequest): MockResponse {
+    if (!dialect.isAuthorized(request.headers, token)) {
+      return { status: 401, json: dialect.unauthorizedBody };
+    }
+    const notFound = { status: 404, json: dialect.notFoundBody };
+    return forge.override(request) ?? dialect.respond(request, forge.repositories) ?? notFound;
+  }
+
+  function judgeResponse(request: MockRequest, response: MockResponse): MockResponse {
+    if (judge === undefined || response.isUndocumented) return response;
+    const { json, problems } = judge.checkResponse(request, response);
+    record(request, problems);
+    forge.judgedOperations.push(judge.operationOf(request) ?? "unknown");
+    return { ...response, json };
+  }
+
+  function respond(incoming: IncomingMessage, bodyText: string, response: ServerResponse): void {
+    const url = new URL(incoming.url ?? "/", "https://localhost");
+    const parsedBody: unknown = JSON.parse(bodyText || "{}");
+    const request = {
+      method: incoming.method ?? "",
       path: url.pathname.slice(dialect.base.length),
       query: url.searchParams,
-      headers: request.headers,
+      headers: incoming.headers,
       body: isJsonObject(parsedBody) ? parsedBody : {},
+      text: bodyText,
     };
-    const isAuthorized = dialect.isAuthorized(request.headers, token);
-    const { status, json, headers } = isAuthorized
-      ? (dialect.respond(mockRequest, repositories) ?? { status: 404, json: dialect.notFoundBody })
-      : { status: 401, json: dialect.unauthorizedBody };
+    record(request, judge?.checkRequest(request) ?? []);
+    if (forge.fault(incoming, response)) return;
+    const { status, json, headers } = judgeResponse(request, chooseResponse(request));
     const body = JSON.stringify(json);
     const etag = `W/"${createHash("sha1").update(body).digest("hex")}"`;
     const isUnchanged = status === 200 && request.headers["if-none-match"] === etag;
-    statuses.push(isUnchanged ? 304 : status);
+    forge.statuses.push(isUnchanged ? 304 : status);
     if (isUnchanged) response.writeHead(304, { etag });
     else response.writeHead(status, { "content-type": "application/json", etag, ...headers });
     response.end(isUnchanged ? undefined : body);
   }
 
+  function handle(request: IncomingMessage, response: ServerResponse): void {
+    forge.requests.push(`${request.method} ${(request.url ?? "").slice(dialect.base.length)}`);
+    text(request)
+      .then(
+        (bodyText) => respond(request, bodyText, response),
+        () => response.destroy(),
+      )
+      .catch((error: unknown) => {
+        // Otherwise a test that expects a network error would hide a crash of the judge.
+        forge.violations.push(`${request.method} ${request.url}: ${String(error)}`);
+        response.destroy();
+      });
+  }
+
   const server = createServer(
     { cert: await readFile(caFile), key: await readFile(keyFile) },
-    (request, response) => {
-      handle(request, response).catch(() => response.destroy());
-    },
+    handle,
   );
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);
   });
   const address = server.address();
   const port = typeof address === "object" && address !== null ? address.port : 0;
-  return {
+  const forge: MockForge = {
     api: `https://localhost:${port}${dialect.base}`,
     caFile,
     token,
-    repositories,
-    requests,
-    statuses,
-    get intercept() {
-      return state.intercept;
-    },
-    set intercept(intercept) {
-      state.intercept = intercept;
-    },
+    repositories: [],
+    requests: [],
+    statuses: [],
+    judgedOperations: [],
+    violations: [],
+    override: () => undefined,
+    fault: () => false,
+    handle,
     addRepository(path) {
-      const id = repositories.length + 1;
+      const id = forge.repositories.length + 1;
       const repository = { id, path, branches: new Map<string, string>(), pulls: [], statuses: [] };
-      repositories.push(repository);
+      forge.repositories.push(repository);
       pushTo(repository, "main");
       return repository;
     },
@@ -155,8 +208,12 @@ export async function startMockForge(dialect: MockDialect, token: string): Promi
         server.close(() => resolve());
       });
       await rm(folder, { recursive: true });
+      if (forge.violations.length === 0) return;
+      const list = [...new Set(forge.violations)].join("\n- ");
+      throw new Error(`These exchanges break the forge's API description:\n- ${list}`);
     },
   };
+  return forge;
 }
 
 /** Adds a commit to a branch, and returns its id. */

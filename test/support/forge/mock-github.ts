@@ -4,6 +4,7 @@ import {
   textAt,
   textsAt,
 } from "../../../src/core/model/object/json.ts";
+import { openGitHubJudge } from "./github/judge.ts";
 import {
   type MockDialect,
   type MockPull,
@@ -14,7 +15,8 @@ import {
 } from "./mock-forge.ts";
 
 /**
- * A mock of the GitHub Enterprise Server endpoints for pull requests and commit statuses.
+ * A mock of the GitHub Enterprise Server endpoints for pull requests and commit statuses. It sets
+ * the fields that Lockstep reads, and the judge adds the others that GitHub's description requires.
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.github.com/en/rest/commits/statuses
  */
@@ -26,6 +28,7 @@ export const GITHUB: MockDialect = {
     headers["user-agent"] !== undefined,
   unauthorizedBody: { message: "Bad credentials", status: "401" },
   notFoundBody: { message: "Not Found", status: "404" },
+  openJudge: openGitHubJudge,
   respond(request, repositories) {
     const [, path, subpath = ""] = /^\/repos\/([^/]+\/[^/]+)(\/.*)?$/.exec(request.path) ?? [];
     const repository = repositories.find((each) => each.path === path);
@@ -49,8 +52,13 @@ function respondForRepository(
     const commitStatuses = repository.statuses
       .filter(({ commit }) => commit === statusCommit)
       .toReversed();
-    const newestByContext = new Map(commitStatuses.map((each) => [each.context, { ...each }]));
-    return { status: 200, json: { statuses: [...newestByContext.values()] } };
+    const newestByContext = new Map(commitStatuses.map((each) => [each.context, each]));
+    const statuses = [...newestByContext.values()].map(({ context, state, description }) => ({
+      context,
+      state,
+      description,
+    }));
+    return { status: 200, json: { statuses } };
   }
   const statusPathMatch = /^\/statuses\/([0-9a-f]{40})$/.exec(path);
   if (statusPathMatch !== null) return addStatus(statusPathMatch[1] ?? "", body, repository);
@@ -137,21 +145,20 @@ function listPulls(request: MockRequest, repository: MockRepository): MockRespon
     .filter((each) => each.base === (query.get("base") ?? each.base))
     .filter((each) => state === "all" || (each.state === "open") === (state === "open"))
     .toReversed();
-  // GitHub's list endpoint does not return `merged`.
-  const items = matchingPulls.map((each) => ({ ...toPullJson(each, repository), merged: null }));
+  const items = matchingPulls.map((each) => toListedPullJson(each, repository));
   return { status: 200, ...pageOf(items, request) };
 }
 
 function addStatus(commit: string, body: JsonObject, repository: MockRepository): MockResponse {
+  // The description mentions validation errors for this operation, but lists only the status 201.
+  const refusal = { status: 422, isUndocumented: true } as const;
   if (![...repository.branches.values()].includes(commit)) {
-    return { status: 422, json: { message: `No commit found for SHA: ${commit}` } };
+    return { ...refusal, json: { message: `No commit found for SHA: ${commit}` } };
   }
   const description = textAt(body, "description") ?? "";
   if (description.length > 140) {
-    return validationFailed({
-      code: "custom",
-      message: "description is too long (maximum is 140 characters)",
-    });
+    const message = "description is too long (maximum is 140 characters)";
+    return { ...validationFailed({ code: "custom", message }), ...refusal };
   }
   const context = textAt(body, "context") ?? "default";
   repository.statuses.unshift({
@@ -164,6 +171,10 @@ function addStatus(commit: string, body: JsonObject, repository: MockRepository)
 }
 
 function toPullJson(pull: MockPull, repository: MockRepository): JsonObject {
+  return { ...toListedPullJson(pull, repository), merged: pull.state === "merged" };
+}
+
+function toListedPullJson(pull: MockPull, repository: MockRepository): JsonObject {
   const { number, head, base, title, body, state } = pull;
   return {
     number,
@@ -171,7 +182,6 @@ function toPullJson(pull: MockPull, repository: MockRepository): JsonObject {
     state: state === "open" ? "open" : "closed",
     title,
     body: body === "" ? null : body,
-    merged: state === "merged",
     merged_at: state === "merged" ? "2030-01-01T00:00:00Z" : null,
     head: {
       ref: head,
@@ -183,5 +193,5 @@ function toPullJson(pull: MockPull, repository: MockRepository): JsonObject {
 }
 
 function validationFailed(error: Json): MockResponse {
-  return { status: 422, json: { message: "Validation Failed", errors: [error], status: "422" } };
+  return { status: 422, json: { message: "Validation Failed", errors: [error] } };
 }

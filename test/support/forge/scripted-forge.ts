@@ -2,8 +2,9 @@ import { onTestFinished } from "vitest";
 import { openForge } from "../../../src/adapters/forge/connection.ts";
 import { type MockRequest, type MockResponse, startMockForge } from "./mock-forge.ts";
 import { GITHUB } from "./mock-github.ts";
+import { GITLAB } from "./mock-gitlab.ts";
 
-/** The largest response that the client from `openScriptedForge` accepts. */
+/** The largest response that the client from `openScriptedForge` accepts by default. */
 export const RESPONSE_BYTES_MAX = 100_000;
 
 /**
@@ -13,10 +14,11 @@ export const RESPONSE_BYTES_MAX = 100_000;
 export async function openScriptedForge(
   forge: "gitea" | "github" | "gitlab",
   respond: (request: MockRequest) => Partial<MockResponse>,
+  responseBytesMax = RESPONSE_BYTES_MAX,
 ) {
   const server = await startMockForge(
     {
-      ...GITHUB,
+      ...(forge === "github" ? GITHUB : GITLAB),
       isAuthorized: () => true,
       respond: (each) => ({ status: 200, json: {}, ...respond(each) }),
     },
@@ -24,7 +26,7 @@ export async function openScriptedForge(
   );
   const client = openForge(
     { forge, api: server.api, caFile: server.caFile, repository: "a/b" },
-    { configFolder: "/", token: "token", limits: { responseBytesMax: RESPONSE_BYTES_MAX } },
+    { configFolder: "/", token: "token", limits: { responseBytesMax } },
   );
   onTestFinished(async () => {
     await client.close();

@@ -1,7 +1,13 @@
+import { installGitHubDescription } from "../forge/github/download.ts";
 import { installPrograms } from "./programs.ts";
 
 // Fills the cache folder with what `npm run test:real` needs, and lists everything that is still missing.
 const missing = installPrograms();
+try {
+  installGitHubDescription();
+} catch (error) {
+  missing.push(`GitHub's API description could not be installed: ${String(error)}`);
+}
 if (missing.length > 0) {
   process.stderr.write(`The real test suites cannot run:\n- ${missing.join("\n- ")}\n`);
   process.exitCode = 1;

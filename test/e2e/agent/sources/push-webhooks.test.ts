@@ -2,6 +2,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
 import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { gitHubPushBody } from "../../../support/forge/github/judge.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";
 import {
   configMapManifest,
@@ -55,8 +56,8 @@ describeReal("A push webhook", () => {
   test("triggers a fetch without waiting for the schedule", async () => {
     const { stack, port } = await openWithWebhookServer();
     const commit = await stack.commit(manifestFiles(configMapManifest("colours", { sky: "grey" })));
-    const body = JSON.stringify({
-      repository: { clone_url: stack.source.url.replace("https://", "https://bot@") },
+    const body = gitHubPushBody({
+      clone_url: stack.source.url.replace("https://", "https://bot@"),
     });
     const response = await sendWebhook(port, { body, headers: githubHeaders(SECRET, body) });
     await stack.until("the commit is seen", () => stack.reconciler.source.tip === commit);
@@ -72,9 +73,7 @@ describeReal("A push webhook", () => {
   test("for another repository or with a wrong secret triggers no fetch", async () => {
     const { port, fetchCount } = await openWithWebhookServer();
     const before = fetchCount();
-    const otherRepositoryBody = JSON.stringify({
-      repository: { clone_url: "https://localhost/other.git" },
-    });
+    const otherRepositoryBody = gitHubPushBody({ clone_url: "https://localhost/other.git" });
     const responses = [
       await sendWebhook(port, {
         body: otherRepositoryBody,
