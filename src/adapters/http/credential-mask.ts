@@ -13,7 +13,7 @@ export function maskCredentials(text: string, secrets: readonly string[] = []): 
     .flatMap((secret) => [secret, encodeURIComponent(secret), base64(secret)])
     .toSorted((a, b) => b.length - a.length)
     .reduce((masked, form) => masked.replaceAll(form, MASK), text)
-    .replace(/:\/\/[^\s"'<>]*@/g, `://${MASK}@`)
+    .replace(/:\/\/[^\s"'<>]*/g, (rest) => rest.replace(/^.*@/, `://${MASK}@`))
     .replace(/([?&](?:access_token|private_token|token|password)=)[^&\s"'<>]*/gi, `$1${MASK}`)
     .replace(/\b((?:basic|bearer|token)\s+)[\w+/=~.-]{8,}/gi, `$1${MASK}`);
 }

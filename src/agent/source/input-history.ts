@@ -271,12 +271,16 @@ export class InputHistory {
   #load(secret: JsonObject): void {
     this.#digestKey = textAt(secret, "data", "k1") ?? this.#digestKey;
     const text = Buffer.from(textAt(secret, "data", HISTORY_KEY) ?? "", "base64").toString();
-    try {
-      this.#entries = historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
-    } catch {
-      // A damaged history counts as lost: affected objects become pending changes.
-      this.#entries = [];
-    }
+    this.#entries = parseInputHistory(text);
+  }
+}
+
+/** A damaged history counts as lost: affected objects become pending changes. */
+export function parseInputHistory(text: string): readonly Inputs[] {
+  try {
+    return historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);
+  } catch {
+    return [];
   }
 }
 

@@ -124,6 +124,8 @@ function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
     const isPathOrNamespace =
       typeof field === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
     // The fixed part of a generator's pattern is the folder to search.
-    return isPathOrNamespace ? field.replace(/[^/]*[*{].*/s, "") : findPathsAndNamespaces(field);
+    return isPathOrNamespace
+      ? field.replace(/(?<![^/])[^/]*[*{].*/s, "")
+      : findPathsAndNamespaces(field);
   });
 }

@@ -1,5 +1,5 @@
 import { takeFitting } from "../model/base/encoding.ts";
-import { isJsonList, isJsonObject } from "../model/object/json.ts";
+import { isDeeperThan } from "../model/object/json.ts";
 import { type DriftReport, driftReportSchema } from "./documents/drift-report.ts";
 
 /**
@@ -40,22 +40,9 @@ const DEPTH_MAX = 64;
  */
 export function parseReport(document: unknown): DriftReport | undefined {
   // The schema recurses into values, and a stack overflow would be reported as an internal error.
-  if (exceedsDepth(document)) return undefined;
+  if (isDeeperThan(DEPTH_MAX, document)) return undefined;
   const parsed = driftReportSchema.safeParse(document);
   return parsed.success ? parsed.data : undefined;
-}
-
-function exceedsDepth(document: unknown): boolean {
-  let level: readonly unknown[] = [document];
-  for (let depth = 0; depth < DEPTH_MAX && level.length > 0; depth += 1) {
-    level = level.flatMap(nestedValuesOf);
-  }
-  return level.length > 0;
-}
-
-function nestedValuesOf(value: unknown): readonly unknown[] {
-  if (isJsonList(value)) return value;
-  return isJsonObject(value) ? Object.values(value) : [];
 }
 
 /** The item limit for each list other than `entries`. */

@@ -238,7 +238,7 @@ const URL_KEYS = [
  * The repository URLs in a webhook's body, which is JSON or a form with `payload=`. Empty if there
  * are none, or the body does not parse.
  */
-function findNamedRepositories(body: string, contentType: string): readonly string[] {
+export function findNamedRepositories(body: string, contentType: string): readonly string[] {
   const payload = parseJson(
     isForm(contentType) ? (new URLSearchParams(body).get("payload") ?? "") : body,
   );

@@ -129,6 +129,7 @@ function toBigInt(bytes: Buffer): bigint {
  * OpenSSH does not store it.
  */
 function crtExponent(exponent: Buffer, prime: Buffer): Buffer {
+  if (toBigInt(prime) < 2n) throw new SshFormatError("a prime is too small");
   const hex = (toBigInt(exponent) % (toBigInt(prime) - 1n)).toString(16);
   return Buffer.from(hex.length % 2 === 0 ? hex : `0${hex}`, "hex");
 }

@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { isSshUrl, parseSshAddress } from "../../../core/config/git/address.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { withoutTrailing } from "../../../core/model/base/text.ts";
 import { maskCredentials } from "../../http/credential-mask.ts";
 
 /** Where a repository is: on an HTTPS or SSH server, or in a folder of this machine. */
@@ -52,7 +53,7 @@ function validateUrl(rawUrl: string, maskedUrl: string): string {
   if (url.search !== "" || url.hash !== "") {
     throw unsupportedUrlError(maskedUrl, "a repository URL cannot have a query or fragment");
   }
-  return url.href.replace(/\/+$/, "");
+  return withoutTrailing(url.href, "/");
 }
 
 function unsupportedUrlError(maskedUrl: string, reason: string): SourceError {

@@ -1,5 +1,6 @@
 import { packObjects } from "isomorphic-git";
 import { SourceError } from "../../../core/model/base/errors.ts";
+import { withoutTrailing } from "../../../core/model/base/text.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import {
@@ -53,7 +54,7 @@ export async function pushCommit(request: PushRequest): Promise<PushOutcome> {
   const reason = request.mask(rejection.replace(/\s+/g, " ").trim()).slice(0, MESSAGE_LENGTH_MAX);
   throw new SourceError(
     "push-refused",
-    `${request.url}: the server rejected the push to ${branch}: ${reason.replace(/[.\s]+$/, "")}; ${advisePush(reason)}`,
+    `${request.url}: the server rejected the push to ${branch}: ${withoutTrailing(reason, ". \t\r\n")}; ${advisePush(reason)}`,
   );
 }
 

@@ -80,7 +80,7 @@ export class CommitVerifier {
 }
 
 /** @see https://git-scm.com/docs/gitformat-signature#_commit_signatures */
-function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
+export function splitSignature(bytes: Uint8Array): SignedCommit | undefined {
   // Latin-1 preserves every byte, whatever the commit's encoding.
   const text = Buffer.from(bytes).toString("latin1");
   const [headers = ""] = text.split("\n\n", 1);
@@ -183,7 +183,7 @@ const SSH_KEY = /(?:^|\s)(?:ssh|ecdsa|sk)-\S+\s+AAAA/;
  *
  * @throws {SourceError} `cannot-verify` for any other line, or a file without keys.
  */
-function parseTrustedKeys(text: string, path: string): TrustedKeys {
+export function parseTrustedKeys(text: string, path: string): TrustedKeys {
   const packets: Buffer[] = [];
   const withoutPgpBlocks = text.replace(OPENPGP_BLOCK, (block) => {
     packets.push(Buffer.from(block.match(BASE64_LINE)?.join("") ?? "", "base64"));

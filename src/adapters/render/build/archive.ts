@@ -16,17 +16,39 @@ const DEPENDENCY_ARCHIVE = /\/charts\/[^/]+\.tgz$/;
 /** How deep archives are unpacked inside other archives. */
 const NESTING_MAX = 8;
 
+/** The limit for all archives in a chart together, as for the inputs of a build. */
+const DEPENDENCIES_MIB_MAX = 256;
+
+/** The position in a walk through nested archives. */
+interface Nesting {
+  readonly depth: number;
+  readonly total: { bytes: number };
+}
+
+function unpackDependency(
+  archive: Buffer,
+  where: string,
+  { total }: Nesting,
+): ReadonlyMap<string, Buffer> {
+  const files = unpackChart(archive, where);
+  for (const { length } of files.values()) total.bytes += BLOCK_BYTES + length;
+  if (total.bytes <= DEPENDENCIES_MIB_MAX * 2 ** 20) return files;
+  const expected = `at most ${DEPENDENCIES_MIB_MAX} MiB unpacked`;
+  throw new RenderError({ where, what: "the chart's dependencies are too large", expected });
+}
+
 /** Replaces each chart archive in a `charts/` folder with the files in it, recursively. */
 export function unpackCharts(
   files: ReadonlyMap<string, Buffer>,
-  depth = 0,
+  nesting: Nesting = { depth: 0, total: { bytes: 0 } },
 ): ReadonlyMap<string, Buffer> {
+  const { depth, total } = nesting;
   const entries = [...files].flatMap(([path, bytes]): readonly (readonly [string, Buffer])[] => {
     if (!DEPENDENCY_ARCHIVE.test(path) || depth === NESTING_MAX) return [[path, bytes]];
-    const content = [...unpackChart(bytes, path)].map(
+    const content = [...unpackDependency(bytes, path, nesting)].map(
       ([name, fileBytes]) => [`${path}/${name}`, fileBytes] as const,
     );
-    return [...unpackCharts(new Map(content), depth + 1)];
+    return [...unpackCharts(new Map(content), { depth: depth + 1, total })];
   });
   return new Map(entries);
 }
@@ -36,13 +58,19 @@ export async function replaceChartFiles(
   files: ReadonlyMap<string, Buffer>,
   name: string,
   replace: (bytes: Buffer) => Promise<Buffer>,
-  depth = 0,
+  nesting: Nesting = { depth: 0, total: { bytes: 0 } },
 ): Promise<ReadonlyMap<string, Buffer>> {
+  const { depth, total } = nesting;
   const result = new Map(files);
   for (const [path, bytes] of files) {
     if (`/${path}`.endsWith(`/${name}`)) result.set(path, await replace(bytes));
     else if (DEPENDENCY_ARCHIVE.test(`/${path}`) && depth < NESTING_MAX) {
-      const content = await replaceChartFiles(unpackChart(bytes, path), name, replace, depth + 1);
+      const content = await replaceChartFiles(
+        unpackDependency(bytes, path, nesting),
+        name,
+        replace,
+        { depth: depth + 1, total },
+      );
       result.set(path, packChart(content));
     }
   }
@@ -96,6 +124,7 @@ function unpack(
   const files = new Map<string, Buffer>();
   const parser = new Parser({
     strict: true,
+    zstd: false,
     onReadEntry(entry) {
       const segments = segmentsOf(entry.path);
       if (segments.includes("..")) throw new Error(`a path leaves the ${archiveKind}`);
@@ -106,8 +135,11 @@ function unpack(
       entry.on("data", (chunk) => chunks.push(chunk));
     },
   });
+  const tar = gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 });
+  // The parser would decompress it again, beyond the limit.
+  if (tar[0] === 0x1f && tar[1] === 0x8b) throw new Error("it is compressed twice");
   // The parser is synchronous, and throws because it has no error listener.
-  parser.end(gunzipSync(archive, { maxOutputLength: UNPACKED_MIB_MAX * 2 ** 20 }));
+  parser.end(tar);
   return files;
 }
 

@@ -1,5 +1,6 @@
-import { type Document, parseAllDocuments } from "yaml";
+import { type Document, LineCounter } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 
 /** The mappings in a file that configures a build. Scalars stay text, so that version `1.10` keeps its zero. */
@@ -12,13 +13,8 @@ export function readMappingDocuments(
   path: string,
   text: string,
 ): readonly { readonly value: JsonObject; readonly document: Document }[] {
-  const documents = parseAllDocuments(text, {
-    schema: "failsafe",
-    customTags: ["null"],
-    merge: true,
-    uniqueKeys: false,
-    logLevel: "silent",
-  });
+  const lineCounter = new LineCounter();
+  const documents = parseSyntaxTrees(text, { customTags: ["null"], merge: true, lineCounter });
   return documents.flatMap((document) => {
     const [syntaxError] = document.errors;
     try {
@@ -26,8 +22,8 @@ export function readMappingDocuments(
       const value: unknown = document.toJS();
       return isJsonObject(value) ? [{ value, document }] : [];
     } catch (error) {
-      const reason = error instanceof Error ? error.message.replace(/ at line \d.*/s, "") : "";
-      const where = `${path}:${syntaxError?.linePos?.[0].line ?? 1}`;
+      const reason = error instanceof Error ? error.message : "";
+      const where = `${path}:${lineCounter.linePos(syntaxError?.pos[0] ?? 0).line}`;
       throw new RenderError({ where, what: `invalid YAML: ${reason}`, expected: "valid YAML" });
     }
   });

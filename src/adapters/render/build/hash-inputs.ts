@@ -1,6 +1,7 @@
-import { isPair, isScalar, parseDocument, visit } from "yaml";
+import { isPair, isScalar, visit } from "yaml";
 import type { HashInput } from "../../../core/manifests/inputs/generated/generated-fields.ts";
 import { findEmbedded, HASH } from "../../../core/manifests/inputs/kept/embedded.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { unpackCharts } from "./archive.ts";
 import type { Files } from "./inputs.ts";
 
@@ -46,7 +47,7 @@ function findLiterals(template: string): readonly HashInput[] {
 
 function findScalars(text: string): readonly HashInput[] {
   const inputs: HashInput[] = [];
-  visit(parseDocument(text, { schema: "failsafe", uniqueKeys: false }), {
+  visit(parseSyntaxTrees(text)[0] ?? null, {
     Scalar(role, { value }, ancestors) {
       const key = ancestors.findLast(isPair)?.key;
       if (role !== "key") inputs.push([isScalar(key) ? String(key.value) : "", String(value)]);

@@ -1,5 +1,7 @@
 import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
+import { GLOB_LENGTH_MAX, joinWithStars } from "../../../core/model/base/glob.ts";
+import { quoted } from "../../../core/model/base/text.ts";
 
 /** Whether Helm leaves out a file or folder, given its path in the chart. */
 export type IgnoreRules = (path: string, isFolder: boolean) => boolean;
@@ -27,7 +29,7 @@ function parseRule(rule: string, where: string): IgnoreRules {
   const glob = rule.replace(/^!/, "").replace(/\/$/, "");
   const pattern = compileGlob(glob.replace(/^\//, ""));
   if (pattern === undefined) {
-    const what = `invalid pattern ${JSON.stringify(rule)}`;
+    const what = `invalid pattern ${quoted(rule)}`;
     throw new RenderError({ where, what, expected: "a pattern that Helm accepts, without **" });
   }
   return (path, isFolder) => {
@@ -38,7 +40,7 @@ function parseRule(rule: string, where: string): IgnoreRules {
 
 /** Translates a pattern of Go's `filepath.Match`. */
 function compileGlob(glob: string): RegExp | undefined {
-  if (glob.includes("**")) return undefined;
+  if (glob.length > GLOB_LENGTH_MAX || glob.includes("**")) return undefined;
   const source = glob.replace(
     PATTERN_PART,
     (part, escaped?: string, negation?: string, classCharacters?: string) => {
@@ -48,11 +50,12 @@ function compileGlob(glob: string): RegExp | undefined {
       if (escaped !== undefined) return characterPattern(part);
       // An unmatched bracket or backslash is an error in Go. It becomes "(", so that the regular
       // expression is invalid too.
-      return { "*": "[^/]*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? characterPattern(part);
+      return { "*": "*", "?": "[^/]", "[": "(", "\\": "(" }[part] ?? characterPattern(part);
     },
   );
   try {
-    return new RegExp(`^${source}$`, "u");
+    // Every literal star was escaped as a code point.
+    return new RegExp(`^${joinWithStars(source.split("*"), "[^/]")}$`, "u");
   } catch {
     return undefined;
   }

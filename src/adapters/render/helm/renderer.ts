@@ -99,7 +99,7 @@ async function prepare(
   }
   function locate(message: string): string | undefined {
     const [, template, line = ""] =
-      /([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
+      /(?<![\w./-])([\w./-]+\/templates\/[\w./-]+)((?::\d+){0,2})/.exec(message) ?? [];
     const path =
       template === undefined
         ? inputs.repositoryPathOf(values.paths.find((each) => message.includes(each)) ?? "")

@@ -2,6 +2,7 @@ import semver from "semver";
 
 /** An operator and a version, which may have wildcards and a prerelease. */
 const CONDITION = /(!=|[<>]=?|=[<>]?|~>?|\^)?\s*(v?[\dxX*][\w.*+-]*)/g;
+const RANGE_LENGTH_MAX = 1024;
 const NPM_OPERATORS: Readonly<Record<string, string>> = { "=>": ">=", "=<": "<=", "!=": "" };
 
 /**
@@ -10,6 +11,7 @@ const NPM_OPERATORS: Readonly<Record<string, string>> = { "=>": ">=", "=<": "<="
  * alternative can match every prerelease.
  */
 export function isInRange(version: string, range: string): boolean | undefined {
+  if (range.length > RANGE_LENGTH_MAX) return undefined;
   const parsed = semver.coerce(version, { includePrerelease: true, loose: true });
   const results = range.split("||").map((alternative) => {
     const text = alternative.replace(/(\S+)\s+-\s+(\S+)/g, ">=$1 <=$2");

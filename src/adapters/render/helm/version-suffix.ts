@@ -1,15 +1,16 @@
 import { posix } from "node:path";
-import { isScalar, parseDocument } from "yaml";
+import { isScalar } from "yaml";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { PUBLISHED_CHART_FOLDER } from "../../../core/manifests/render/published-chart.ts";
 import type { HelmSettings } from "../../../core/manifests/render/settings.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { Tree, TreeFile } from "../build/tree.ts";
 
 const SUFFIX_LENGTH = 12;
-const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/;
+const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/s;
 
 /**
  * Applies `helm.versionSuffix` to a chart in the stack's own source. Such a chart has no digest, so
@@ -78,14 +79,12 @@ function withBuildMetadata(
   metadataOf: (firstMetadataPart: string) => string,
 ): TreeFile {
   async function read(): Promise<Buffer> {
-    const document = parseDocument(String(await file.read()), {
-      schema: "failsafe",
-      uniqueKeys: false,
-    });
-    const node = document.errors.length === 0 ? document.get("version", true) : undefined;
+    const [document, ...others] = parseSyntaxTrees(String(await file.read()));
+    const isValid = document?.errors.length === 0 && others.length === 0;
+    const node = isValid ? document.get("version", true) : undefined;
     const [, major, minor = 0, patch = 0, prerelease = "", firstMetadataPart = ""] =
       (isScalar(node) ? VERSION.exec(String(node.value)) : undefined) ?? [];
-    if (major === undefined) {
+    if (document === undefined || major === undefined) {
       const what = "helm.versionSuffix cannot be added to the chart's version";
       throw new RenderError({ where: file.path, what, expected: "a version such as 1.2.3" });
     }

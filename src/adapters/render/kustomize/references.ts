@@ -112,10 +112,10 @@ const REMOTE = /^\s*(?:git::)?(?:https?:|[a-z+]+:\/\/|github\.com[/:]|\w[\w.-]*@
  * them.
  */
 const REPOSITORY_SPLIT_PATTERNS = [
-  /^(.*?_git\/[^/]+)(.*)$/,
-  /^(.*?)\/\/(.*)$/,
-  /^(.*?\.git)(\/.*|)$/,
-  /^([^/]+\/[^/]+)(.*)$/,
+  /^(.*?_git\/[^/]+)(.*)$/s,
+  /^(.*?)\/\/(.*)$/s,
+  /^(.*?\.git)(\/.*|)$/s,
+  /^([^/]+\/[^/]+)(.*)$/s,
 ];
 
 export function isRemote(entry: string): boolean {
@@ -130,7 +130,7 @@ export function parseRemoteBase(entry: string): RemoteBase | undefined {
     .split("?");
   const parameters = new URLSearchParams(query);
   const ref = parameters.get("ref") ?? parameters.get("version") ?? "";
-  const [, server = "", path = ""] = /^([a-z+]+:\/\/[^/]*\/|[^/:]+:)(.*)$/i.exec(address) ?? [];
+  const [, server = "", path = ""] = /^([a-z+]+:\/\/[^/]*\/|[^/:]+:)(.*)$/is.exec(address) ?? [];
   if (/^https?:/i.test(server) && /\.(?:ya?ml|json)$/.test(path)) return undefined;
   const [, repository = path, folder = ""] =
     REPOSITORY_SPLIT_PATTERNS.find((pattern) => pattern.test(path))?.exec(path) ?? [];

@@ -186,7 +186,7 @@ export function bearerChallengeOf({ status, headers }: DownloadResponse): string
 export function parseChallenge(challenge: string): Map<string, string> {
   return new Map(
     Array.from(
-      challenge.matchAll(/(\w+)=(?:"([^"]*)"|([^\s,]*))/g),
+      challenge.matchAll(/\b(\w+)=(?:"([^"]*)"|([^\s,]*))/g),
       ([, key = "", quoted, bare = ""]) => [key.toLowerCase(), quoted ?? bare],
     ),
   );

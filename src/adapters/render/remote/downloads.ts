@@ -11,7 +11,7 @@ import { Registry } from "./registry.ts";
 
 const CONCURRENT_PULLS_MAX = 4;
 /** A version number or a commit. */
-const PINNED_VERSION = /\d+\.\d+|\b[0-9a-f]{40}\b/;
+const PINNED_VERSION = /\d\.\d|\b[0-9a-f]{40}\b/;
 /** Helm's media type for a chart, and its earlier one. */
 const CHART_LAYER = /^application\/(?:vnd\.cncf\.helm\.chart\.content\.v1\.)?tar\+gzip$/;
 

@@ -1,4 +1,4 @@
-import { parse } from "yaml";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { isJsonObject, type Json, listAt, textAt } from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { PROXIED_HOST } from "./chart-proxy.ts";
@@ -69,11 +69,16 @@ function extractChartSection(text: string, name: string): string {
 
 function parseIndex(text: string, download: Download): Json {
   try {
-    const value: unknown = text.startsWith('{"')
-      ? JSON.parse(text)
-      : parse(text, { schema: "failsafe", logLevel: "error", uniqueKeys: false });
+    const value: unknown = text.startsWith('{"') ? JSON.parse(text) : parseYamlIndex(text);
     return isJsonObject(value) ? value : null;
   } catch {
     throw downloadError(download, "the response is not valid YAML or JSON");
   }
+}
+
+function parseYamlIndex(text: string): unknown {
+  const [document] = parseSyntaxTrees(text);
+  const [error] = document?.errors ?? [];
+  if (error !== undefined) throw error;
+  return document?.toJS();
 }

@@ -1,5 +1,5 @@
-import { parseAllDocuments } from "yaml";
 import { CIPHERTEXT, isDecryptedInCluster } from "../../../core/manifests/files/ciphertext.ts";
+import { BEYOND_LIMITS, parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import {
   isJsonList,
   isJsonObject,
@@ -62,7 +62,7 @@ function wholeFileSecrets(plaintext: Buffer): readonly string[] {
  * quotes.
  */
 function assignedValues(line: string): readonly string[] {
-  const value = line.replace(/^\s*(?:[^=:]*(?:=|:(?= |$))|- )/, "").trim();
+  const value = line.replace(/^(?:[^=:]*(?:=|:(?= |$))|\s*- )/, "").trim();
   return value === "" ? [] : [value, value.replace(/^(["'])(.+)\1$/, "$2")];
 }
 
@@ -90,12 +90,13 @@ function isComment(item: Json): boolean {
 
 /** Parses YAML documents. Every scalar stays a string, so numbers keep their digits. */
 function documentsOf(text: string): readonly Json[] {
-  return parseAllDocuments(text, { schema: "failsafe", logLevel: "silent" }).map((document) => {
+  return parseSyntaxTrees(text).map((document) => {
+    if (document.errors.some(({ code }) => code === BEYOND_LIMITS)) return null;
     try {
       const value: unknown = document.toJS();
       return isJsonObject(value) ? value : null;
     } catch {
-      // An alias that is undefined or expands too far; sops writes no aliases.
+      // Too many aliases; sops writes no aliases.
       return null;
     }
   });

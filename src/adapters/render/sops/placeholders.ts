@@ -1,5 +1,6 @@
-import { parseAllDocuments, visit } from "yaml";
+import { type Document, visit } from "yaml";
 import { placeholderOf } from "../../../core/manifests/inputs/placeholders.ts";
+import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { type Decrypted, detectFormat } from "./format.ts";
 
@@ -43,8 +44,10 @@ function replaceInDocuments(
   { path, format }: { readonly path: string; readonly format: "yaml" | "json" },
   replace: (ciphertext: string) => string | number | boolean,
 ): string {
-  const documents = parseAllDocuments(text, { logLevel: "silent" }).map((document, index) => {
-    if (document.errors.length > 0) return text;
+  const documents = parseSyntaxTrees(text, { schema: "core" });
+  // The ciphertext stays, and is reported when the file is parsed. sops itself writes no aliases.
+  if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;
+  const texts = documents.map((document, index) => {
     if (document.has("sops")) document.delete("sops");
     const identityFields = [["apiVersion"], ["kind"], ["metadata", "name"]].map((fieldPath) =>
       document.getIn(fieldPath),
@@ -71,7 +74,17 @@ function replaceInDocuments(
       ? JSON.stringify(document)
       : document.toString({ directives: false }).replaceAll(ENCRYPTED, "");
   });
-  return documents.join("---\n");
+  return texts.join("---\n");
+}
+
+function hasAlias(document: Document): boolean {
+  let isFound = false;
+  visit(document, {
+    Alias() {
+      isFound = true;
+    },
+  });
+  return isFound;
 }
 
 function isEncrypted(value: unknown): value is string {

@@ -1,4 +1,5 @@
 import { normalizeFolder, type TreeEntry } from "../../manifests/files/source-tree.ts";
+import { joinWithStars } from "../../model/base/glob.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration } from "./declarations.ts";
 
@@ -29,15 +30,18 @@ export function matchFolders(
 /** Matches the folder at the start of a path. As in a shell, `*` skips names that begin with a dot. */
 function compileFolderPattern(pattern: string, base: string): RegExp {
   const prefix = pattern.startsWith("/") || base === "." ? "" : `${escapeRegex(base)}/`;
-  const names = normalizeFolder(pattern)
-    .split("/")
-    .map((name) => (name.startsWith("*") ? "(?!\\.)" : "") + globToRegexSource(name, "[^/]*"));
-  return new RegExp(`^${prefix}${names.join("/")}(?=/)`);
+  const chunks = normalizeFolder(pattern)
+    .split(/\*+/)
+    .map((chunk, index, { length }) => {
+      const startsName = index < length - 1 && (chunk === "" || chunk.endsWith("/"));
+      return escapeRegex(chunk) + (startsName ? "(?!\\.)" : "");
+    });
+  return new RegExp(`^${prefix}${joinWithStars(chunks, "[^/]")}(?=/)`);
 }
 
-/** The source of a regular expression in which each `*` of the pattern becomes `starRegex`. */
-export function globToRegexSource(pattern: string, starRegex: string): string {
-  return pattern.split(/\*+/).map(escapeRegex).join(starRegex);
+/** The source of a regular expression in which each `*` of the pattern repeats `starCharacter`. */
+export function globToRegexSource(pattern: string, starCharacter: string): string {
+  return joinWithStars(pattern.split(/\*+/).map(escapeRegex), starCharacter);
 }
 
 function escapeRegex(text: string): string {

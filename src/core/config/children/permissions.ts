@@ -55,7 +55,7 @@ function checkRepository({ parent, child }: ChildRequest): Denial | undefined {
 
 /** A `*` matches within the host or within one path segment. It never matches `/`, `:`, `@`, `?` or `#`. */
 function matchesUrl(pattern: string, url: string): boolean {
-  return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]*`)}$`).test(
+  return new RegExp(`^${globToRegexSource(withoutGitSuffix(pattern), String.raw`[\w.-]`)}$`).test(
     url,
   );
 }
@@ -87,7 +87,7 @@ function checkServiceAccount({ parent, child }: ChildRequest): Denial | undefine
   // account, may choose its children's accounts.
   const mayChoose = parent.parent === undefined || parentAccount === undefined;
   const isListed = parent.children?.allow.serviceAccounts.some((each) =>
-    new RegExp(`^${globToRegexSource(each, "[^/]*")}$`).test(childAccount),
+    new RegExp(`^${globToRegexSource(each, "[^/]")}$`).test(childAccount),
   );
   if (mayChoose && isListed === true) return undefined;
   return {

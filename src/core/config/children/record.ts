@@ -1,7 +1,15 @@
 import { z } from "zod";
 import { CONVENTIONS } from "../../manifests/files/conventions.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
-import { type JsonObject, objectAt, parseJson, textAt, valueAt } from "../../model/object/json.ts";
+import {
+  isDeeperThan,
+  type Json,
+  type JsonObject,
+  objectAt,
+  parseJson,
+  textAt,
+  valueAt,
+} from "../../model/object/json.ts";
 import {
   CHILD_SETTINGS_KEY,
   type ChildRecord,
@@ -92,7 +100,7 @@ function storedDeclarationOf(spec: JsonObject): JsonObject {
 export function restoreDeclaration(
   recorded: RecordedChild,
 ): { readonly declaration: Declaration; readonly isPartial: boolean } | undefined {
-  const json = parseJson(recorded.settings);
+  const json = parseSettings(recorded.settings);
   const spec = objectAt(json, "declared");
   const isPartial = valueAt(json, "isPartial") !== false;
   return spec && { declaration: { ...declarationOf(recorded), spec }, isPartial };
@@ -129,7 +137,7 @@ export function chooseRecord(
  * Git, because users can edit the ConfigMap.
  */
 export function declarationOf({ name, settings }: RecordedChild): Declaration {
-  const json = parseJson(settings);
+  const json = parseSettings(settings);
   const spec = objectAt(json, "spec");
   const where = `ConfigMap ${stackObjectName(name)}`;
   const file = textAt(json, "file") ?? where;
@@ -147,4 +155,12 @@ export function declarationOf({ name, settings }: RecordedChild): Declaration {
     problems: spec === undefined ? [damageError] : [],
     ...(tool.success && { tool: tool.data }),
   };
+}
+
+/** Above the limit of the document that declared the child. */
+const DEPTH_MAX = 300;
+
+function parseSettings(text: string): Json | undefined {
+  const json = parseJson(text);
+  return isDeeperThan(DEPTH_MAX, json) ? undefined : json;
 }

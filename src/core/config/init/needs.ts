@@ -135,7 +135,7 @@ function pathsOf(spec: JsonObject): readonly string[] {
     textAt(spec, "source", "path") ?? ".",
     ...textsAt(spec, "helm", "valuesFiles").filter((each) => each.startsWith("/")),
     ...collectPathValues(spec["applicationSet"] ?? null),
-  ].map((path) => normalizeFolder(path.replace(/[^/]*[*?[{].*/s, "")));
+  ].map((path) => normalizeFolder(path.replace(/(?<![^/])[^/]*[*?[{].*/s, "")));
 }
 
 function collectPathValues(value: Json): readonly string[] {

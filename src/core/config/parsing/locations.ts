@@ -1,4 +1,5 @@
 import {
+  type Document,
   isAlias,
   isMap,
   isNode,
@@ -9,11 +10,12 @@ import {
   type Pair,
   Parser,
   parseDocument,
+  visit,
   type YAMLError,
 } from "yaml";
 import { findPastedLines } from "../../manifests/yaml/pasted-text.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
-import { isJsonObject, type Json, type Step } from "../../model/object/json.ts";
+import { isDeeperThan, isJsonObject, type Json, type Step } from "../../model/object/json.ts";
 import { isHelmValuesPath, readHelmValues } from "./helm-values.ts";
 
 /** A YAML document as JSON, with the location of each value. */
@@ -40,7 +42,6 @@ interface WalkState {
 
 const SYNTAX_ERRORS: ReadonlyMap<string, { readonly what: string; readonly expected: string }> =
   new Map([
-    ["DUPLICATE_KEY", { what: "duplicate key", expected: "unique keys" }],
     ["TAB_AS_INDENT", { what: "the line is indented with a tab", expected: "spaces" }],
     [
       "MULTIPLE_DOCS",
@@ -74,7 +75,12 @@ export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
     return rejectFile("the file is nested too deeply", `at most ${DEPTH_MAX} levels`);
   }
   const lines = new LineCounter();
-  const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, schema: "core" });
+  const document = parseDocument(text, {
+    lineCounter: lines,
+    prettyErrors: false,
+    schema: "core",
+    uniqueKeys: false,
+  });
   const walk: WalkState = {
     locate: (offset) => {
       const { line, col } = lines.linePos(offset);
@@ -94,12 +100,35 @@ export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   const problems = [
     ...walk.problems,
     ...syntaxErrors.map((error) => describeSyntaxError(error, walk)),
+    ...findDuplicateKeys(document, walk),
   ];
   if (problems.length > 0) {
     return { ok: false, problems: firstPerLine(problems.toSorted(compareLocations)) };
   }
   if (!isJsonObject(json)) return rejectFile("the file contains no keys", "a YAML mapping");
   return { ok: true, value: toLocatedYaml(json, walk) };
+}
+
+/** Replaces the check of the `yaml` package, which compares each key with every other. */
+function findDuplicateKeys(document: Document, { locate }: WalkState): readonly Problem[] {
+  const problems: Problem[] = [];
+  visit(document, {
+    Map(_, { items }) {
+      const names = new Set<unknown>();
+      for (const { key } of items) {
+        if (!isScalar(key)) continue;
+        if (names.has(key.value)) {
+          problems.push({
+            where: locate(offsetOf(key) ?? 0),
+            what: "duplicate key",
+            expected: "unique keys",
+          });
+        }
+        names.add(key.value);
+      }
+    },
+  });
+  return problems;
 }
 
 function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
@@ -156,15 +185,10 @@ function readNode(node: unknown, position: Position, walk: WalkState): Json {
 function readValues(node: unknown, position: Position, walk: WalkState): Json {
   const { value, problems } = readHelmValues(node);
   for (const { offset, what, expected } of problems) reportError(offset, what, expected, walk);
+  // Aliases can make the value deeper than the text.
   if (!isDeeperThan(DEPTH_MAX, value)) return value;
   const expected = `at most ${DEPTH_MAX} levels`;
   return reportError(position.keyOffset, "the values are nested too deeply", expected, walk);
-}
-
-/** Checks the depth of the parsed value, which YAML aliases can make greater than that of the text. */
-function isDeeperThan(depthMax: number, value: Json): boolean {
-  if (typeof value !== "object" || value === null) return false;
-  return depthMax === 0 || Object.values(value).some((each) => isDeeperThan(depthMax - 1, each));
 }
 
 function readScalar(value: unknown, offset: number, walk: WalkState): Json {

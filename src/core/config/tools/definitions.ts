@@ -126,7 +126,7 @@ function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly
     withSameName.filter(({ namespace }) => namespace === id.namespace),
     withSameName,
     candidates.filter(({ name }) =>
-      name?.split(/\$\{[^}]*\}|\{\{.*?\}\}/).every((part) => id.name.includes(part)),
+      name?.split(/\$\{[^}]{0,256}\}|\{\{.{0,256}?\}\}/).every((part) => id.name.includes(part)),
     ),
   ];
   return matches.find((each) => each.length > 0) ?? [];

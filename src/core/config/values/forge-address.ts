@@ -1,3 +1,4 @@
+import { withoutTrailing } from "../../model/base/text.ts";
 import { parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
 import { checkExternalHost, isLoopback } from "./network.ts";
@@ -77,7 +78,7 @@ function splitUrl(url: string): Readonly<Record<"origin" | "host" | "path", stri
   return {
     origin: origin.toLowerCase(),
     host: parts.host.toLowerCase().replace(/:443$/, ""),
-    path: parts.path.replace(/^\/*/, "/").replace(/(?:\.git)?\/*$/, ""),
+    path: withoutTrailing(parts.path.replace(/^\/*/, "/"), "/").replace(/\.git$/, ""),
   };
 }
 

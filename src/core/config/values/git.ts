@@ -1,4 +1,5 @@
 import semver from "semver";
+import { withoutTrailing } from "../../model/base/text.ts";
 import { type Json, textAt } from "../../model/object/json.ts";
 import { isRemoteUrl, isSshUrl, parseSshAddress } from "../git/address.ts";
 import { type Checked, invalid } from "./checked.ts";
@@ -170,7 +171,7 @@ export function repositoryKey(url: string): string | undefined {
 
 /** Like `repositoryKey`, but also for a folder. */
 export function repositoryOrFolderKey(url: string): string {
-  return repositoryKey(url) ?? url.replace(/(?:\.git)?\/*$/, "");
+  return repositoryKey(url) ?? withoutTrailing(url, "/").replace(/\.git$/, "");
 }
 
 /** The source, report and pull request branches of one stack, with defaults filled in. */

@@ -80,6 +80,8 @@ export function parseWindowSchedule(text: string): Checked<WindowSchedule> {
   return { ok: true, value: { text: fieldTexts.join(" "), minutes: starts, startsOn } };
 }
 
+const FIELD_LENGTH_MAX = 1024;
+
 const NEVER_RUNS = invalid("never runs", "a day that exists in one of its months");
 
 function doesAnyDateExist(days: readonly number[], months: readonly number[]): boolean {
@@ -92,7 +94,10 @@ function checkFields(
   counts: readonly number[],
   expected: string,
 ): Checked<readonly (readonly number[])[]> {
-  if (!counts.includes(fieldTexts.length)) {
+  if (
+    !counts.includes(fieldTexts.length) ||
+    fieldTexts.some(({ length }) => length > FIELD_LENGTH_MAX)
+  ) {
     return invalid("is not a valid cron expression", expected);
   }
   const values: (readonly number[])[] = [];

@@ -46,5 +46,5 @@ function findCiphertextPath(value: Json): readonly Step[] | undefined {
  * such as the values of another tool, are not decrypted.
  */
 export function mayBeEncryptedManifest(text: string): boolean {
-  return text.includes("ENC[") && /^kind:|"kind":|^\s*"data": ?"ENC\[/m.test(text);
+  return text.includes("ENC[") && /^kind:|"kind":|^[ \t]*"data": ?"ENC\[/m.test(text);
 }

@@ -1,4 +1,5 @@
 import ignore from "ignore";
+import { GLOB_LENGTH_MAX } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
@@ -328,7 +329,7 @@ export function buildIgnoreMatcher(
   const rules = new Map(
     Array.from(files, ([folder, text]) => [
       folder,
-      ignore({ ignorecase: false, allowRelativePaths: true }).add(text),
+      ignore({ ignorecase: false, allowRelativePaths: true }).add(withoutLongLines(text)),
     ]),
   );
   const isIgnoredByFolder = new Map<string, boolean>([[".", false]]);
@@ -352,6 +353,11 @@ export function buildIgnoreMatcher(
   }
 
   return (path, isFolder) => rules.size > 0 && matchesIgnoreRules(path, isFolder);
+}
+
+/** The `ignore` package throws for a rule that is too long to compile. */
+function withoutLongLines(text: string): string {
+  return text.replaceAll(/[^\n]+/g, (line) => (line.length > GLOB_LENGTH_MAX ? "" : line));
 }
 
 /** Which of the folders with a kustomization are built. */

@@ -6,7 +6,7 @@ const RBAC_DENIAL =
 
 /** The API server's error for a role or binding that grants more than its writer has. */
 const ESCALATION =
-  /(\w+)\.rbac\.authorization\.k8s\.io "[^"]*" is forbidden: user "([^"]+)" \(groups=.*?\) is attempting to grant RBAC permissions/;
+  /\b(\w+)\.rbac\.authorization\.k8s\.io "[^"]*" is forbidden: user "([^"]+)" \(groups=.*?\) is attempting to grant RBAC permissions/;
 
 /** Verbs that Lockstep needs together. Suggesting the whole set lets the user fix the role once. */
 const VERB_SETS = [

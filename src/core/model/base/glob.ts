@@ -1,5 +1,5 @@
 /** An escaped character, a class, `**`, or any other character. */
-const TOKEN = /\\.|\[[^\]]+\]|\*\*+|./gsu;
+const TOKEN = /\\.|\[[^\]]{1,256}\]|\*\*+|./gsu;
 
 /** The end positions in the text at which the pattern so far can match. */
 type Positions = ReadonlySet<number>;
@@ -47,4 +47,25 @@ function accepts(token: string, character: string, separator: string | undefined
     ([, low = "", high = low]) => low <= character && character <= high,
   );
   return isMember !== isNegated;
+}
+
+/** The limit for a pattern that becomes a regular expression. V8 cannot compile much longer ones. */
+export const GLOB_LENGTH_MAX = 1024;
+
+/**
+ * The source of a regular expression for a glob, which needs no time exponential in its stars.
+ *
+ * @param chunks The expressions for the parts between the stars, without capturing groups.
+ * @param starCharacter The expression for one character of a `*`.
+ */
+export function joinWithStars(chunks: readonly string[], starCharacter: string): string {
+  // A lookahead with a backreference acts as an atomic group: it takes a chunk's first match and never
+  // backtracks.
+  const sources = chunks.map((chunk, index) => {
+    if (index === 0) return chunk;
+    return index === chunks.length - 1
+      ? `${starCharacter}*${chunk}`
+      : `(?=(${starCharacter}*?${chunk}))(?:\\${index})`;
+  });
+  return sources.join("");
 }

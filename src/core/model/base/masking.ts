@@ -33,7 +33,7 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
     pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[A-Za-z0-9_-]{16,}/g,
     replacement: MASK,
   },
-  { pattern: /\beyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*/g, replacement: MASK },
+  { pattern: /\beyJ(?:(?!-eyJ)[\w-]){8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*/g, replacement: MASK },
   {
     pattern:
       /-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----[^-]*(?:-----END [A-Z ]{0,30}PRIVATE KEY-----)?/g,

@@ -93,3 +93,10 @@ export function truncate(text: string, lengthMax: number): string {
 export function cutAt(text: string, index: number): string {
   return `${text.slice(0, index).replace(/[\uD800-\uDBFF]$/u, "")}…`;
 }
+
+/** Removes any of the characters from the end. An expression such as `/x+$/` takes quadratic time. */
+export function withoutTrailing(text: string, characters: string): string {
+  let end = text.length;
+  while (end > 0 && characters.includes(text.charAt(end - 1))) end -= 1;
+  return text.slice(0, end);
+}

@@ -92,6 +92,12 @@ export function canonicalText(value: Json): string {
   return `{${members}}`;
 }
 
+/** Call this before a recursive function gets untrusted JSON: `JSON.parse` accepts any depth. */
+export function isDeeperThan(depthMax: number, value: unknown): boolean {
+  if (typeof value !== "object" || value === null) return false;
+  return depthMax === 0 || Object.values(value).some((each) => isDeeperThan(depthMax - 1, each));
+}
+
 function childOf(value: Json | undefined, step: Step): Json | undefined {
   if (typeof step === "number") return isJsonList(value) ? value[step] : undefined;
   if (!isJsonObject(value)) return undefined;

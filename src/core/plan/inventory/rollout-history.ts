@@ -1,5 +1,6 @@
 import { takeFitting } from "../../model/base/encoding.ts";
 import { parseTime } from "../../model/base/time.ts";
+import { parseJson } from "../../model/object/json.ts";
 import { type RolloutRecord, rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
 
 export const ROLLOUTS_MAX = 20;
@@ -100,10 +101,9 @@ function listGood(
 }
 
 function parseLine(line: string): RolloutRecord | undefined {
-  try {
-    const record = rolloutRecordSchema.safeParse(JSON.parse(line)).data;
-    return record && parseTime(record.start) !== undefined ? record : undefined;
-  } catch {
-    return undefined;
-  }
+  // Rejecting a line by its schema is slow, and a damaged page may have a million.
+  if (!line.includes('"outcome"')) return undefined;
+  const record = rolloutRecordSchema.safeParse(parseJson(line)).data;
+  // `Date`, which sorts and formats the records, rejects the leap second that `parseTime` accepts.
+  return record && parseTime(record.start) === Date.parse(record.start) ? record : undefined;
 }

@@ -1,5 +1,5 @@
 import { utf8Size } from "../../model/base/encoding.ts";
-import { parseJson } from "../../model/object/json.ts";
+import { isDeeperThan, parseJson } from "../../model/object/json.ts";
 import { redactEntry } from "../../report/documents/redaction.ts";
 import { type StackStatus, statusDocumentSchema } from "../../report/documents/status-document.ts";
 import { withoutReady } from "../../report/documents/status-predicates.ts";
@@ -61,9 +61,14 @@ function withoutWriteCount(text: string): string {
   return text.replace(/"writes":\d+/, "");
 }
 
+/** Twice the depth at which a drift's values are cut off. */
+const DEPTH_MAX = 64;
+
 /** Parses a stored status. Users can edit the ConfigMap, so invalid text counts as no status. */
 export function readStatus(text: string): StackStatus | undefined {
-  const parsed = statusDocumentSchema.safeParse(parseJson(text));
+  const json = parseJson(text);
+  if (isDeeperThan(DEPTH_MAX, json)) return undefined;
+  const parsed = statusDocumentSchema.safeParse(json);
   const status = parsed.data?.stacks[0];
   return status && migrateStatus({ ...status, drift: status.drift.map(redactEntry) });
 }

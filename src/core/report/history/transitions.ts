@@ -48,7 +48,7 @@ export function beginRollout(
     number: (previous?.number ?? 0) + 1,
     ...origin,
     subject: toMaskedLine(message.trim().split(/\r?\n/, 1)[0] ?? "", LENGTHS_MAX.subject, mask),
-    author: toMaskedLine(author.replace(/^(.+?)\s*<[^<>]*>$/, "$1"), LENGTHS_MAX.author, mask),
+    author: toMaskedLine(author.replace(/(?<=\S)\s*<[^<>]*>$/, ""), LENGTHS_MAX.author, mask),
     start,
     outcome: "in-progress",
     versions: [],

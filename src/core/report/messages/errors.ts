@@ -1,7 +1,7 @@
 import type { Warning } from "../../manifests/manifest.ts";
 import type { ClusterErrorCode, SourceErrorCode } from "../../model/base/errors.ts";
 import type { Problem } from "../../model/base/problem.ts";
-import { countText, shortCommit } from "../../model/base/text.ts";
+import { countText, shortCommit, withoutTrailing } from "../../model/base/text.ts";
 import type { ErrorStatus, LeftOutStatus } from "../documents/status-document.ts";
 import {
   describeMissingPermissions,
@@ -71,7 +71,7 @@ export function describeApiErrors(errors: readonly ErrorStatus[], ref?: string):
 export function describeApiError(error: ErrorStatus): string {
   const { id, code, message } = error;
   if (isDeniedToServiceAccount(message)) return describeMissingPermissions([error]).join("");
-  const what = message.replace(/[.\s]+$/, "");
+  const what = withoutTrailing(message, ". \t\r\n");
   const textWithId = id === "" || mentions(what, id) ? what : `${id}: ${what}`;
   const advice = hasAdvice(code) ? ADVICE[code] : "";
   return `${textWithId} (${code})${advice === "" ? "" : `; ${advice}`}`;

@@ -70,6 +70,8 @@ export function compileCelRule(rule: CelRule): (object: JsonObject) => Verdict {
 }
 
 function compile(expression: string): Program | string {
+  // The library's limits do not stop its recursion into unary operators.
+  if (/(?:[!-]\s*){250}/.test(expression)) return "is not valid CEL (too many operators in a row)";
   const { error } = environment.check(expression);
   if (error !== undefined) return `is not valid CEL (${error.message.split("\n")[0]})`;
   const run = environment.parse(expression);

@@ -1,6 +1,7 @@
 import { dequal } from "dequal";
 import { normalizeFolder } from "../../../manifests/files/source-tree.ts";
 import { GIT_PREFIX } from "../../../manifests/render/published-chart.ts";
+import { withoutTrailing } from "../../../model/base/text.ts";
 import { type JsonObject, textAt } from "../../../model/object/json.ts";
 import { withoutUnset } from "../../values/settings.ts";
 import type { MappingContext, ToolObject } from "../tool.ts";
@@ -135,7 +136,7 @@ function stackSourceOf(
 }
 
 function chartOf(source: JsonObject): JsonObject {
-  const url = (textAt(source, "repoURL") ?? "").replace(/\/+$/, "");
+  const url = withoutTrailing(textAt(source, "repoURL") ?? "", "/");
   if (!isPublishedChart(source)) {
     const name = normalizeFolder(textAt(source, "path") ?? "");
     const version = nonEmptyAt(source, "targetRevision") ?? "HEAD";

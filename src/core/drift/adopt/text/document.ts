@@ -1,5 +1,6 @@
-import { Composer, type Document, isMap, isSeq, LineCounter, Parser, type YAMLMap } from "yaml";
+import { isMap, isSeq, LineCounter, type YAMLMap } from "yaml";
 import { convertYaml } from "../../../manifests/yaml/conversion.ts";
+import { parseSyntaxTrees } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
@@ -23,25 +24,17 @@ export interface EditableText {
 }
 
 /**
- * Parses YAML or JSON and keeps the offset of every token. Depth is not limited here, so the text
- * must already have passed `parseFile`.
+ * Parses YAML or JSON and keeps the offset of every token.
  * @returns `undefined` if a document is invalid or uses unsupported YAML.
  */
 export function parseEditableText(text: string): EditableText | undefined {
   const lines = new LineCounter();
-  const composer = new Composer({
-    schema: "failsafe",
+  const parsed = parseSyntaxTrees(text, {
     merge: false,
     resolveKnownTags: false,
-    uniqueKeys: false,
-    logLevel: "silent",
     keepSourceTokens: true,
+    lineCounter: lines,
   });
-  const parsed: Document.Parsed[] = [];
-  for (const token of new Parser(lines.addNewLine).parse(text)) {
-    parsed.push(...composer.next(token));
-  }
-  parsed.push(...composer.end());
   const documents = parsed.map(({ contents }) => ({ root: contents, ...convertYaml(contents) }));
   const isValid =
     parsed.every(({ errors }) => errors.length === 0) &&
@@ -110,9 +103,15 @@ function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
     if (node === undefined) return;
     if (isMap(node) && node.flow !== true) {
       yield node;
-      stack.push(...node.items.map(({ value }) => value).toReversed());
+      stack.push(
+        ...node.items
+          .slice(0, NODES_MAX)
+          .map(({ value }) => value)
+          .toReversed(),
+      );
     }
-    if (isSeq(node) && node.flow !== true) stack.push(...node.items.toReversed());
+    if (isSeq(node) && node.flow !== true)
+      stack.push(...node.items.slice(0, NODES_MAX).toReversed());
   }
 }
 

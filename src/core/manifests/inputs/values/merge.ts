@@ -2,6 +2,7 @@
 // See https://github.com/fluxcd/pkg/blob/main/chartutil/values.go
 
 import type { Parsed, Problem } from "../../../model/base/problem.ts";
+import { withoutTrailing } from "../../../model/base/text.ts";
 import { isJsonObject, type Json, type JsonObject, type Step } from "../../../model/object/json.ts";
 import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
 import { parseYaml } from "../../yaml/parser.ts";
@@ -82,7 +83,7 @@ function merge(base: Mapping, override: Mapping): Mapping {
 function assignAll(root: Mapping, path: string, referenced: ReferencedText): boolean {
   const { text, literal = false, onValue = (value) => value } = referenced;
   const isQuoted = /^(["']).*\1$|^["']$/s.test(text);
-  const unquotedText = isQuoted ? text.replaceAll(/^["']+|["']+$/g, "") : text;
+  const unquotedText = isQuoted ? withoutTrailing(text.replace(/^["']+/, ""), `"'`) : text;
   function toNode(value: Assignment["value"]): Node {
     if (typeof value === "string") return onValue(value);
     if (typeof value === "bigint") {

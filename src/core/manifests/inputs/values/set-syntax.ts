@@ -12,6 +12,8 @@ export interface Assignment {
 }
 
 const INDEX_MAX = 65_536;
+/** Each index may add that many empty items to a list. */
+const INDEX_SUM_MAX = 16 * INDEX_MAX;
 const STEPS_MAX = 64;
 
 const NAME = String.raw`(?:[^\\=[,.]|\\.)+`;
@@ -41,10 +43,13 @@ export function parseAssignments(
     ),
     value: list === undefined ? read(scalar) : itemsOf(list).map(read),
   }));
-  const isTooLarge = assignments.some(
-    ({ path }) =>
-      path.length > STEPS_MAX || path.some((step) => typeof step === "number" && step > INDEX_MAX),
+  const indexes = assignments.flatMap(({ path }) =>
+    path.filter((step) => typeof step === "number"),
   );
+  const isTooLarge =
+    assignments.some(({ path }) => path.length > STEPS_MAX) ||
+    indexes.some((index) => index > INDEX_MAX) ||
+    indexes.reduce((sum, index) => sum + index, 0) > INDEX_SUM_MAX;
   return isTooLarge ? undefined : assignments;
 }
 

@@ -17,6 +17,13 @@ export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 /** How deeply expressions may be nested in the defaults of other expressions. */
 const DEPTH_MAX = 16;
 
+/** The limit of a document. Nested replacements could otherwise grow exponentially. */
+const LENGTH_MAX = 4 * 1024 * 1024;
+const TOO_LONG: Expansion = {
+  text: "",
+  errors: [{ what: "the variables expand to more than 4 MiB", expected: "shorter values" }],
+};
+
 const ESCAPE_HINT = "$${…} to keep the text as it is";
 
 /**
@@ -32,6 +39,7 @@ export function expand(
   const parts: Expansion[] = [];
   const opening = /\$[${]/g;
   let consumedLength = 0;
+  let expandedLength = 0;
   for (let match = opening.exec(template); match !== null; match = opening.exec(template)) {
     const isEscape = match[0] === "$$";
     const end = isEscape ? match.index + 1 : findClosingBrace(template, opening.lastIndex);
@@ -39,6 +47,8 @@ export function expand(
     const part = isEscape
       ? literal("$")
       : evaluate(template.slice(opening.lastIndex, end), lookup, depth);
+    expandedLength += part.text.length;
+    if (part === TOO_LONG || expandedLength > LENGTH_MAX) return TOO_LONG;
     onExpression?.(part.text);
     parts.push(literal(template.slice(consumedLength, match.index)), part);
     consumedLength = end + 1;
@@ -76,13 +86,15 @@ function evaluate(expression: string, lookup: Lookup, depth: number): Expansion 
     return { text: "", errors: [{ what: `variable ${name} is not set`, expected }] };
   }
   const operand = expand(operation, lookup, { depth: depth + 1 });
+  if (operand === TOO_LONG) return TOO_LONG;
   const text = transform(value, operand.text);
+  if (typeof text === "object") return text;
   return text === undefined
     ? invalid(`variable ${name} is used with an unsupported operator`)
     : { text, errors: operand.errors };
 }
 
-function transform(value: string, operation: string): string | undefined {
+function transform(value: string, operation: string): string | typeof TOO_LONG | undefined {
   if (operation === "") return value;
   if (/^[,^]/.test(operation)) return changeCase(value, operation);
   if (/^[#%]/.test(operation)) return trim(value, operation);
@@ -94,9 +106,9 @@ function transform(value: string, operation: string): string | undefined {
   const [, globalFlag, search, replacement = ""] =
     /^\/(\/?)([^/#%\\][^/\\]*)\/([^\\]*)$/.exec(operation) ?? [];
   if (search === undefined) return undefined;
-  return globalFlag === ""
-    ? value.replace(search, () => replacement)
-    : value.split(search).join(replacement);
+  if (globalFlag === "") return value.replace(search, () => replacement);
+  const parts = value.split(search);
+  return (parts.length - 1) * replacement.length > LENGTH_MAX ? TOO_LONG : parts.join(replacement);
 }
 
 function changeCase(value: string, operation: string): string | undefined {
@@ -120,15 +132,37 @@ function replaceAffix(value: string, operation: string): string | undefined {
 /** Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have one `*`. */
 function trim(value: string, operation: string): string | undefined {
   const [, operator = "", pattern = ""] = /^(##?|%%?)([^?[\\]*)$/.exec(operation) ?? [];
-  const parts = pattern.split("*").map((each) => each.replaceAll(/\W/g, String.raw`\$&`));
-  if (parts.length > 2 || parts.join("") === "") return undefined;
-  const [shortest, longest] = [parts.join(".*?"), parts.join(".*")];
-  if (operator.startsWith("#")) {
-    return value.replace(new RegExp(`^${operator === "#" ? shortest : longest}`, "s"), "");
-  }
-  // A lookbehind matches from right to left, so `.*?` finds the shortest suffix.
-  const suffix = new RegExp(`$(?<=(${operator === "%" ? shortest : longest}))`, "s").exec(value);
-  return value.slice(0, value.length - (suffix?.[1]?.length ?? 0));
+  const [head = "", tail, ...others] = pattern.split("*");
+  if (others.length > 0 || head + (tail ?? "") === "") return undefined;
+  const remove = operator.startsWith("#") ? removePrefix : removeSuffix;
+  return remove(value, head, tail, operator.length === 2) ?? value;
+}
+
+function removePrefix(
+  value: string,
+  head: string,
+  tail: string | undefined,
+  isLongest: boolean,
+): string | undefined {
+  if (!value.startsWith(head)) return undefined;
+  const rest = value.slice(head.length);
+  if (tail === undefined) return rest;
+  const index = isLongest ? rest.lastIndexOf(tail) : rest.indexOf(tail);
+  return index < 0 ? undefined : rest.slice(index + tail.length);
+}
+
+function removeSuffix(
+  value: string,
+  head: string,
+  tail: string | undefined,
+  isLongest: boolean,
+): string | undefined {
+  const suffix = tail ?? head;
+  if (!value.endsWith(suffix)) return undefined;
+  const rest = value.slice(0, value.length - suffix.length);
+  if (tail === undefined) return rest;
+  const index = isLongest ? rest.indexOf(head) : rest.lastIndexOf(head);
+  return index < 0 ? undefined : rest.slice(0, index);
 }
 
 function literal(text: string): Expansion {

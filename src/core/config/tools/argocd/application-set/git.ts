@@ -6,11 +6,14 @@ import {
   normalizeFolder,
   type TreeEntry,
 } from "../../../../manifests/files/source-tree.ts";
+import { GLOB_LENGTH_MAX, joinWithStars } from "../../../../model/base/glob.ts";
 import { once } from "../../../../model/base/memoize.ts";
 import { isJsonList, isJsonObject, type JsonObject } from "../../../../model/object/json.ts";
 import { flatten, GeneratorError, normalizeName, type Parameters, readYaml } from "./parameters.ts";
 
-const patterns = z.array(z.object({ path: z.string(), exclude: z.boolean().nullish() })).nullish();
+const patterns = z
+  .array(z.object({ path: z.string().max(GLOB_LENGTH_MAX), exclude: z.boolean().nullish() }))
+  .nullish();
 
 export const gitSchema = z.object({
   repoURL: z.string(),
@@ -159,16 +162,8 @@ function compileGlob(pattern: string, wildcardCharacter: string): RegExp {
     if (token.startsWith("*")) chunks.push("");
     else chunks.push(`${chunks.pop()}${token === "?" ? wildcardCharacter : toExpression(token)}`);
   }
-  // The chunks are the parts between `*`. A lookahead with a backreference acts as an atomic group: it
-  // takes a chunk's first match and never backtracks, so matching stays fast.
-  const source = chunks.map((chunk, index) => {
-    if (index === 0) return chunk;
-    return index === chunks.length - 1
-      ? `${wildcardCharacter}*${chunk}`
-      : `(?=(${wildcardCharacter}*?${chunk}))(?:\\${index})`;
-  });
   try {
-    return new RegExp(`^${source.join("")}$`, "su");
+    return new RegExp(`^${joinWithStars(chunks, wildcardCharacter)}$`, "su");
   } catch {
     throw new GeneratorError(`the path ${JSON.stringify(pattern)} is invalid`, "a glob pattern");
   }

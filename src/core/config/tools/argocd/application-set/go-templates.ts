@@ -2,7 +2,7 @@
 // Helm accepts no custom functions or template options, so this file rewrites calls to Argo CD's own
 // functions (`normalize`, `slugify`) and field accesses (for `missingkey`).
 
-import { parseJson, textsAt, valueAt } from "../../../../model/object/json.ts";
+import { type Json, parseJson, textsAt, valueAt } from "../../../../model/object/json.ts";
 import { GeneratorError, type Parameters } from "./parameters.ts";
 
 export interface TemplateRequest {
@@ -13,7 +13,8 @@ export interface TemplateRequest {
 }
 
 const QUOTED = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/)[^])*\*\//.source;
-const ACTION = new RegExp(String.raw`\{\{(?:${QUOTED}|[^"'\x60/]|/(?!\*))*?\}\}`, "g");
+/** An unclosed action takes the rest of the text, which would otherwise be searched again from each `{{`. */
+const ACTION = new RegExp(String.raw`\{\{(?:(?:${QUOTED}|[^"'\x60/]|/(?!\*))*?\}\}|([^]*))`, "g");
 const NAME = String.raw`[\p{L}_][\p{L}\w]*`;
 const FIELDS = String.raw`(?<![\p{L}\w)$.])(?<variable>\$[\p{L}\w]*)?(?<fields>(?:\.${NAME})+)`;
 const SLUGIFY = String.raw`slugify\b(?:\s+(?<length>\d+)(?:\s+(?<isSmart>true|false)\b)?)?`;
@@ -123,7 +124,8 @@ export class TemplateChart {
   }
 
   #addTemplate(request: TemplateRequest): number {
-    const rewritten = request.text.replaceAll(ACTION, (action) => {
+    const rewritten = request.text.replaceAll(ACTION, (action, unclosed?: string) => {
+      if (unclosed !== undefined) throw templateError(request.text, "unclosed action");
       let result = "";
       let end = 0;
       for (const token of action.matchAll(TOKEN)) {
@@ -169,11 +171,16 @@ function rewriteFields(variable: string, fields: string, isStrict: boolean): str
 /** Whether the parameters have every field that a template reads from them. */
 export function canResolveAllFields(text: string, parameters: Parameters): boolean {
   let isDotRebound = false;
-  for (const [action] of text.matchAll(ACTION)) {
+  for (const [action, unclosed] of text.matchAll(ACTION)) {
+    if (unclosed !== undefined) break;
     for (const { groups: { variable, fields } = {} } of action.matchAll(TOKEN)) {
       const isParameter = variable === undefined ? !isDotRebound : variable === "$";
       const keys = fields?.split(".").slice(1) ?? [];
-      if (isParameter && valueAt(parameters, ...keys) === undefined) return false;
+      const value = keys.reduce<Json | undefined>(
+        (parent, key) => valueAt(parent, key),
+        parameters,
+      );
+      if (isParameter && value === undefined) return false;
     }
     isDotRebound ||= /^\{\{-?\s*(?:range|with)\b/.test(action);
   }

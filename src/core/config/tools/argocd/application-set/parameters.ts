@@ -33,7 +33,7 @@ export function readAs<Value>(
   const [issue] = result.error.issues;
   const field = [path, ...(issue?.path ?? [])].join(".");
   throw new GeneratorError(
-    `${field} is invalid: ${issue?.message}`,
+    `${field} is invalid: ${issue?.message.replace("received undefined", "but it is missing")}`,
     "a value that Argo CD accepts",
   );
 }

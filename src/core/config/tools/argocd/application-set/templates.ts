@@ -30,7 +30,7 @@ export class Templates {
   async fillText(text: string, parameters: Parameters): Promise<string> {
     if (!text.includes("{{")) return this.#countAgainstLimit(text);
     if (this.#go === undefined) {
-      return text.replaceAll(/\{\{(.*?)\}\}/gs, (tag, name: string) =>
+      return text.replaceAll(/\{\{(.{0,256}?)\}\}/gs, (tag, name: string) =>
         this.#countAgainstLimit(textAt(parameters, name.trim()) ?? tag),
       );
     }
