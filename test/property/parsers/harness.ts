@@ -1,0 +1,154 @@
+// The property of every parser: any input gives a result or a clear error, in bounded time and memory.
+
+import { runInNewContext } from "node:vm";
+import * as fc from "fast-check";
+import { describe, expect, test } from "vitest";
+import { isJsonObject, type JsonObject, parseJson } from "../../../src/core/model/object/json.ts";
+import { propertyRuns } from "../../support/runner/property-runs.ts";
+import { IS_SOAK } from "../../support/runner/soak.ts";
+import { damagedInputs, expandRepetition, type Repetition, repetitions } from "./inputs.ts";
+
+export const KIB = 1024;
+export const MIB = 1024 * KIB;
+
+interface Parser<Value> {
+  /** Rejects an input by returning `undefined` or `{ ok: false }`, or by throwing one of `errors`. */
+  readonly parse: (text: string) => Value | Promise<Value>;
+  /** Valid inputs. */
+  readonly samples: readonly string[];
+  readonly errors?: readonly (abstract new (...args: never[]) => Error)[];
+  /** Recognizes another form of rejection. */
+  readonly isRejection?: (value: NoInfer<Value>) => boolean;
+  /** The parser has a result for every input. */
+  readonly acceptsAll?: true;
+  /** The inverse of `parse`. */
+  readonly write?: (value: NoInfer<NonNullable<Value>>) => string;
+  /** The length of repetitions. The default is 1 MiB, the limit of a ConfigMap, Secret or configuration. */
+  readonly length?: number;
+  /** Inputs that were slow or crashed, or that are built to. */
+  readonly worstCases?: readonly (Repetition | string | (() => string))[];
+  /** Worst cases that take a second or more even in linear time, and so run only under `test:soak`. */
+  readonly soakCases?: Parser<Value>["worstCases"];
+}
+
+/** Vitest's timeout cannot interrupt synchronous code, and would not name the input. */
+const TIMEOUT_MS = 60_000;
+
+const LEAKED_VALUE = /undefined|\[object Object\]|native code|call stack|Invalid string length/;
+const MESSAGE_KEYS: ReadonlySet<string> = new Set(["where", "what", "expected", "error"]);
+
+function checkMessage(message: string, input: string): void {
+  const [leak] = LEAKED_VALUE.exec(message) ?? [];
+  if (leak !== undefined && !input.includes(leak)) throw new Error(`unclear message: ${message}`);
+}
+
+/** Looks for unclear messages, and for what a key such as `__proto__` or `constructor` leaves behind. */
+function checkResult(result: unknown, input: string): void {
+  const values = new Set([result]);
+  for (const value of values) {
+    if (value === Object || value === Object.prototype) throw new Error("an inherited value");
+    if (typeof value !== "object" || value === null || ArrayBuffer.isView(value)) continue;
+    if (!Object.hasOwn(Object.getPrototypeOf(value) ?? Object.prototype, "constructor")) {
+      throw new Error("the input replaced a prototype");
+    }
+    for (const [key, member] of value instanceof Map ? value : Object.entries(value)) {
+      if (typeof member !== "string") values.add(member);
+      else if (MESSAGE_KEYS.has(key)) checkMessage(member, input);
+    }
+  }
+  if (Object.keys(Object.prototype).length > 0) throw new Error("Object.prototype was changed");
+}
+
+/** Throws unless the parser gives a result or a clear error. */
+async function run<Value>(
+  parser: Parser<Value>,
+  input: string,
+  call = (): Value | Promise<Value> => parser.parse(input),
+): Promise<NonNullable<Value> | undefined> {
+  let value: Value;
+  try {
+    value = await call();
+  } catch (error) {
+    if (!(error instanceof Error && parser.errors?.some((type) => error instanceof type))) {
+      throw error;
+    }
+    checkMessage(error.message, input);
+    return undefined;
+  }
+  checkResult(value, input);
+  const isRejected = (isJsonObject(value) && value["ok"] === false) || parser.isRejection?.(value);
+  return isRejected ? undefined : (value ?? undefined);
+}
+
+async function runLong<Value>(parser: Parser<Value>, shape: Repetition | string): Promise<void> {
+  // Quadratic work exceeds the timeout at half of the default length too.
+  const { length = IS_SOAK ? MIB : MIB / 2 } = parser;
+  const input = typeof shape === "string" ? shape : expandRepetition(shape, length);
+  await run(parser, input, async () =>
+    runInNewContext("parse(input)", { parse: parser.parse, input }, { timeout: TIMEOUT_MS }),
+  );
+}
+
+export function describeParser<Value>(name: string, parser: Parser<Value>): void {
+  const { samples, write, worstCases = [], soakCases = [] } = parser;
+  describe(`parsing ${name}`, () => {
+    test("gives a result or a clear error for any input", async () => {
+      const outcomes = new Set<string>();
+      async function check(input: string): Promise<void> {
+        const value = await run(parser, input);
+        outcomes.add(value === undefined ? "rejected" : "accepted");
+        if (value === undefined || write === undefined) return;
+        expect(await parser.parse(write(value))).toEqual(value);
+      }
+      for (const sample of samples) {
+        await check(sample);
+        expect(outcomes.has("rejected") ? sample : "valid").toBe("valid");
+      }
+      // The few runs of CI may all damage a strict format, so there the samples count as accepted.
+      if (IS_SOAK) outcomes.clear();
+      await fc.assert(
+        fc.asyncProperty(damagedInputs(samples), check),
+        propertyRuns(2_000, { sample: 40 }),
+      );
+      expect([...outcomes].toSorted()).toEqual(
+        parser.acceptsAll ? ["accepted"] : ["accepted", "rejected"],
+      );
+    });
+
+    test.each([...worstCases, ...(IS_SOAK ? soakCases : [])].map((shape) => ({ shape })))(
+      "finishes worst case %#",
+      async ({ shape }) => {
+        await expect(
+          runLong(parser, typeof shape === "function" ? shape() : shape),
+        ).resolves.toBeUndefined();
+      },
+    );
+
+    if (!IS_SOAK) return;
+    test("finishes when a piece of a valid input is repeated", async () => {
+      await fc.assert(
+        fc.asyncProperty(repetitions(samples), async (shape) => runLong(parser, shape)),
+        { ...propertyRuns(20), endOnFailure: true },
+      );
+    });
+  });
+}
+
+/** Adapts a parser of bytes. */
+export function fromBytes<Value>(parse: (bytes: Buffer) => Value): (text: string) => Value {
+  return (text) => parse(Buffer.from(text, "latin1"));
+}
+
+/** Adapts a parser of JSON objects. */
+export function fromJson<Value>(
+  parse: (object: JsonObject) => Value,
+): (text: string) => Value | undefined {
+  return (text) => {
+    const json = parseJson(text);
+    return isJsonObject(json) ? parse(json) : undefined;
+  };
+}
+
+export function jsonSamples(...values: readonly unknown[]): readonly string[] {
+  return values.map((value) => JSON.stringify(value));
+}

@@ -1,0 +1,310 @@
+// What Lockstep wrote and reads back, after anything may have edited it: the state ConfigMap, the inputs
+// Secret, the report branch and comments on pull requests.
+
+import { parseMarker, renderMarker } from "../../../src/agent/previews/marker.ts";
+import { parseInputHistory } from "../../../src/agent/source/input-history.ts";
+import { EMPTY_PULL_REQUEST_RECORD } from "../../../src/core/drift/proposals/proposal.ts";
+import { parseProposals, serializeProposals } from "../../../src/core/drift/proposals/storage.ts";
+import { parseHookState, serializeHookState } from "../../../src/core/manifests/hooks/state.ts";
+import { parseJson } from "../../../src/core/model/object/json.ts";
+import { parseHotfixes, serializeHotfixes } from "../../../src/core/plan/hotfixes/records.ts";
+import {
+  parseRollouts,
+  serializeRollouts,
+} from "../../../src/core/plan/inventory/rollout-history.ts";
+import {
+  EMPTY_STORED_STATE,
+  readStoredState,
+  renderStateConfigMap,
+  type StoredState,
+  stateConfigMapId,
+} from "../../../src/core/plan/inventory/state-config-map.ts";
+import { parseFailure, updateFailure } from "../../../src/core/plan/inventory/stored-failure.ts";
+import { readFights, renderFights } from "../../../src/core/plan/inventory/stored-fights.ts";
+import { parseRollback } from "../../../src/core/plan/inventory/stored-rollback.ts";
+import { readStatus, renderStatusText } from "../../../src/core/plan/inventory/stored-status.ts";
+import { redactEntry } from "../../../src/core/report/documents/redaction.ts";
+import {
+  appendRollouts,
+  mergeRollouts,
+  parseIndex,
+} from "../../../src/core/report/history/branch-files.ts";
+import { parseReport, renderReportJson } from "../../../src/core/report/json-report.ts";
+import { renderReportMarkdown } from "../../../src/core/report/markdown-report.ts";
+import {
+  parseNotified,
+  serializeNotified,
+} from "../../../src/core/report/notifications/notified.ts";
+import { readQueue, serializeQueue } from "../../../src/core/report/queue.ts";
+import { ROLLBACK } from "../../support/documents/incidents.ts";
+import { proposedDrift } from "../../support/documents/proposal-builder.ts";
+import { driftReport } from "../../support/documents/report-builder.ts";
+import {
+  ago,
+  blockerStatus,
+  driftStatus,
+  objectStatus,
+  stackStatus,
+} from "../../support/documents/status-builder.ts";
+import { rolloutRecords } from "../../support/rollout/records.ts";
+import { describeParser, fromJson, jsonSamples, KIB } from "./harness.ts";
+import { DEEP_LISTS } from "./inputs.ts";
+
+const ID = "Deployment.apps/shop/web";
+const PULL_REQUEST = { number: 7, url: "https://git.example/pulls/7" };
+
+/** The JSON text, with deep lists in place of the live value of its first drift. */
+function withDeepValue(text: string): string {
+  return text.replace(/"live": ?5/, `"live":${DEEP_LISTS}`);
+}
+
+function writeState(state: StoredState): string {
+  const id = stateConfigMapId("shop", "agents");
+  return JSON.stringify(
+    renderStateConfigMap(state, { id, stack: "shop", applySetId: "a", version: "1" }),
+  );
+}
+
+describeParser("the state ConfigMap", {
+  parse: fromJson(readStoredState),
+  write: writeState,
+  samples: [
+    writeState({
+      ...EMPTY_STORED_STATE,
+      scope: { kinds: ["Secret", "Deployment.apps"], namespaces: ["shop"] },
+      revision: "c0ffee",
+      suspension: { since: ago(60), until: ago(-60), reason: "INC-42" },
+      endedJobs: new Map([
+        ["Job.batch/shop/migrate", { outcome: "failed", desiredHash: "0".repeat(16) }],
+      ]),
+      child: { parent: "prod", root: "prod", settings: "{}" },
+      keptSecrets: ["shop/db"],
+    }),
+  ],
+});
+
+const STATUS = renderStatusText(
+  stackStatus({
+    objects: [objectStatus(ID, { phase: "Stalled", blockers: [blockerStatus("Secret/shop/db")] })],
+    drift: [driftStatus(ID)],
+    rollback: ROLLBACK,
+  }),
+);
+
+describeParser("the stored status", {
+  parse: readStatus,
+  write: renderStatusText,
+  samples: [STATUS],
+  worstCases: [withDeepValue(STATUS)],
+});
+
+const ROLLOUT = serializeRollouts(rolloutRecords(1));
+const LOCATION = { path: "reports", cluster: "demo", stack: "shop" };
+
+describeParser("rollouts, in the state or on the report branch", {
+  parse(text) {
+    const records = mergeRollouts(parseRollouts(text));
+    const context = {
+      location: LOCATION,
+      links: { source: { url: "https://github.com/team/stack" } },
+    };
+    // The text is once the source of the new rows, and once the page that they are appended to.
+    appendRollouts({ number: 1, json: "", markdown: "" }, records, context);
+    appendRollouts({ number: 2, json: text, markdown: text }, rolloutRecords(2), context);
+    return records;
+  },
+  isRejection: (records) => records.length === 0,
+  write: serializeRollouts,
+  samples: [ROLLOUT, serializeRollouts(rolloutRecords(3))],
+  worstCases: [ROLLOUT.replace(":00.000Z", ":60.000Z"), DEEP_LISTS],
+  soakCases: [
+    ["", "\n"],
+    ["", "{}\n"],
+  ],
+});
+
+describeParser("the index of the history", {
+  parse: parseIndex,
+  isRejection: (page) => page === 1,
+  samples: ['{"lastPage":12}', '{"lastPage":12,"other":[1,2]}'],
+});
+
+const REPORT = renderReportJson(driftReport());
+
+describeParser("the drift report on the report branch", {
+  parse(text) {
+    const report = parseReport(parseJson(text));
+    if (report) renderReportMarkdown({ ...report, entries: report.entries.map(redactEntry) }, "");
+    return report;
+  },
+  write: renderReportJson,
+  samples: [REPORT],
+  worstCases: [withDeepValue(REPORT)],
+});
+
+const QUEUE = JSON.stringify([
+  driftStatus(ID),
+  driftStatus("Secret/shop/db", { path: '/a/[="b"]', live: { token: "x" } }),
+]);
+
+describeParser("the queue of reports", {
+  parse: readQueue,
+  isRejection: ({ ended }) => ended.length === 0,
+  write: serializeQueue,
+  samples: [QUEUE],
+  length: 100_000,
+  worstCases: [withDeepValue(QUEUE)],
+});
+
+describeParser("proposals", {
+  parse: parseProposals,
+  isRejection: ({ proposals }) => proposals.length === 0,
+  write: serializeProposals,
+  samples: [
+    serializeProposals({
+      notes: EMPTY_PULL_REQUEST_RECORD,
+      proposals: ["a", "b"].map((name) => ({
+        drift: proposedDrift(name),
+        state: "open",
+        foundAtMs: 1,
+        pullRequest: 7,
+        isDeclined: false,
+      })),
+    }),
+  ],
+  length: 60_000,
+  worstCases: [DEEP_LISTS],
+});
+
+const FIGHT = {
+  managers: ["hpa"],
+  count: 3,
+  firstMs: 1,
+  lastMs: 2,
+  recentMs: [1, 2],
+  slowed: 1,
+  hasSpent: true,
+  isNeverStopped: false,
+  isTaken: true,
+};
+
+describeParser("fights", {
+  parse: readFights,
+  isRejection: ({ size }) => size === 0,
+  write: renderFights,
+  samples: jsonSamples([{ id: ID, whole: FIGHT, paths: [["/spec/replicas", FIGHT]] }]),
+  worstCases: [DEEP_LISTS],
+});
+
+describeParser("a rollback", {
+  parse: parseRollback,
+  write: JSON.stringify,
+  samples: jsonSamples({
+    ...ROLLBACK,
+    toInputs: "a",
+    seen: { commit: "b", baseline: { inputs: "c", declared: "d" } },
+  }),
+});
+
+describeParser("a failed rollout", {
+  parse: parseFailure,
+  isRejection: ({ failure }) => failure === undefined,
+  write: (failure) => updateFailure("", failure),
+  samples: jsonSamples({
+    failure: {
+      ...rolloutRecords(1)[0],
+      stalled: [{ id: ID, reason: "a", message: "b" }],
+      newData: [],
+    },
+    revert: {
+      branch: "revert",
+      commits: ["a"],
+      stacks: ["shop"],
+      settled: [],
+      pullRequest: PULL_REQUEST,
+    },
+  }),
+});
+
+describeParser("hot-fixes", {
+  parse: parseHotfixes,
+  isRejection: ({ records }) => records.length === 0,
+  write: serializeHotfixes,
+  samples: jsonSamples({
+    records: [
+      {
+        id: ID,
+        reason: "INC-43",
+        sinceMs: 1,
+        untilMs: 2,
+        pullRequest: PULL_REQUEST,
+        end: { atMs: 2, why: "ended" },
+      },
+    ],
+    requests: [["a", ago(1)]],
+  }),
+});
+
+describeParser("what was notified", {
+  parse: (text) => {
+    const notified = parseNotified(text);
+    return notified && (serializeNotified(notified) || undefined);
+  },
+  write: (text) => text,
+  samples: jsonSamples({
+    count: 2,
+    rolledOut: { commit: "a", rollout: 1 },
+    findings: ["b"],
+    outage: { sinceMs: 1 },
+    hotfixes: [{ id: ID, since: ago(1) }],
+  }),
+});
+
+describeParser("hook runs", {
+  parse: parseHookState,
+  write: serializeHookState,
+  samples: ["install a1 b2 100,200 resetting\nJob.batch/shop/migrate complete c3 d4 300 isSkipped"],
+  worstCases: [["install a b ", "1"]],
+});
+
+const INPUTS = JSON.stringify([
+  {
+    helm: { releaseName: "shop", valuesFiles: ["values.yaml"], values: { live: 5, list: ["a"] } },
+    variables: { values: { A: "b" }, secretNames: ["A"] },
+    release: {
+      revision: 2,
+      key: "k",
+      lookups: [
+        {
+          apiVersion: "v1",
+          kind: "Secret",
+          namespace: "shop",
+          name: "db",
+          objects: [{ data: {} }],
+        },
+      ],
+    },
+  },
+]);
+
+describeParser("the inputs Secret", {
+  parse: parseInputHistory,
+  isRejection: ({ length }) => length === 0,
+  write: JSON.stringify,
+  samples: [INPUTS],
+  worstCases: [withDeepValue(INPUTS)],
+});
+
+describeParser("the marker in a pull request's comment", {
+  parse: parseMarker,
+  isRejection: ({ fingerprint }) => fingerprint === undefined,
+  write: (marker) => renderMarker("lockstep/demo/shop", marker),
+  samples: [
+    "<!-- lockstep/demo/shop a1b2 state=success&description=No+changes&path=apps%2Fweb -->\nNo changes.",
+  ],
+  length: 256 * KIB,
+  worstCases: [
+    ["<!-- a b ", "path=a&", " -->"],
+    ["<!-- a b ", "-->"],
+  ],
+});
