@@ -260,7 +260,7 @@ const template = templateFor("{{path.basename}}-{{env}}", "{{path}}");
 describeParser("the generators of an ApplicationSet", {
   parse: fromJson(async (spec) =>
     generateApplications(
-      { name: "apps", namespace: "argocd", spec },
+      { namespace: "argocd", spec },
       {
         repository: {
           entries: SET_FILES.map((path) => ({ path, kind: "file", oid: "0" })),

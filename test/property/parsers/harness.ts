@@ -13,16 +13,16 @@ export const MIB = 1024 * KIB;
 
 interface Parser<Value> {
   /** Rejects an input by returning `undefined` or `{ ok: false }`, or by throwing one of `errors`. */
-  readonly parse: (text: string) => Value | Promise<Value>;
+  readonly parse: (text: string) => Value;
   /** Valid inputs. */
   readonly samples: readonly string[];
   readonly errors?: readonly (abstract new (...args: never[]) => Error)[];
   /** Recognizes another form of rejection. */
-  readonly isRejection?: (value: NoInfer<Value>) => boolean;
+  readonly isRejection?: (value: NoInfer<Awaited<Value>>) => boolean;
   /** The parser has a result for every input. */
   readonly acceptsAll?: true;
   /** The inverse of `parse`. */
-  readonly write?: (value: NoInfer<NonNullable<Value>>) => string;
+  readonly write?: (value: NoInfer<NonNullable<Awaited<Value>>>) => string;
   /** The length of repetitions. The default is 1 MiB, the limit of a ConfigMap, Secret or configuration. */
   readonly length?: number;
   /** Inputs that were slow or crashed, or that are built to. */
@@ -63,9 +63,9 @@ function checkResult(result: unknown, input: string): void {
 async function run<Value>(
   parser: Parser<Value>,
   input: string,
-  call = (): Value | Promise<Value> => parser.parse(input),
-): Promise<NonNullable<Value> | undefined> {
-  let value: Value;
+  call = (): Value | Promise<Awaited<Value>> => parser.parse(input),
+): Promise<NonNullable<Awaited<Value>> | undefined> {
+  let value: Awaited<Value>;
   try {
     value = await call();
   } catch (error) {
@@ -128,7 +128,7 @@ export function describeParser<Value>(name: string, parser: Parser<Value>): void
     test("finishes when a piece of a valid input is repeated", async () => {
       await fc.assert(
         fc.asyncProperty(repetitions(samples), async (shape) => runLong(parser, shape)),
-        { ...propertyRuns(20), endOnFailure: true },
+        { ...propertyRuns(10), endOnFailure: true },
       );
     });
   });

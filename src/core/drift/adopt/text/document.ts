@@ -110,8 +110,9 @@ function* blockMapsBelow(roots: readonly unknown[]): Generator<YAMLMap> {
           .toReversed(),
       );
     }
-    if (isSeq(node) && node.flow !== true)
+    if (isSeq(node) && node.flow !== true) {
       stack.push(...node.items.slice(0, NODES_MAX).toReversed());
+    }
   }
 }
 
