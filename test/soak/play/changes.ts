@@ -10,7 +10,6 @@ import type { Forge } from "./forge.ts";
 import { externalSecretOf } from "./installation.ts";
 import type { Recorder } from "./recorder.ts";
 
-const CHILD_COUNT = 50;
 /** Children that can be added. The first commit has them, so that the derived roles cover them. */
 const SPARE_COUNT = 2;
 
@@ -114,14 +113,14 @@ export class Changes {
   #recent: readonly string[] = [];
   #editCount = 0;
 
-  constructor(random: Random, parts: Parts) {
+  constructor(random: Random, childCount: number, parts: Parts) {
     this.random = random;
     this.#parts = parts;
     execFileSync(programPath("age-keygen"), ["-o", parts.recorder.pathOf("ageKey")], {
       stdio: "ignore",
     });
     parts.recorder.plantSecret("age key", this.#findInKey(/(?<=AGE-SECRET-KEY-)\w+/));
-    this.apps = Array.from({ length: CHILD_COUNT + SPARE_COUNT }, (_, index) => {
+    this.apps = Array.from({ length: childCount + SPARE_COUNT }, (_, index) => {
       const app = firstApp(index + 1);
       return app.hasSops ? { ...app, credentials: this.encryptNewPassword(app) } : app;
     });
@@ -132,7 +131,8 @@ export class Changes {
   }
 
   async removeSpares(): Promise<void> {
-    const apps = this.apps.map((app, index) => ({ ...app, isDeclared: index < CHILD_COUNT }));
+    const childCount = this.apps.length - SPARE_COUNT;
+    const apps = this.apps.map((app, index) => ({ ...app, isDeclared: index < childCount }));
     await this.#push("Remove the spare children", apps);
   }
 

@@ -9,7 +9,7 @@ import { type App, PARENT } from "./fleet.ts";
 import type { Forge } from "./forge.ts";
 import type { Recorder } from "./recorder.ts";
 
-export const FETCH_INTERVAL_SECONDS = 3;
+export const FETCH_INTERVAL_SECONDS = 5;
 
 /** What all replicas have in common. */
 export interface Installation {

@@ -1,5 +1,5 @@
 import { rmSync } from "node:fs";
-import { copyFile, mkdtemp } from "node:fs/promises";
+import { link, mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -16,9 +16,10 @@ import { Replica } from "./replica.ts";
 import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
 import { Schedule, type Stage } from "./schedule.ts";
 
-const CONVERGENCE_MAX_MS = 180_000;
+const INSTALLATION = { name: "the installation", limitMs: 300_000 };
+const QUIET_PERIOD = { name: "the quiet period", limitMs: 180_000 };
 const SAMPLERS = [
-  [sampleClaims, 1_500],
+  [sampleClaims, 2_000],
   [sampleResources, 5_000],
   [sampleOutput, 30_000],
 ] as const;
@@ -27,7 +28,9 @@ interface PlayOptions {
   /** An empty folder for the recording. */
   readonly folder: string;
   readonly seed: number;
+  /** It counts from the start of the replicas, and is extended to one round of the schedule. */
   readonly durationMs: number;
+  readonly childCount: number;
   readonly program: string;
   readonly print: (line: string) => void;
 }
@@ -59,10 +62,10 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
   ]);
   const parts = { recorder, cluster: new Cluster(plane), forge: new Forge(gitea, recorder) };
   try {
+    await link(plane.address.auditLog, recorder.pathOf("audit"));
     print("The control plane and Gitea are running.");
     return await playOn(await setUp(options, parts), { ...options, print });
   } finally {
-    await copyFile(plane.address.auditLog, recorder.pathOf("audit"));
     parts.forge.close();
     await Promise.all([parts.cluster.close(), gitea.stop()]);
     clearInterval(keepAlive);
@@ -70,7 +73,7 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
 }
 
 async function setUp(
-  { seed, program }: PlayOptions,
+  { seed, program, childCount }: PlayOptions,
   parts: Pick<Stage, "cluster" | "forge" | "recorder">,
 ): Promise<Stage> {
   const { cluster, forge, recorder } = parts;
@@ -81,7 +84,7 @@ async function setUp(
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
   await forge.open();
-  const changes = new Changes(seededRandom(seed), parts);
+  const changes = new Changes(seededRandom(seed), childCount, parts);
   await changes.pushAll();
   const installation = await install({ folder, program }, parts);
   for (const app of changes.apps) {
@@ -101,6 +104,7 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
   const { replicas, recorder, forge } = stage;
   const { print, seed, durationMs } = options;
   if (!replicas[0].disk.isMounted) print("A tmpfs cannot be mounted: a file size limit stands in.");
+  const schedule = new Schedule(stage, Date.now(), durationMs);
   for (const replica of replicas) await replica.start();
   const timers = replicas.flatMap((replica) =>
     SAMPLERS.map(([sample, ms]) => setInterval(() => void sample(replica, recorder), ms)),
@@ -108,14 +112,13 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
   const problems: string[] = [];
   try {
     print("Two replicas are running.");
-    problems.push(...(await converge(stage, "the installation")));
+    problems.push(...(await converge(stage, INSTALLATION)));
     if (problems.length === 0) {
       print("All stacks are in sync.");
-      const schedule = new Schedule(stage, durationMs);
       await schedule.play(seed);
       print(`${forge.commits.length} commits. ${describe("changes", schedule.changeCounts)}`);
       print(describe("faults", schedule.faultCounts));
-      problems.push(...(await converge(stage, "the last change")));
+      problems.push(...(await converge(stage, QUIET_PERIOD)));
     }
     for (const replica of replicas) await sampleOutput(replica, recorder);
     recorder.append("journal", { type: "end", atMs: Date.now() });
@@ -129,17 +132,20 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
 }
 
 /** Waits until both replicas call all stacks in sync twice in a row, or else says which they do not. */
-async function converge({ replicas, recorder, forge }: Stage, event: string): Promise<string[]> {
+async function converge(
+  { replicas, recorder, forge }: Stage,
+  { name, limitMs }: typeof QUIET_PERIOD,
+): Promise<string[]> {
   async function findProblems(replica: Replica): Promise<string[]> {
     const stacks = await sampleClaims(replica, recorder);
     const names = new Set(stacks.filter((each) => !each.inSync).map((each) => each.name));
     const parent = stacks.find((each) => each.name === PARENT.name);
     if (parent?.revision !== forge.commits.at(-1)) names.add(PARENT.name);
-    const when = `${CONVERGENCE_MAX_MS / 1000} s after ${event}`;
+    const when = `after ${limitMs / 1000} s of ${name}`;
     const problem = `Not in sync on replica ${replica.name}, ${when}: ${[...names].join(", ")}`;
     return names.size === 0 ? [] : [problem];
   }
-  const deadlineMs = Date.now() + CONVERGENCE_MAX_MS;
+  const deadlineMs = Date.now() + limitMs;
   for (let cleanCount = 0; cleanCount < 2; ) {
     await delay(1_000);
     const problems = (await Promise.all(replicas.map(findProblems))).flat();

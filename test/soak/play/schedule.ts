@@ -28,9 +28,10 @@ export class Schedule {
   readonly faultCounts = new Map<string, number>();
   readonly #stage: Stage;
   readonly #durationMs: number;
-  readonly #startMs = Date.now();
+  readonly #startMs: number;
 
-  constructor(stage: Stage, durationMs: number) {
+  constructor(stage: Stage, startMs: number, durationMs: number) {
+    this.#startMs = startMs;
     this.#stage = stage;
     this.#durationMs = durationMs;
   }
