@@ -71,8 +71,9 @@ export class Schedule {
       if (kind === "kill" && progress > 2 / 3 && this.faultCounts.has(kind)) continue;
       await this.#inject(kind, async () => inject(replica), replica.name);
       // The kubelet would restart a replica that has crashed.
-      for (const each of replicas)
+      for (const each of replicas) {
         await (each.pid === undefined ? each.start() : each.rotateToken());
+      }
     }
   }
 
@@ -99,7 +100,8 @@ export class Schedule {
   ): AsyncGenerator<Item> {
     for (let round = 0; this.#leftMs > 0 || round === 0; round += 1) {
       const left = [...items];
-      while (left.length > 0 && (round === 0 || this.#leftMs > marginMs)) {
+      while (left.length > 0) {
+        if (round > 0 && this.#leftMs < marginMs) break;
         yield* left.splice(random.int(left.length), 1);
       }
       await delay(Math.max(0, Math.min(restMs + random.int(restMs), this.#leftMs)));
