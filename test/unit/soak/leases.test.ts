@@ -31,6 +31,12 @@ test("a renewal allows writes for 13 seconds", () => {
   expect([0, 13.9, 14.1].map((at) => mayWrite(story, at, "a-1"))).toEqual([false, true, false]);
 });
 
+test("a renewal that times out neither extends nor ends the right to write", () => {
+  const lease = { kind: "Lease", metadata: { name: GROUP } };
+  const story = hold(new Story(), 1, "a-1").write(5, lease, { namespace: "agents", code: 504 });
+  expect([6, 15].map((at) => mayWrite(story, at, "a-1"))).toEqual([true, false]);
+});
+
 test("a release or a take-over ends the right to write", () => {
   const released = hold(hold(new Story(), 1, "a-1"), 3, "a-1", { holderIdentity: "" });
   expect([2, 4].map((at) => mayWrite(released, at, "a-1"))).toEqual([true, false]);

@@ -100,6 +100,8 @@ export function exists(state: State): state is KubeObject {
 
 function isInformative({ key, object, outcome }: Write): boolean {
   if (key.startsWith("events/") || outcome === "rejected") return false;
+  // A replica may rely only on a renewal whose response it has received.
+  if (key.startsWith("leases/") && outcome === "unknown") return false;
   return outcome !== "stored" || object !== undefined;
 }
 
