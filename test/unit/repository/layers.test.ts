@@ -223,7 +223,9 @@ test("the observer of the real-server tests shares no code with Lockstep", () =>
 });
 
 test("the judge of the soak run shares no code with Lockstep or the player", () => {
-  const imports = filesBelow(join(ROOT, "test/soak/judge")).flatMap(importsOf);
+  const imports = filesBelow(join(ROOT, "test/soak/judge"))
+    .filter((path) => path.endsWith(".ts"))
+    .flatMap(importsOf);
   const foreignImports = imports.filter((path) => /\/(src|simulator|play|support)\//.test(path));
   expect(foreignImports).toEqual(["../../../support/real/programs.ts"]);
 });
