@@ -18,6 +18,8 @@ export interface ClusterInspector {
     account: { readonly namespace: string; readonly name: string } | undefined,
   ) => ClusterPort;
   readonly findServerAndContext: () => Promise<ClusterTarget>;
+  /** Throws only `cluster-too-old`. Every write makes the same check. */
+  requireSupportedVersion(): Promise<void>;
   listResources(): Promise<readonly ResourceNames[]>;
   /** Like `kubectl auth can-i`: for the connection's own user, or by impersonating `user`. */
   isAllowed(permission: Permission, user: string | undefined): Promise<boolean>;

@@ -14,6 +14,7 @@ import {
 } from "./credentials/credentials.ts";
 import type { HostProcess } from "./credentials/exec-plugin.ts";
 import { Discovery } from "./discovery/discovery.ts";
+import { ServerVersion } from "./discovery/server-version.ts";
 import { translateApiError } from "./http/api-errors.ts";
 import { ApiClient } from "./http/client.ts";
 import { KubernetesLease } from "./lease.ts";
@@ -69,7 +70,13 @@ export function connectKubernetes(options: ConnectOptions): {
     hasLoggedServer = true;
     return loaded;
   });
-  const client = new ApiClient({ credentials, userAgent, concurrency });
+  const client: ApiClient = new ApiClient({
+    credentials,
+    userAgent,
+    concurrency,
+    beforeWrite: async () => version.beforeWrite(),
+  });
+  const version = new ServerVersion(client);
   const cluster = new KubernetesCluster({ client, manager, concurrency, log, countNamespaces });
   const access: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext"> = {
     cluster,
@@ -88,7 +95,7 @@ export function connectKubernetes(options: ConnectOptions): {
   };
   return {
     ...access,
-    inspector: createInspector(client, access),
+    inspector: createInspector(client, version, access),
     lease: new KubernetesLease({ client: client.forLeases(), manager, namespace, holder, clock }),
     findServer: async () => (await credentials.get()).server,
   };
@@ -98,11 +105,13 @@ const ACCESS_REVIEWS_PATH = "/apis/authorization.k8s.io/v1/selfsubjectaccessrevi
 
 function createInspector(
   client: ApiClient,
+  version: ServerVersion,
   connection: Pick<ClusterInspector, "cluster" | "clusterAs" | "findServerAndContext">,
 ): ClusterInspector {
   const discovery = new Discovery(client);
   return {
     ...connection,
+    requireSupportedVersion: async () => version.requireSupported(),
     listResources: async () => (await discovery.all()).kinds,
     async isAllowed({ namespace, group, resource, name, verb }, user) {
       const response = await (user === undefined ? client : client.impersonating(user)).send({

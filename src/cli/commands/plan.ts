@@ -34,6 +34,7 @@ export async function showPlan(
   const preview = loaded.preview ?? {};
   const problems = await findPathProblems(preview, loaded, context);
   if (problems.length > 0) return showValidationErrors(command, problems, context);
+  await (await context.inspect(loaded.config)).requireSupportedVersion();
   const calendar = new WindowCalendar();
   const plans = await withStacks(loaded, context, async ({ stack }) => ({
     ...(await previewStack(stack, { isRefRequested: command.ref !== undefined, hasDiffs: true })),

@@ -96,6 +96,7 @@ async function openManager(
   const initial = watcher.current;
   const { config } = initial;
   const embedded = await startEmbedded(initial, context);
+  if (exitsIfNoStackStarts) await (await context.inspect(config)).requireSupportedVersion();
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /**

@@ -85,6 +85,7 @@ export async function runFakeCommand(
       cluster,
       clusterAs: () => cluster,
       findServerAndContext: async () => ({ server: "https://cluster.example", context: "staging" }),
+      requireSupportedVersion: async () => undefined,
       listResources: async () => RESOURCES,
       isAllowed: async () => true,
     }),

@@ -32,6 +32,8 @@ interface ApiClientOptions {
   readonly userAgent: string;
   /** Concurrent requests, not counting watches and slow requests. */
   readonly concurrency: number;
+  /** Awaited before each write, which it can refuse by throwing. */
+  readonly beforeWrite?: () => Promise<void>;
 }
 
 /** What a client shares with the clients derived from it. */
@@ -111,9 +113,10 @@ export class ApiClient {
    * Sends a request. It retries when the server is busy, once with fresh credentials after a 401,
    * and once when a read hit a connection that the server had just closed.
    * @throws {ClusterError} `unreachable`, `too-large` (the response), `unauthorized` (no
-   * credentials).
+   * credentials), or the error of `beforeWrite`.
    */
   async send(request: ApiRequest): Promise<ApiResponse> {
+    if (!isRead(request)) await this.#options.beforeWrite?.();
     const limits = isRead(request) || this.#retriesWritesLikeReads ? READ_RETRIES : WRITE_RETRIES;
     const key = `${request.method} ${request.path}`;
     const throttledResponse = this.#throttledResponses.get(key);

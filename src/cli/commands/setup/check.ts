@@ -91,6 +91,7 @@ async function checkAll(
   const inspector = await commandContext.inspect(config);
   let allStacks = config.stacks;
   const clusterFinding = await runCheck({ check: "cluster" }, async () => {
+    await inspector.requireSupportedVersion();
     const { kubeVersion } = await inspector.cluster.readCapabilities(true);
     const { server, context } = await inspector.findServerAndContext();
     // Listing the children renders their parents, which needs the cluster's variables and APIs.

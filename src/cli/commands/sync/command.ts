@@ -48,6 +48,7 @@ export async function syncStacks(
     if (setups[0] !== undefined && loaded.preview?.adHoc === undefined) {
       await withTimeout(printKubeContext(loaded.config, context), command.timeoutMs, setups[0]);
     }
+    await (await context.inspect(loaded.config)).requireSupportedVersion();
     const isConfirming = (command.confirmedPrune ?? command.confirmedReset) !== undefined;
     if (isConfirming) await requireStackInCluster(setups.map(identityOfStack));
     const run = { command, context, progress };

@@ -29,6 +29,8 @@ const CLUSTER_RETRY = {
   unauthorized: "after-change",
   /** The kubeconfig, context or server is missing. */
   "no-cluster": "after-change",
+  /** Lockstep cannot work safely on this version of Kubernetes. */
+  "cluster-too-old": "after-change",
   /** A command needs a stack that was never synced to this cluster. */
   "no-such-stack": "after-change",
   /** An object that Lockstep needs for itself belongs to another tool. */

@@ -33,6 +33,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "webhook-failed": "check the webhook's Service; will retry",
   unauthorized: "renew the credentials, or configure different ones",
   "no-cluster": "",
+  "cluster-too-old": "upgrade the cluster, or select another one",
   "no-such-stack":
     "select the right cluster with --context or cluster.context, or sync the stack first",
   "not-ours": "",

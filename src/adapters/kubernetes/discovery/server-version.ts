@@ -1,0 +1,69 @@
+import { setTimeout as delay } from "node:timers/promises";
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { textAt } from "../../../core/model/object/json.ts";
+import type { ApiClient } from "../http/client.ts";
+
+/**
+ * Before 1.22, `managedFields` does not record writes to `scale`, so an autoscaler's replicas can be
+ * reverted as drift. A StatefulSet also has no `status.availableReplicas`, so it is never healthy.
+ *
+ * @see https://github.com/kubernetes/kubernetes/pull/98377
+ */
+const MINOR_MIN = 22;
+
+/** How long a caller waits for the version. A later response still stops later writes. */
+const WAIT_MS = 3_000;
+
+/** Matches `v1.30.4-eks-a737599`. The fields `major` and `minor` are free text, such as `30+`. */
+const GIT_VERSION = /^v?1\.(\d{1,4})\.\d{1,4}/;
+
+/** Refuses a cluster that is too old. A version that cannot be read or parsed is accepted. */
+export class ServerVersion {
+  readonly #client: ApiClient;
+  #gitVersion: string | undefined;
+  #readBeforeWrites: Promise<void> | undefined;
+
+  constructor(client: ApiClient) {
+    this.#client = client;
+  }
+
+  /** @throws {ClusterError} `cluster-too-old`, and no other. */
+  async requireSupported(): Promise<void> {
+    await this.#read();
+    this.#throwIfTooOld();
+  }
+
+  /**
+   * Like `requireSupported`, but asks at most once. It covers a server that was unreachable at the start.
+   * @throws {ClusterError} `cluster-too-old`, and no other.
+   */
+  async beforeWrite(): Promise<void> {
+    this.#readBeforeWrites ??= this.#read();
+    await this.#readBeforeWrites;
+    this.#throwIfTooOld();
+  }
+
+  async #read(): Promise<void> {
+    if (this.#gitVersion !== undefined) return;
+    await Promise.race([this.#request(), delay(WAIT_MS, undefined, { ref: false })]);
+  }
+
+  async #request(): Promise<void> {
+    try {
+      const { status, body } = await this.#client.send({ method: "GET", path: "/version" });
+      if (status === 200) this.#gitVersion = textAt(body, "gitVersion");
+    } catch (error) {
+      // The next request reports a broken connection or missing credentials.
+      if (!(error instanceof ClusterError)) throw error;
+    }
+  }
+
+  #throwIfTooOld(): void {
+    const match = GIT_VERSION.exec(this.#gitVersion ?? "");
+    if (match === null || Number(match[1]) >= MINOR_MIN) return;
+    throw new ClusterError(
+      "cluster-too-old",
+      `the cluster runs Kubernetes ${match[0]}, but Lockstep needs 1.${MINOR_MIN} or later`,
+    );
+  }
+}
