@@ -144,6 +144,12 @@ export class InputHistory {
     return this.#openKeyedDigest();
   }
 
+  /** Like `keyedDigest`, but reads the Secret only until it has been seen, and needs no access to it. */
+  async lastKeyedDigest(): Promise<Digest> {
+    if (this.#secret === undefined) await this.read();
+    return this.#openKeyedDigest();
+  }
+
   /** An id for the settings and variables. It ignores the cluster's capabilities and the Helm revision. */
   async identify(inputs: Inputs): Promise<string> {
     if (hasSecrets(inputs) && this.#secret === undefined) await this.read();

@@ -361,6 +361,15 @@ export class StackInputs {
     return this.#active?.keyFingerprint;
   }
 
+  /**
+   * Whether the active revision was rendered with a key of this process, and another process has since
+   * stored its own. A standby never calls `record`, which would notice that.
+   */
+  async isDigestKeyOutdated(): Promise<boolean> {
+    const fingerprint = this.#active?.keyFingerprint;
+    return fingerprint !== undefined && (await this.#history.lastKeyedDigest())("") !== fingerprint;
+  }
+
   async #checkDigestKeyUnchanged({ keyFingerprint }: ActiveInputs): Promise<void> {
     if (
       keyFingerprint === undefined ||

@@ -364,6 +364,7 @@ export class SourceTracker {
 
   async #activate(): Promise<void> {
     const { inputs } = this;
+    if (await inputs.isDigestKeyOutdated()) this.#deactivate();
     const helm = await this.chart.chooseVersion(async () => inputs.readAppliedChart());
     const hasNewInputs = await inputs.refresh(this.#tip, helm);
     if (hasNewInputs && this.#rejectedTip !== undefined) {
