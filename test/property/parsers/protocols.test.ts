@@ -95,7 +95,7 @@ describeParser("trusted keys", {
   ],
 });
 
-describeParser("a Git tree", {
+describeParser<string | undefined>("a Git tree", {
   parse: fromBytes((bytes) => {
     const entries = parseGitTree(bytes);
     return entries && Buffer.from(renderGitTree(entries)).toString("latin1");
@@ -138,7 +138,7 @@ function openSshKey(type: string, ...fields: readonly Uint8Array[]): string {
   return `openssh-key-v1\0${Buffer.concat(parts).toString("latin1")}`;
 }
 
-describeParser("an OpenSSH private key", {
+describeParser<{ readonly kind: string }>("an OpenSSH private key", {
   parse: fromBytes((bytes) =>
     parsePrivateKey(
       `-----BEGIN OPENSSH PRIVATE KEY-----\n${bytes.toString("base64")}\n-----END OPENSSH PRIVATE KEY-----\n`,
@@ -334,26 +334,29 @@ describeParser("managedFields", {
   ],
 });
 
-describeParser("the annotations that order objects", {
-  parse: fromJson((annotations) => {
-    const base = manifest("ConfigMap/shop/a");
-    const annotated = {
-      ...base,
-      body: { ...base.body, metadata: { name: "a", namespace: "shop", annotations } },
-    };
-    return { refused: [...graphOf([annotated, manifest("Secret/shop/b")]).refused.values()] };
-  }),
-  isRejection: (graph) => graph?.refused.length !== 0,
-  samples: jsonSamples({
-    "config.kubernetes.io/depends-on": "/namespaces/shop/Secret/b",
-    "argocd.argoproj.io/sync-wave": "1",
-    "kapp.k14s.io/change-group": "example.org/{kind}",
-    "kapp.k14s.io/change-rule.a": "upsert after upserting example.org/b",
-    "lockstep.dev/after": "Secret/b@exists",
-    "lockstep.dev/mode": "observe",
-  }),
-  length: 256 * KIB,
-});
+describeParser<{ readonly refused: readonly unknown[] } | undefined>(
+  "the annotations that order objects",
+  {
+    parse: fromJson((annotations) => {
+      const base = manifest("ConfigMap/shop/a");
+      const annotated = {
+        ...base,
+        body: { ...base.body, metadata: { name: "a", namespace: "shop", annotations } },
+      };
+      return { refused: [...graphOf([annotated, manifest("Secret/shop/b")]).refused.values()] };
+    }),
+    isRejection: (graph) => graph?.refused.length !== 0,
+    samples: jsonSamples({
+      "config.kubernetes.io/depends-on": "/namespaces/shop/Secret/b",
+      "argocd.argoproj.io/sync-wave": "1",
+      "kapp.k14s.io/change-group": "example.org/{kind}",
+      "kapp.k14s.io/change-rule.a": "upsert after upserting example.org/b",
+      "lockstep.dev/after": "Secret/b@exists",
+      "lockstep.dev/mode": "observe",
+    }),
+    length: 256 * KIB,
+  },
+);
 
 describeParser("the annotations of a hook", {
   parse: fromJson((annotations) => readHooks({ kind: "Pod", metadata: { annotations } })[0]),

@@ -38,7 +38,7 @@ describeParser("Chart.yaml and other files of a build", {
   worstCases: YAML_CASES,
 });
 
-describeParser("a kustomization", {
+describeParser<ReturnType<typeof readCanonical>>("a kustomization", {
   parse: (text) => readCanonical("kustomization.yaml", text),
   errors,
   write: writeCanonical,

@@ -65,7 +65,7 @@ function writeState(state: StoredState): string {
   );
 }
 
-describeParser("the state ConfigMap", {
+describeParser<StoredState | undefined>("the state ConfigMap", {
   parse: fromJson(readStoredState),
   write: writeState,
   samples: [
@@ -101,7 +101,7 @@ describeParser("the stored status", {
 const ROLLOUT = serializeRollouts(rolloutRecords(1));
 const LOCATION = { path: "reports", cluster: "demo", stack: "shop" };
 
-describeParser("rollouts, in the state or on the report branch", {
+describeParser<ReturnType<typeof parseRollouts>>("rollouts, in the state or on the report branch", {
   parse(text) {
     const records = mergeRollouts(parseRollouts(text));
     const context = {
@@ -131,7 +131,7 @@ describeParser("the index of the history", {
 
 const REPORT = renderReportJson(driftReport());
 
-describeParser("the drift report on the report branch", {
+describeParser<ReturnType<typeof parseReport>>("the drift report on the report branch", {
   parse(text) {
     const report = parseReport(parseJson(text));
     if (report) renderReportMarkdown({ ...report, entries: report.entries.map(redactEntry) }, "");
