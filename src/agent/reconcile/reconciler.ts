@@ -272,6 +272,7 @@ export class Reconciler {
     const startedAtMs = clock.now();
     metrics.passStarted(stack);
     this.#isInPass = true;
+    if (this.elector.otherHolder !== undefined) this.errors.clearLeaderErrors();
     const { waits, ...result } = await this.watchdog
       .guard("reconcile", async () => this.#pass(options))
       .catch((error: unknown) => {

@@ -137,3 +137,17 @@ test.each(["descendant", "diverged", "unknown"])(
     expect(standby.warnings).toContainEqual(expect.stringContaining("is not a descendant"));
   },
 );
+
+test.for(["reports", "history", "forge", "branchPullRequest"] as const)(
+  "a replica that loses the Lease stops showing its error of %s, which only the new leader can clear",
+  async (origin) => {
+    const stack = openFakeStack();
+    stack.source.commit(OLD_FILES);
+    await sync(stack);
+    setLeader(stack.reconciler, false);
+    // A request that was in flight fails after the Lease is lost.
+    stack.reconciler.errors.set(origin, DOWN);
+    await sync(stack);
+    expect(stack.reconciler.status).toMatchObject({ inSync: true, refusals: [] });
+  },
+);
