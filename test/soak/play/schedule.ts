@@ -55,7 +55,7 @@ export class Schedule {
       for (const change of story) {
         await changes.play(change);
         count(this.changeCounts, change);
-        await delay(1_000 + random.int(6_000));
+        await delay(1_000 + random.int(5_000));
       }
     }
   }
