@@ -5,6 +5,7 @@ import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { judgeRecording } from "./judge/judge.ts";
 import { play } from "./play/play.ts";
+import { RECORDING_FILES } from "./recording.ts";
 
 const USAGE = `Usage: npm run soak -- [--minutes 60] [--seed 1] [--children 50] [--program dist/main.js] [--keep]
        npm run soak -- --judge <recording>`;
@@ -36,6 +37,7 @@ function readOptions() {
 }
 
 async function judge(folder: string): Promise<boolean> {
+  if (!existsSync(join(folder, RECORDING_FILES.journal))) refuse(`${folder} is not a recording.`);
   const { text, isClean } = await judgeRecording(folder);
   print(text);
   return isClean;
