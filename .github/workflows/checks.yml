@@ -45,8 +45,14 @@ jobs:
       - if: matrix.kubernetes == ''
         run: .ci/run
       - if: matrix.kubernetes != ''
-        run: .ci/run real
+        name: Real-server suites
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends age chromium docker-registry git gnupg openssh-client openssh-server prometheus
+          npm ci
+          npm run test:real
         env:
+          DEBIAN_FRONTEND: noninteractive
           LOCKSTEP_TEST_KUBERNETES: ${{ matrix.kubernetes }}
 
   image:

@@ -29,6 +29,14 @@ test.for(WORKFLOWS)("%s pins each action to a commit", (path) => {
   expect(actions.filter((action) => !/@[0-9a-f]{40}$/.test(action))).toEqual([]);
 });
 
+test("the other Kubernetes versions are tested with the Debian packages of .ci/run", () => {
+  const script = readFileSync(join(ROOT, ".ci/run"), "utf8");
+  const packages = /for package in (.+); do/.exec(script)?.[1];
+  expect(readFileSync(join(ROOT, ".github/workflows/checks.yml"), "utf8")).toContain(
+    `--no-install-recommends ${packages}\n`,
+  );
+});
+
 test("only the tag of the package's version is released", () => {
   expect(run(".ci/release", "check-tag", `v${version}`)).toEqual({ status: 0, output: "" });
   for (const tag of ["v0.1.0", version, `v${version}-rc.1`]) {
