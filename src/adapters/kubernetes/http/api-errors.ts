@@ -50,9 +50,12 @@ const IMMUTABLE_MESSAGE = new RegExp(
   "i",
 );
 
-/** kube-apiserver's message, with status 500, for an apply body that does not match the schema. */
+/**
+ * kube-apiserver's message, with status 500, for an apply body that does not match the schema. Old
+ * versions, such as 1.22, do not name the object in parentheses.
+ */
 const TYPED_PATCH_ERROR =
-  /^failed to (?:create typed patch object|convert new object)[^:]*?\):? ?(?:to proper version: )?/;
+  /^failed to (?:create typed patch object|convert new object)(?: \([^)]*\))?:? ?(?:to proper version: )?/;
 
 /**
  * Classifies an error response of the API server. It uses the status, reason and causes, and the

@@ -257,6 +257,18 @@ describe("translateApiError", () => {
     );
   });
 
+  test.each([
+    // Kubernetes 1.22 does not name the object.
+    "failed to create typed patch object",
+    "failed to convert new object to proper version",
+    "failed to create typed patch object (/shop:reader; rbac.authorization.k8s.io/v1, Kind=ClusterRole)",
+  ])("a schema error that starts with '%s' is invalid, not unreachable", (prefix) => {
+    const body = { message: `${prefix}: .rule: field not declared in schema` };
+    const error = translate({ status: 500, retryAfter: undefined, body }, { isSecret: false });
+    expect(error.code).toBe("invalid");
+    expect(error.message).toMatch(/^[^:]*: \.rule: field not declared in schema$/);
+  });
+
   test("keeps the server's Retry-After", () => {
     const error = translate(readApiError("kind-not-ready"), { isSecret: false });
     expect([error.retry, error.retryAfterMs]).toEqual(["after-wait", 1_000]);
