@@ -86,6 +86,14 @@ export const STORIES: readonly (readonly Change[])[] = [
   ["break", "manual edit", "fix"],
 ];
 
+/** The two upgrades are of a chart without `lookup` and of one with it. */
+const OPENING = new Map<string, keyof typeof COMMITS>([
+  ["app-02", "rename object"],
+  ["app-03", "downgrade"],
+  ["app-06", "upgrade chart"],
+  ["app-07", "upgrade chart"],
+]);
+
 function isDeclared(app: App): boolean {
   return app.isDeclared;
 }
@@ -134,6 +142,16 @@ export class Changes {
     const childCount = this.apps.length - SPARE_COUNT;
     const apps = this.apps.map((app, index) => ({ ...app, isDeclared: index < childCount }));
     await this.#push("Remove the spare children", apps);
+  }
+
+  /** Gives each of a few children one change, so that no other rollout hides a missing gate or guard. */
+  async pushOpening(): Promise<void> {
+    const apps = this.apps.map((app) => {
+      const change = OPENING.get(app.namespace);
+      const commit: Commit | undefined = change && COMMITS[change];
+      return { ...app, ...commit?.edit(app, this) };
+    });
+    await this.#push("Upgrade, downgrade and rename an object", apps);
   }
 
   async play(change: Change): Promise<void> {

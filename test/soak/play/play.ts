@@ -17,6 +17,7 @@ import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
 import { Schedule, type Stage } from "./schedule.ts";
 
 const INSTALLATION = { name: "the installation", limitMs: 300_000 };
+const OPENING = { name: "the first change", limitMs: 180_000 };
 const QUIET_PERIOD = { name: "the quiet period", limitMs: 180_000 };
 const SAMPLERS = [
   [sampleClaims, 2_000],
@@ -113,6 +114,11 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
   try {
     print("Two replicas are running.");
     problems.push(...(await converge(stage, INSTALLATION)));
+    if (problems.length === 0) {
+      // Under faults, a later commit may replace a change before it rolls out, and leave a check without cases.
+      await stage.changes.pushOpening();
+      problems.push(...(await converge(stage, OPENING)));
+    }
     if (problems.length === 0) {
       print("All stacks are in sync.");
       await schedule.play(seed);
