@@ -12,8 +12,10 @@ import {
   findFluxExclusions,
   SOURCE_IGNORE,
 } from "../../../core/manifests/files/flux-exclusions.ts";
+import { findLongRules } from "../../../core/manifests/files/ignore-lines.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
+  belongsToChild,
   EMPTY_SELECTION,
   isBuildFile,
   isIgnoreFile,
@@ -80,7 +82,7 @@ export async function selectSource(
   const { source } = options;
   const isFlux = options.conventions === "flux";
   const stackEntries = options.isChartOnly === true ? [] : await listStackEntries(commit, options);
-  const fluxRules = await readFluxRules(commit, stackEntries, options);
+  const { fluxRules, ruleProblems } = await readFluxRules(commit, stackEntries, options);
   const hasLinks = stackEntries.some(({ kind }) => kind === "symlink");
   const allEntries = hasLinks ? await source.readRepositoryTree(commit) : stackEntries;
   const entries = isFlux
@@ -112,7 +114,10 @@ export async function selectSource(
     unread: [...selection.unread, ...skippedInputs.flat()],
     problems: [
       ...(isFlux
-        ? explainExcludedPath(selection.problems, stackEntries, fluxRules, options)
+        ? [
+            ...ruleProblems,
+            ...explainExcludedPath(selection.problems, stackEntries, fluxRules, options),
+          ]
         : selection.problems),
       ...overrideProblems.flat(),
     ],
@@ -170,8 +175,9 @@ async function listStackEntries(
 async function readFluxRules(
   commit: string,
   stackEntries: readonly TreeEntry[],
-  { source, path: stackPath, sourceIgnore }: SourceOptions,
-): Promise<ReadonlyMap<string, FluxRule>> {
+  options: SourceOptions,
+): Promise<Pick<SourceSelection, "fluxRules"> & { readonly ruleProblems: readonly Problem[] }> {
+  const { source, path: stackPath, sourceIgnore = "" } = options;
   const parentIgnoreFiles = await Promise.all(
     ancestorsOf(normalizeFolder(stackPath)).map(async (folder) =>
       source.findFile(commit, normalizeFolder(`${folder}/${SOURCE_IGNORE}`)),
@@ -185,11 +191,11 @@ async function readFluxRules(
     [...parentIgnoreFiles.filter((each) => each !== undefined), ...stackIgnoreFiles],
     source,
   );
-  return findFluxExclusions(
-    stackEntries.map(({ path }) => path),
-    texts,
-    sourceIgnore,
-  );
+  const paths = stackEntries.map(({ path }) => path);
+  const ruleProblems = [...texts, ["source.ignore", sourceIgnore] as const]
+    .filter(([file]) => paths.length > 0 && !belongsToChild(file, options))
+    .flatMap(([file, text]) => findLongRules(file, text));
+  return { fluxRules: findFluxExclusions(paths, texts, sourceIgnore), ruleProblems };
 }
 
 /**

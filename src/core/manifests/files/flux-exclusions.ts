@@ -2,8 +2,8 @@
 // Source: sourceignore/sourceignore.go and sourceignore/gitignore in github.com/fluxcd/pkg.
 
 import ignore from "ignore";
-import { GLOB_LENGTH_MAX } from "../../model/base/glob.ts";
 import { quoted } from "../../model/base/text.ts";
+import { isRuleTooLong } from "./ignore-lines.ts";
 import { ancestorsOf, folderOf, isWithin } from "./source-tree.ts";
 
 export const SOURCE_IGNORE = ".sourceignore";
@@ -70,7 +70,7 @@ function findMatches({ pattern, folder }: FluxRule, paths: readonly string[]): r
   // This runs for every commit, and a substring search is much faster than the matcher.
   const literal = /[\w.-]+/.exec(glob.replace(/\[.*/, ""))?.[0] ?? "";
   const candidates = paths.filter((path) => path.includes(literal) && isWithin(path, folder));
-  if (candidates.length === 0 || glob.length > GLOB_LENGTH_MAX) return [];
+  if (candidates.length === 0 || isRuleTooLong(pattern)) return [];
   const matcher = ignore({ ignorecase: false, allowRelativePaths: true }).add(glob);
   const prefixLength = folder === "." ? 0 : folder.length + 1;
   return candidates.filter((path) => matcher.ignores(path.slice(prefixLength)));

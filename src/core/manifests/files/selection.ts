@@ -1,11 +1,11 @@
 import ignore from "ignore";
-import { GLOB_LENGTH_MAX } from "../../model/base/glob.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
 import type { Conventions } from "./conventions.ts";
+import { findLongRules, withoutLongRules } from "./ignore-lines.ts";
 import type { StackOverlay } from "./overlay.ts";
 import {
   ancestorsOf,
@@ -135,7 +135,7 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
 const SUBMODULE_ERROR = "Git submodules are not supported";
 
 function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
-  const walked = walk(folder, tree, options);
+  const { walked, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
   const files = entries.flatMap(({ path, target }) =>
     target.kind === "file" ? [{ path, entry: target.entry }] : [],
@@ -175,7 +175,7 @@ function selectFolder(folder: string, tree: SourceTree, options: SelectOptions):
       (file) => !isManifest(file) && !isNonManifestFile(file.path),
     ),
     unread: [...entries.flatMap(describeUnreadEntry), ...unused.map((where) => ({ where, fault }))],
-    problems: [...problems, ...entries.flatMap(findLinkProblem)],
+    problems: [...ignoreProblems, ...problems, ...entries.flatMap(findLinkProblem)],
   };
 }
 
@@ -215,7 +215,11 @@ function findBuilds(
  * The entries that are not ignored, each once, including those of linked folders.
  * Ignore rules match the path that a checkout shows (`checkoutPath`), not the link's target.
  */
-function walk(start: string, tree: SourceTree, options: SelectOptions): readonly WalkedEntry[] {
+function walk(
+  start: string,
+  tree: SourceTree,
+  options: SelectOptions,
+): { readonly walked: readonly WalkedEntry[]; readonly ignoreProblems: readonly Problem[] } {
   const reportsFolder = normalizeFolder(options.reportsPath);
   const ignoreFiles = new Map<string, string>();
   const visitedPaths = new Set<string>();
@@ -257,10 +261,16 @@ function walk(start: string, tree: SourceTree, options: SelectOptions): readonly
       } else folders.push({ folder: target.path, checkoutFolder: checkoutPath });
     }
   }
-  return found;
+  const ignoreProblems = [...ignoreFiles].flatMap(([folder, text]) =>
+    findLongRules(normalizeFolder(`${folder}/${IGNORE_FILE}`), text),
+  );
+  return { walked: found, ignoreProblems };
 }
 
-function belongsToChild(path: string, { childPaths }: SelectOptions): boolean {
+export function belongsToChild(
+  path: string,
+  { childPaths }: Pick<SelectOptions, "childPaths">,
+): boolean {
   if (childPaths === undefined || childPaths.size === 0) return false;
   return [path, ...ancestorsOf(path)].some((each) => childPaths.has(each));
 }
@@ -329,7 +339,7 @@ export function buildIgnoreMatcher(
   const rules = new Map(
     Array.from(files, ([folder, text]) => [
       folder,
-      ignore({ ignorecase: false, allowRelativePaths: true }).add(withoutLongLines(text)),
+      ignore({ ignorecase: false, allowRelativePaths: true }).add(withoutLongRules(text)),
     ]),
   );
   const isIgnoredByFolder = new Map<string, boolean>([[".", false]]);
@@ -353,11 +363,6 @@ export function buildIgnoreMatcher(
   }
 
   return (path, isFolder) => rules.size > 0 && matchesIgnoreRules(path, isFolder);
-}
-
-/** The `ignore` package throws for a rule that is too long to compile. */
-function withoutLongLines(text: string): string {
-  return text.replaceAll(/[^\n]+/g, (line) => (line.length > GLOB_LENGTH_MAX ? "" : line));
 }
 
 /** Which of the folders with a kustomization are built. */

@@ -68,3 +68,24 @@ test("applies the rules of source.ignore after those of .sourceignore", async ()
   const result = await syncWith({ conventions: "flux", ignore });
   expect(result.names).toEqual(["app", "demo"]);
 });
+
+const LONG_RULE = `/${"[a]".repeat(342)}`;
+
+test.each([
+  [{ "prod/.lockstepignore": `a\n${LONG_RULE}\n` }, {}, "prod/.lockstepignore:2"],
+  [{ ".sourceignore": LONG_RULE }, { conventions: "flux" }, ".sourceignore:1"],
+  [{}, { conventions: "flux", ignore: LONG_RULE }, "source.ignore:1"],
+  // These would exclude nothing.
+  [{ ".sourceignore": LONG_RULE }, {}, undefined],
+  [{ "prod/.lockstepignore": `#${LONG_RULE}\r\n${"a".repeat(1024)}\r\n` }, {}, undefined],
+])("applies nothing if an ignore rule is too long (%#)", async (files, settings, where) => {
+  const { reconciler, source } = openFakeStack();
+  Object.assign(reconciler.setup.config.source, { path: "prod", ...settings });
+  source.commit({ "prod/app.yaml": configMapText("app", "1"), ...files });
+  await reconciler.source.fetch();
+  const { status } = await reconciler.pass();
+  expect(status.objects).toHaveLength(where === undefined ? 1 : 0);
+  expect(
+    /([\w./]+:\d)\W+(?:what\W+)?the ignore rule is too long/.exec(JSON.stringify(status))?.[1],
+  ).toBe(where);
+});

@@ -1,0 +1,21 @@
+// The `ignore` package throws for a rule that is too long to compile.
+
+import { GLOB_LENGTH_MAX } from "../../model/base/glob.ts";
+import type { Problem } from "../../model/base/problem.ts";
+
+export function isRuleTooLong(line: string): boolean {
+  return line.length > GLOB_LENGTH_MAX && !line.startsWith("#") && line.trim() !== "";
+}
+
+export function withoutLongRules(text: string): string {
+  return text.replaceAll(/[^\n]+/g, (line) => (isRuleTooLong(line.replace(/\r$/, "")) ? "" : line));
+}
+
+/** The matchers skip such a rule. Without an error, the files that it excludes would be applied. */
+export function findLongRules(file: string, text: string): readonly Problem[] {
+  return text.split(/\r?\n/).flatMap((line, index) => {
+    if (!isRuleTooLong(line)) return [];
+    const expected = `one rule on each line, of at most ${GLOB_LENGTH_MAX} characters`;
+    return { where: `${file}:${index + 1}`, what: "the ignore rule is too long", expected };
+  });
+}
