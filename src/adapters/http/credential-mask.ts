@@ -15,7 +15,7 @@ export function maskCredentials(text: string, secrets: readonly string[] = []): 
     .reduce((masked, form) => masked.replaceAll(form, MASK), text)
     .replace(/:\/\/[^\s"'<>]*/g, (rest) => rest.replace(/^.*@/, `://${MASK}@`))
     .replace(/([?&](?:access_token|private_token|token|password)=)[^&\s"'<>]*/gi, `$1${MASK}`)
-    .replace(/\b((?:basic|bearer|token)\s+)[\w+/=~.-]{8,}/gi, `$1${MASK}`);
+    .replace(/\b((?:basic|bearer|token)\s+)[\w+/=~.-]{8}[\w+/=~.-]*/gi, `$1${MASK}`);
 }
 
 function base64(text: string): string {

@@ -1,5 +1,6 @@
 // Files in Git: the configuration, manifests, values, variables and ignore files.
 
+import { expect, test } from "vitest";
 import { matchFolders } from "../../../src/core/config/children/folders.ts";
 import { parseConfig } from "../../../src/core/config/parsing/parser.ts";
 import { parseSourceText } from "../../../src/core/drift/adopt/built/source-edit.ts";
@@ -122,6 +123,11 @@ describeParser("YAML for editing", {
   length: 256 * KIB,
   worstCases: [DEEP_LISTS, ALIAS_BOMB],
   soakCases: [() => lines(200_000, (index) => `k${index}: 1`)],
+});
+
+test("the limit on aliases applies to each document of a file for editing, as for reading", () => {
+  const document = `---\na: &a [${"1,".repeat(999)}]\nb: [${"*a ,".repeat(80)}]\n`;
+  expect(parseEditableText(document.repeat(2))?.documents).toHaveLength(2);
 });
 
 describeParser("a kustomization or values file for editing", {

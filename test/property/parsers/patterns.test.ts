@@ -2,8 +2,11 @@
 
 import * as fc from "fast-check";
 import { expect, test } from "vitest";
+import { maskCredentials as maskHttpCredentials } from "../../../src/adapters/http/credential-mask.ts";
+import { Templates } from "../../../src/core/config/tools/argocd/application-set/templates.ts";
 import { expand } from "../../../src/core/manifests/inputs/variables/expansion.ts";
 import { joinWithStars } from "../../../src/core/model/base/glob.ts";
+import { maskCredentials } from "../../../src/core/model/base/masking.ts";
 import { propertyRuns } from "../../support/runner/property-runs.ts";
 
 const unit = fc.constantFrom("a", "a", "b", "/");
@@ -41,3 +44,26 @@ test("a variable loses its shortest or longest matching prefix or suffix", () =>
     propertyRuns(20_000, { sample: 500 }),
   );
 });
+
+test("a tag of an ApplicationSet ends at the next closing braces, however far away", async () => {
+  const long = "a".repeat(300);
+  const template = fc.string({ unit: fc.constantFrom("{{", "}}", "{", "a", long), maxLength: 7 });
+  await fc.assert(
+    fc.asyncProperty(template, async (input) => {
+      expect(await new Templates(undefined).fillText(input, { a: "b", [long]: "b" })).toBe(
+        input.replaceAll(/\{\{(.*?)\}\}/g, (tag, name) =>
+          name === "a" || name === long ? "b" : tag,
+        ),
+      );
+    }),
+    { ...propertyRuns(5_000, { sample: 100 }), examples: [[`{{${long}}}`], [`{{${long}{{a}}`]] },
+  );
+});
+
+test.each(["eyJ", "eyJabcdefgh.", "ghs_", "glpat-", "basic 1", "token "])(
+  "the masks accept a word of 8 MiB after %s",
+  (start) => {
+    const long = ` ${start}`.padEnd(8 * 2 ** 20, "a");
+    expect(() => [maskCredentials(long), maskHttpCredentials(long)]).not.toThrow();
+  },
+);

@@ -19,15 +19,29 @@ const ALIASED_VALUES_MAX = 100_000;
 /** The code of the error that marks a document as unsafe to convert. */
 export const BEYOND_LIMITS = "RESOURCE_EXHAUSTION";
 
+type Options = DocumentOptions & ParseOptions & SchemaOptions;
+
 /**
  * Like `parseAllDocuments` of the `yaml` package, with the limits that it lacks. Its recursion can
  * abort the process, its check for duplicate keys is quadratic, and its limit on aliases misses cycles
  * and empty collections. Scalars stay text unless `options` name another schema.
  */
-export function parseSyntaxTrees(
-  text: string,
-  options: DocumentOptions & ParseOptions & SchemaOptions = {},
-): readonly Document[] {
+export function parseSyntaxTrees(text: string, options: Options = {}): readonly Document[] {
+  // Without aliases, a text has at most three values for each character, as in `?`.
+  let remainingValues = 3 * text.length + ALIASED_VALUES_MAX;
+  return composeDocuments(text, options).map((document) => {
+    const count = countValues(document.contents, new Map());
+    if (count <= remainingValues) {
+      remainingValues -= count;
+      return document;
+    }
+    const what = "an alias has no anchor that ends before it, or the aliases expand too far";
+    return refuse(document, document.range?.[0] ?? 0, what);
+  });
+}
+
+/** `parseSyntaxTrees` without the limit on aliases, for a caller that has its own. */
+export function composeDocuments(text: string, options: Options): readonly Document[] {
   const parser = new Parser(options.lineCounter?.addNewLine);
   options.lineCounter?.addNewLine(0);
   const composer = new Composer({
@@ -45,17 +59,7 @@ export function parseSyntaxTrees(
   }
   for (const token of parser.end()) documents.push(...composer.next(token));
   documents.push(...composer.end());
-  // Without aliases, a text has at most three values for each character, as in `?`.
-  let remainingValues = 3 * text.length + ALIASED_VALUES_MAX;
-  return documents.map((document) => {
-    const count = countValues(document.contents, new Map());
-    if (count <= remainingValues) {
-      remainingValues -= count;
-      return document;
-    }
-    const what = "an alias has no anchor that ends before it, or the aliases expand too far";
-    return refuse(document, document.range?.[0] ?? 0, what);
-  });
+  return documents;
 }
 
 function refuse(document: Document, offset: number, what: string): Document {

@@ -3,7 +3,10 @@ import { truncate } from "./text.ts";
 
 const MASK = "(credentials)";
 
-/** Patterns of credentials, each with its replacement. All match in linear time. */
+/**
+ * Patterns of credentials, each with its replacement. All match in linear time. They have `x{8}x*` for
+ * `x{8,}`, which overflows V8's stack on a word of several megabytes.
+ */
 const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replacement: string }[] = [
   // The user information of a URL: everything up to the last `@` of the authority (RFC 3986, section 3.2).
   { pattern: /\b([a-z][a-z0-9+.-]{0,30}:\/\/)[^\s/?#"'<>]*@/gi, replacement: `$1${MASK}@` },
@@ -19,7 +22,7 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
   },
   { pattern: /\b(bearer\s{1,9})[^\s"',;()]+/gi, replacement: `$1${MASK}` },
   {
-    pattern: /\b(basic\s{1,9})(?=[a-z]{0,99}[0-9+/=])[a-z0-9+/]{6,}={0,2}/gi,
+    pattern: /\b(basic\s{1,9})(?=[a-z]{0,99}[0-9+/=])[a-z0-9+/]{6}[a-z0-9+/]*={0,2}/gi,
     replacement: `$1${MASK}`,
   },
   {
@@ -28,12 +31,12 @@ const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replace
     replacement: `$1${MASK}`,
   },
   // An installation token of a GitHub App, in the format `ghs_<app id>_<JWT>`.
-  { pattern: /\bghs_[\w-]{16,}(?:\.[\w-]+){0,2}/g, replacement: MASK },
+  { pattern: /\bghs_[\w-]{16}[\w-]*(?:\.[\w-]+){0,2}/g, replacement: MASK },
   {
-    pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[A-Za-z0-9_-]{16,}/g,
+    pattern: /\b(?:gh[pousr]_|github_pat_|glpat-|xox[abprs]-)[\w-]{16}[\w-]*/g,
     replacement: MASK,
   },
-  { pattern: /\beyJ(?:(?!-eyJ)[\w-]){8,}\.[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*/g, replacement: MASK },
+  { pattern: /\beyJ(?:(?!-eyJ)[\w-]){8,65536}\.[\w-]{8}[\w-]*\.[\w-]*/g, replacement: MASK },
   {
     pattern:
       /-----BEGIN [A-Z ]{0,30}PRIVATE KEY-----[^-]*(?:-----END [A-Z ]{0,30}PRIVATE KEY-----)?/g,

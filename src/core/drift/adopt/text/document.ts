@@ -1,6 +1,6 @@
 import { isMap, isSeq, LineCounter, type YAMLMap } from "yaml";
 import { convertYaml } from "../../../manifests/yaml/conversion.ts";
-import { parseSyntaxTrees } from "../../../manifests/yaml/syntax-trees.ts";
+import { composeDocuments } from "../../../manifests/yaml/syntax-trees.ts";
 import type { Json } from "../../../model/object/json.ts";
 import { columnOfMembers, isBlockCollection } from "./nodes.ts";
 
@@ -29,7 +29,8 @@ export interface EditableText {
  */
 export function parseEditableText(text: string): EditableText | undefined {
   const lines = new LineCounter();
-  const parsed = parseSyntaxTrees(text, {
+  // `convertYaml` limits the aliases of each document, as it did when the file was read.
+  const parsed = composeDocuments(text, {
     merge: false,
     resolveKnownTags: false,
     keepSourceTokens: true,

@@ -30,8 +30,9 @@ export class Templates {
   async fillText(text: string, parameters: Parameters): Promise<string> {
     if (!text.includes("{{")) return this.#countAgainstLimit(text);
     if (this.#go === undefined) {
-      return text.replaceAll(/\{\{(.{0,256}?)\}\}/gs, (tag, name: string) =>
-        this.#countAgainstLimit(textAt(parameters, name.trim()) ?? tag),
+      // An unclosed tag takes the rest of the text, which would otherwise be searched again from each `{{`.
+      return text.replaceAll(/\{\{(?:(.*?)\}\}|.*)/gs, (tag, name?: string) =>
+        name === undefined ? tag : this.#countAgainstLimit(textAt(parameters, name.trim()) ?? tag),
       );
     }
     return this.#countAgainstLimit(
