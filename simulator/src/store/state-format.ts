@@ -6,6 +6,7 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
+  parseJson,
   textAt,
 } from "../../../src/core/model/object/json.ts";
 import { EmbeddedError } from "../base/embedded-error.ts";
@@ -59,13 +60,12 @@ export function encodeStateLine(value: Json): Buffer {
   return Buffer.from(`${checksumOf(text)} ${text}\n`, "utf8");
 }
 
-/** Decodes a line without its line break. Returns `undefined` if the checksum does not match. */
+/** Decodes a line without its line break. Returns `undefined` if it is corrupt. */
 function decodeStateLine(line: Buffer): Json | undefined {
   const checksum = line.toString("latin1", 0, PREFIX_LENGTH);
   const text = line.subarray(PREFIX_LENGTH);
   if (checksum !== `${checksumOf(text)} `) return undefined;
-  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- JSON text gives JSON
-  return JSON.parse(text.toString("utf8")) as Json;
+  return parseJson(text.toString("utf8"));
 }
 
 function checksumOf(text: string | Buffer): string {

@@ -1,6 +1,7 @@
 import { lookup } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { EndpointEntry } from "../../core/catalogue/schema/integration.ts";
+import { withoutTrailing } from "../../core/model/base/text.ts";
 import { parseJson } from "../../core/model/object/json.ts";
 import {
   type ExternalErrorCode,
@@ -131,7 +132,7 @@ export async function fetchVersion(
   try {
     const response = await client.send({
       url,
-      rawPath: `${url.pathname.replace(/\/+$/, "")}${endpoint.path}`,
+      rawPath: `${withoutTrailing(url.pathname, "/")}${endpoint.path}`,
       method: "GET",
       headers: { accept: "application/json", authorization },
       signal,

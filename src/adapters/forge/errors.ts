@@ -172,6 +172,8 @@ function resetDelayMs(
 }
 
 const ERROR_TEXT_LENGTH_MAX = 200;
+/** Masking a quoted value of several megabytes would overflow the stack. */
+const MASKED_LENGTH_MAX = 65_536;
 
 /**
  * The forge's error message as one short line without credentials. It reads GitHub's `message` and
@@ -179,7 +181,7 @@ const ERROR_TEXT_LENGTH_MAX = 200;
  * `error` and `error_description`.
  */
 export function forgeErrorText(json: Json | undefined, secrets: readonly string[]): string {
-  const detail = [...messagesOf(json), ...errorsOf(json)].join("; ");
+  const detail = [...messagesOf(json), ...errorsOf(json)].join("; ").slice(0, MASKED_LENGTH_MAX);
   const masked = escapeInvisibleCharacters(
     maskCredentialPatterns(maskCredentials(detail, secrets)),
   );

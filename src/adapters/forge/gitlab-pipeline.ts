@@ -30,8 +30,9 @@ export async function findHeadPipeline(
   const [id, commit, ref] = [numberAt(json, "id"), textAt(json, "sha"), textAt(json, "ref")];
   if (id === undefined || commit === undefined || ref === undefined) return undefined;
   if (commit === headCommit) return { id, commit, ref };
-  if (ref !== `refs/merge-requests/${number}/merge`) return undefined;
-  const path = `${projectPath}/repository/commits/${encodeURIComponent(commit)}`;
+  // The commit becomes a segment of a path.
+  if (ref !== `refs/merge-requests/${number}/merge` || !/^[\w-]+$/.test(commit)) return undefined;
+  const path = `${projectPath}/repository/commits/${commit}`;
   const parents = textsAt(await http.request({ ...request, path }), "parent_ids");
   return parents.includes(headCommit) ? { id, commit, ref } : undefined;
 }

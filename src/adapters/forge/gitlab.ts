@@ -205,13 +205,14 @@ async function findStatus(
   const query = new URLSearchParams({ name: context, per_page: "100" });
   if (pipelineId !== undefined) query.set("pipeline_id", String(pipelineId));
   const path = `${root}/repository/commits/${encodeURIComponent(commit)}/statuses?${query.toString()}`;
-  const statuses: Json[] = [];
+  const pages: (readonly Json[])[] = [];
   const action = `read the status of commit ${commit}`;
   for await (const page of readPages(http, { path, action })) {
-    statuses.push(...page.filter((each) => textAt(each, "name") === context));
+    pages.push(page.filter((each) => textAt(each, "name") === context));
   }
   // Each pipeline of the commit may have its own status.
-  const [newest] = statuses
+  const [newest] = pages
+    .flat()
     // Filter again, because GitLab before version 17.9 ignores `pipeline_id` in the query.
     .filter(
       (each) =>

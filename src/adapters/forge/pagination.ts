@@ -1,3 +1,4 @@
+import { withoutTrailing } from "../../core/model/base/text.ts";
 import { type Json, listAt, textAt } from "../../core/model/object/json.ts";
 import type { BranchFile } from "../../ports/forge-port.ts";
 import {
@@ -126,7 +127,7 @@ export function createFileUrlFinder({
     const { origin, pathname } = new URL(webUrl);
     const segments = [filePathPrefix, branch, path].flatMap((each) => each.split("/"));
     const filePath = segments.map(encodeURIComponent).join("/");
-    return escapeParentheses(`${origin}${pathname.replace(/\/+$/, "")}/${filePath}`);
+    return escapeParentheses(`${origin}${withoutTrailing(pathname, "/")}/${filePath}`);
   };
 }
 

@@ -59,16 +59,16 @@ export class PreviewApi implements PreviewForge {
     }[this.#forge];
     const path = `${this.#repositoryPath}/${listPathPrefix}=${encodeURIComponent(base)}&${this.#pageSizeQuery}`;
     const parse = this.#forge === "gitlab" ? parseMergeRequest : parsePullRequest;
-    const pulls: OpenPullRequest[] = [];
+    const pages: OpenPullRequest[][] = [];
     let listedCount = 0;
     for await (const page of readPages(this.#http, { path, action: "list pull requests" })) {
-      pulls.push(...page.flatMap((each) => parse(each, base) ?? []));
+      pages.push(page.flatMap((each) => parse(each, base) ?? []));
       listedCount += page.length;
       if (listedCount >= PULL_REQUESTS_MAX) break;
     }
     // Pages overlap if the list grows while it is read, so drop duplicates. Also skip pull requests
     // without a branch: with Gitea's AGit flow, anyone who can read the repository can open one.
-    return uniqueBy(pulls, ({ number }) => String(number)).filter(
+    return uniqueBy(pages.flat(), ({ number }) => String(number)).filter(
       ({ headCommit, branch }) =>
         COMMIT.test(headCommit) && branch !== "" && !branch.startsWith("refs/"),
     );

@@ -1,5 +1,5 @@
-import { parseDocument } from "yaml";
-import { isJsonObject, textAt } from "../../../../src/core/model/object/json.ts";
+import { parseYaml } from "../../../../src/core/manifests/yaml/parser.ts";
+import { textAt } from "../../../../src/core/model/object/json.ts";
 import { readPrivateFile, writePrivateFile } from "./private-file.ts";
 
 /** Name of the context, the cluster and the user. */
@@ -41,7 +41,7 @@ export function writeKubeconfig(path: string, { url, token, ca }: ClusterAddress
 export function readServerUrl(path: string): URL | undefined {
   const text = readPrivateFile(path);
   if (text === undefined) return undefined;
-  const file: unknown = parseDocument(text).toJS();
-  const server = isJsonObject(file) ? textAt(file, "clusters", 0, "cluster", "server") : undefined;
+  const [document] = parseYaml(text);
+  const server = textAt(document?.value, "clusters", 0, "cluster", "server");
   return server !== undefined && URL.canParse(server) ? new URL(server) : undefined;
 }

@@ -161,7 +161,7 @@ async function run(
   }
 }
 
-function parseCredential(output: string, command: string): IssuedCredential {
+export function parseCredential(output: string, command: string): IssuedCredential {
   const parsed = parseJson(output);
   if (parsed === undefined) {
     throw new Error(`${command} did not print an ExecCredential as JSON`);

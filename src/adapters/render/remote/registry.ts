@@ -1,6 +1,12 @@
-import { z } from "zod";
 import { DIGEST } from "../../../core/manifests/render/published-chart.ts";
-import { listAt, parseJson, textAt } from "../../../core/model/object/json.ts";
+import {
+  isJsonList,
+  type Json,
+  listAt,
+  parseJson,
+  textAt,
+  valueAt,
+} from "../../../core/model/object/json.ts";
 import { sha256Hex } from "../../digest/digests.ts";
 import { withApiHost } from "./access.ts";
 import {
@@ -18,11 +24,13 @@ const MANIFEST_TYPES =
   "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
 const TAG_PAGES_MAX = 200;
 
-const manifestSchema = z.object({
-  layers: z.array(z.object({ mediaType: z.string(), digest: z.string().regex(DIGEST) })),
-});
+/** The size that the distribution specification asks clients and registries to support. */
+const MANIFEST_MIB_MAX = 4;
 
-type Layer = z.output<typeof manifestSchema>["layers"][number];
+interface Layer {
+  readonly mediaType: string;
+  readonly digest: string;
+}
 
 /**
  * Reads one repository of an OCI registry directly. `helm pull` cannot fetch content other than
@@ -31,12 +39,12 @@ type Layer = z.output<typeof manifestSchema>["layers"][number];
  * @see https://github.com/opencontainers/distribution-spec/blob/main/spec.md
  */
 export class Registry {
-  readonly #http: Downloader;
+  readonly #http: Pick<Downloader, "get" | "read">;
   readonly #repository: Download;
   #token: Download["token"];
 
   /** @param repository Its URL is the registry's origin and the repository's name. */
-  constructor(http: Downloader, { url, where }: Download) {
+  constructor(http: Pick<Downloader, "get" | "read">, { url, where }: Download) {
     this.#http = http;
     this.#repository = { url: withApiHost(url), where };
   }
@@ -69,8 +77,12 @@ export class Registry {
 
   async readLayers(digest: string): Promise<readonly Layer[]> {
     const body = await this.#readByDigest("manifests", digest, MANIFEST_TYPES);
-    const manifest = manifestSchema.safeParse(parseJson(String(body)));
-    if (manifest.success) return manifest.data.layers;
+    if (body.length > MANIFEST_MIB_MAX * 2 ** 20) {
+      throw downloadError(this.#repository, `${digest} is larger than ${MANIFEST_MIB_MAX} MiB`);
+    }
+    const listed = valueAt(parseJson(String(body)), "layers");
+    const layers = listAt(listed).flatMap((each) => readLayer(each) ?? []);
+    if (isJsonList(listed) && layers.length === listed.length) return layers;
     throw downloadError(this.#repository, `${digest} is not a manifest with layers`);
   }
 
@@ -125,4 +137,10 @@ export class Registry {
     if (!/^[!-~]+$/.test(token)) throw downloadError(download, "the response has no token");
     return { origin: challengeResponse.url.origin, authorization: `Bearer ${token}` };
   }
+}
+
+/** A schema would build an error for each invalid item, and a manifest can have millions. */
+function readLayer(json: Json): Layer | undefined {
+  const [mediaType, digest = ""] = [textAt(json, "mediaType"), textAt(json, "digest")];
+  return mediaType !== undefined && DIGEST.test(digest) ? { mediaType, digest } : undefined;
 }
