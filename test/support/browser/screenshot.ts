@@ -100,11 +100,11 @@ async function capturePullRequest(): Promise<void> {
     return ["replicas", "Winter sale"].every((value) => textAt(pulls, 0, "body")?.includes(value));
   }
   await eventually("the pull request", listsBothEdits, WAIT);
-  const page = await browser.newPage({ viewport: { width: 1240, height: 800 } });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 800 } });
   await page.goto(`${gitea.url}/${repository}/pulls/1`);
   await page.screenshot({
     path: join(ROOT, "docs/images/drift-pull-request.png"),
     // From the title to the end of the table.
-    clip: { x: 0, y: 142, width: 916, height: 554 },
+    clip: { x: 22, y: 142, width: 920, height: 554 },
   });
 }
