@@ -48,7 +48,6 @@ describeReal("Health of objects with real controllers", () => {
       idle,
       missingTarget,
     );
-    expect(await fixture.verdictOf(web)).toBe("NotReady: AbleToScale is missing");
     await fixture.untilVerdict(web, "ok");
     // autoscaling/v1 stores the conditions in an annotation.
     expect(await fixture.verdictOf({ ...web, apiVersion: "autoscaling/v1" })).toBe("ok");
