@@ -9,6 +9,7 @@ import {
   sendJson,
   startScriptedApi,
 } from "../support/network/scripted-api.ts";
+import { freePorts } from "../support/real/free-ports.ts";
 import { folderWith } from "../support/stack/render-stack.ts";
 import { SILENT_LOG, SYSTEM_CLOCK } from "../support/time/system-ports.ts";
 
@@ -25,6 +26,7 @@ async function startServer(...versions: (JsonResponse | undefined)[]): Promise<S
 }
 
 async function folderFor({ url }: ScriptedApi): Promise<string> {
+  const [page, probes] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`);
   return folderWith({
     kubeconfig: JSON.stringify({
       "current-context": "a",
@@ -33,6 +35,7 @@ async function folderFor({ url }: ScriptedApi): Promise<string> {
     }),
     "agent.config.yaml": JSON.stringify({
       cluster: { name: "old", connect: "kubeconfig", kubeconfig: "kubeconfig" },
+      agent: { page, probes },
       stacks: ["shop", "blog"].map((name) => ({
         name,
         namespace: name,

@@ -78,6 +78,9 @@ async function runAgent(
     manager.setConfigRejected(watcher.isRejected);
   }
   try {
+    if (options.exitsIfNoStackStarts) {
+      await (await context.inspect(config)).requireSupportedVersion();
+    }
     watcher.onChange = applyConfig;
     applyConfig();
     logAddresses(config, context);
@@ -96,7 +99,6 @@ async function openManager(
   const initial = watcher.current;
   const { config } = initial;
   const embedded = await startEmbedded(initial, context);
-  if (exitsIfNoStackStarts) await (await context.inspect(config)).requireSupportedVersion();
   const failedStacks = new Set<string>();
   const lastStatuses = new WeakMap<Reconciler, StackStatus>();
   /**
