@@ -105,6 +105,7 @@ export class StackManager {
       open: async (config) => options.open(config, this.#allStacks),
       onStatus: (stack, status, outcome) => {
         const isCurrent = this.#stacks.get(status.name)?.reconciler === stack;
+        if (isCurrent && !stack.status.inSync) this.#clearAncestorsInSync(stack.setup.config);
         if (isCurrent) this.#liveView.update(stack, outcome);
         options.onStatus(stack, status, outcome);
       },
@@ -199,7 +200,20 @@ export class StackManager {
       .map(({ name }) => name);
     this.#replica.setStacks(stacksToRun);
     this.#liveView.setStacks(stacksToRun);
-    for (const config of [...changes.changed, ...changes.added]) this.#start(config);
+    const starting = [...changes.changed, ...changes.added];
+    for (const config of starting) this.#start(config);
+    for (const config of starting) this.#clearAncestorsInSync(config);
+  }
+
+  /**
+   * Call it for a stack that is not in sync. Its ancestors cannot wait for their next passes to say so,
+   * because a running pass may hang on a request.
+   */
+  #clearAncestorsInSync({ parent }: StackConfig): void {
+    for (const name of parent?.lineage.toReversed() ?? []) {
+      const ancestor = this.#stacks.get(name)?.reconciler;
+      if (ancestor?.clearInSyncForChildren() === true) this.#liveView.update(ancestor, undefined);
+    }
   }
 
   /** Waits for the signal, and then stops all stacks. An internal error stops them too, and is thrown. */

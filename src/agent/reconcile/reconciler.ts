@@ -331,10 +331,18 @@ export class Reconciler {
       this.planning.isQuerying ||
       this.executor.isWriting ||
       !this.source.isCurrent(this.status.revision);
-    if (!this.status.inSync || !hasChange) return false;
+    const isCleared = this.#status.takeClearedForChildren();
+    if (!(this.status.inSync || isCleared) || !hasChange) return isCleared;
     this.#status.markUnknown({ tip, reconciling: true });
     this.queue.requestPass();
     return true;
+  }
+
+  /** Stops reporting "in sync" if a child has. @returns whether the status changed. */
+  clearInSyncForChildren(): boolean {
+    const isCleared = this.#status.clearInSyncForChildren();
+    if (isCleared) this.queue.requestPass();
+    return isCleared;
   }
 
   /**

@@ -58,6 +58,8 @@ export class StatusTracker {
    * The cached result of `current`: `status` is `own` with the stack's parent and children added.
    */
   #withFamily: { readonly own: StackStatus; readonly status: StackStatus } | undefined;
+  /** The status that `clearInSyncForChildren` last produced. */
+  #clearedForChildren: StackStatus | undefined;
   /** When the objects were last compared with Git. RFC 3339, or empty. */
   #lastComparedAt = "";
 
@@ -79,6 +81,23 @@ export class StatusTracker {
   /** The status of the stack's own objects, without its children. */
   get own(): StackStatus {
     return this.#own;
+  }
+
+  /**
+   * Summarizes the children again if the stack is in sync. Only a pass can make it in sync again.
+   * @returns whether it has stopped being in sync.
+   */
+  clearInSyncForChildren(): boolean {
+    if (!this.current.inSync || this.#updateWithFamily().inSync) return false;
+    this.#clearedForChildren = this.current;
+    return true;
+  }
+
+  /** Whether `clearInSyncForChildren` has changed the status since this was last called. */
+  takeClearedForChildren(): boolean {
+    const isCleared = this.#clearedForChildren === this.current;
+    this.#clearedForChildren = undefined;
+    return isCleared;
   }
 
   #updateWithFamily(): StackStatus {
