@@ -11,6 +11,7 @@ import type { ObjectState } from "../desired/object-state.ts";
 import type { ObjectPlan, OrphanPlan } from "../model/plan.ts";
 import { isBlocked } from "../model/plan.ts";
 import { findOutageDeadlocks } from "../webhooks/deadlocks.ts";
+import { findInvalidVersionHolds } from "./invalid-versions.ts";
 
 /** For each deadlocked object, a message that describes the cycle and how to break it. */
 export type Deadlocks = ReadonlyMap<ObjectKey, string>;
@@ -18,12 +19,16 @@ export type Deadlocks = ReadonlyMap<ObjectKey, string>;
 const NO_DEADLOCKS: Deadlocks = new Map();
 
 /**
- * Finds the waits that only a user can end: cycles of held objects, and repairs of an admission webhook that
- * its own outage prevents.
+ * Finds the waits that only a user can end: cycles of held objects, targets without a valid version, and
+ * repairs of an admission webhook that its own outage prevents.
  */
 export function findDeadlocks(context: PlanContext, orphans: readonly OrphanPlan[]): Deadlocks {
   if (context.snapshot.isSuspended === true || context.queries.size > 0) return NO_DEADLOCKS;
-  return new Map([...findWaitCycles(context, orphans), ...findOutageDeadlocks(context, orphans)]);
+  return new Map([
+    ...findWaitCycles(context, orphans),
+    ...findInvalidVersionHolds(context),
+    ...findOutageDeadlocks(context, orphans),
+  ]);
 }
 
 /**

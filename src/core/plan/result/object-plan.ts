@@ -6,7 +6,11 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { isTerminating, uidOf } from "../../model/object/live-object.ts";
 import type { ObjectAction } from "../../report/documents/status-document.ts";
 import { declaredVersion } from "../../rollout/graph/declared-version.ts";
-import { readVersions, type VersionStatus } from "../../rollout/versions/running.ts";
+import {
+  listShownVersions,
+  readVersions,
+  type VersionStatus,
+} from "../../rollout/versions/running.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
 import { recordJobEnd } from "../desired/job-end.ts";
 import {
@@ -84,7 +88,7 @@ export function describePlan(
     pending: findPendingChange(item, decision, context.snapshot),
     version: {
       declared: declaredVersion(item.manifest.body, rules.versionPaths),
-      running: versions?.running ?? [],
+      running: versions === undefined ? [] : listShownVersions(versions),
     },
     appliedRevision: appliedRevisionOf(item, rules),
     takesOver: findPreviousManagers(item, decision, rules),

@@ -79,7 +79,7 @@ const condition = z.object({
     /** It is scaled to zero. */
     "NothingRuns",
     "VersionOverridden",
-    /** Held objects wait for each other in a cycle. */
+    /** Waiting will not end the hold, for example because held objects wait for each other. */
     "Deadlock",
     "Skipped",
     "SkipIgnored",

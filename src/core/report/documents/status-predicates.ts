@@ -64,3 +64,7 @@ export function findChangedObjects(
 /** Leaves out the objects that are ready and wait for nothing, which are nearly all of a large stack. */
 export const withoutReady: (objects: readonly ObjectStatus[]) => readonly ObjectStatus[] =
   memoizeScan((objects) => objects.filter((each) => each.phase !== "Ready" || !isSettled(each)));
+
+export function isDeadlocked({ conditions }: ObjectStatus): boolean {
+  return conditions.some(({ type }) => type === "Deadlock");
+}

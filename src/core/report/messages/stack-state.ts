@@ -2,6 +2,7 @@ import { countText, shortCommit } from "../../model/base/text.ts";
 import { countOnHold, findHold, findOwnHold, waitsForOtherWindow } from "../documents/holds.ts";
 import type { ObjectStatus, StackStatus } from "../documents/status-document.ts";
 import {
+  isDeadlocked,
   isOpenDrift,
   isSettled,
   isStackOff,
@@ -223,6 +224,7 @@ function summarizeProgress(stack: StackStatus): StateSummary {
 function describeUnfinished(stack: StackStatus): string {
   const commit = shortCommit(stack.revision);
   if (stack.rollback !== undefined) return explainRollback(stack.rollback, false);
+  if (withoutReady(stack.objects).some(isDeadlocked)) return `${commit} is blocked`;
   if (waitsForOtherWindow(stack)) return `${commit} waits for the window of a dependency`;
   const areUnsettledOnlyObserved = withoutReady(stack.objects).every(
     (each) => isSettled(each) || (each.mode === "observe" && each.phase !== "ApplyingChanges"),

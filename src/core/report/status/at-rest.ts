@@ -2,7 +2,7 @@ import { once } from "../../model/base/memoize.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { STACK_ORIGIN } from "../../rollout/verdict.ts";
 import type { BlockerStatus, ObjectStatus, StackStatus } from "../documents/status-document.ts";
-import { awaitsRestart, withoutReady } from "../documents/status-predicates.ts";
+import { awaitsRestart, isDeadlocked, withoutReady } from "../documents/status-predicates.ts";
 import { indexStatuses } from "./object-statuses.ts";
 
 /**
@@ -59,10 +59,6 @@ function isInFinalState(object: ObjectStatus): boolean {
   const isFinalPhase = ["Ready", "Done", "Stalled", "Skipped"].includes(object.phase);
   const isFinished = isFinalPhase && !willRestart(object);
   return isFinished || isOnlyObserved(object) || isDeadlocked(object);
-}
-
-function isDeadlocked({ conditions }: ObjectStatus): boolean {
-  return conditions.some(({ type }) => type === "Deadlock");
 }
 
 /**

@@ -92,10 +92,14 @@ export function gateOfVerdict(
 /** Describes the first pod, or the status, that reports no version. */
 export function findUnreportedVersion({
   unknown: [reporter],
+  incomparable,
   statusLacksVersion,
 }: VersionStatus): UnknownVersion | undefined {
   if (reporter === undefined) return undefined;
-  const detail = `${reporter} reports no version`;
+  const detail =
+    incomparable === undefined
+      ? `${reporter} reports no version`
+      : `${reporter} does not declare its version in the same place as the pod template`;
   return statusLacksVersion ? { detail, facts: { unreportedVersion: "pending" } } : { detail };
 }
 

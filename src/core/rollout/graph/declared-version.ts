@@ -111,9 +111,12 @@ export function isVersionInPods(body: JsonObject, paths: VersionPaths): boolean 
   );
 }
 
-/** The first location in which a pod or pod template has a version, if any. */
-export function findVersionLocation(pod: JsonObject): VersionLocation | undefined {
-  const container = mainContainerNameOf(pod);
+/**
+ * The first location in which a pod or pod template has a version, if any.
+ * @param template Names the main container, in case a sidecar was injected before it.
+ */
+export function findVersionLocation(pod: JsonObject, template = pod): VersionLocation | undefined {
+  const container = mainContainerNameOf(template);
   const locations: VersionLocation[] = [
     { kind: "annotation" },
     { kind: "label" },

@@ -45,6 +45,11 @@ export interface VersionStatus {
    * The names of pods that should report a version but do not, or `status` if the status does not.
    */
   readonly unknown: readonly string[];
+  /**
+   * The versions that the pods of `unknown` have in another place than their template, such as the image tag
+   * of a pod from before the annotation was added. They are shown, but gates do not compare them.
+   */
+  readonly incomparable?: readonly string[];
   /** Set if `unknown` names the status and not pods. */
   readonly statusLacksVersion?: true;
   /**
@@ -72,6 +77,11 @@ export function readVersions(
   );
 }
 
+/** The running versions to show, including those that gates do not compare. */
+export function listShownVersions({ incomparable, running }: VersionStatus): readonly string[] {
+  return incomparable === undefined ? running : sortedUnique([...running, ...incomparable]);
+}
+
 function computeVersions(
   rollout: RolloutStatus,
   paths: VersionPaths,
@@ -90,11 +100,17 @@ function readFromPods(rollout: RolloutStatus, options: VersionOptions): VersionS
   const declared = declaredVersion(object, options.paths);
   const podVersions = location === undefined ? [] : podVersionsAt(pods, location);
   const rollingPods = workloadFamilyOf(object) === "CronJob" ? [] : pods;
+  const unknownPods = rollingPods.filter((pod) => lacksVersion(pod, location));
+  const incomparable = unknownPods.flatMap((pod) => {
+    const ownLocation = findVersionLocation(pod, podTemplate) ?? findVersionLocation(pod);
+    return listIfDefined(ownLocation && versionAt(pod, ownLocation));
+  });
   return {
     declared,
     running: rollingPods.length === 0 ? [] : sortedUnique(podVersions),
     all: sortedUnique([...podVersions, ...listIfDefined(declared)]),
-    unknown: rollingPods.filter((pod) => lacksVersion(pod, location)).map((pod) => idOf(pod).name),
+    unknown: unknownPods.map((pod) => idOf(pod).name),
+    ...(incomparable.length > 0 && { incomparable }),
     hasVisiblePods: true,
     isOutdated: false,
     statusBehindPods: false,

@@ -52,6 +52,19 @@ test.each<readonly [title: string, stack: Partial<StackStatus>, text: string]>([
     "in sync at 1a2b3c4 (4 objects, 2 skipped, 1 off)",
   ],
   [
+    "a deadlocked commit is blocked, not rolling out",
+    {
+      inSync: false,
+      objects: [
+        objectStatus(WEB, {
+          phase: "DelayingChanges",
+          conditions: [{ type: "Deadlock", since: "", message: "" }],
+        }),
+      ],
+    },
+    "1a2b3c4 is blocked, 0 of 1 object ready",
+  ],
+  [
     "a skipped object is not counted as ready",
     {
       inSync: false,
