@@ -9,7 +9,6 @@ import { AgentError, SourceError } from "../../../core/model/base/errors.ts";
 import { type Backoff, nextAttemptAtMs } from "../../runtime/backoff.ts";
 import { Timer } from "../../runtime/timers.ts";
 import type { PublisherContext } from "../context.ts";
-import type { ReportPublisher } from "../reports.ts";
 import {
   findWithholdReason,
   isUpToDate,
@@ -51,12 +50,13 @@ export class PullRequestPublisher {
   #needsDelivery = false;
   /** Whether to read the forge even though no change is due yet. */
   #needsForgeRead = false;
+  #lastSeenTip = "";
   #mustWithholdRestoredValues = false;
   #lostRaces = 0;
   #retryAtMs = 0;
   #timerAtMs = Infinity;
 
-  constructor(context: Context, reports: Pick<ReportPublisher, "files">) {
+  constructor(context: Context, reports: PullRequestContext["reports"]) {
     const { elector, setup, source, state } = context;
     this.#context = context;
     this.#timer = new Timer(setup.ports.clock);
@@ -117,6 +117,7 @@ export class PullRequestPublisher {
       return;
     }
     this.#pullRequestState.proposals = this.exchange.collect(proposals);
+    this.#refreshOnNewTip();
     if (isUpToDate(this.#updateContext)) return;
     this.#needsDelivery = true;
     this.#startIfDue();
@@ -143,6 +144,24 @@ export class PullRequestPublisher {
     this.#timer.stop();
   }
 
+  /** A new commit may be the merge of the open pull request, so it does not wait for the poll. */
+  #refreshOnNewTip(): void {
+    const { tip } = this.#context.source;
+    if (tip === this.#lastSeenTip) return;
+    this.#lastSeenTip = tip;
+    if (this.#pullRequestState.pullRequest === undefined) return;
+    this.#pullRequestState.publishedInputs = undefined;
+    this.#needsForgeRead = true;
+  }
+
+  /** Only the leader reads the forge, so a former one would show the pull request as open for ever. */
+  #forgetPullRequest(): void {
+    if (this.#pullRequestState.pullRequest === undefined) return;
+    this.#pullRequestState.pullRequest = undefined;
+    this.#pullRequestState.lastSeenKey = "";
+    this.#context.queue.requestPass();
+  }
+
   /**
    * Withholds private values in the restored proposals. An earlier version, or a run with other
    * settings, may have stored them.
@@ -158,7 +177,10 @@ export class PullRequestPublisher {
 
   #startIfDue(): void {
     if (this.#delivery !== undefined) return;
-    if (!this.#context.elector.isLeader) return this.#retry(BACKOFF.firstMs);
+    if (!this.#context.elector.isLeader) {
+      this.#forgetPullRequest();
+      return this.#retry(BACKOFF.firstMs);
+    }
     const dueInMs =
       Math.max(this.#needsForgeRead ? 0 : this.#pullRequestState.dueAtMs, this.#retryAtMs) -
       this.#now();

@@ -1,0 +1,59 @@
+import { describe, expect, test } from "vitest";
+import { configMapText, type FakeStack } from "../../../../support/agent/fake-stack.ts";
+import { setLeader } from "../../../../support/agent/leadership.ts";
+import {
+  openProposalStack,
+  pass,
+  publishReverted,
+  REPORT_INTERVAL_MS,
+} from "../../../../support/agent/proposal-fixture.ts";
+
+/** Runs a pass, and the one that shows what the forge answered. No time passes. */
+async function readPullRequestNumber(fake: FakeStack): Promise<number | undefined> {
+  await pass(fake);
+  await fake.reconciler.pullRequests.settle();
+  await pass(fake);
+  return fake.reconciler.status.pullRequest?.number;
+}
+
+async function openWithPullRequest(): Promise<FakeStack> {
+  const fake = await openProposalStack();
+  await publishReverted(fake, "2");
+  expect(await readPullRequestNumber(fake)).toBe(1);
+  return fake;
+}
+
+describe("the pull request in the status", () => {
+  test.each([
+    ["is synced", configMapText("a", "2")],
+    ["is invalid", "a: ["],
+  ])("is gone once its merge is fetched, if the commit %s", async (_, text) => {
+    const fake = await openWithPullRequest();
+    fake.source.commit({ "a.yaml": text });
+    fake.forge.editPullRequest(1, { state: "merged" });
+    expect(await readPullRequestNumber(fake)).toBeUndefined();
+    expect(fake.forge.pulls).toHaveLength(1);
+  });
+
+  test("costs one read for another commit, and none for later passes", async () => {
+    const fake = await openWithPullRequest();
+    const requests: string[] = [];
+    fake.forge.onRequest = (name) => {
+      if (!name.endsWith("status")) requests.push(name);
+    };
+    fake.source.commit({ "a.yaml": configMapText("a", "1"), "b.txt": "new" });
+    expect(await readPullRequestNumber(fake)).toBe(1);
+    expect(await readPullRequestNumber(fake)).toBe(1);
+    expect(requests).toEqual(["find"]);
+  });
+
+  test("is not shown by a former leader, which cannot see a merge, until it leads again", async () => {
+    const fake = await openWithPullRequest();
+    const { clock, reconciler } = fake;
+    setLeader(reconciler, false);
+    await clock.advance(REPORT_INTERVAL_MS);
+    expect(reconciler.pullRequests.pullRequestState.pullRequest).toBeUndefined();
+    setLeader(reconciler, true);
+    expect(await readPullRequestNumber(fake)).toBe(1);
+  });
+});
