@@ -15,6 +15,9 @@ import { showDocument } from "../output/document.ts";
 import { chooseExitCode } from "../output/exit-code.ts";
 import { renderClusterStatus } from "../status/overview.ts";
 
+const NO_STATUS_HINT =
+  "no agent has stored a status yet: start one with lockstep install or lockstep run, or check its pod and log\n";
+
 /**
  * The status of a stack that no agent has synced yet, with any Git error in `refusals`. It checks
  * only that a local repository exists. A remote one is not fetched, because `status` must need only
@@ -32,8 +35,13 @@ export async function showStatus(
   context: CommandContext,
 ): Promise<number> {
   const stacks = await readStatuses(loaded, context);
-  showDocument(command, { stacks }, context, (document, view) =>
-    renderClusterStatus(document, view, command.stack),
+  // Only a stored status has `watch`.
+  const hint = stacks.every(({ watch }) => watch === undefined) ? NO_STATUS_HINT : "";
+  showDocument(
+    command,
+    { stacks },
+    context,
+    (document, view) => renderClusterStatus(document, view, command.stack) + hint,
   );
   return chooseExitCode({ stacks });
 }

@@ -72,7 +72,7 @@ const ERROR_CASES: readonly ErrorCase[] = [
     change: async (workspace) => kubeconfigIn(workspace, { token: WRONG_TOKEN }),
     code: "unauthorized",
     message: /the API server rejected the credentials/,
-    advice: /renew the credentials, or configure different ones/,
+    advice: /configure valid credentials, or renew expired ones/,
   },
   {
     what: "no kubeconfig",

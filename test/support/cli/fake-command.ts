@@ -3,6 +3,7 @@ import { parseArguments } from "../../../src/cli/arguments/parser.ts";
 import type { CommandContext } from "../../../src/cli/context/command-context.ts";
 import { runCommand } from "../../../src/cli/dispatch.ts";
 import { choosePalette } from "../../../src/cli/terminal/palette.ts";
+import { SourceError } from "../../../src/core/model/base/errors.ts";
 import { fakeLease } from "../agent/fake-lease.ts";
 import { type FakeStack, openFakeStack } from "../agent/fake-stack.ts";
 import { PLAIN_RENDERERS } from "../agent/plain-renderers.ts";
@@ -79,6 +80,11 @@ export async function runFakeCommand(
         get: (target, key) =>
           key === "findTip" ? async () => commit : Reflect.get(target, key).bind(target),
       });
+    },
+    // Any plain name is a branch, and `main` is the default one.
+    async locateSource({ location, path = ".", ref = "main" }) {
+      if (!/^\w+$/.test(ref)) throw new SourceError("no-such-branch", `no branch ${ref}`);
+      return { url: location, path, ref: { branch: ref } };
     },
     openRenderers: () => PLAIN_RENDERERS,
     inspect: async () => ({

@@ -1,27 +1,25 @@
 import { dirname, isAbsolute, relative, resolve } from "node:path";
 import { TOOLS } from "../../../core/config/children/tools.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
-import { renderDraft } from "../../../core/config/init/draft.ts";
+import { renderDraft, type StackDraft } from "../../../core/config/init/draft.ts";
 import { type ImportResult, importStacks } from "../../../core/config/init/import.ts";
 import { checkFolderPattern } from "../../../core/config/schema/children.ts";
-import type { Tool } from "../../../core/config/tools/tool.ts";
 import { withoutUnset } from "../../../core/config/values/settings.ts";
 import { parseFile } from "../../../core/manifests/parsing/file.ts";
 import type { Parsed, Problem } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
-import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
-import { apiVersionOf, parseKind } from "../../../core/model/object/object-id.ts";
+import { objectAt } from "../../../core/model/object/json.ts";
 import type { SourceArgument } from "../../../ports/source-locator.ts";
 import { type CommandOf, DEFAULT_CONFIG } from "../../arguments/command.ts";
 import { invalid } from "../../arguments/problems.ts";
-import { buildAdHocConfig, resolveAdHocStack } from "../../context/ad-hoc-stack.ts";
-import { surveyRepository } from "../../context/children/survey.ts";
+import { type AdHocStack, resolveAdHocStack } from "../../context/ad-hoc-stack.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { renderJson } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { EXIT_CODES } from "../../output/exit-code.ts";
 import { paintLines } from "../../terminal/line.ts";
 import { shellQuote } from "../../terminal/shell-quote.ts";
+import { draftToolStack, type ImportInput, listToolObjects } from "./tool-stack.ts";
 
 type InitCommand = CommandOf<"init">;
 /** The stacks to write to the configuration file, and the kubeconfig context that they use. */
@@ -78,15 +76,12 @@ async function draftFromSource(
 ): Promise<Parsed<Draft>> {
   const problems = command.childFolders.flatMap(findPatternProblems);
   if (problems.length > 0) return { ok: false, problems };
-  const adHocStack = await resolveAdHocStack(command, "committed", commandContext);
-  if (!adHocStack.ok) return adHocStack;
-  const { located, context } = adHocStack.value;
   const { from: tool } = command;
-  // With `--from`, render the repository to find the hosts and accounts that the stack must allow.
-  const survey =
-    tool && (await surveyRepository(adHocStack.value, { ...command, tool }, commandContext));
-  if (survey?.ok === false) return survey;
-  const { settings } = survey?.value ?? adHocStack.value;
+  const adHocStack: Parsed<AdHocStack & Partial<StackDraft>> = await (tool === undefined
+    ? resolveAdHocStack(command, "committed", commandContext)
+    : draftToolStack({ ...command, tool }, commandContext));
+  if (!adHocStack.ok) return adHocStack;
+  const { located, context, settings, notes = [] } = adHocStack.value;
   const url = isRemoteUrl(located.url)
     ? located.url
     : relative(dirname(command.config), located.url) || ".";
@@ -104,7 +99,7 @@ async function draftFromSource(
     tool === undefined
       ? withoutUnset({ ...settings, source, mode: "enforce", children })
       : { ...settings, source, mode: "observe" };
-  return { ok: true, value: { context, stacks: [{ settings: stack, notes: [] }], unmapped: [] } };
+  return { ok: true, value: { context, stacks: [{ settings: stack, notes }], unmapped: [] } };
 }
 
 function findPatternProblems(pattern: string): readonly Problem[] {
@@ -122,7 +117,7 @@ async function draftFromToolObjects(
   const tool = TOOLS[command.from ?? "flux"];
   const { filename } = command;
   const found = await (filename === undefined
-    ? listObjects(tool, command, commandContext)
+    ? listToolObjects(tool, command, commandContext)
     : readObjects(filename, commandContext));
   if (!found.ok) return found;
   const imported = importStacks(tool, found.value.objects, command.namespace);
@@ -133,44 +128,6 @@ async function draftFromToolObjects(
   const problems = imported.unmapped.map(({ object, what }) => ({ where: object, what, expected }));
   if (problems.length > 0) return { ok: false, problems };
   return invalid(filename ?? "the cluster", "has nothing to import", expected);
-}
-
-interface ImportInput {
-  readonly objects: readonly JsonObject[];
-  readonly context?: string | undefined;
-}
-
-async function listObjects(
-  { tables }: Tool,
-  command: InitCommand,
-  commandContext: CommandContext,
-): Promise<Parsed<ImportInput>> {
-  const config = await buildAdHocConfig(
-    { name: "stack", source: { url: "." } },
-    command,
-    commandContext,
-  );
-  if (!config.ok) return config;
-  const inspector = await commandContext.inspect(config.value);
-  const { cluster } = inspector;
-  // `tables` has an entry for each of the tool's kinds that Lockstep reads.
-  const lists = [...tables.keys()].map(async (kind) => {
-    const served = await cluster.findKind(parseKind(kind));
-    if (served === undefined) return [];
-    // List all namespaces, because an object may use a source from another namespace.
-    return cluster.list({
-      apiVersion: apiVersionOf(served),
-      kind: served.kind,
-      namespace: "",
-      labelSelector: "",
-      name: "",
-    });
-  });
-  const objects = (await Promise.all(lists)).flat();
-  return {
-    ok: true,
-    value: { objects, context: (await inspector.findServerAndContext()).context },
-  };
 }
 
 async function readObjects(

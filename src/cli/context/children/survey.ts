@@ -1,5 +1,6 @@
 import type { AgentConfig, StackConfig } from "../../../core/config/agent-config.ts";
 import type { Declaration } from "../../../core/config/children/declarations.ts";
+import { findRefMismatch } from "../../../core/config/children/self-declaration.ts";
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { findAliases, findNeeds, withNeeds } from "../../../core/config/init/needs.ts";
@@ -82,6 +83,9 @@ export async function surveyRepository(
     const nextSettings = withNeeds(baseSettings, { ...needs, aliases: [...aliases] });
     if (isJsonEqual(nextSettings, settings) || round === ROUNDS_MAX) {
       for (const url of aliases) context.log.warn(`reading ${url} from the local repository`);
+      for (const { what, expected } of tree.stacks.flatMap((each) => findRefMismatch(each) ?? [])) {
+        context.log.warn(`${what}; expected ${expected}`);
+      }
       if (undecryptedFileByStack.size > 0) {
         context.log.warn(describeMissingKeys([...undecryptedFileByStack.values()]));
       }

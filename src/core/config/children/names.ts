@@ -6,6 +6,7 @@ import type { StackConfig } from "../agent-config.ts";
 import { STRING_CHECKS } from "../values/text.ts";
 import type { Declaration, Declarations } from "./declarations.ts";
 import { isFolderDeclaration } from "./folders.ts";
+import { findRefMismatch } from "./self-declaration.ts";
 
 /**
  * For each stack name, the child that the ConfigMap `lockstep-<name>` records. `foreign` means that the
@@ -82,6 +83,14 @@ function checkName(declaration: Declaration): Problem | undefined {
   return { where, what: `the stack's name ${checked.what}`, expected: checked.expected + hint };
 }
 
+function describeClash(name: string, parent: StackConfig): Omit<Problem, "where"> {
+  const what = `the name ${name} is used by another stack`;
+  const cause = findRefMismatch(parent);
+  return cause === undefined
+    ? { what, expected: "a unique name" }
+    : { what: `${what}, because ${cause.what}`, expected: cause.expected };
+}
+
 /** Assigns each name to at most one stack, and enforces each top-level stack's `children.limit`. */
 export class StackNames {
   readonly #input: NameInput;
@@ -116,11 +125,7 @@ export class StackNames {
     if (nameError !== undefined) return nameError;
     const { name, where } = declaration;
     if (this.#usedNames.has(name) || this.#isClaimedByAnotherParent(name, parent)) {
-      return {
-        where,
-        what: `the name ${name} is used by another stack`,
-        expected: "a unique name",
-      };
+      return { where, ...describeClash(name, parent) };
     }
     const owner = this.#input.states?.get(name);
     const conflict = findStateConflict(name, owner, parent, this.#findPreviousStack);

@@ -3,7 +3,8 @@ import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import type { Problem } from "../../model/base/problem.ts";
 import { type JsonObject, textAt, valueAt } from "../../model/object/json.ts";
 import { defaultsOf, type StackConfig, type ToolOrigin } from "../agent-config.ts";
-import { hasSameRepositoryAndRef } from "../tools/repositories.ts";
+import { describeRef } from "../git/ref.ts";
+import { hasSameRepositoryAndRef, isSameRepository } from "../tools/repositories.ts";
 import { describeToolObject, NO_PRUNE_REASONS, type ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 import { parseSpec } from "./spec.ts";
@@ -33,6 +34,30 @@ export function declaresConfiguredStack(spec: JsonObject, parent: StackConfig): 
     hasSameRepositoryAndRef(parent.source, rootSource) &&
     normalizeFolder(path) === normalizeFolder(rootSource.path)
   );
+}
+
+/**
+ * Describes a Flux or Argo CD child that reads the top-level stack's own folder at another ref. The
+ * top-level stack then usually follows the wrong ref.
+ */
+export function findRefMismatch(child: StackConfig): Omit<Problem, "where"> | undefined {
+  const { source, parent } = child;
+  if (parent?.tool === undefined || source.artifact !== undefined) return undefined;
+  const { source: rootSource } = defaultsOf(child);
+  const [ref, rootRef] = [source, rootSource].map(describeRef);
+  const isSameFolder =
+    isSameRepository(source.url, rootSource.url) &&
+    normalizeFolder(source.path) === normalizeFolder(rootSource.path);
+  if (!isSameFolder || ref === rootRef) return undefined;
+  const [root] = parent.lineage;
+  const name = source.revision ?? source.commit ?? source.tag ?? source.branch;
+  // `--ref` takes only the name of a branch or tag, or a commit.
+  const isName = source.semver === undefined && /^(?!HEAD$|refs\/)[\w./-]+$/.test(name);
+  const flag = isName ? ` (--ref ${name})` : "";
+  return {
+    what: `${describeToolObject(parent.tool.id)} follows ${ref}, but stack ${root} reads the same folder at ${rootRef}`,
+    expected: `${ref} in the source of stack ${root}${flag}`,
+  };
 }
 
 /**

@@ -1,3 +1,4 @@
+import { normalizeFolder } from "../../manifests/files/source-tree.ts";
 import { groupBy } from "../../model/base/group-by.ts";
 import { invariant } from "../../model/base/invariant.ts";
 import { Memos } from "../../model/base/memoize.ts";
@@ -9,6 +10,7 @@ import { dnsLabelOf } from "../../model/object/resource-names.ts";
 import type { StackConfig } from "../agent-config.ts";
 import { readToolObject } from "../children/tools.ts";
 import { parseConfig } from "../parsing/parser.ts";
+import { sourcesOf } from "../tools/argocd/sources.ts";
 import { describeFinding } from "../tools/fields.ts";
 import type { Tool, ToolObject } from "../tools/tool.ts";
 import { withoutUnset } from "../values/settings.ts";
@@ -79,6 +81,26 @@ export function importStacks(
     unmapped.push(...notes.map((what) => ({ object: object.where, stack: name, what })));
   }
   return { stacks, unmapped };
+}
+
+/** Converts the Kustomizations or Applications that apply a folder with this path, in any repository. */
+export function importFolder(
+  tool: Tool,
+  bodies: readonly JsonObject[],
+  path: string,
+): readonly { readonly object: string; readonly result: Conversion }[] {
+  const objects = bodies.flatMap((body) => readObject(body, tool) ?? []);
+  const context = { tool, objects, parent: placeholderParent(tool) };
+  return objects
+    .filter((each) => foldersOf(each).map(normalizeFolder).includes(path))
+    .map((object) => ({ object: object.where, result: validate(convert(object, context)) }));
+}
+
+function foldersOf({ id, body }: ToolObject): readonly string[] {
+  if (id.kind === "Kustomization") return [textAt(body, "spec", "path") ?? ""];
+  if (id.kind !== "Application") return [];
+  // A chart from a repository, or a source that only has values, has no path.
+  return sourcesOf(body).flatMap((each) => textAt(each, "path") ?? []);
 }
 
 function readObject(body: JsonObject, tool: Tool): ToolObject | undefined {

@@ -75,17 +75,22 @@ export function findNeeds(
     childrenOfEachParent
       .flatMap(({ leftOut = [] }) => leftOut)
       .find((each) => each.selfSpec !== undefined)?.selfSpec ?? {};
-  const isApplication = textAt(selfSpec, "source", "conventions") === "argocd";
   return {
     hosts: sortedUnique([...deniedHosts, ...chartHosts].filter(isAllowed)),
     repositories: sortedUnique(repositories.map(({ url }) => url)),
     serviceAccounts: sortedUnique(specs.flatMap((spec) => textAt(spec, "serviceAccount") ?? [])),
-    selfSettings: withoutUnset({
-      ...Object.fromEntries(RENDER_KEYS.map((key) => [key, selfSpec[key]])),
-      namespace: isApplication ? selfSpec["namespace"] : undefined,
-      source: withoutUnset({ directory: valueAt(selfSpec, "source", "directory") }),
-    }),
+    selfSettings: selfSettingsOf(selfSpec),
   };
+}
+
+/** The keys that a stack takes from the Flux or Argo CD object that declares its own folder. */
+export function selfSettingsOf(spec: JsonObject): JsonObject {
+  const isApplication = textAt(spec, "source", "conventions") === "argocd";
+  return withoutUnset({
+    ...Object.fromEntries(RENDER_KEYS.map((key) => [key, spec[key]])),
+    namespace: isApplication ? spec["namespace"] : undefined,
+    source: withoutUnset({ directory: valueAt(spec, "source", "directory") }),
+  });
 }
 
 export function withNeeds(

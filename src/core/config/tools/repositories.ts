@@ -3,7 +3,7 @@ import { defaultsOf, type SourceConfig, type StackConfig } from "../agent-config
 import { describeRef, followsBranch } from "../git/ref.ts";
 import { repositoryKey, repositoryOrFolderKey } from "../values/git.ts";
 
-const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
+export const REF_KEYS = ["branch", "tag", "semver", "commit", "revision"] as const;
 const DEFAULT_BRANCHES: ReadonlySet<string> = new Set(["main", "master"]);
 
 /**
@@ -41,7 +41,7 @@ export function hasSameRepositoryAndRef(a: SourceConfig, b: SourceConfig): boole
   return isSameRepository(a.url, b.url) && describeRef(a) === describeRef(b);
 }
 
-function isSameRepository(a: string, b: string): boolean {
+export function isSameRepository(a: string, b: string): boolean {
   return repositoryOrFolderKey(a) === repositoryOrFolderKey(b);
 }
 

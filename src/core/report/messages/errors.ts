@@ -31,7 +31,7 @@ const ADVICE: Readonly<Record<ClusterErrorCode | SourceErrorCode, string>> = {
   "missing-namespace": "add the Namespace to the repository, set createNamespace, or create it",
   terminating: "will retry when the deletion completes",
   "webhook-failed": "check the webhook's Service; will retry",
-  unauthorized: "renew the credentials, or configure different ones",
+  unauthorized: "configure valid credentials, or renew expired ones",
   "no-cluster": "",
   "cluster-too-old": "upgrade the cluster, or select another one",
   "no-such-stack":

@@ -3,7 +3,8 @@ import { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { StackRegistry } from "../../../../src/agent/stacks/registry.ts";
 import { statusBeforeFirstSync } from "../../../../src/cli/commands/status.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
-import { openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { openSyncedStack, runFakeCommand } from "../../../support/cli/fake-command.ts";
 
 test.each([
   { url: "https://git.example/team/stack", requests: [], errorCodes: [] },
@@ -27,3 +28,11 @@ test.each([
     expect(status.refusals.map(({ code }) => code)).toEqual(errorCodes);
   },
 );
+
+test("`status` says how to start an agent until one has stored a status", async () => {
+  const hint = "no agent has stored a status yet";
+  const before = await runFakeCommand(openFakeStack(), "status");
+  expect(before).toMatchObject({ code: 1, stdout: expect.stringContaining(hint) });
+  const synced = await openSyncedStack({ "a.yaml": configMapText("a", "1") });
+  expect((await runFakeCommand(synced, "status")).stdout).not.toContain(hint);
+});

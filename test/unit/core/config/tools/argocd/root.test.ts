@@ -91,3 +91,22 @@ test.each([
     expect(sourceKeysOf(childSource, local)).toEqual(isParentSource ? {} : childSource);
   },
 );
+
+test("a name clash names the root Application's other revision as its cause", async () => {
+  const source = { ...REPOSITORY, path: "clusters/prod", targetRevision: "stable" };
+  const files = {
+    "clusters/prod/root.yaml": application("root", { source }),
+    "clusters/prod/web.yaml": application("web"),
+    "web/a.yaml": configMapText("web", "1"),
+  };
+  const allow = { repositories: [SOURCE_WITH_CHARTS.url] };
+  const agent = await runArgoParent(files, { children: { allow } });
+  expect(agent.registry.children.tree?.children.get("root")?.rejected).toMatchObject([
+    {
+      what: expect.stringMatching(
+        /web is used by another stack, because .*root follows revision stable/,
+      ),
+      expected: expect.stringContaining("--ref stable"),
+    },
+  ]);
+});

@@ -1,0 +1,162 @@
+import { TOOLS } from "../../../core/config/children/tools.ts";
+import { isRemoteUrl } from "../../../core/config/git/address.ts";
+import type { StackDraft } from "../../../core/config/init/draft.ts";
+import {
+  compareWithRoot,
+  describeRefKeys,
+  findLiveRoot,
+  type LiveRoot,
+  withRef,
+} from "../../../core/config/init/root.ts";
+import type { Tool, ToolName } from "../../../core/config/tools/tool.ts";
+import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
+import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
+import type { Parsed } from "../../../core/model/base/problem.ts";
+import { type JsonObject, objectAt, textAt } from "../../../core/model/object/json.ts";
+import { apiVersionOf, parseKind } from "../../../core/model/object/object-id.ts";
+import type { SourceArgument } from "../../../ports/source-locator.ts";
+import type { CommandOptions } from "../../arguments/command.ts";
+import {
+  type AdHocStack,
+  buildAdHocConfig,
+  resolveAdHocStack,
+} from "../../context/ad-hoc-stack.ts";
+import { surveyRepository } from "../../context/children/survey.ts";
+import type { CommandContext } from "../../context/command-context.ts";
+
+type Options = CommandOptions & { readonly source: SourceArgument; readonly tool: ToolName };
+
+/**
+ * Drafts the stack that runs a repository of Flux or Argo CD. It gets the ref and the render settings
+ * of the live object that applies its folder, because that object is often not in Git.
+ * @throws {AgentError}
+ */
+export async function draftToolStack(
+  options: Options,
+  context: CommandContext,
+): Promise<Parsed<AdHocStack & StackDraft>> {
+  const root = await readLiveRoot(options, context);
+  const resolved = await (typeof root === "string"
+    ? resolveAdHocStack(options, "committed", context)
+    : resolveLikeRoot(root, options, context));
+  if (!resolved.ok) return resolved;
+  // Render the repository to find the hosts and accounts that the stack must allow.
+  const survey = await surveyRepository(resolved.value, options, context);
+  if (!survey.ok) return survey;
+  const { settings } = survey.value;
+  const { title } = TOOLS[options.tool];
+  const warnings =
+    typeof root === "string"
+      ? [
+          `not compared with ${title}: ${root}; check that it follows ${describeRefKeys(resolved.value.located.ref ?? {})}, and add any Helm or kustomize settings that it has outside Git`,
+        ]
+      : compareWithRoot(settings, root);
+  for (const warning of warnings) context.log.warn(warning);
+  const origin = typeof root === "string" ? [] : [`From ${root.object}`];
+  return { ok: true, value: { ...resolved.value, settings, notes: [...origin, ...warnings] } };
+}
+
+/** The live object that applies the source's folder, or the reason why it is unknown. */
+async function readLiveRoot(options: Options, context: CommandContext): Promise<LiveRoot | string> {
+  const { location: url, path = "" } = options.source;
+  if (!isRemoteUrl(url)) return "the repository is local";
+  const tool = TOOLS[options.tool];
+  try {
+    const listed = await listToolObjects(tool, options, context);
+    if (!listed.ok) return "the arguments are invalid";
+    const root = findLiveRoot(tool, listed.value.objects, { url, path: normalizeFolder(path) });
+    if (typeof root === "string") return root;
+    return { ...root, ref: await resolveRevision(root.ref, options.source, context) };
+  } catch (error) {
+    if (!(error instanceof ClusterError)) throw error;
+    return `cannot read the cluster (${error.message})`;
+  }
+}
+
+/** Converts Argo CD's `revision` to a branch, tag or commit, because pull requests need a branch. */
+async function resolveRevision(
+  ref: JsonObject,
+  source: SourceArgument,
+  context: CommandContext,
+): Promise<JsonObject> {
+  const revision = textAt(ref, "revision");
+  if (revision === undefined) return ref;
+  const name = revision === "HEAD" ? undefined : revision.replace(/^refs\/heads\//, "");
+  try {
+    return (await context.locateSource({ ...source, ref: name }, "committed")).ref ?? ref;
+  } catch (error) {
+    // A range stays a revision. If the repository cannot be read, the next request reports that.
+    if (error instanceof SourceError) return ref;
+    throw error;
+  }
+}
+
+/** Builds the stack with the root's ref and settings. `--ref` and `--namespace` override them. */
+async function resolveLikeRoot(
+  root: LiveRoot,
+  options: Options,
+  context: CommandContext,
+): Promise<Parsed<AdHocStack>> {
+  context.log.info(`found ${root.object}, which follows ${describeRefKeys(root.ref)}`);
+  const { source, namespace = textAt(root.settings, "namespace") } = options;
+  const ref =
+    source.ref ??
+    textAt(root.ref, "branch") ??
+    textAt(root.ref, "tag") ??
+    textAt(root.ref, "commit");
+  const resolved = await resolveAdHocStack(
+    { ...options, namespace, source: { ...source, ref } },
+    "committed",
+    context,
+  );
+  if (!resolved.ok) return resolved;
+  const own = resolved.value.settings;
+  const merged = {
+    ...own,
+    ...root.settings,
+    namespace: textAt(own, "namespace") ?? "default",
+    source: { ...objectAt(own, "source"), ...objectAt(root.settings, "source") },
+  };
+  const settings = source.ref === undefined ? withRef(merged, root.ref) : merged;
+  return { ok: true, value: { ...resolved.value, settings } };
+}
+
+/** The objects of Flux or Argo CD to import, and the kubeconfig context that they are from. */
+export interface ImportInput {
+  readonly objects: readonly JsonObject[];
+  readonly context?: string | undefined;
+}
+
+/** @throws {ClusterError} */
+export async function listToolObjects(
+  { tables }: Tool,
+  command: CommandOptions,
+  commandContext: CommandContext,
+): Promise<Parsed<ImportInput>> {
+  const config = await buildAdHocConfig(
+    { name: "stack", source: { url: "." } },
+    command,
+    commandContext,
+  );
+  if (!config.ok) return config;
+  const inspector = await commandContext.inspect(config.value);
+  const { cluster } = inspector;
+  // `tables` has an entry for each of the tool's kinds that Lockstep reads.
+  const lists = [...tables.keys()].map(async (kind) => {
+    const served = await cluster.findKind(parseKind(kind));
+    if (served === undefined) return [];
+    // List all namespaces, because an object may use a source from another namespace.
+    return cluster.list({
+      apiVersion: apiVersionOf(served),
+      kind: served.kind,
+      namespace: "",
+      labelSelector: "",
+      name: "",
+    });
+  });
+  const objects = (await Promise.all(lists)).flat();
+  return {
+    ok: true,
+    value: { objects, context: (await inspector.findServerAndContext()).context },
+  };
+}
