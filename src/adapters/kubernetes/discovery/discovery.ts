@@ -1,5 +1,5 @@
 import type { ClusterError } from "../../../core/model/base/errors.ts";
-import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
+import { type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import { apiVersionOf, kindKey } from "../../../core/model/object/object-id.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
@@ -25,6 +25,8 @@ export interface KindQuery {
 
 const AGGREGATED_DISCOVERY_ACCEPT =
   "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList,application/json";
+
+const API_SERVICES_PATH = "/apis/apiregistration.k8s.io/v1/apiservices";
 
 /** Lookups of a kind that is not in the cache (misses) reload discovery at most this often. */
 const MISS_RETRY_MS = 1_000;
@@ -167,7 +169,25 @@ export class Discovery {
     const versions = await Promise.all(
       parseGroupList(body).map(async (each) => this.#readGroupVersion(each, failures)),
     );
+    // Aggregated discovery reports an aggregated API that is down as unavailable, not as an error.
+    // Servers before 1.30 get the same treatment, so that such an API does not stop a whole stack.
+    for (const group of failures.size === 0 ? [] : await this.#listDownGroups()) {
+      if (failures.delete(group)) unavailableGroups.push(group);
+    }
     return versions.flat();
+  }
+
+  /** The groups whose aggregated API server is down. Empty if APIServices cannot be listed. */
+  async #listDownGroups(): Promise<readonly string[]> {
+    const { body } = await this.#client.send({ method: "GET", path: API_SERVICES_PATH });
+    return listAt(body, "items")
+      .filter((each) =>
+        listAt(each, "status", "conditions").some(
+          (condition) =>
+            textAt(condition, "type") === "Available" && textAt(condition, "status") === "False",
+        ),
+      )
+      .flatMap((each) => textAt(each, "spec", "group") ?? []);
   }
 
   /**

@@ -134,3 +134,19 @@ test("fifty missing kinds cause one reload, and repeating the lookups within a s
   await discovery.find({ group: "x.example", kind: "Kind1" });
   expect(api.requests.length).toBeGreaterThan(4);
 });
+
+test("without aggregated discovery, a kind is not served only if its APIService is unavailable", async () => {
+  let status = "True";
+  const api = await startScriptedApi(({ url = "" }, response) => {
+    const conditions = [{ type: "Available", status }];
+    const items = [{ spec: { group: "down.example" }, status: { conditions } }];
+    const body = url.endsWith("/apiservices") ? { items } : SERVER_WITHOUT_AGGREGATION[url];
+    sendJson(response, body === undefined ? { status: 503, body: {} } : { body });
+  });
+  const boat = { group: "down.example", kind: "Boat" };
+  await expect(new Discovery(api.client).find(boat)).rejects.toThrow("discovery of down.example");
+  status = "False";
+  const discovery = new Discovery(api.client);
+  expect(await discovery.find(boat)).toBeUndefined();
+  expect((await discovery.all()).unavailableGroups).toContain("down.example");
+});
