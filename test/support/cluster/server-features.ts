@@ -4,6 +4,7 @@ import { KUBERNETES_RELEASE, minorOf } from "../real/kubernetes-version.ts";
 /** The first minor version of Kubernetes that enables each feature by default. */
 const FIRST_MINOR = {
   "autoscaling/v2": 23,
+  EphemeralContainers: 23,
   StatefulSetAutoDeletePVC: 27,
   StatefulSetStartOrdinal: 27,
   "apidiscovery.k8s.io/v2": 30,

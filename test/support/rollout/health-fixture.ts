@@ -36,7 +36,7 @@ export interface HealthFixture {
   /** Creates the objects, and deletes them when the test ends. */
   create(...objects: readonly JsonObject[]): Promise<void>;
   verdictOf(object: JsonObject): Promise<string>;
-  untilVerdict(object: JsonObject, verdict: string): Promise<void>;
+  untilVerdict(object: JsonObject, verdict: string | RegExp): Promise<void>;
 }
 
 export async function openHealthFixture(): Promise<HealthFixture> {
@@ -95,10 +95,11 @@ export async function openHealthFixture(): Promise<HealthFixture> {
     verdictOf: async (each) => readVerdict(cluster, each),
     async untilVerdict(each, verdict) {
       await eventually(
-        `${textAt(each, "kind")} is judged ${verdict}`,
+        `${textAt(each, "kind")} is judged ${String(verdict)}`,
         async () => {
           const actual = await readVerdict(cluster, each);
-          if (actual !== verdict) throw new Error(actual);
+          const matches = typeof verdict === "string" ? actual === verdict : verdict.test(actual);
+          if (!matches) throw new Error(actual);
           return true;
         },
         { timeoutMs: 40_000 },

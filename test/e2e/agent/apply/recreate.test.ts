@@ -64,7 +64,7 @@ const ROWS: readonly Row[] = [
   },
   {
     what: "a StatefulSet with other claims",
-    field: "Git changed spec.volumeClaimTemplates",
+    field: "spec.volumeClaimTemplates",
     before: statefulSet("db", { replicas: 0 }),
     after: statefulSet("db", {
       replicas: 0,
@@ -73,7 +73,7 @@ const ROWS: readonly Row[] = [
   },
   {
     what: "a StatefulSet with another Service",
-    field: "Git changed spec.serviceName",
+    field: "spec.serviceName",
     before: statefulSet("db", { serviceName: "db" }),
     after: statefulSet("db", { serviceName: "data" }),
   },

@@ -3,6 +3,7 @@ import { valueAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { type ObjectAddress, objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
+import { requireFeature } from "../../../support/cluster/server-features.ts";
 import { manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -57,6 +58,7 @@ describeReal("Protected fields of a Pod", () => {
   ])(
     "the node, token and debug container stay after a managedFields reset (owner: $owner)",
     async ({ owner, peer }) => {
+      requireFeature("EphemeralContainers");
       const { stack, target } = await openScheduled();
       const reset = { metadata: { managedFields: [{}] } };
       await admin().patch(target, { merge: reset }, { as: "resetter" });

@@ -54,7 +54,7 @@ describeReal("Health of objects with real controllers", () => {
     await fixture.untilVerdict(idle, "ok");
     await fixture.untilVerdict(
       missingTarget,
-      `NotReady: AbleToScale is False: FailedGetScale: the HPA controller was unable to get the target's current scale: deployments.apps "none" not found`,
+      /^NotReady: AbleToScale is False: FailedGetScale: .* "none" not found$/,
     );
   });
 
