@@ -1,5 +1,6 @@
 import { LRUCache } from "lru-cache";
 import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
+import { withoutTrailing } from "../../core/model/base/text.ts";
 import { type Json, parseJson } from "../../core/model/object/json.ts";
 import { HttpClient } from "../http/client.ts";
 import { CaFileError, type NetworkSettings } from "../http/connections.ts";
@@ -247,7 +248,7 @@ function chooseRedirect(response: HttpResponse, method: string, api: string): UR
 }
 
 function isInside(target: URL, base: URL): boolean {
-  const folder = `${base.pathname.replace(/\/+$/, "")}/`;
+  const folder = `${withoutTrailing(base.pathname, "/")}/`;
   const hasNoCredentials = target.username === "" && target.password === "";
   return hasNoCredentials && target.origin === base.origin && target.pathname.startsWith(folder);
 }

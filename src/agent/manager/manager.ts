@@ -206,7 +206,7 @@ export class StackManager {
   }
 
   /**
-   * Call it for a stack that is not in sync. Its ancestors cannot wait for their next passes to say so,
+   * Marks the ancestors of an out-of-sync stack as out of sync. This cannot wait for their next passes,
    * because a running pass may hang on a request.
    */
   #clearAncestorsInSync({ parent }: StackConfig): void {

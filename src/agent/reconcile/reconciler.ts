@@ -338,7 +338,7 @@ export class Reconciler {
     return true;
   }
 
-  /** Stops reporting "in sync" if a child has. @returns whether the status changed. */
+  /** Stops reporting "in sync" if a child is out of sync. @returns whether the status changed. */
   clearInSyncForChildren(): boolean {
     const isCleared = this.#status.clearInSyncForChildren();
     if (isCleared) this.queue.requestPass();

@@ -136,6 +136,7 @@ function referencesOf(file: string, text: string): readonly string[] {
   if (/lockstep\.dev\/v\d/.test(text)) return pathsIn(text, [".", folderOf(file)]);
   if (BUILD_FILE.test(file)) return pathsIn(text.replaceAll("file://", ""), [folderOf(file)]);
   const declaresChild = /kustomize\.toolkit\.fluxcd\.io\/v\d|argoproj\.io\/v\d/.test(text);
+  // `(?! )` skips the lookbehind at each space, which would take quadratic time.
   const paths = declaresChild ? text.match(/(?! )(?<=\bpath: +["']?)\.?\/?\w[^\s"'*]*/g) : [];
   return pathsIn(paths?.join(" ") ?? "", ["."]);
 }

@@ -9,6 +9,7 @@ import {
 import type { ClusterConfig } from "../../../core/config/agent-config.ts";
 import { isLoopback } from "../../../core/config/values/network.ts";
 import { ClusterError } from "../../../core/model/base/errors.ts";
+import { withoutTrailing } from "../../../core/model/base/text.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../core/model/object/json.ts";
 import { bypassesProxy } from "../../http/proxy.ts";
 import { type IssuedCredential, type PluginOptions, runExecPlugin } from "./exec-plugin.ts";
@@ -76,7 +77,7 @@ export async function loadCredentials(
   const { user } = context;
   const token = await readToken(user);
   const baseCredentials: Credentials = {
-    server: cluster.server.replace(/\/+$/, ""),
+    server: withoutTrailing(cluster.server, "/"),
     context: context.name,
     namespace: context.namespace,
     tls: {},

@@ -1,6 +1,7 @@
 import type { ClusterError } from "../../../core/model/base/errors.ts";
-import { type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
+import { isJsonObject, type JsonObject, listAt, textAt } from "../../../core/model/object/json.ts";
 import { apiVersionOf, kindKey } from "../../../core/model/object/object-id.ts";
+import { conditionStatus } from "../../../core/rollout/status-fields.ts";
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
@@ -181,12 +182,8 @@ export class Discovery {
   async #listDownGroups(): Promise<readonly string[]> {
     const { body } = await this.#client.send({ method: "GET", path: API_SERVICES_PATH });
     return listAt(body, "items")
-      .filter((each) =>
-        listAt(each, "status", "conditions").some(
-          (condition) =>
-            textAt(condition, "type") === "Available" && textAt(condition, "status") === "False",
-        ),
-      )
+      .filter(isJsonObject)
+      .filter((each) => conditionStatus(each, "Available") === "False")
       .flatMap((each) => textAt(each, "spec", "group") ?? []);
   }
 

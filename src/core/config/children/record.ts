@@ -157,7 +157,7 @@ export function declarationOf({ name, settings }: RecordedChild): Declaration {
   };
 }
 
-/** Above the limit of the document that declared the child. */
+/** Higher than the depth limit of a manifest, so that the record of every valid child is read. */
 const DEPTH_MAX = 300;
 
 function parseSettings(text: string): Json | undefined {

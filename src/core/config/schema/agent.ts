@@ -37,7 +37,7 @@ export const clusterConfig = section({
       .describe("Loopback address of the embedded cluster. Port 0 picks a free port."),
     podStart: text(checkDuration("0s", "1h"))
       .prefault("1600ms")
-      .describe("Start-up time of a simulated pod, 0s to 1h. Other delays scale with it."),
+      .describe("Startup time of a simulated pod, 0s to 1h. Other delays scale with it."),
   }).prefault({}),
 });
 

@@ -48,10 +48,10 @@ export const childrenConfig = section({
   limit: section({
     stacks: wholeNumber({ min: 1, max: 100_000 })
       .default(2_000)
-      .describe("Most stacks below this one, up to 100,000."),
+      .describe("Maximum number of stacks below this one, up to 100,000."),
     depth: wholeNumber({ min: 1, max: 32 })
       .default(8)
-      .describe("Most levels of children, up to 32."),
+      .describe("Maximum number of levels of children, up to 32."),
   }).prefault({}),
 });
 

@@ -28,7 +28,9 @@ export const windowsConfig = boundedList(
   section({
     kind: z
       .enum(["allow", "deny"])
-      .describe("`allow` or `deny`: whether rollouts may begin during this window. At most 50."),
+      .describe(
+        "`allow` or `deny`: whether rollouts may begin during this window. A stack may have 50 windows.",
+      ),
     schedule: text((written) => {
       const parsed = parseWindowSchedule(written);
       return parsed.ok ? { ok: true, value: parsed.value.text } : parsed;

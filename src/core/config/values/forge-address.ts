@@ -119,7 +119,7 @@ export function checkForgeApi(text: string): Checked<string> {
   if (scheme.toLowerCase() === "http" && !isLoopback(host)) {
     return invalidApiUrl("does not use HTTPS");
   }
-  return { ok: true, value: text.replace(/\/+$/, "") };
+  return { ok: true, value: withoutTrailing(text, "/") };
 }
 
 /** Accepts `owner/name`. On GitLab, the owner may be a path of groups. */

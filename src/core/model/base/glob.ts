@@ -49,11 +49,11 @@ function accepts(token: string, character: string, separator: string | undefined
   return isMember !== isNegated;
 }
 
-/** The limit for a pattern that becomes a regular expression. V8 cannot compile much longer ones. */
+/** The length limit for a pattern that becomes a regular expression. V8 cannot compile much longer ones. */
 export const GLOB_LENGTH_MAX = 1024;
 
 /**
- * The source of a regular expression for a glob, which needs no time exponential in its stars.
+ * The source of a regular expression for a glob. Matching stays fast, however many stars it has.
  *
  * @param chunks The expressions for the parts between the stars, without capturing groups.
  * @param starCharacter The expression for one character of a `*`.

@@ -4,7 +4,7 @@ import { truncate } from "./text.ts";
 const MASK = "(credentials)";
 
 /**
- * Patterns of credentials, each with its replacement. All match in linear time. They have `x{8}x*` for
+ * Patterns of credentials, each with its replacement. All match in linear time. They use `x{8}x*` instead of
  * `x{8,}`, which overflows V8's stack on a word of several megabytes.
  */
 const CREDENTIAL_PATTERNS: readonly { readonly pattern: RegExp; readonly replacement: string }[] = [

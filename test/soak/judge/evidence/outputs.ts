@@ -1,4 +1,3 @@
-import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Life, RECORDING_FILES } from "../../recording.ts";
@@ -6,6 +5,7 @@ import { type AuditEvent, parseWrite } from "./audit.ts";
 import { stackOfState } from "./evidence.ts";
 import type { Journal } from "./journal.ts";
 import { readJsonLines, readLines } from "./lines.ts";
+import { runGit } from "./repository.ts";
 
 export const OUTPUT_KINDS = [
   "log lines",
@@ -35,8 +35,6 @@ const KIND_BY_FILE_NAME = [
   [/notifications/, "notifications"],
 ] as const;
 
-const COMMIT_BYTES_MAX = 1 << 28;
-
 export async function* readOutputs(folder: string, journal: Journal): AsyncIterable<Output> {
   const unknown = { atMs: journal.endMs, agent: undefined, auditId: undefined };
   for (const file of readdirSync(join(folder, RECORDING_FILES.output))) {
@@ -56,8 +54,7 @@ export async function* readOutputs(folder: string, journal: Journal): AsyncItera
   }
 
   function git(...args: string[]): string {
-    const options = { encoding: "utf8", maxBuffer: COMMIT_BYTES_MAX } as const;
-    return execFileSync("git", ["-C", join(folder, RECORDING_FILES.repository), ...args], options);
+    return runGit(join(folder, RECORDING_FILES.repository), args);
   }
   const commits = git(
     "log",

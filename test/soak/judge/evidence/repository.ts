@@ -29,10 +29,14 @@ export interface Repository {
 
 const OUTPUT_BYTES_MAX = 1 << 28;
 
+export function runGit(folder: string, args: readonly string[]): string {
+  const options = { encoding: "utf8", maxBuffer: OUTPUT_BYTES_MAX } as const;
+  return execFileSync("git", ["-C", folder, ...args], options);
+}
+
 export function readRepository(folder: string, ageKeyFile: string, journal: Journal): Repository {
   function git(...args: string[]): string {
-    const options = { encoding: "utf8", maxBuffer: OUTPUT_BYTES_MAX } as const;
-    return execFileSync("git", ["-C", folder, ...args], options).trimEnd();
+    return runGit(folder, args).trimEnd();
   }
   const documentsByBlob = new Map<string, readonly KubeObject[] | undefined>();
   function documentsOf(blob: string): readonly KubeObject[] | undefined {

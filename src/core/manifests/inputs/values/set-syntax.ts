@@ -12,7 +12,7 @@ export interface Assignment {
 }
 
 const INDEX_MAX = 65_536;
-/** Each index may add that many empty items to a list. */
+/** The limit for all indexes together, because an index of N may add N empty items to a list. */
 const INDEX_SUM_MAX = 16 * INDEX_MAX;
 const STEPS_MAX = 64;
 
