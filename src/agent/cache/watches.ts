@@ -98,7 +98,12 @@ export class Watches {
     }
   }
 
-  /** Whether a watch started, stopped, listed or failed since the last call, so that any object may have changed. */
+  /** Whether a watch started, stopped, listed or failed, so that any object may have changed. */
+  get needsResync(): boolean {
+    return this.#needsResync;
+  }
+
+  /** Returns `needsResync`, and resets it. */
   takeResync(): boolean {
     const needsResync = this.#needsResync;
     this.#needsResync = false;

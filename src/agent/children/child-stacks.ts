@@ -27,6 +27,7 @@ import type { SourcePort } from "../../ports/source-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { SourceLink } from "../source/tracker.ts";
 import { CommitRelay } from "./commit-relay.ts";
+import { DelayedCommits } from "./delayed-commits.ts";
 import { FamilyMember } from "./family-member.ts";
 import { PruneTotals } from "./prune-totals.ts";
 import { findRemovalHold, indexTree, type StackLookup } from "./removal-holds.ts";
@@ -54,6 +55,7 @@ export class ChildStacks {
   #passSlots: Slots | undefined;
   readonly #lookup: StackLookup;
   readonly #pruneTotals: PruneTotals;
+  readonly #delayedCommits: DelayedCommits;
   /** The watch of all state ConfigMaps. It is open while a parent runs. */
   #stateWatch: StateWatch | undefined;
 
@@ -73,6 +75,7 @@ export class ChildStacks {
       endedJobs: () => this.#stateWatch?.endedJobs,
     };
     this.#pruneTotals = new PruneTotals(this.#lookup);
+    this.#delayedCommits = new DelayedCommits(this.#lookup);
   }
 
   /** Whether this process runs children. Only the stack manager, which runs them, sets `onChange`. */
@@ -240,6 +243,10 @@ export class ChildStacks {
           config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
         return isBeingReplaced ? stack.source.tip : tip;
       },
+      awaitsParentCommit: () => this.#delayedCommits.isWaiting(config),
+      onTipMoved: () => {
+        if (declaresChildren(config)) this.#delayedCommits.onTipMoved(config.name, ports);
+      },
       onActivated: async () => {
         if (!declaresChildren(config)) return;
         if (this.runsChildren && this.#findRunningStack(config.name) === stack) {
@@ -249,6 +256,7 @@ export class ChildStacks {
           await this.#stateWatch.initialList;
         }
         await this.relayOf(config.name).follow(stack, ports.source);
+        this.#delayedCommits.onActivated(config.name);
       },
     };
   }

@@ -59,7 +59,7 @@ export class CommitRelay {
   readonly #tipsByChild = new Map<string, string>();
   /** The children that wait for the parent to have a valid tip. */
   readonly #heldChildren = new Set<string>();
-  /** The last invalid tip that the children were notified of. */
+  /** The last invalid or unreadable tip that the children were notified of. */
   #rejectedTip = "";
   readonly #oneRefreshAtATime = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
@@ -88,6 +88,14 @@ export class CommitRelay {
       isTipActive(parent) &&
       parent.source.wantedCommit === this.#parentCommit
     );
+  }
+
+  /** Whether the parent may have a tip that the children have not been given, and that no pin holds back. */
+  get isBehind(): boolean {
+    const source = this.#parts.running(this.#parentName)?.source;
+    if (source === undefined) return true;
+    if (source.pins.isPinned) return false;
+    return source.tip === "" || ![this.#parentCommit, this.#rejectedTip].includes(source.tip);
   }
 
   /** The parent's pin when it last passed on a commit. */
@@ -120,12 +128,12 @@ export class CommitRelay {
    * have activated or rejected a commit. Calls must not overlap.
    */
   async follow(parent: RunningStack, source: SourcePort): Promise<void> {
-    const { active, wantedCommit: tip, isTipRejected } = parent.source;
+    const { active, wantedCommit: tip } = parent.source;
     const isTipValid = isTipActive(parent);
     const isNew = tip !== "" && tip !== this.#parentCommit && tip !== this.#rejectedTip;
     const commitChanges =
-      (isTipValid && tip !== this.#parentCommit) || (isTipRejected && isNew)
-        ? await this.#readChanges(tip, source)
+      (isTipValid && tip !== this.#parentCommit) || (hasSourceFailed(parent) && isNew)
+        ? await this.readChanges(tip, source)
         : undefined;
     if (this.#parts.running(this.#parentName) !== parent || parent.source.active !== active) return;
     if (isTipValid) [this.#parentCommit, this.#rejectedTip] = [tip, ""];
@@ -198,7 +206,8 @@ export class CommitRelay {
     return this.#queuedRefresh;
   }
 
-  async #readChanges(commit: string, source: SourcePort): Promise<CommitChanges> {
+  /** What has changed since the commit that was last passed on. */
+  async readChanges(commit: string, source: SourcePort): Promise<CommitChanges> {
     try {
       const hasTrailer = HAS_TRAILER.test((await source.readCommit(commit)).message);
       if (this.#parentCommit === "") return { commit, changes: undefined, hasTrailer };

@@ -195,18 +195,20 @@ async function passLoop(
 async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutcome | undefined> {
   const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
-  let statusFlush: Promise<void> | undefined;
+  const statusFlushes: Promise<void>[] = [];
   function check(): void {
-    if (!stack.clearInSyncIfChanged()) return timer.set(IN_SYNC_CHECK_MS, check);
+    // The pass may find the stack in sync again, and then hang.
+    timer.set(IN_SYNC_CHECK_MS, check);
+    if (!stack.clearInSyncIfChanged()) return;
     onStatus(stack.status);
-    statusFlush = flushStatus(stack);
+    statusFlushes.push(flushStatus(stack));
   }
   timer.set(IN_SYNC_CHECK_MS, check);
   try {
     return await passWithSlot(stack, options);
   } finally {
     timer.stop();
-    await statusFlush;
+    await Promise.all(statusFlushes);
   }
 }
 

@@ -321,15 +321,18 @@ export class Reconciler {
   }
 
   /**
-   * Stops reporting "in sync" during a long pass if a change is queued or in progress.
+   * Stops reporting "in sync" during a long pass if Git or the cluster may have changed.
    * @returns whether the status changed.
    */
   clearInSyncIfChanged(): boolean {
     const { tip } = this.source;
     const hasChange =
       this.queue.size > 0 ||
+      this.cache.watches.needsResync ||
       this.planning.isQuerying ||
       this.executor.isWriting ||
+      this.errors.has("source") ||
+      this.source.awaitsParentCommit ||
       !this.source.isCurrent(this.status.revision);
     const isCleared = this.#status.takeClearedForChildren();
     if (!(this.status.inSync || isCleared) || !hasChange) return isCleared;

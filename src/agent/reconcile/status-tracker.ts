@@ -252,6 +252,7 @@ export class StatusTracker {
     if (source.tip === "" && source.pins.areWindowsClosed) return false;
     return (
       !source.pins.isBehind &&
+      !source.awaitsParentCommit &&
       !source.chart.isProvisional &&
       !planning.hasSlowObjects &&
       source.isCurrent(revision)
@@ -309,7 +310,8 @@ export class StatusTracker {
     const chart = source.chart.describe(source.inputs.applied.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };
-    if (source.isRendering || source.chart.isProvisional || source.pins.isWindowDecisionPending) {
+    const awaitsRevision = source.isRendering || source.awaitsParentCommit;
+    if (awaitsRevision || source.chart.isProvisional || source.pins.isWindowDecisionPending) {
       return { ...fields, reconciling: true };
     }
     // A new chart version needs no commit, so report the rollout as incomplete until it is applied.

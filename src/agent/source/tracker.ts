@@ -36,6 +36,8 @@ const FIRST_RENDER_MS = 10_000;
 export interface SourceLink
   extends Pick<PinParts, "parentPin" | "ancestorPins" | "compareChildren"> {
   readonly findTip: SourcePort["findTip"];
+  readonly awaitsParentCommit: () => boolean;
+  readonly onTipMoved: () => void;
   /** Called after each activation, before the next one begins. */
   readonly onActivated: () => Promise<void>;
 }
@@ -175,6 +177,11 @@ export class SourceTracker {
     return this.#backgroundRender !== undefined && !this.pins.isPinned;
   }
 
+  /** Whether an ancestor is slow to pass on a commit that may change this stack. */
+  get awaitsParentCommit(): boolean {
+    return this.#parts.awaitsParentCommit();
+  }
+
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
     if (this.desired?.revision !== revision || this.isRendering) return false;
@@ -257,6 +264,7 @@ export class SourceTracker {
     const level = config.parent !== undefined && this.#tip === "" ? "debug" : "info";
     ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.#tip = commit;
+    this.#parts.onTipMoved();
     this.#parts.queue.requestPass();
     return true;
   }

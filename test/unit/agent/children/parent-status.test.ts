@@ -15,8 +15,8 @@ const FILES = {
   "db/db.yaml": configMapText("db", "1"),
 };
 
-/** Starts a pass of the stack that hangs after it has summarized its children. */
-async function hangPass(agent: Agent, name: string): Promise<void> {
+/** Starts a pass of the stack that hangs after it has summarized its children. Returns a function that ends it. */
+async function hangPass(agent: Agent, name: string): Promise<() => void> {
   const stack = agent.stackOf(name);
   if (stack === undefined) throw new Error(`stack ${name} does not run`);
   const trigger = new Trigger();
@@ -28,6 +28,7 @@ async function hangPass(agent: Agent, name: string): Promise<void> {
   onTestFinished(() => trigger.fire());
   stack.queue.requestPass();
   await agent.clock.advance(100);
+  return () => trigger.fire();
 }
 
 async function breakDb(agent: Agent): Promise<void> {
@@ -74,4 +75,95 @@ test("a parent is never shown in sync beside a child that is starting", async ()
   expect(shown).toHaveLength(1);
   expect(shown.flat()).not.toContain("prod");
   expect(shownInSync(agent)).toContain("prod");
+});
+
+const WITH_APP = { ...FILES, "apps/a/a.yaml": configMapText("a", "1") };
+
+test.each([
+  ["a child's files", "prod", { "apps/a/a.yaml": configMapText("a", "2") }, ["team", "db"]],
+  ["a grandchild's files", "prod", { "db/db.yaml": configMapText("db", "2") }, ["a"]],
+  ["a grandchild's files", "team", { "db/db.yaml": configMapText("db", "2") }, ["a"]],
+  ["a declaration", "prod", { "team/db.yaml": `${FILES["team/db.yaml"]}\n` }, ["a"]],
+  ["no stack", "prod", { "README.md": "text" }, ["a", "team", "db"]],
+])(
+  "if a commit changes %s while the pass of %s hangs, only untouched stacks stay in sync",
+  async (_, parent, changes, untouched) => {
+    const agent = await runParent(WITH_APP);
+    const endPass = await hangPass(agent, parent);
+    await agent.push(changes);
+    expect(shownInSync(agent).toSorted()).toEqual(untouched.toSorted());
+    for (const name of ["a", "db"]) {
+      const stored = await agent.stackOf(name)?.state.readStatus();
+      expect(stored?.inSync).toBe(untouched.includes(name));
+    }
+
+    endPass();
+    await agent.clock.advance(10_000);
+    expect(shownInSync(agent)).toHaveLength(4);
+  },
+);
+
+test("a child whose pass hangs too is not in sync while its parent delays a commit", async () => {
+  const agent = await runParent(WITH_APP);
+  await hangPass(agent, "prod");
+  await hangPass(agent, "a");
+  await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+  expect(shownInSync(agent)).toEqual(["team", "db"]);
+});
+
+test("a child is not in sync if Git fails before its parent has passed on a commit", async () => {
+  const agent = await runParent(WITH_APP);
+  const endPass = await hangPass(agent, "prod");
+  await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+  agent.repository("prod").onRequest = (line) => {
+    if (line === "tip") throw new SourceError("unreachable", "down");
+  };
+  await agent.stackOf("prod")?.source.fetch();
+  endPass();
+  await agent.clock.advance(10_000);
+  expect(shownInSync(agent)).toEqual(["team", "db"]);
+  expect(agent.stackOf("a")?.status.refusals).toMatchObject([{ code: "held-by-parent" }]);
+
+  agent.repository("prod").onRequest = () => undefined;
+  await agent.stackOf("prod")?.source.fetch();
+  await agent.clock.advance(10_000);
+  expect(shownInSync(agent)).toHaveLength(4);
+});
+
+test("a stack whose pass hangs is not in sync once a watch of its objects lists again", async () => {
+  const agent = await runParent(WITH_APP);
+  await hangPass(agent, "a");
+  for (const watch of agent.stackOf("a")?.cache.watches.all ?? []) watch.relist();
+  await agent.clock.advance(1_000);
+  expect(shownInSync(agent)).toEqual(["team", "db"]);
+});
+
+test("a stack whose pass hangs is not in sync once a fetch fails", async () => {
+  const agent = await runParent(WITH_APP);
+  await hangPass(agent, "prod");
+  agent.stackOf("prod")?.errors.set("source", new SourceError("unreachable", "down"));
+  await agent.clock.advance(1_000);
+  expect(shownInSync(agent)).toEqual(["a", "team", "db"]);
+});
+
+test("a long pass that has found the stack in sync again still notices the next commit", async () => {
+  const agent = await runParent(WITH_APP);
+  const stack = agent.stackOf("a");
+  if (stack === undefined) throw new Error("stack a does not run");
+  const activation = new Trigger();
+  const activate = stack.source.activate.bind(stack.source);
+  stack.source.activate = async () => {
+    stack.source.activate = activate;
+    await activation.wait().then(activate);
+  };
+  await hangPass(agent, "a");
+  stack.cache.relist();
+  await agent.clock.advance(1_000);
+  expect(stack.status.inSync).toBe(false);
+  activation.fire();
+  await agent.clock.advance(1_000);
+  expect(stack.status.inSync).toBe(true);
+
+  await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
+  expect(stack.status.inSync).toBe(false);
 });
