@@ -89,6 +89,14 @@ export class ReportPublisher {
     return this.#files;
   }
 
+  /** The report's files, including the entries that wait for the next commit. */
+  async readCurrentFiles(): Promise<ReadonlyMap<string, string>> {
+    await this.settle();
+    if (this.#branchContent === undefined || !this.#hasUnsentEntries) return this.#files;
+    const decision = this.#planReport(undefined, true);
+    return decision.kind === "commit" ? decision.files : this.#files;
+  }
+
   get isDelivering(): boolean {
     return this.#delivery !== undefined || this.#history.isDelivering;
   }
@@ -302,7 +310,7 @@ export class ReportPublisher {
     if (hadUnsentEntries && !this.#hasUnsentEntries) this.#context.queue.requestPass();
   }
 
-  #planReport(drifts?: readonly DriftStatus[]): ReportDecision {
+  #planReport(drifts?: readonly DriftStatus[], isUrgent = this.#isFlushing): ReportDecision {
     const { elector, setup, source } = this.#context;
     const status = this.#context.currentStatus();
     return planReport({
@@ -314,7 +322,7 @@ export class ReportPublisher {
       lastCommitAtMs: this.#lastCommitAtMs,
       // After losing the Lease, commit at once: the new leader has no record of what this pass
       // reverted.
-      everyMs: this.#isFlushing || !elector.isLeader ? 0 : setup.config.reports.everyMs,
+      everyMs: isUrgent || !elector.isLeader ? 0 : setup.config.reports.everyMs,
       status: setup.config.reports.values
         ? source.privateValues.hideInBlockers(status)
         : this.#hideBlockers(status),

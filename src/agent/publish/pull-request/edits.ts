@@ -68,7 +68,7 @@ export interface PullRequestState {
 
 export interface PullRequestContext
   extends Pick<PublisherContext, "setup" | "source" | "elector" | "state"> {
-  readonly reports: Pick<ReportPublisher, "files">;
+  readonly reports: Pick<ReportPublisher, "files" | "readCurrentFiles">;
   readonly pullRequestState: PullRequestState;
   readonly exchange: Pick<ProposalExchange, "findEditableChildren">;
 }

@@ -201,11 +201,13 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
   const { context, ports, latest } = update;
   const { pullRequestState } = context;
   const { adoption, revision } = plannedEdits;
+  const reportFiles = await context.reports.readCurrentFiles();
+  assertLeader(context.elector);
   const changes = { adoption, proposals: matchProposals(pullRequestState, adoption) };
   const content = await renderContent(context, ports.forge, { ...plannedEdits, ...changes });
   const { clusterName, config } = context.setup;
   const childChanges = renderChildChanges(changes);
-  const files = new Map([...context.reports.files, ...adoption.files]);
+  const files = new Map([...reportFiles, ...adoption.files]);
   if (childChanges !== undefined) {
     files.set(`${config.reports.path}/${clusterName}/${config.name}/children.md`, childChanges);
   }

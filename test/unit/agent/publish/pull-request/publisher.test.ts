@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { parseProposals } from "../../../../../src/core/drift/proposals/storage.ts";
 import { objectKey } from "../../../../../src/core/model/object/object-id.ts";
@@ -9,6 +10,7 @@ import {
   publishObserved,
   REPORT_INTERVAL_MS,
 } from "../../../../support/agent/proposal-fixture.ts";
+import { JSON_FILE, revertedDrifts } from "../../../../support/agent/report-fixture.ts";
 import {
   proposalCandidate,
   proposedDrift,
@@ -28,6 +30,21 @@ describe("the drift pull request", () => {
     await pass(fake);
     // `offered` is the number of proposed changes.
     expect(fake.reconciler.status.pullRequest).toMatchObject({ number: 1, offered: 1 });
+  });
+
+  test.each([
+    ["is being committed", []],
+    ["is not due yet", ["earlier"]],
+  ])("has the change in its copy of a report that %s", async (_, earlierNames) => {
+    const fake = await openProposalStack();
+    const { reports } = fake.reconciler;
+    reports.publish(revertedDrifts(...earlierNames));
+    await reports.settle();
+    const commit = fake.reportBranch.commit.bind(fake.reportBranch);
+    fake.reportBranch.commit = async (change) => setImmediate().then(async () => commit(change));
+    reports.publish(revertedDrifts("newest"));
+    await publishObserved(fake, proposedDrift("x"));
+    expect(fake.forge.branchTip?.files.get(JSON_FILE)).toContain("ConfigMap/shop/newest");
   });
 
   test("a burst of changes opens one pull request, rebuilt at most once per reports.every", async () => {
