@@ -73,7 +73,7 @@ const CACHED_LENGTH_MAX = 16 * 1024 * 1024;
 const REDIRECTS_MAX = 3;
 
 /** Printable ASCII, which is safe in a header. */
-const VALID_TOKEN = /^[\x21-\x7e]{1,4096}$/;
+export const VALID_TOKEN = /^[\x21-\x7e]{1,4096}$/;
 
 /**
  * A client for the JSON API of one forge. Its methods throw `ForgeError`, with the code

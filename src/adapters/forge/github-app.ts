@@ -2,7 +2,7 @@ import { createPrivateKey } from "node:crypto";
 import { ForgeError, SourceError } from "../../core/model/base/errors.ts";
 import { type Json, numberAt, textAt } from "../../core/model/object/json.ts";
 import { TokenFile } from "../files/secrets.ts";
-import { type ForgeAccess, ForgeClient, type ForgeRequest } from "./client.ts";
+import { type ForgeAccess, ForgeClient, type ForgeRequest, VALID_TOKEN } from "./client.ts";
 import { gitHubHeaders } from "./github.ts";
 
 /**
@@ -31,10 +31,12 @@ interface AppAccess extends Omit<ForgeAccess, "readToken" | "headersOf"> {
  */
 export class GitHubApp {
   readonly #access: AppAccess;
+  readonly #openClient: (access: ForgeAccess) => ForgeClient;
   #token: Promise<string> | undefined;
   #renewAtMs = 0;
 
-  constructor(access: AppAccess) {
+  constructor(access: AppAccess, openClient = (each: ForgeAccess) => new ForgeClient(each)) {
+    this.#openClient = openClient;
     this.#access = access;
   }
 
@@ -65,7 +67,7 @@ export class GitHubApp {
 
   async #requestToken(): Promise<string> {
     const { api, repository, now } = this.#access;
-    const http = new ForgeClient({
+    const http = this.#openClient({
       ...this.#access,
       headersOf: gitHubHeaders,
       readToken: async () => await this.#signJwt(),
@@ -74,7 +76,7 @@ export class GitHubApp {
       const installation = await this.#request(http, "GET", `/repos/${repository}/installation`);
       const path = `/app/installations/${numberAt(installation, "id") ?? 0}/access_tokens`;
       const token = textAt(await this.#request(http, "POST", path), "token");
-      if (token !== undefined) return token;
+      if (token !== undefined && VALID_TOKEN.test(token)) return token;
       // `bad-answer` is the error code for an invalid response.
       throw new ForgeError("bad-answer", `${api}: the response has no installation token`);
     } catch (error) {

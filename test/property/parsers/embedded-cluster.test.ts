@@ -29,6 +29,7 @@ import {
   decodeContinueToken,
   encodeContinueToken,
 } from "../../../simulator/src/store/continue-token.ts";
+import { lockFolder } from "../../../simulator/src/store/folder-lock.ts";
 import { parseFieldSelector } from "../../../simulator/src/store/selectors/field-selector.ts";
 import { parseLabelSelector } from "../../../simulator/src/store/selectors/label-selector.ts";
 import { parseState } from "../../../simulator/src/store/state-format.ts";
@@ -211,4 +212,17 @@ describeParser("the cluster's own kubeconfig", {
   errors: [EmbeddedError],
   samples: ["clusters:\n  - cluster:\n      server: https://127.0.0.1:6443\n"],
   worstCases: ["a: *b", DEEP_LISTS],
+});
+
+describeParser("the lock file", {
+  parse(text) {
+    writeFileSync(join(folder, "lock"), text);
+    const unlock = lockFolder(folder);
+    unlock();
+    return "taken over";
+  },
+  errors: [EmbeddedError],
+  samples: jsonSamples({ pid: process.pid, birth: "an earlier process", token: "a" }),
+  length: 64 * KIB,
+  worstCases: [DEEP_LISTS, '{"pid":1e999,"birth":""}', '{"pid":0.5,"birth":""}'],
 });

@@ -10,6 +10,7 @@ import {
 import { forgeErrorText, translateForgeError } from "../../../src/adapters/forge/errors.ts";
 import { createGiteaForge } from "../../../src/adapters/forge/gitea.ts";
 import { createGitHubForge } from "../../../src/adapters/forge/github.ts";
+import { GitHubApp } from "../../../src/adapters/forge/github-app.ts";
 import { createGitLabForge } from "../../../src/adapters/forge/gitlab.ts";
 import { PreviewApi } from "../../../src/adapters/forge/previews.ts";
 import { parseCredential } from "../../../src/adapters/kubernetes/credentials/exec-plugin.ts";
@@ -37,6 +38,16 @@ import { DEEP_LISTS } from "./inputs.ts";
 
 const OID = "a".repeat(40);
 const TARGET = { api: "https://forge.example/api", repository: "team/shop", section: "forge" };
+const ACCESS = {
+  ...TARGET,
+  readToken: async () => "a",
+  headersOf: () => ({}),
+  caFile: undefined,
+  httpsProxy: undefined,
+  noProxy: undefined,
+  limits: { connectTimeoutMs: 1, idleTimeoutMs: 1, timeoutMs: 1, responseBytesMax: 1 },
+  now: () => 0,
+};
 
 function headersOf(json: JsonObject): Readonly<Record<string, string>> {
   return Object.fromEntries(
@@ -52,16 +63,7 @@ class ScriptedClient extends ForgeClient {
   #requestCount = 0;
 
   constructor(replies: JsonObject) {
-    super({
-      ...TARGET,
-      readToken: async () => "a",
-      headersOf: () => ({}),
-      caFile: undefined,
-      httpsProxy: undefined,
-      noProxy: undefined,
-      limits: { connectTimeoutMs: 1, idleTimeoutMs: 1, timeoutMs: 1, responseBytesMax: 1 },
-      now: () => 0,
-    });
+    super(ACCESS);
     this.#replies = replies;
   }
 
@@ -80,6 +82,18 @@ class ScriptedClient extends ForgeClient {
     };
   }
 }
+
+describeParser("the installation token of a GitHub App", {
+  parse: fromJson(async (replies) => {
+    const access = { ...ACCESS, appId: 1, privateKeyFile: "key.pem" };
+    const token = await new GitHubApp(access, () => new ScriptedClient(replies)).readToken();
+    invariant(/^[!-~]+$/.test(token), "the token fits into a header");
+    return token;
+  }),
+  errors: [ForgeError],
+  samples: jsonSamples({ access_tokens: { token: "ghs_a" }, installation: { id: 1 } }),
+  worstCases: jsonSamples({ access_tokens: { token: "" }, installation: { id: 1 } }),
+});
 
 const FORGES = { github: createGitHubForge, gitea: createGiteaForge, gitlab: createGitLabForge };
 
