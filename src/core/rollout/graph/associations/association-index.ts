@@ -133,6 +133,13 @@ export function expandReference(entry: ReferenceEntry): readonly ResolvedAssocia
   ]);
 }
 
+/** Few of the catalogue's kinds have a `lockstep` gate, and a downgrade asks for them once for every stack. */
+const listVersionGatedKinds = once(() =>
+  [...indexBuiltIn()].flatMap(([kind, entries]) =>
+    entries.some(({ gate }) => gate === "lockstep") ? kind : [],
+  ),
+);
+
 /**
  * The kinds (`Kind.group`) whose associations can have a `lockstep` edge to the kind `target`,
  * sorted.
@@ -142,7 +149,7 @@ export function findDependentKinds(
   associations: readonly Association[],
 ): readonly string[] {
   const associationIndex = indexAssociations(associations);
-  const kinds = [...indexBuiltIn().keys(), ...associations.map(({ kind }) => kind)]
+  const kinds = [...listVersionGatedKinds(), ...associations.map(({ kind }) => kind)]
     .flatMap((kind) => associationIndex.get(kind))
     .filter((each) => each.gate === "lockstep" && !each.informational && mayReferTo(each, target))
     .map(({ kind }) => kind);
