@@ -133,7 +133,8 @@ test("a child is not in sync if Git fails before its parent has passed on a comm
 test("a stack whose pass hangs is not in sync once a watch of its objects lists again", async () => {
   const agent = await runParent(WITH_APP);
   await hangPass(agent, "a");
-  for (const watch of agent.stackOf("a")?.cache.watches.all ?? []) watch.relist();
+  const watches = agent.stackOf("a")?.cache.watches.all;
+  watches?.find(({ selection }) => selection.labelSelector !== "")?.relist();
   await agent.clock.advance(1_000);
   expect(shownInSync(agent)).toEqual(["team", "db"]);
 });
