@@ -184,7 +184,11 @@ class TreeBuilder {
       if (lastGood !== undefined) this.#lastGood.set(child.name, lastGood);
     }
     const isComplete = declarations.isComplete && rejected.length === 0;
-    const isUndeclared = this.#buildUndeclaredCheck(declarations, rejectedDeclarations);
+    const isUndeclared = buildUndeclaredCheck(
+      declarations,
+      rejectedDeclarations,
+      this.#input.states,
+    );
     const { leftOut = [], warnings = [] } = declarations;
     const children = {
       stacks: [],
@@ -232,21 +236,6 @@ class TreeBuilder {
     return declarations.children.filter(
       (each) => !isFolderDeclaration(each) || !foldersWithUnreadableDocument.has(each.file),
     );
-  }
-
-  #buildUndeclaredCheck(
-    declarations: Declarations,
-    rejected: readonly Declaration[],
-  ): Children["isUndeclared"] {
-    // A rejected declaration whose name has a state ConfigMap may be a child that is moving to this
-    // parent. Remove no child then, or the moving child would be pruned together with its former parent.
-    if (rejected.some(({ name }) => (this.#input.states?.get(name) ?? "foreign") !== "foreign")) {
-      return () => false;
-    }
-    const unread = rejected.map(({ file, name, spec }) =>
-      scanUnreadDeclaration(file, JSON.stringify([name, spec])),
-    );
-    return (child) => !mayBeUnreadable(declarations, child) && !mayBeDeclaredIn(unread, child);
   }
 
   /** Adds the children that have a state ConfigMap but no declaration, as removed or as invalid. */
@@ -445,4 +434,21 @@ function placeholderChildOf(parent: StackConfig, invalid: Declaration): ChildCon
   // Record that pruning is off, because these settings are guesses and come from no declaration.
   const prune = { ...child.prune, isEnabled: false };
   return withRecord({ ...child, prune }, undefined);
+}
+
+/** Not a method, because the result would keep its builder in memory, and through it every earlier tree. */
+function buildUndeclaredCheck(
+  declarations: Declarations,
+  rejected: readonly Declaration[],
+  states: TreeInput["states"],
+): Children["isUndeclared"] {
+  // A rejected declaration whose name has a state ConfigMap may be a child that is moving to this
+  // parent. Remove no child then, or the moving child would be pruned together with its former parent.
+  if (rejected.some(({ name }) => (states?.get(name) ?? "foreign") !== "foreign")) {
+    return () => false;
+  }
+  const unread = rejected.map(({ file, name, spec }) =>
+    scanUnreadDeclaration(file, JSON.stringify([name, spec])),
+  );
+  return (child) => !mayBeUnreadable(declarations, child) && !mayBeDeclaredIn(unread, child);
 }

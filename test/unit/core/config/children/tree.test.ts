@@ -1,3 +1,6 @@
+import { setImmediate } from "node:timers/promises";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 import { describe, expect, test } from "vitest";
 import { matchFolders } from "../../../../../src/core/config/children/folders.ts";
 import type { StackTree } from "../../../../../src/core/config/children/tree.ts";
@@ -147,4 +150,16 @@ test.each([
     { path: "apps/module", kind: "submodule" as const, oid: "" },
   ];
   expect(matchFolders(patterns, "eu (1)", entries)).toEqual(folders);
+});
+
+test("a tree does not keep the previous one in memory", async () => {
+  const declarations = { prod: [declare("db")] };
+  const previous = new WeakRef(treeOf({}, declarations));
+  const tree = treeOf({}, declarations, previous.deref());
+  // A WeakRef keeps its target until the current task ends.
+  await setImmediate();
+  setFlagsFromString("--expose-gc");
+  runInNewContext("gc()");
+  expect(previous.deref()).toBeUndefined();
+  expect(tree.byName.has("db")).toBe(true);
 });
