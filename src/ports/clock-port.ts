@@ -4,6 +4,11 @@ export interface ClockPort {
   now(): number;
   /** Calls back once after the delay, unless the returned function is called before. Never keeps the process alive. */
   after(delayMs: number, callback: () => void): () => void;
+  /**
+   * Waits for a turn of the event loop that no other caller gets. Await it before work that many stacks may
+   * start at once, so that they do not starve fetches and Lease renewals. Simulated time does not need it.
+   */
+  takeTurn?(): Promise<void>;
   /** A number in [0, 1), for jitter. */
   random(): number;
 }

@@ -1,3 +1,5 @@
+import { setImmediate } from "node:timers/promises";
+import pLimit from "p-limit";
 import type { ClockPort } from "../../ports/clock-port.ts";
 
 /**
@@ -7,7 +9,13 @@ import type { ClockPort } from "../../ports/clock-port.ts";
 const DELAY_MAX_MS = 2 ** 31 - 1;
 
 export function createSystemClock(): ClockPort {
-  return { now: () => Date.now(), after, random: () => Math.random() };
+  const oneAtATime = pLimit(1);
+  return {
+    now: () => Date.now(),
+    after,
+    takeTurn: async () => oneAtATime(async () => setImmediate()),
+    random: () => Math.random(),
+  };
 }
 
 function after(delayMs: number, callback: () => void): () => void {

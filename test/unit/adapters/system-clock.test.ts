@@ -1,3 +1,4 @@
+import { setImmediate } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { createSystemClock } from "../../../src/adapters/clock/system-clock.ts";
 
@@ -40,4 +41,19 @@ describe("the system clock", () => {
     vi.advanceTimersByTime(2 ** 33);
     expect([callback.mock.calls.length, vi.getTimerCount()]).toEqual([0, 0]);
   });
+});
+
+test("other work runs between the callers that take turns", async () => {
+  vi.useRealTimers();
+  const clock = createSystemClock();
+  const order: string[] = [];
+  const turns = ["first", "second", "third"].map(async (name) => {
+    await clock.takeTurn?.();
+    order.push(name);
+  });
+  await turns[0];
+  await setImmediate();
+  order.push("other");
+  await Promise.all(turns);
+  expect([order[0], order.at(-1)]).toEqual(["first", "third"]);
 });

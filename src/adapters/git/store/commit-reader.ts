@@ -19,6 +19,11 @@ export class CommitReader {
    * stack read the same commit.
    */
   readonly #commits = new LRUCache<string, GitCommit>({ max: 4, ttl: 1_000 });
+  /** After a failover, every child searches the same history for its recorded commit. */
+  readonly #parents = new LRUCache<string, readonly string[]>({
+    maxSize: 1_000,
+    sizeCalculation: () => 1,
+  });
 
   constructor(store: ObjectStore) {
     this.#store = store;
@@ -75,7 +80,9 @@ export class CommitReader {
   }
 
   async readParents(id: string): Promise<readonly string[] | undefined> {
-    return (await this.findCommit(id))?.parents;
+    const parents = this.#parents.get(id) ?? (await this.findCommit(id))?.parents;
+    this.#parents.set(id, parents);
+    return parents;
   }
 }
 

@@ -354,6 +354,7 @@ export class PlannerState {
   }
 
   async #planOnce(snapshot: Snapshot): Promise<Plan> {
+    await this.#setup.ports.clock.takeTurn?.();
     const changed = this.#builder.takeChangedKeys();
     const input = withLookupValues(
       await this.#generatedValues.withLiveValues(snapshot, changed),
