@@ -152,15 +152,15 @@ export class MemberKinds {
   }
 
   /**
-   * Warns about kinds in Git whose watch failed after a successful list. Their cached objects may
-   * be out of date.
+   * Warns about kinds in Git whose watch has failed or is reconnecting after a successful list. Their
+   * cached objects may be out of date.
    */
   findStaleWatchWarnings(): readonly Warning[] {
     return this.#selections().flatMap((selection) => {
       const kindName = kindKeyOf(selection);
       const state = this.#watches.stateOf(selection);
       const isStale =
-        state?.kind === "unreadable" &&
+        (state?.kind === "unreadable" || state?.kind === "syncing") &&
         // A watch over several namespaces has no resource version, so its objects show that it has listed.
         (state.resourceVersion !== "" || state.objects.size > 0) &&
         this.#kindsInGit.includes(kindName);

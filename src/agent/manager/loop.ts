@@ -191,15 +191,18 @@ async function passLoop(
   timer.stop();
 }
 
-/** Runs a pass. If a change is detected meanwhile, the stack stops reporting "in sync" at once. */
+/** Runs a pass. If the stack stops being in sync meanwhile, that is reported before the pass ends. */
 async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutcome | undefined> {
   const { onStatus } = options;
   const timer = new Timer(stack.setup.ports.clock);
   const statusFlushes: Promise<void>[] = [];
+  let isShownInSync = stack.status.inSync;
   function check(): void {
     // The pass may find the stack in sync again, and then hang.
     timer.set(IN_SYNC_CHECK_MS, check);
-    if (!stack.clearInSyncIfChanged()) return;
+    const isCleared = stack.clearInSyncIfChanged() || (isShownInSync && !stack.status.inSync);
+    if (!isCleared) return;
+    isShownInSync = false;
     onStatus(stack.status);
     statusFlushes.push(flushStatus(stack));
   }
@@ -207,8 +210,12 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
   try {
     return await passWithSlot(stack, options);
   } finally {
-    timer.stop();
-    await Promise.all(statusFlushes);
+    try {
+      // The checks continue while a write hangs, and may add another.
+      for (const flush of statusFlushes) await flush;
+    } finally {
+      timer.stop();
+    }
   }
 }
 
@@ -217,6 +224,7 @@ async function passWithSlot(
   stack: Reconciler,
   { signal, slots }: RunOptions,
 ): Promise<PassOutcome | undefined> {
+  await stack.setup.ports.clock.takeTurn?.();
   if (slots === undefined) return stack.pass();
   // Read the state first, so that the stacks that start together share the requests.
   await stack.restore().catch((error: unknown) => {

@@ -168,3 +168,25 @@ test("a long pass that has found the stack in sync again still notices the next 
   await agent.push({ "apps/a/a.yaml": configMapText("a", "2") });
   expect(stack.status.inSync).toBe(false);
 });
+
+test("a pass that finds the stack out of sync shows that, even if it then hangs", async () => {
+  const agent = await runParent(WITH_APP);
+  agent.stackOf("a")?.errors.set("source", new SourceError("unsupported", "no such scheme"));
+  await hangPass(agent, "a");
+  await agent.clock.advance(1_000);
+  expect(shownInSync(agent)).toEqual(["team", "db"]);
+  expect(await agent.stackOf("a")?.state.readStatus()).toMatchObject({ inSync: false });
+});
+
+test("a stack is not in sync for as long as its watches are reconnecting", async () => {
+  const agent = await runParent(WITH_APP);
+  agent.cluster.isListing = true;
+  agent.stackOf("a")?.cache.relist();
+  await agent.clock.advance(60_000);
+  expect(shownInSync(agent)).not.toContain("a");
+  expect(agent.stackOf("a")?.status.lints[0]?.what).toContain("drift is unknown");
+
+  agent.cluster.catchUp();
+  await agent.clock.advance(10_000);
+  expect(shownInSync(agent)).toHaveLength(4);
+});
