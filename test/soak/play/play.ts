@@ -29,7 +29,7 @@ interface PlayOptions {
   /** An empty folder for the recording. */
   readonly folder: string;
   readonly seed: number;
-  /** It counts from the start of the replicas, and is extended to one round of the schedule. */
+  /** It counts from the start of the replicas, and is extended to the end of a round. */
   readonly durationMs: number;
   readonly childCount: number;
   readonly program: string;
@@ -121,10 +121,14 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
     }
     if (problems.length === 0) {
       print("All stacks are in sync.");
-      await schedule.play(seed);
+      for await (const _ of schedule.playRounds(seed)) {
+        const roundEndMs = Date.now();
+        problems.push(...(await converge(stage, QUIET_PERIOD)));
+        if (problems.length > 0) break;
+        print(`In sync ${Math.round((Date.now() - roundEndMs) / 1000)} s after a round.`);
+      }
       print(`${forge.commits.length} commits. ${describe("changes", schedule.changeCounts)}`);
       print(describe("faults", schedule.faultCounts));
-      problems.push(...(await converge(stage, QUIET_PERIOD)));
     }
     for (const replica of replicas) await sampleOutput(replica, recorder);
     recorder.append("journal", { type: "end", atMs: Date.now() });

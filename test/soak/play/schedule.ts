@@ -8,9 +8,6 @@ import type { Forge } from "./forge.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Replica } from "./replica.ts";
 
-/** No fault starts this close to the end, so that it is over in time. */
-const FAULT_MAX_MS = 25_000;
-
 export interface Stage {
   readonly cluster: Cluster;
   readonly forge: Forge;
@@ -21,7 +18,7 @@ export interface Stage {
 
 /**
  * Plays three sequences at once: changes, faults of a replica and faults of a server. The seed fixes each
- * sequence, but not how they interleave. Each plays all its kinds in every round, and finishes the first.
+ * sequence, but not how they interleave. Each plays all its kinds in every round.
  */
 export class Schedule {
   readonly changeCounts = new Map<string, number>();
@@ -36,12 +33,18 @@ export class Schedule {
     this.#durationMs = durationMs;
   }
 
-  async play(seed: number): Promise<void> {
-    await Promise.all([
-      this.#playChanges(),
-      this.#playReplicaFaults(seededRandom(-3 * seed - 2)),
-      this.#playServerFaults(seededRandom(-3 * seed - 3)),
-    ]);
+  /** Plays rounds until the time is up, and yields after each. */
+  async *playRounds(seed: number): AsyncGenerator<void> {
+    const replicaRandom = seededRandom(-3 * seed - 2);
+    const serverRandom = seededRandom(-3 * seed - 3);
+    do {
+      await Promise.all([
+        this.#playChanges(),
+        this.#playReplicaFaults(replicaRandom),
+        this.#playServerFaults(serverRandom),
+      ]);
+      yield;
+    } while (this.#leftMs > 0);
   }
 
   get #leftMs(): number {
@@ -51,7 +54,7 @@ export class Schedule {
   async #playChanges(): Promise<void> {
     const { changes } = this.#stage;
     const { random } = changes;
-    for await (const story of this.#rounds(STORIES, random, { marginMs: 10_000, restMs: 10_000 })) {
+    for (const story of shuffled(STORIES, random)) {
       for (const change of story) {
         await changes.play(change);
         count(this.changeCounts, change);
@@ -62,7 +65,7 @@ export class Schedule {
 
   async #playReplicaFaults(random: Random): Promise<void> {
     const { replicas } = this.#stage;
-    for await (const [kind, inject] of this.#rounds(REPLICA_FAULTS, random)) {
+    for (const [kind, inject] of shuffled(REPLICA_FAULTS, random)) {
       await delay(random.int(5_000));
       // Only a long life shows a leak, so `a` is killed only in the first sixth, and `b` not in the last third.
       const progress = 1 - this.#leftMs / this.#durationMs;
@@ -78,7 +81,7 @@ export class Schedule {
   }
 
   async #playServerFaults(random: Random): Promise<void> {
-    for await (const [kind, inject] of this.#rounds(SERVER_FAULTS, random)) {
+    for (const [kind, inject] of shuffled(SERVER_FAULTS, random)) {
       await delay(random.int(10_000));
       await this.#inject(kind, async () => inject(this.#stage));
     }
@@ -91,22 +94,11 @@ export class Schedule {
     this.#stage.recorder.append("journal", { type: "fault", ...entry });
     count(this.faultCounts, kind);
   }
+}
 
-  /** Yields all items in a random order, round after round, with a rest of `restMs` to twice that between. */
-  async *#rounds<Item>(
-    items: readonly Item[],
-    random: Random,
-    { marginMs, restMs } = { marginMs: FAULT_MAX_MS, restMs: 40_000 },
-  ): AsyncGenerator<Item> {
-    for (let round = 0; this.#leftMs > 0 || round === 0; round += 1) {
-      const left = [...items];
-      while (left.length > 0) {
-        if (round > 0 && this.#leftMs < marginMs) break;
-        yield* left.splice(random.int(left.length), 1);
-      }
-      await delay(Math.max(0, Math.min(restMs + random.int(restMs), this.#leftMs)));
-    }
-  }
+function shuffled<Item>(items: readonly Item[], random: Random): readonly Item[] {
+  const left = [...items];
+  return items.flatMap(() => left.splice(random.int(left.length), 1));
 }
 
 function count(counts: Map<string, number>, key: string): void {

@@ -16,7 +16,7 @@ const CLUSTER_LAG_MS = 10_000 + 5_000;
 
 /**
  * How long after a scheduled fetch a replica may be unaware of a push: the time to fetch and to render the
- * parent on a busy machine. The clock also stops during a Git outage, in which a fetch may hang.
+ * parent on a busy machine. The clock also stops while no fetch can succeed: Git is down or the disk is full.
  */
 const FETCH_LAG_MS = 15_000;
 
@@ -78,7 +78,7 @@ class ClaimJudge {
     const { replica, life, startMs, endMs } = sample;
     const pauses = faultsOf(journal, sample, ["pause"]);
     const span = { startMs: timeBefore(startMs, CLUSTER_LAG_MS, pauses), endMs };
-    const outages = faultsOf(journal, sample, ["pause", "git-outage"]);
+    const outages = faultsOf(journal, sample, ["pause", "git-outage", "full-disk"]);
     const fetchedMs = timeBefore(startMs, journal.run.fetchIntervalMs + FETCH_LAG_MS, outages);
     const oldest = repository.commits.findLast(({ pushEndMs }) => pushEndMs <= fetchedMs);
     const tips = repository.commits
