@@ -56,12 +56,17 @@ export interface ResourceWatch {
   stop(): void;
 }
 
-interface WriteGuard {
+export interface WriteGuard {
   /**
    * Checked just before sending, because the Lease may be lost while the request is queued. If it
    * returns false, the write fails with `conflict`.
    */
-  readonly mayWrite?: () => boolean;
+  readonly mayWrite?: (() => boolean) | undefined;
+}
+
+export interface CreateRequest extends WriteGuard {
+  readonly ref: ObjectRef;
+  readonly body: JsonObject;
 }
 
 export interface WatchState {
@@ -131,7 +136,7 @@ export interface ApplyResult {
 export type JsonPatchOperation = Operation;
 
 /** A Kubernetes Event about one object. It must never hold a Secret's value. */
-export interface ClusterEvent {
+export interface ClusterEvent extends WriteGuard {
   readonly regarding: ObjectRef & { readonly uid: string };
   readonly type: "Normal" | "Warning";
   /** A CamelCase reason, such as `Held`, `DriftReverted` or `Stalled`. */
@@ -191,17 +196,16 @@ export interface ClusterPort {
    * Creates by POST, so the second of two concurrent creates gets `conflict`. It is for Lockstep's
    * own objects, which have no manifest in Git.
    */
-  create(request: { readonly ref: ObjectRef; readonly body: JsonObject }): Promise<JsonObject>;
+  create(request: CreateRequest): Promise<JsonObject>;
   /** A dry-run create by POST, which shows what a newly created object would hold. */
-  dryRunCreate(request: {
-    readonly ref: ObjectRef;
-    readonly body: JsonObject;
-  }): Promise<JsonObject>;
+  dryRunCreate(request: CreateRequest): Promise<JsonObject>;
   /** Sends a JSON patch (`application/json-patch+json`) as our field manager. */
-  patchMetadata(request: {
-    readonly ref: ObjectRef;
-    readonly patch: readonly JsonPatchOperation[];
-  }): Promise<JsonObject>;
+  patchMetadata(
+    request: WriteGuard & {
+      readonly ref: ObjectRef;
+      readonly patch: readonly JsonPatchOperation[];
+    },
+  ): Promise<JsonObject>;
   /**
    * Deletes exactly that version of the object, with foreground propagation unless
    * `keepsDependents`. Throws `conflict` if the object is missing or has changed.

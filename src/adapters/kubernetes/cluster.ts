@@ -15,6 +15,7 @@ import type {
   ApplyResult,
   ClusterEvent,
   ClusterPort,
+  CreateRequest,
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
@@ -22,6 +23,7 @@ import type {
   Selection,
   ServedKind,
   WatchHandler,
+  WriteGuard,
 } from "../../ports/cluster-port.ts";
 import type { LogPort } from "../../ports/log-port.ts";
 import { changesDiscovery, Discovery, type KindQuery } from "./discovery/discovery.ts";
@@ -215,24 +217,27 @@ export class KubernetesCluster implements ClusterPort {
     };
   }
 
-  async create({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create(ref, body, "");
+  async create(request: CreateRequest): Promise<JsonObject> {
+    return this.#create(request, "");
   }
 
-  async dryRunCreate({ ref, body }: { ref: ObjectRef; body: JsonObject }): Promise<JsonObject> {
-    return this.#create(ref, body, DRY_RUN_QUERY);
+  async dryRunCreate(request: CreateRequest): Promise<JsonObject> {
+    return this.#create(request, DRY_RUN_QUERY);
   }
 
-  async patchMetadata(request: {
-    readonly ref: ObjectRef;
-    readonly patch: readonly JsonPatchOperation[];
-  }): Promise<JsonObject> {
-    const { ref, patch } = request;
+  async patchMetadata(
+    request: WriteGuard & {
+      readonly ref: ObjectRef;
+      readonly patch: readonly JsonPatchOperation[];
+    },
+  ): Promise<JsonObject> {
+    const { ref, patch, mayWrite } = request;
     const response = await this.#write(ref, {
       method: "PATCH",
       path: `${pathOf(await this.#kindOf(ref), ref)}?${this.#managerQuery}`,
       body: patch.map((operation) => ({ ...operation })),
       contentType: "application/json-patch+json",
+      mayWrite,
     });
     return response.body;
   }
@@ -297,10 +302,15 @@ export class KubernetesCluster implements ClusterPort {
     return new Set(items.map((item) => textAt(item, "name") ?? ""));
   }
 
-  async #create(ref: ObjectRef, body: JsonObject, extraQuery: string): Promise<JsonObject> {
+  async #create({ ref, body, mayWrite }: CreateRequest, extraQuery: string): Promise<JsonObject> {
     const path = resourcePath(await this.#kindOf(ref), { namespace: ref.id.namespace });
     const query = `${this.#managerQuery}&${STRICT_VALIDATION_QUERY}${extraQuery}`;
-    const response = await this.#write(ref, { method: "POST", path: `${path}?${query}`, body });
+    const response = await this.#write(ref, {
+      method: "POST",
+      path: `${path}?${query}`,
+      body,
+      mayWrite,
+    });
     return response.body;
   }
 

@@ -63,6 +63,7 @@ export class EventRecorder {
       method: "POST",
       path: this.#withFieldManager(path),
       body,
+      mayWrite: event.mayWrite,
     });
     if (response.status === 409 && event.isSeries === true) {
       return this.#resumeSeries(event, eventPath);
@@ -86,7 +87,7 @@ export class EventRecorder {
    * patch, because the agent has no permission to read Events.
    */
   async #resumeSeries(event: ClusterEvent, path: string): Promise<Series> {
-    const response = await this.#patch(path, { lastTimestamp: now() });
+    const response = await this.#patch(event, path, { lastTimestamp: now() });
     throwOnError(response, event);
     return this.#increment(
       event,
@@ -99,19 +100,20 @@ export class EventRecorder {
     if (series === undefined) return this.#create(event);
     const count = series.count + 1;
     const body = { count, lastTimestamp: now(), message: messageOf(event) };
-    const response = await this.#patch(series.path, body);
+    const response = await this.#patch(event, series.path, body);
     // Events are deleted after an hour, or with their namespace.
     if (response.status === 404) return this.#create(event);
     throwOnError(response, event);
     return { path: series.path, count };
   }
 
-  async #patch(path: string, body: JsonObject): Promise<ApiResponse> {
+  async #patch({ mayWrite }: ClusterEvent, path: string, body: JsonObject): Promise<ApiResponse> {
     return this.#client.send({
       method: "PATCH",
       path: this.#withFieldManager(path),
       body,
       contentType: "application/merge-patch+json",
+      mayWrite,
     });
   }
 

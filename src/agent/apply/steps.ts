@@ -92,7 +92,7 @@ export async function acknowledgeRevertRequests(
       async (step) =>
         [
           objectKey(step.ref.id),
-          await sendIfAllowed(step, options, async () => removeAnnotations(step, options.cluster)),
+          await sendIfAllowed(step, options, async () => removeAnnotations(step, options)),
         ] as const,
     ),
   );
@@ -120,7 +120,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
   let isHalfDone = false;
   try {
     if (why === "release" || transfer.length > 0) {
-      live = await cluster.patchMetadata({ ref, patch: transfer });
+      live = await cluster.patchMetadata({ ref, patch: transfer, mayWrite });
       if (why === "release") return { kind: "written", object: live };
       isHalfDone = true;
     }
@@ -150,12 +150,12 @@ async function remove(request: DeleteRequest, cluster: ClusterPort): Promise<Out
  */
 async function removeAnnotations(
   { ref, live, annotations }: AcknowledgeStep,
-  cluster: ClusterPort,
+  { cluster, mayWrite }: StepOptions,
 ): Promise<Outcome> {
   const keys = annotations.filter((key) => annotationOf(live, key) !== undefined);
   if (keys.length === 0) return SKIPPED;
   return cluster
-    .patchMetadata({ ref, patch: removeAnnotationPatch(live, keys) })
+    .patchMetadata({ ref, patch: removeAnnotationPatch(live, keys), mayWrite })
     .then((object): Outcome => ({ kind: "written", object }), toFailureOutcome);
 }
 

@@ -38,6 +38,7 @@ export async function recordEvents(
     drift,
     positions,
   }: Pick<PassSummary, "positions" | "drift"> & Pick<PassResult, "plan" | "previous">,
+  mayWrite: () => boolean,
 ): Promise<void> {
   if (status === previous && drift.length === 0) return;
   const drifts = groupBy(drift, (each) => each.id);
@@ -78,7 +79,7 @@ export async function recordEvents(
     allEvents.slice(0, EVENTS_MAX).map(async ({ id, ...event }) => {
       const objectPlan = plan.objects[positions.get(id) ?? -1];
       if (objectPlan !== undefined) {
-        await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event });
+        await recordEvent(setup, { regarding: regardingOf(objectPlan), ...event, mayWrite });
       }
     }),
   );

@@ -133,6 +133,7 @@ export class Reconciler {
       state: this.state,
       errors: this.errors,
       queue,
+      isLeader: () => this.elector.isLeader,
       calendar: registry.calendar,
       secrets: { known: registry.secrets.knownSecrets, stack: setup.config.name },
       checkOut: overrides.checkOut ?? checkOut,

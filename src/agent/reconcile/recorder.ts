@@ -80,7 +80,10 @@ export class Recorder {
     commitStatuses.publish();
     if (pass !== undefined) {
       pullRequests.publish(pass);
-      await requests.run({ keys: [], send: async () => recordEvents(setup, status, pass) });
+      await requests.run({
+        keys: [],
+        send: async () => recordEvents(setup, status, pass, isLeader),
+      });
     }
     if (isLeader()) await this.#store(pass, isLeader);
     const isRenamed = state.applySetIds.length > 1;

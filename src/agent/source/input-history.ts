@@ -92,8 +92,14 @@ export class InputHistory {
   #secret: JsonObject | undefined;
   #accessError: ClusterError | undefined;
   readonly #currentState: (() => StoredState | undefined) | undefined;
+  readonly #mayWrite: (() => boolean) | undefined;
 
-  constructor(setup: InputsSetup, currentState?: () => StoredState | undefined) {
+  constructor(
+    setup: InputsSetup,
+    currentState?: () => StoredState | undefined,
+    mayWrite?: () => boolean,
+  ) {
+    this.#mayWrite = mayWrite;
     this.#setup = setup;
     this.#currentState = currentState;
   }
@@ -246,7 +252,7 @@ export class InputHistory {
 
   async #write(data: JsonObject): Promise<void> {
     const { config, stateId, ports } = this.#setup;
-    const cluster = ports.agentCluster;
+    const [cluster, mayWrite] = [ports.agentCluster, this.#mayWrite];
     const ref = { id: inputsSecretId(stateId), apiVersion: "v1" };
     const metadata = {
       name: ref.id.name,
@@ -258,14 +264,19 @@ export class InputHistory {
     };
     const body = { apiVersion: "v1", kind: "Secret", metadata, type: "Opaque", data };
     try {
-      if (this.#secret === undefined) await cluster.create({ ref, body });
+      if (this.#secret === undefined) await cluster.create({ ref, body, mayWrite });
       else {
-        await cluster.apply({ ref, body: withPreconditions(body, this.#secret), isDryRun: false });
+        await cluster.apply({
+          ref,
+          body: withPreconditions(body, this.#secret),
+          isDryRun: false,
+          mayWrite,
+        });
       }
     } catch (error) {
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;
       await createAgentNamespace(cluster, ref.id.namespace);
-      await cluster.create({ ref, body });
+      await cluster.create({ ref, body, mayWrite });
     }
   }
 

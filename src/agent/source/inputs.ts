@@ -9,6 +9,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
 import type { Parsed } from "../../core/model/base/problem.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
+import type { WriteGuard } from "../../ports/cluster-port.ts";
 import type { CheckOutOptions, Checkout } from "./checkout.ts";
 import {
   InputHistory,
@@ -66,7 +67,7 @@ interface ActiveInputs {
   recordedLevel: "nothing" | "settings" | "all";
 }
 
-interface Connections {
+interface Connections extends WriteGuard {
   readonly onChange?: () => void;
   readonly sharedSecrets?: StackSecrets;
   readonly currentState?: () => StoredState | undefined;
@@ -93,12 +94,15 @@ export class StackInputs {
     manifests.flatMap(({ digest }) => digest ?? []),
   );
 
-  constructor(setup: InputsSetup, { onChange, sharedSecrets, currentState }: Connections = {}) {
+  constructor(
+    setup: InputsSetup,
+    { onChange, sharedSecrets, currentState, mayWrite }: Connections = {},
+  ) {
     this.#sharedSecrets = sharedSecrets;
     this.#secretValues = new SecretValues([], sharedSecrets);
     this.#setup = setup;
     this.#sources = new InputSources(setup.config, setup.ports.cluster, onChange);
-    this.#history = new InputHistory(setup, currentState);
+    this.#history = new InputHistory(setup, currentState, mayWrite);
     const reader = new LookupReader(setup.config, setup.ports.cluster);
     this.revisions = new Revisions(setup.config, reader);
     const { helm, kustomize, commonMetadata } = setup.config;

@@ -45,6 +45,7 @@ export interface SourceLink
 interface Parts extends PinParts, SourceLink {
   readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
   readonly queue: WorkQueue;
+  readonly isLeader: () => boolean;
   readonly secrets: StackSecrets;
   readonly checkOut: typeof checkOut;
   readonly readManifests: typeof readManifests;
@@ -110,6 +111,7 @@ export class SourceTracker {
     this.#parts = parts;
     this.inputs = new StackInputs(setup, {
       onChange: () => parts.queue.requestPass(),
+      mayWrite: parts.isLeader,
       sharedSecrets: parts.secrets,
       currentState: () => parts.state.current?.content,
     });

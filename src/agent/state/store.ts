@@ -116,7 +116,11 @@ export class StateStore {
     return storedStatus?.name === this.#setup.config.name ? storedStatus : undefined;
   }
 
-  /** Applies a change to the newest content. @returns false if nothing had to be written. */
+  /**
+   * Applies a change to the newest content. `change` is called again just before the request is sent,
+   * because the Lease may be lost or the status outdated while it is queued.
+   * @returns false if nothing had to be written.
+   */
   async write(change: (newest: StoredState) => Partial<StoredState>): Promise<boolean> {
     for (let attempt = 0; attempt < CONFLICTS_MAX; attempt += 1) {
       const current = await this.read();
@@ -133,7 +137,10 @@ export class StateStore {
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;
       const epoch = this.#epoch;
-      const live = await this.#tryApply({ live: current.live, content });
+      const live = await this.#tryApply({ live: current.live, content }, () => {
+        const latest = change(current.content);
+        return Object.keys(latest).length > 0 && latest.status === changes.status;
+      });
       if (live !== undefined) {
         this.#exists = true;
         if (epoch === this.#epoch) this.#current = { live, content };
@@ -226,13 +233,17 @@ export class StateStore {
         ref: { id: idOf(live), apiVersion: "v1" },
         uid: uidOf(live),
         resourceVersion: resourceVersionOf(live),
+        mayWrite,
       });
     }
     this.#hasEarlierNames = false;
   }
 
   /** Writes the ConfigMap. Returns `undefined` if the caller must read it again and retry. */
-  async #tryApply({ live, content }: StateConfigMap): Promise<JsonObject | undefined> {
+  async #tryApply(
+    { live, content }: StateConfigMap,
+    mayWrite: () => boolean,
+  ): Promise<JsonObject | undefined> {
     const { config, stateId, ports, rules, version } = this.#setup;
     const body = renderStateConfigMap(content, {
       id: stateId,
@@ -242,8 +253,8 @@ export class StateStore {
     });
     try {
       const guardedBody = live === undefined ? body : withPreconditions(body, live);
-      return (await ports.agentCluster.apply({ ref: this.ref, body: guardedBody, isDryRun: false }))
-        .object;
+      const request = { ref: this.ref, body: guardedBody, isDryRun: false, mayWrite };
+      return (await ports.agentCluster.apply(request)).object;
     } catch (error) {
       if (error instanceof ClusterError && error.code === "conflict") return undefined;
       if (!(error instanceof ClusterError) || error.code !== "missing-namespace") throw error;

@@ -13,6 +13,7 @@ import type {
   ApplyResult,
   ClusterEvent,
   ClusterPort,
+  CreateRequest,
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
@@ -21,6 +22,7 @@ import type {
   ServedKind,
   WatchHandler,
   WatchState,
+  WriteGuard,
 } from "../../../src/ports/cluster-port.ts";
 import { withoutElasticGroups } from "../plan/graph-builders.ts";
 import { createObject } from "./fake-create.ts";
@@ -49,6 +51,8 @@ export class FakeCluster implements ClusterPort {
    */
   readonly unavailableGroups = new Set<string>();
   #isListing = false;
+  /** Called before the guard of a write is checked. */
+  onQueued: (line: string) => void = () => undefined;
   /** While true, watches deliver no changes. */
   isWatchBehind = false;
   onRequest: (line: string) => void | Promise<void> = () => undefined;
@@ -141,9 +145,12 @@ export class FakeCluster implements ClusterPort {
     return findFakeKinds(this, labelSelector, group);
   }
 
-  async apply({ ref, body, isDryRun }: ApplyRequest): Promise<ApplyResult> {
+  async apply({ ref, body, isDryRun, mayWrite }: ApplyRequest): Promise<ApplyResult> {
     const key = objectKey(ref.id);
-    await this.#recordRequest(`${isDryRun ? "dry-run" : "apply"} ${withoutElasticGroups(key)}`);
+    await this.#recordRequest(
+      `${isDryRun ? "dry-run" : "apply"} ${withoutElasticGroups(key)}`,
+      mayWrite,
+    );
     const live = this.objects.get(key);
     if (isOutdated(live, body)) throw new ClusterError("conflict", `${key}: is another by now`);
     if (ref.id.namespace !== "" && !this.namespaces.has(ref.id.namespace)) {
@@ -161,11 +168,11 @@ export class FakeCluster implements ClusterPort {
     return { object, isCreated: live === undefined };
   }
 
-  async create(request: {
-    readonly ref: ObjectRef;
-    readonly body: JsonObject;
-  }): Promise<JsonObject> {
-    await this.#recordRequest(`create ${withoutElasticGroups(objectKey(request.ref.id))}`);
+  async create(request: CreateRequest): Promise<JsonObject> {
+    await this.#recordRequest(
+      `create ${withoutElasticGroups(objectKey(request.ref.id))}`,
+      request.mayWrite,
+    );
     const object = createObject(this, request);
     this.put(object);
     return object;
@@ -179,12 +186,14 @@ export class FakeCluster implements ClusterPort {
     return request.body;
   }
 
-  async patchMetadata(request: {
-    readonly ref: ObjectRef;
-    readonly patch: readonly JsonPatchOperation[];
-  }): Promise<JsonObject> {
+  async patchMetadata(
+    request: WriteGuard & {
+      readonly ref: ObjectRef;
+      readonly patch: readonly JsonPatchOperation[];
+    },
+  ): Promise<JsonObject> {
     const key = objectKey(request.ref.id);
-    await this.#recordRequest(`patch ${withoutElasticGroups(key)}`);
+    await this.#recordRequest(`patch ${withoutElasticGroups(key)}`, request.mayWrite);
     const live = this.objects.get(key);
     const version = request.patch.find(({ path }) => path === "/metadata/resourceVersion")?.value;
     if (live === undefined || version !== resourceVersionOf(live)) {
@@ -212,10 +221,11 @@ export class FakeCluster implements ClusterPort {
     return watch;
   }
 
-  async recordEvent(event: ClusterEvent): Promise<void> {
+  async recordEvent({ mayWrite, ...event }: ClusterEvent): Promise<void> {
     this.events.push(event);
     await this.#recordRequest(
       `event ${event.reason} ${withoutElasticGroups(objectKey(event.regarding.id))}`,
+      mayWrite,
     );
   }
 
@@ -248,7 +258,9 @@ export class FakeCluster implements ClusterPort {
     return new Map(selectedObjects);
   }
 
-  async #recordRequest(line: string): Promise<void> {
+  async #recordRequest(line: string, mayWrite = () => true): Promise<void> {
+    this.onQueued(line);
+    if (!mayWrite()) throw new ClusterError("conflict", `${line}: is no longer allowed`);
     this.requests.push(line);
     await this.onRequest(line);
   }

@@ -253,9 +253,15 @@ async function publishEdits(update: Update, plannedEdits: PlannedEdits): Promise
  * Stores the proposals (under the key `offers`) before a pull request is opened or closed. After a
  * crash or a lost response, this distinguishes our own close from a user's.
  */
-async function storeProposals(context: PullRequestContext): Promise<void> {
-  assertLeader(context.elector);
-  await context.state.write(() => ({ offers: serializeProposals(context.pullRequestState) }));
+async function storeProposals({
+  elector,
+  pullRequestState,
+  state,
+}: PullRequestContext): Promise<void> {
+  await state.write(() =>
+    elector.isLeader ? { offers: serializeProposals(pullRequestState) } : {},
+  );
+  assertLeader(elector);
 }
 
 async function pushBranch(
