@@ -13,12 +13,12 @@ test.each([
   "patch ConfigMap/shop/a",
   "event DriftReverted ConfigMap/shop/a",
 ])("the request `%s` is not sent if the Lease expires while it is queued", async (request) => {
-  const fake = openFakeStack({ config: ["substitute: { vars: { a: b } }"] });
+  const fake = openFakeStack({ config: ["substitute: { vars: { X: b } }"] });
   const { cluster, reconciler } = fake;
   cluster.onQueued = (line) => {
     if (line === request) expireLease(reconciler);
   };
-  fake.source.commit({ "a.yaml": configMapText("a", "1") });
+  fake.source.commit({ "a.yaml": configMapText("a", "${X}") });
   await pass(fake);
   await pass(fake);
   const live = cluster.objects.get(keyFrom("ConfigMap/shop/a"));
@@ -32,8 +32,8 @@ test.each([
 test("a status that is replaced while its write is queued is not stored", async () => {
   const { cluster, reconciler } = openFakeStack();
   let status = "outdated";
-  cluster.onQueued = () => {
-    status = "current";
+  cluster.onQueued = (line) => {
+    if (line === STATE_WRITE) status = "current";
   };
   cluster.namespaces.add("agents");
   await reconciler.state.write(() => ({ status }));
