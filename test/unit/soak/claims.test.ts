@@ -12,6 +12,7 @@ import {
   OTHER,
   pod,
   Story,
+  withMetadata,
 } from "../../support/soak/story.ts";
 
 const [BLUE, RED] = [configMap("x", { colour: "blue" }), configMap("x", { colour: "red" })];
@@ -57,6 +58,14 @@ test.each<[string, (story: Story) => Story]>([
   expect(await judge(play(synced()), 30, "fleet")).toBe(expected);
 });
 
+test("an orphan of a child's former name counts for the parent, but not for the child", async () => {
+  const orphan = withMetadata(configMap("y"), { labels: { "lockstep.dev/stack": "former" } });
+  const samples = [sample(30, { shop: "c0", fleet: "c0" })];
+  expect(messagesOf(await checkClaims(synced().write(10, orphan).end(), samples))).toEqual([
+    "shop/configmaps/y: is not in Git, but fleet is shown as in sync at c0",
+  ]);
+});
+
 test("a replica has 15 seconds to notice drift, not counting the time in which it is frozen", async () => {
   const story = synced()
     .write(10, RED, OTHER)
@@ -78,6 +87,8 @@ test("a claim of an earlier commit is false once a change should have been fetch
   expect(await judge(synced().commit(10, [RED]), 30.1)).toBe("shop: has a newer commit");
   expect(await judge(synced().commit(10, [RED]), 30.1, "fleet")).toBe("fleet: has a newer commit");
   expect(await judge(synced().commit(10, [RED]).fault("git-outage", 11, 20), 31)).toBe("");
+  expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "a"), 31)).toBe("");
+  expect(await judge(synced().commit(10, [RED]).fault("full-disk", 11, 20, "b"), 31)).not.toBe("");
   expect(await judge(synced().commit(10, [BLUE, DB, MIGRATE]), 99)).toBe("");
   expect(await judge(synced().commit(10, [RED], false), 99)).toBe("");
 });

@@ -6,7 +6,7 @@ import { faultsOf, timeBefore } from "../evidence/journal.ts";
 import type { Content } from "../evidence/render.ts";
 import type { Commit } from "../evidence/repository.ts";
 import type { Verdict, Violation } from "../verdict.ts";
-import { type Difference, findDifference } from "./differences.ts";
+import { type Difference, findDifference, type Scope } from "./differences.ts";
 
 /**
  * How long a replica may be unaware of a change in the cluster. A cache counts as synced for 10 seconds
@@ -65,8 +65,8 @@ class ClaimJudge {
   /** A false claim is reported once, however often it is repeated. */
   readonly violations = new Map<string, Violation>();
   readonly #evidence: Evidence;
-  /** A time at which each content is known to have matched. It answers most claims without a comparison. */
-  readonly #matchedAtMs = new Map<Content, number>();
+  /** For each scope, a content and a time at which it matched. It answers most claims without a comparison. */
+  readonly #matches = new Map<string, { readonly content: Content; readonly atMs: number }>();
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence;
@@ -107,7 +107,7 @@ class ClaimJudge {
       if (!commit.isValid) return inGit("is invalid");
       if (!tips.includes(commit)) return inGit("has a newer commit");
       return [...new Set(repository.namespaceByStack.values())]
-        .map((namespace) => this.#compare(namespace, commit, span))
+        .map((namespace) => this.#compare({ namespace }, commit, span))
         .find((each) => each !== undefined);
     }
     const namespace = repository.namespaceByStack.get(stack) ?? "";
@@ -116,23 +116,28 @@ class ClaimJudge {
     const isCurrent = tips.some(
       (tip) => !tip.isValid || isDeepStrictEqual(tip.children.get(namespace), content),
     );
-    return isCurrent ? this.#compare(namespace, commit, span) : inGit("has a newer commit");
+    return isCurrent
+      ? this.#compare({ namespace, stack }, commit, span)
+      : inGit("has a newer commit");
   }
 
-  #compare(namespace: string, commit: Commit, span: Span): Difference | undefined {
+  #compare(scope: Scope, commit: Commit, span: Span): Difference | undefined {
     const { cluster } = this.#evidence;
+    const { namespace } = scope;
     const content = commit.children.get(namespace);
     if (content === "invalid") {
       return { object: namespace, auditId: undefined, message: "is invalid" };
     }
-    if (content === undefined) return findDifference(cluster, namespace, NO_CONTENT, span);
-    const matchedAtMs = this.#matchedAtMs.get(content) ?? Number.NaN;
+    if (content === undefined) return findDifference(cluster, scope, NO_CONTENT, span);
+    const key = JSON.stringify(scope);
+    const match = this.#matches.get(key);
+    const matchedAtMs = match?.content === content ? match.atMs : Number.NaN;
     if (span.startMs <= matchedAtMs && matchedAtMs <= span.endMs) return undefined;
     const now = { startMs: span.endMs, endMs: span.endMs };
-    if (findDifference(cluster, namespace, content, now) !== undefined) {
-      return findDifference(cluster, namespace, content, span);
+    if (findDifference(cluster, scope, content, now) !== undefined) {
+      return findDifference(cluster, scope, content, span);
     }
-    this.#matchedAtMs.set(content, span.endMs);
+    this.#matches.set(key, { content, atMs: span.endMs });
     return undefined;
   }
 }

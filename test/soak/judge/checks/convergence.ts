@@ -21,7 +21,7 @@ export async function checkConvergence(
     const difference =
       content === "invalid"
         ? { object: namespace, auditId: undefined, message: "is invalid in the last commit" }
-        : findDifference(cluster, namespace, content, { startMs: endMs, endMs });
+        : findDifference(cluster, { namespace }, content, { startMs: endMs, endMs });
     return difference === undefined ? [] : [{ ...difference, atMs: endMs, agent: undefined }];
   });
 

@@ -23,10 +23,16 @@ export interface Difference {
 /** Admission adds the service account's token and default tolerations to a pod. */
 const EXTENDED_LISTS = new Set(["volumes", "volumeMounts", "tolerations"]);
 
+export interface Scope {
+  readonly namespace: string;
+  /** If set, only the orphans of this stack count. A renamed child leaves its orphans to its former name. */
+  readonly stack?: string;
+}
+
 /** Finds something that kept a namespace out of sync with Git during the whole span. */
 export function findDifference(
   cluster: Cluster,
-  namespace: string,
+  { namespace, stack }: Scope,
   content: Content,
   span: Span,
 ): Difference | undefined {
@@ -51,6 +57,7 @@ export function findDifference(
     live.kind === "Pod"
       ? deployments.some((each) => isPodOf(live, each) && !contains(live.spec, podSpecOf(each)))
       : live.metadata.labels?.[STACK_LABEL] !== undefined &&
+        (stack === undefined || live.metadata.labels[STACK_LABEL] === stack) &&
         !content.has(keyOf(live)) &&
         !PROTECTED_KEY.test(keyOf(live)),
   );
