@@ -7,7 +7,7 @@ import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { isAtRest } from "../../core/report/status/at-rest.ts";
-import { healthOfStatus } from "../../core/report/status/health.ts";
+import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -292,7 +292,7 @@ export class Reconciler {
     const durationMs = this.#passEndedAtMs - startedAtMs;
     metrics.passEnded({
       stack,
-      outcome: this.errors.has("cluster") ? "refusal" : outcomeOf(status),
+      outcome: this.errors.has("cluster") ? "refusal" : passOutcomeOf(status),
       durationMs,
     });
     if (options.isPreview !== true) this.notifier.onPassEnded();
@@ -577,11 +577,6 @@ async function planReadOnly(setup: StackSetup): Promise<StackStatus> {
   } finally {
     await stack.close();
   }
-}
-
-function outcomeOf({ inSync, problems }: StackStatus): "in-sync" | "problem" | "out-of-sync" {
-  if (inSync) return "in-sync";
-  return problems.length > 0 ? "problem" : "out-of-sync";
 }
 
 function findWaits(plan: Plan, snapshot: Snapshot, dependencies: readonly string[]): StackWaits {

@@ -27,3 +27,12 @@ export function healthOfStatus(status: StackStatus): StatusHealth {
     hotfixCount: hotfixes.length,
   };
 }
+
+/** The `outcome` label in the metrics of a pass that had no API error. */
+export function passOutcomeOf({
+  inSync,
+  problems,
+}: StackStatus): "in-sync" | "problem" | "out-of-sync" {
+  if (inSync) return "in-sync";
+  return problems.length > 0 ? "problem" : "out-of-sync";
+}
