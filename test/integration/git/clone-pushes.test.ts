@@ -1,12 +1,15 @@
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { openRemoteClone } from "../../../src/adapters/git/remote/clone-settings.ts";
 import { makeServedFixture, type ServedFixture } from "../../support/git/git-fixture.ts";
-import { BRANCH } from "../../support/git/report-branch.ts";
-import { errorOf } from "../../support/git/source-helpers.ts";
+import { git } from "../../support/git/git-repository.ts";
+import { BRANCH, logOfBranch, reportChange } from "../../support/git/report-branch.ts";
 
-/** More than the number of pushes after which the clone is recreated. */
-const PUSHES = 501;
+/** Leaves more loose objects than a small clone may keep. */
+const LARGE_CHANGE = {
+  message: "Report many stacks",
+  files: new Map(Array.from({ length: 520 }, (_, index) => [`${index}.md`, `${index}`])),
+};
 
 let fixture: ServedFixture;
 beforeAll(async () => {
@@ -16,35 +19,31 @@ afterAll(async () => {
   await fixture.close();
 });
 
-test("after many pushes, a missing branch is reported as missing, not as an incomplete pack", async () => {
-  const { url } = await fixture.makeRepository();
-  const { caFile } = fixture.server;
-  const clone = openRemoteClone(
-    { url, branch: "main", path: ".", username: undefined, ...NO_TOKEN, caFile },
-    { url, ref: { branch: BRANCH } },
-    {
-      workDir: join(fixture.root, "pushes"),
-      configFolder: fixture.root,
-      searchPath: "",
-      token: undefined,
-      httpsProxy: undefined,
-      noProxy: undefined,
-    },
-  );
-  await clone.ensureInitialized();
-  fixture.server.intercept = (_request, response) => {
-    response.writeHead(403);
-    response.end();
-    return true;
-  };
-  const commit = { commit: "0".repeat(40), newObjectIds: new Set<string>() };
-  for (let count = 0; count < PUSHES; count += 1) {
-    // `expected: undefined` means that the branch must not exist yet.
-    expect(await errorOf(clone.push({ commit, expected: undefined }))).toMatch(/^forbidden/);
-  }
-  fixture.server.intercept = () => false;
-  expect(await clone.findTip()).toBeUndefined();
-  await clone.close();
-});
+test.each(["same", "next"])(
+  "the %s process removes the objects of pushed commits from the work folder",
+  async (which) => {
+    const { url, folder } = await fixture.makeRepository();
+    const workDir = join(fixture.root, which);
+    const first = fixture.openReportBranch(url, { workDir });
+    await first.commit(reportChange("1"));
+    await first.commit(LARGE_CHANGE);
 
-const NO_TOKEN = { tokenFile: undefined, tokenEnv: undefined } as const;
+    const branch = which === "same" ? first : fixture.openReportBranch(url, { workDir });
+    await branch.commit(reportChange("2"));
+
+    expect((await readdir(workDir, { recursive: true })).length).toBeLessThan(50);
+    expect(await branch.readFiles(["7.md"])).toEqual(new Map([["7.md", "7"]]));
+    expect(await logOfBranch(folder, "%s")).toBe("Report drift\nReport many stacks\nReport drift");
+  },
+);
+
+test("a branch that was deleted while its clone is due to be replaced is created again", async () => {
+  const { url, folder } = await fixture.makeRepository();
+  const branch = fixture.openReportBranch(url);
+  await branch.commit(LARGE_CHANGE);
+  await git(folder, ["branch", "--delete", "--force", BRANCH]);
+
+  await branch.commit(reportChange("1"));
+
+  expect(await logOfBranch(folder, "%s")).toBe("Report drift");
+});

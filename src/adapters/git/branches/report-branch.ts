@@ -1,5 +1,6 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
+import pLimit from "p-limit";
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { ClockPort } from "../../../ports/clock-port.ts";
@@ -65,6 +66,8 @@ interface RemoteReportBranchOptions extends Authorship {
  */
 class RemoteReportBranch implements ReportBranchPort {
   readonly #options: RemoteReportBranchOptions;
+  /** A fetch may replace the clone, which would lose the objects of a commit that is not pushed yet. */
+  readonly #runExclusively = pLimit(1);
 
   constructor(options: RemoteReportBranchOptions) {
     this.#options = options;
@@ -72,16 +75,19 @@ class RemoteReportBranch implements ReportBranchPort {
 
   async readFiles(paths: readonly string[]): Promise<ReadonlyMap<string, string>> {
     const { clone } = this.#options;
-    const tip = await clone.findTip();
-    if (tip === undefined) return new Map();
-    return await clone.withRepair(async () => await readFilesAt(clone.store, tip, paths));
+    return await this.#runExclusively(async () => {
+      const tip = await clone.findTip();
+      if (tip === undefined) return new Map<string, string>();
+      return await clone.withRepair(async () => await readFilesAt(clone.store, tip, paths));
+    });
   }
 
   async commit(change: ReportBranchChange): Promise<string | undefined> {
     const { clone, clock, where } = this.#options;
     return await retryCommit(
       clock,
-      async () => await clone.withRepair(async () => await this.#tryCommit(change)),
+      async () =>
+        this.#runExclusively(async () => clone.withRepair(async () => this.#tryCommit(change))),
       `${where}: push failed because the branch kept moving`,
     );
   }

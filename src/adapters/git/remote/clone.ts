@@ -8,6 +8,7 @@ import { translateFileError } from "../../files/errors.ts";
 import { atomicFs } from "../store/atomic-fs.ts";
 import {
   countPacks,
+  hasTooManyLooseObjects,
   isInitialized,
   largestPackBytes,
   removeAbandonedFolders,
@@ -28,10 +29,6 @@ const REMOTE = "origin";
  * every pack for each object.
  */
 const PACKS_MAX = 256;
-/**
- * After more pushes than this, the clone is replaced, because each push leaves a few loose objects.
- */
-const PUSHES_MAX = 500;
 /** The history depths at which to search for a commit that the server does not serve by its id. */
 const FETCH_DEPTHS: readonly number[] = [50, 500, 5_000];
 /** A fetch of history may download this much more than the size of the clone's largest pack. */
@@ -59,7 +56,8 @@ export class RemoteClone {
    */
   #generation = 0;
   #fetchedDepth = 0;
-  #pushCount = 0;
+  /** True after a push, and at first, because an earlier process may have used the clone. */
+  #mayHaveNewLooseObjects = true;
   /**
    * The last fetched commit. A tag has no remote-tracking ref, so a fetch of a tag offers this
    * commit to the server as the base for an incremental download.
@@ -76,7 +74,7 @@ export class RemoteClone {
    * no such ref.
    */
   async findTip(): Promise<string | undefined> {
-    const { ref } = this.#options;
+    const { gitdir, ref } = this.#options;
     if (ref.commit !== undefined) {
       await this.withRepair(this.fetchCommit.bind(this, ref.commit));
       return ref.commit;
@@ -84,10 +82,11 @@ export class RemoteClone {
     return await this.#exclusively(async () => {
       const found = await this.#findRef();
       if (found === undefined) return undefined;
-      const tip = await this.#localCommitOf(found);
-      // After too many pushes, `#fetchTip` runs even for a commit that we have, to replace the clone.
-      this.#lastTip =
-        tip !== undefined && this.#pushCount <= PUSHES_MAX ? tip : await this.#fetchTip(found.ref);
+      const needsNewClone = this.#mayHaveNewLooseObjects && (await hasTooManyLooseObjects(gitdir));
+      this.#mayHaveNewLooseObjects = false;
+      this.#lastTip = needsNewClone
+        ? await this.#reclone(found.ref)
+        : ((await this.#localCommitOf(found)) ?? (await this.#fetchTip(found.ref)));
       return this.#lastTip;
     });
   }
@@ -181,7 +180,7 @@ export class RemoteClone {
   }): Promise<PushOutcome> {
     const { url, ref, gitdir, transport, limits } = this.#options;
     return await this.#exclusively(async () => {
-      this.#pushCount += 1;
+      this.#mayHaveNewLooseObjects = true;
       const requestLimits = {
         responseBytesMax: limits.refsBytesMax,
         timeoutMs: limits.shortTimeoutMs,
@@ -245,9 +244,7 @@ export class RemoteClone {
   async #fetchTip(remoteRef: string): Promise<string> {
     const { gitdir, limits } = this.#options;
     const packCount = await countPacks(gitdir);
-    if (packCount === 0 || packCount > PACKS_MAX || this.#pushCount > PUSHES_MAX) {
-      return await this.#reclone(remoteRef);
-    }
+    if (packCount === 0 || packCount > PACKS_MAX) return await this.#reclone(remoteRef);
     try {
       // A fetch with a depth makes the server send the whole snapshot. So set a depth only if the
       // clone has no earlier commit for the server to send the differences from.
@@ -325,7 +322,6 @@ export class RemoteClone {
     this.store.dropCache();
     this.#generation += 1;
     this.#fetchedDepth = 1;
-    this.#pushCount = 0;
   }
 
   /**

@@ -5,6 +5,27 @@ import { errorCode } from "../../files/errors.ts";
 /** A temporary folder older than this was left by a crashed process. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
+/** Most loose objects are small, and take one block of the disk each. */
+const BLOCK_BYTES = 4_096;
+
+/** Loose objects may take this much of the disk in even the smallest clone. */
+const LOOSE_BYTES_ALLOWED = 2 * 1024 * 1024;
+
+/**
+ * Whether the loose objects, which our own commits leave behind, take more of the disk than a new clone
+ * would. A large repository is thus cloned again less often than a small one.
+ */
+export async function hasTooManyLooseObjects(gitdir: string): Promise<boolean> {
+  try {
+    const paths = await readdir(join(gitdir, "objects"), { recursive: true });
+    const bytes = paths.filter((path) => /[0-9a-f]{38}$/.test(path)).length * BLOCK_BYTES;
+    return bytes > LOOSE_BYTES_ALLOWED && bytes > (await largestPackBytes(gitdir));
+  } catch (error) {
+    if (errorCode(error) === "ENOENT") return false;
+    throw error;
+  }
+}
+
 /** The number of packs in a clone, or 0 if it does not exist. */
 export async function countPacks(gitdir: string): Promise<number> {
   const folder = join(gitdir, "objects/pack");
