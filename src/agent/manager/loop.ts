@@ -206,16 +206,23 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
     onStatus(stack.status);
     statusFlushes.push(flushStatus(stack));
   }
+  async function awaitFlushes(): Promise<void> {
+    // The checks continue while a write hangs, and may add another.
+    for (const flush of statusFlushes) await flush;
+  }
   timer.set(IN_SYNC_CHECK_MS, check);
   try {
-    return await passWithSlot(stack, options);
-  } finally {
-    try {
-      // The checks continue while a write hangs, and may add another.
-      for (const flush of statusFlushes) await flush;
-    } finally {
-      timer.stop();
+    const outcome = await passWithSlot(stack, options).finally(awaitFlushes);
+    if (outcome === undefined) return undefined;
+    const { source, status } = stack;
+    // A commit may have arrived since the pass compared the objects.
+    if (status.inSync && (source.awaitsParentCommit || !source.isCurrent(status.revision))) {
+      check();
+      await awaitFlushes();
     }
+    return { ...outcome, status: stack.status };
+  } finally {
+    timer.stop();
   }
 }
 

@@ -190,3 +190,12 @@ test("a stack is not in sync for as long as its watches are reconnecting", async
   await agent.clock.advance(10_000);
   expect(shownInSync(agent)).toHaveLength(4);
 });
+
+test("a pass does not end in sync if a commit has arrived since it compared the objects", async () => {
+  const agent = await runParent(WITH_APP);
+  const endPass = await hangPass(agent, "a");
+  agent.stackOf("a")?.source.observeTip("f".repeat(40));
+  endPass();
+  await agent.clock.advance(1);
+  expect(shownInSync(agent)).toEqual(["team", "db"]);
+});
