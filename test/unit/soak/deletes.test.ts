@@ -95,15 +95,25 @@ test("a stack's state may be deleted only after the stack is removed", () => {
 });
 
 const [FIRST, SECOND] = [secret("generated", "first"), secret("generated", "second")];
+const TERMINATING = {
+  ...FIRST,
+  metadata: { ...FIRST.metadata, deletionTimestamp: "now", finalizers: ["foregroundDeletion"] },
+};
+const RECREATED = { ...SECOND, metadata: { ...SECOND.metadata, uid: "new" } };
 
 test.each<[string, (story: Story) => Story, number]>([
   ["the agent writes it again", (story) => story.write(3, FIRST), 0],
   ["the agent changes it", (story) => story.write(3, SECOND), 1],
   ["a user rotates it", (story) => story.write(2, SECOND, OTHER).write(3, SECOND), 0],
-  ["it is pruned and installed again", (story) => story.delete(2, FIRST).write(3, SECOND), 0],
+  ["it is pruned and installed again", (story) => story.delete(2, FIRST).write(3, RECREATED), 0],
+  [
+    "it is pruned, terminates for a while and is installed again",
+    (story) => story.delete(2, FIRST).write(2.5, TERMINATING, OTHER).write(3, RECREATED),
+    0,
+  ],
   [
     "it is restored with another value",
-    (story) => story.delete(2, FIRST, OTHER).write(3, SECOND),
+    (story) => story.delete(2, FIRST, OTHER).write(3, RECREATED),
     1,
   ],
 ])("a generated password, if %s", (_, play, count) => {

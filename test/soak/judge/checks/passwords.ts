@@ -13,9 +13,12 @@ export function checkPasswords({ cluster }: Pick<Evidence, "cluster">): Verdict 
   const violations: Violation[] = [];
   for (const namespace of namespaces) {
     let last: KubeObject | undefined;
+    let prunedUid: string | undefined;
     for (const { state, write } of cluster.changes(namespace, KEY)) {
-      if (write.agent !== undefined && write.verb === "delete") last = undefined;
+      if (write.agent !== undefined && write.verb === "delete") prunedUid = last?.metadata.uid;
       if (!exists(state)) continue;
+      const isReinstalled = last?.metadata.uid === prunedUid && state.metadata.uid !== prunedUid;
+      if (isReinstalled) last = undefined;
       if (write.agent !== undefined && last && !isDeepStrictEqual(last.data, state.data)) {
         violations.push(violationBy(write, "changed a generated value"));
       }
