@@ -73,9 +73,8 @@ describeReal("Secrets in the agent's output, with Gitea", () => {
           text.includes("/data/note")
         );
       });
-      await eventually(
-        "a pull request",
-        async () => (await giteaStack.listPullRequests()).length > 0,
+      await eventually("a pull request with the last change", async () =>
+        JSON.stringify(await giteaStack.listPullRequests()).includes("harmless"),
       );
 
       const outputs = {
