@@ -185,7 +185,10 @@ async function observe(namespace: string) {
       .filter((pod) => textAt(pod, "metadata", "labels", "app") === "web")
       .map((pod) => textAt(pod, "metadata", "uid")),
     jobs: (await list("batch/v1", "Job")).map((job) => textAt(job, "metadata", "uid")),
-    secrets: (await list("v1", "Secret")).map((secret) => secret["data"]),
+    // Before 1.24, each namespace also has a Secret with a ServiceAccount token.
+    secrets: (await list("v1", "Secret"))
+      .filter((secret) => secret["type"] === "Opaque")
+      .map((secret) => secret["data"]),
   };
 }
 
