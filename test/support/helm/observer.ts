@@ -36,10 +36,11 @@ const KINDS = [
 ];
 
 /**
- * Matches the objects that are not compared: Helm's release Secrets, and the CA ConfigMap that
- * Kubernetes puts into every namespace.
+ * Matches the objects that are not compared: Helm's release Secrets, and the CA ConfigMap and
+ * (before 1.24) token Secret that Kubernetes puts into every namespace.
  */
-const IGNORED_OBJECTS = /^(Secret\/sh\.helm\.release\.v1\.|ConfigMap\/kube-root-ca\.crt$)/;
+const IGNORED_OBJECTS =
+  /^(Secret\/(sh\.helm\.release\.v1\.|default-token-)|ConfigMap\/kube-root-ca\.crt$)/;
 
 /** The fields that the server fills in differently for each object. */
 const SERVER_FIELDS =
