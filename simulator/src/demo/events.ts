@@ -9,8 +9,8 @@ import { isSettled } from "../../../src/core/report/documents/status-predicates.
 import { explainBlocker } from "../../../src/core/report/messages/blockers.ts";
 import { explainAction, explainChange } from "../../../src/core/report/messages/drift.ts";
 import {
+  createObjectNamer,
   groupByTier,
-  nameObjects,
   type ObjectNamer,
 } from "../../../src/core/report/messages/objects.ts";
 
@@ -40,7 +40,12 @@ export function findEvents(
   next: StackStatus,
 ): readonly DemoEvent[] {
   const previousObjects = new Map(previous?.objects.map((each) => [each.id, each] as const));
-  const change: StatusChange = { previousObjects, previous, next, displayName: nameObjects(next) };
+  const change: StatusChange = {
+    previousObjects,
+    previous,
+    next,
+    displayName: createObjectNamer(next),
+  };
   return [
     ...runningEvents(change),
     ...appliedEvents(change),

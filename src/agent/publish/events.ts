@@ -12,7 +12,7 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
 import { explainEdit, explainFight } from "../../core/report/messages/drift.ts";
-import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart, explainSkip } from "../../core/report/messages/outcomes.ts";
 import type { PassResult, PassSummary } from "../../core/report/status/summary.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
@@ -62,7 +62,7 @@ export async function recordEvents(
       .flatMap((position) => previous.objects[position] ?? [])
       .map((each) => [each.id, each]),
   );
-  const nameObject = nameObjects(status);
+  const nameObject = createObjectNamer(status);
   const events = changedPositions
     .flatMap((position) => status.objects[position] ?? [])
     .flatMap((object) => {

@@ -6,7 +6,7 @@ import {
   noteRollback,
   noteText,
 } from "../../core/report/messages/incidents.ts";
-import { nameObjects } from "../../core/report/messages/objects.ts";
+import { createObjectNamer } from "../../core/report/messages/objects.ts";
 import type { ClusterEvent } from "../../ports/cluster-port.ts";
 
 /** An Event, with the id of its object. */
@@ -45,7 +45,7 @@ function findHotfixEvents(
   status: StackStatus,
 ): readonly ObjectEvent[] {
   const { hotfixes = [] } = status;
-  const nameObject = nameObjects(status);
+  const nameObject = createObjectNamer(status);
   const startedOrExtended = hotfixes
     .filter(
       ({ id, until }) => !previousHotfixes.some((each) => each.id === id && each.until === until),

@@ -1,7 +1,11 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { isSettled, isStackOff } from "../../core/report/documents/status-predicates.ts";
-import { groupByTier, nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import {
+  createObjectNamer,
+  groupByTier,
+  type ObjectNamer,
+} from "../../core/report/messages/objects.ts";
 import { explainStandby } from "../../core/report/messages/stack-state.ts";
 import { describeBlocker, describeNotes } from "../status/descriptions.ts";
 import {
@@ -70,7 +74,7 @@ interface TierRows {
  * skipped) are dropped first.
  */
 function stackLinesOf(stack: StackStatus, view: FrameView): readonly Line[] {
-  const name = nameObjects(stack);
+  const name = createObjectNamer(stack);
   const holder = view.holders?.get(stack.name);
   const standbyLines =
     holder === undefined ? [] : [findingLine("watching", explainStandby(holder), "wait")];

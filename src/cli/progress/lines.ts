@@ -21,10 +21,10 @@ import {
   noteText,
 } from "../../core/report/messages/incidents.ts";
 import {
+  createObjectNamer,
   describePhase,
   describeVersion,
   groupByTier,
-  nameObjects,
 } from "../../core/report/messages/objects.ts";
 import { explainSkip } from "../../core/report/messages/outcomes.ts";
 import { findNewRequiredActions } from "../../core/report/status/required-actions.ts";
@@ -64,7 +64,7 @@ export function progressLines(
     previous,
     next: withoutRepeatedErrors(next),
     nowMs,
-    name: nameObjects(next),
+    name: createObjectNamer(next),
     appliedIds: new Set(steps.filter(appliesChange).map(({ id }) => id)),
   };
   if (next.notEnforcing !== undefined) return outageLines(transition);
@@ -98,7 +98,7 @@ export function describeNewDrift(
   next: StackStatus,
   times: ProgressTimes,
 ): readonly string[] {
-  const name = nameObjects(next);
+  const name = createObjectNamer(next);
   return findNewDrift(previous, next, times).map((each) =>
     describeDrift(each, { name, nowMs: times.nowMs, tense: "done" }),
   );

@@ -8,7 +8,7 @@ import type {
 import { explainDeclined, explainPullRequest } from "../../core/report/messages/adoption.ts";
 import { describeChart } from "../../core/report/messages/chart.ts";
 import { ALLOW_HINT, explainFight } from "../../core/report/messages/drift.ts";
-import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { explainRestart } from "../../core/report/messages/outcomes.ts";
 import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type { Line } from "../terminal/line.ts";
@@ -44,7 +44,7 @@ export function listFindings(
   stack: StackStatus,
   view: { readonly nowMs: number; readonly tense: Tense },
 ): readonly Line[] {
-  const name = nameObjects(stack);
+  const name = createObjectNamer(stack);
   return [
     ...(stack.chart === undefined
       ? []

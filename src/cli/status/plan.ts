@@ -8,7 +8,11 @@ import type {
 import { isStackOff, isTipRejected } from "../../core/report/documents/status-predicates.ts";
 import { explainFailedRequests, explainSkippedFiles } from "../../core/report/messages/errors.ts";
 import { explainClosedWindow } from "../../core/report/messages/incidents.ts";
-import { describeVersion, groupByTier, nameObjects } from "../../core/report/messages/objects.ts";
+import {
+  createObjectNamer,
+  describeVersion,
+  groupByTier,
+} from "../../core/report/messages/objects.ts";
 import { type Line, paintSections } from "../terminal/line.ts";
 import type { Tone, View } from "../terminal/palette.ts";
 import { describeBlocker, listDetails, type TextOptions } from "./descriptions.ts";
@@ -117,7 +121,7 @@ function listPlan(
   const otherObjects = changed.filter((object) => !isTakenOver(object));
   const isLarge = changed.length > DETAILED_OBJECTS_MAX;
   const isRollback = stack.rollback !== undefined;
-  const view = { name: nameObjects(stack), nowMs, showsContent, isLarge, isRollback };
+  const view = { name: createObjectNamer(stack), nowMs, showsContent, isLarge, isRollback };
   // `leftOut` lists the skipped files, which yield no Kubernetes objects.
   const { closedWindow, leftOut } = stack;
   const counts = [`  ${hasPlan(stack) ? countsText(stack) : "no plan"}; nothing was written`];

@@ -6,10 +6,10 @@ import type {
 } from "../../core/report/documents/status-document.ts";
 import { isSettled } from "../../core/report/documents/status-predicates.ts";
 import {
+  createObjectNamer,
   describePhase,
   describeVersion,
   groupByTier,
-  nameObjects,
   PHASE_NAMES,
 } from "../../core/report/messages/objects.ts";
 import { padText, widestText } from "../terminal/fit.ts";
@@ -97,7 +97,7 @@ const TONES: Readonly<Record<Phase, Tone>> = {
 /** The objects of a stack by tier, each with its phase, versions, blockers, conditions and cause. */
 function listTiers(stack: StackStatus, nowMs: number): readonly Line[] {
   const hidesSettledObjects = stack.objects.filter(hasNothingToReport).length > LISTED_SETTLED_MAX;
-  const name = nameObjects(stack);
+  const name = createObjectNamer(stack);
   function isListed(object: ObjectStatus): boolean {
     return !hidesSettledObjects || !hasNothingToReport(object);
   }

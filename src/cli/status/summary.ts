@@ -6,7 +6,7 @@ import {
   listIncidentNotes,
   noteText,
 } from "../../core/report/messages/incidents.ts";
-import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import { isMissingPermission } from "../../core/report/messages/permissions.ts";
 import { describeState } from "../../core/report/messages/stack-state.ts";
 import type { Line } from "../terminal/line.ts";
@@ -61,7 +61,7 @@ export function findDeniedObjects({ objects, refusals }: StackStatus): ReadonlyS
 
 /** The stack's API errors, validation errors and dependency cycles, one line each. */
 export function listErrorsAndCycles(stack: StackStatus, ref?: string): readonly Line[] {
-  const name = nameObjects(stack);
+  const name = createObjectNamer(stack);
   return [
     ...listErrors(stack, ref),
     ...stack.cycles.map((each) => findingLine("cycle", cycleText(each, name), "bad")),

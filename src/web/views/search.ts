@@ -1,7 +1,7 @@
 import { countText } from "../../core/model/base/text.ts";
 import type { ObjectStatus, StackStatus } from "../../core/report/documents/status-document.ts";
 import { explainCause, explainHeld } from "../../core/report/messages/blockers.ts";
-import { describeVersion, nameObjects } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, describeVersion } from "../../core/report/messages/objects.ts";
 import {
   assessStack,
   GROUP_NAMES,
@@ -165,7 +165,11 @@ function renderObjectRow({ status, object }: FoundObject): PageNode {
     "li",
     { id: elementId("found", status.name, object.id), "data-group": appearance.group },
     icon(appearance.icon),
-    element("p", { class: "row-name" }, element("a", { href }, nameObjects(status)(object.id))),
+    element(
+      "p",
+      { class: "row-name" },
+      element("a", { href }, createObjectNamer(status)(object.id)),
+    ),
     element(
       "p",
       { class: "row-text" },
@@ -184,5 +188,5 @@ function explainObject(status: StackStatus, object: ObjectStatus): string {
   const [blocker] = blockers;
   return blocker === undefined
     ? describeVersion(object, status.rollback !== undefined)
-    : explainHeld(blocker, nameObjects(status));
+    : explainHeld(blocker, createObjectNamer(status));
 }

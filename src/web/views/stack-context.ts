@@ -1,6 +1,6 @@
 import { addTo } from "../../core/model/base/group-by.ts";
 import type { ObjectStatus } from "../../core/report/documents/status-document.ts";
-import { nameObjects, type ObjectNamer } from "../../core/report/messages/objects.ts";
+import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type Content, element, joinWith } from "../html/node.ts";
@@ -41,7 +41,7 @@ export function createStackContext(stack: PageStack): StackContext {
   }
   return {
     stack,
-    name: nameObjects(status),
+    name: createObjectNamer(status),
     cardIdOf: (id) => cardIds.get(id),
     targetsOf: (id) => targets.get(id) ?? [],
     dependentsOf: (id) => dependents.get(id) ?? [],

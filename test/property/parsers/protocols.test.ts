@@ -1,4 +1,4 @@
-// What servers and key files hold: Git objects, keys, and the messages of forges and the API server.
+// Properties of the parsers of Git objects, keys, and the messages of forges and the API server.
 
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
@@ -170,7 +170,7 @@ describeParser("a certificate", {
   samples: [cert],
 });
 
-describeParser("the Secret of an external target", {
+describeParser("the connection Secret of an external Elastic resource", {
   parse: fromJson((data) =>
     readTargetSecret({
       data: Object.fromEntries(

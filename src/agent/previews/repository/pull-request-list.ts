@@ -5,7 +5,7 @@ import { Timer } from "../../runtime/timers.ts";
 
 /** The minimum interval between listings that are triggered by a webhook, a commit or a failure. */
 const INTERVAL_MS = 10_000;
-/** The schedules of several stacks fire within this time of each other, and share one listing. */
+/** A scheduled poll reuses a listing younger than this, so stacks that poll together share it. */
 const SAME_TICK_MS = 500;
 const TIPS_MAX = 100;
 

@@ -4,7 +4,7 @@ import { POD_CONFIG_MAPS } from "../schema/pod-fields.ts";
 const SCALER_HEALTH = {
   ready: "condition(Ready)",
   progressing: "condition(Paused) || condition(Fallback)",
-  // The message is checked because one reason covers both an invalid spec and a workload that does
+  // The message is checked because KEDA sets the same `reason` for both an invalid spec and a workload that does
   // not exist yet.
   failed: `!condition(Ready) && status.conditions[type=Ready].message contains "doesn't have correct"`,
 } as const;

@@ -249,7 +249,7 @@ function mapObject(
     memos,
     find,
     peek: (id) => objects.find(id, parent)[0],
-    locate: (source) => sourceKeysOf(source, parent),
+    toSourceSettings: (source) => sourceKeysOf(source, parent),
   });
   return { mapping, usedObjects: [...usedObjects], conflicts, hasMissingReference };
 }

@@ -165,7 +165,7 @@ function convert(object: ToolObject, { tool, objects, parent }: ImportContext): 
     memos: new Memos(),
     find,
     peek,
-    locate: (keys: JsonObject) => keys,
+    toSourceSettings: (keys: JsonObject) => keys,
   };
   const mapping = tool.map(object, name, context);
   if (mapping.type === "left-out") return mapping.reason;

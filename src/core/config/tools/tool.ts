@@ -73,7 +73,7 @@ export interface MappingContext {
    * Converts a Git repository and ref to a child's `source` keys. The result is empty for the parent's
    * own repository and ref. A missing `url` means the top-level stack's repository.
    */
-  readonly locate: (source: JsonObject) => JsonObject;
+  readonly toSourceSettings: (source: JsonObject) => JsonObject;
 }
 
 export type Mapping = MappedStack | LeftOut | InvalidMapping;

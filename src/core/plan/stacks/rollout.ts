@@ -4,7 +4,7 @@ import { type ObjectKey, objectKey } from "../../model/object/object-id.ts";
 import { findHold } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
-import { nameObjects } from "../../report/messages/objects.ts";
+import { createObjectNamer } from "../../report/messages/objects.ts";
 import { isAtRest } from "../../report/status/at-rest.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
@@ -123,7 +123,8 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
     return ["Stalled", `it only observes, and so does not roll out ${commit}`];
   }
   const first = unsettledObjects.find(({ phase }) => phase === "Stalled") ?? unsettledObjects[0];
-  const detail = first === undefined || !isVisible ? "" : `; see ${nameObjects(status)(first.id)}`;
+  const detail =
+    first === undefined || !isVisible ? "" : `; see ${createObjectNamer(status)(first.id)}`;
   // A stored status that is too large lists no objects.
   if ((status.objects.length > 0 || status.healthChecks !== undefined) && isAtRest(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];

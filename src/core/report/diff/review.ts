@@ -7,7 +7,7 @@ import {
   type StackStatus,
 } from "../documents/status-document.ts";
 import { explainHeld } from "../messages/blockers.ts";
-import { nameObjects, type ObjectNamer } from "../messages/objects.ts";
+import { createObjectNamer, type ObjectNamer } from "../messages/objects.ts";
 import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
 
 /** Something that would stop a sync, or a part of it. */
@@ -38,7 +38,7 @@ export interface Review {
 export function reviewPlan(status: StackStatus): Review {
   const isValid = status.problems.length === 0;
   return {
-    name: nameObjects(status),
+    name: createObjectNamer(status),
     changes: status.objects.filter(
       ({ action }) => isValid && action !== "keep" && action !== "skip",
     ),
@@ -52,7 +52,7 @@ export function reviewPlan(status: StackStatus): Review {
 }
 
 function findFailures(status: StackStatus): readonly Failure[] {
-  const name = nameObjects(status);
+  const name = createObjectNamer(status);
   // Every member of a cycle has an error that lists the whole cycle, so only the first is kept.
   const duplicateCycleIds = new Set(
     status.cycles.flatMap((ids) => ids.filter((id) => id !== ids[0])),

@@ -7,7 +7,7 @@ import { isSettled, isTipRejected } from "../documents/status-predicates.ts";
 import { explainHeld } from "./blockers.ts";
 import { listNames, nameChild } from "./child-names.ts";
 import { explainWindow, listChildHolds } from "./incidents.ts";
-import { groupByTier, nameObjects } from "./objects.ts";
+import { createObjectNamer, groupByTier } from "./objects.ts";
 import { describeState, type StateSummary } from "./stack-state.ts";
 
 /** A commit status for a forge. */
@@ -128,7 +128,7 @@ function stateOf(revisionStatus: StackStatus, tone: StateSummary["tone"]): Commi
 
 /** Describes the first held object of each tier. */
 function describeHeldTiers(stack: StackStatus): readonly string[] {
-  const name = nameObjects(stack);
+  const name = createObjectNamer(stack);
   const held = stack.objects.filter(({ blockers }) => blockers.length > 0);
   return groupByTier(held).flatMap(([tier, [first, ...more]]) => {
     const blocker = first?.blockers[0];

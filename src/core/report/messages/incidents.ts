@@ -10,7 +10,7 @@ import type {
 } from "../documents/incident-status.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
-import { nameObjects } from "./objects.ts";
+import { createObjectNamer } from "./objects.ts";
 
 /** A line below a stack's state. */
 export interface IncidentNote {
@@ -32,7 +32,7 @@ const HOTFIXES_MAX = 20;
  */
 export function listIncidentNotes(stack: StackStatus, nowMs?: number): readonly IncidentNote[] {
   const { hotfixes = [], revertPullRequest, rollback, window } = stack;
-  const nameOf = nameObjects(stack);
+  const nameOf = createObjectNamer(stack);
   const notes: readonly (IncidentNote | undefined)[] = [
     rollback && noteRollback(rollback, stack.name, window !== undefined),
     ...warnOfSecrets(rollback).map((text) => ({ label: "rollback", parts: [text] }) as const),

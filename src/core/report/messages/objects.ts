@@ -10,7 +10,7 @@ export type ObjectNamer = (id: string) => string;
  * Names the objects of a status without the API group (`Kibana/elastic/kb`), except for kinds that occur in more than
  * one group.
  */
-export function nameObjects(stack: StackStatus): ObjectNamer {
+export function createObjectNamer(stack: StackStatus): ObjectNamer {
   // Computed on first use, because most passes format no names.
   const ambiguousKinds = once(() => findAmbiguousKinds(stack));
   return (id) => {

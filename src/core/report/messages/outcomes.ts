@@ -11,7 +11,7 @@ import type {
 } from "../documents/status-document.ts";
 import { explainHeld } from "./blockers.ts";
 import { describeApiError } from "./errors.ts";
-import { nameObjects } from "./objects.ts";
+import { createObjectNamer } from "./objects.ts";
 
 /** Explains what Lockstep will do about present drift, or why it will do nothing. */
 export function explainOutcome(drift: DriftStatus, stack: StackStatus): string {
@@ -62,7 +62,7 @@ function explainPendingRevert(
   const [blocker] = context.object?.blockers ?? [];
   return blocker === undefined
     ? "it waits for another write of the same sync"
-    : explainHeld(blocker, nameObjects(context.stack));
+    : explainHeld(blocker, createObjectNamer(context.stack));
 }
 
 /** Describes what happens to an orphan: `no longer in Git, kept: pruning is off`. */

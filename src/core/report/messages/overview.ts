@@ -13,7 +13,7 @@ import {
 import { explainCause, explainHeld } from "./blockers.ts";
 import { explainChange } from "./drift.ts";
 import { describeApiError, describeValidationError } from "./errors.ts";
-import { nameObjects, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
+import { createObjectNamer, type ObjectNamer, PHASE_NAMES } from "./objects.ts";
 import { explainOrphan } from "./outcomes.ts";
 import { explainPromotion } from "./promotion.ts";
 import { describeState, type StateSummary, waitsOnlyForChildren } from "./stack-state.ts";
@@ -69,7 +69,7 @@ export function assessStack(listedStack: ListedStack): Assessment {
   const stack = listedStack.status;
   const { text: state, tone } = describeState(stack);
   if (isPaused(listedStack, tone)) return { group: "paused", state, cause: "" };
-  const nameOf = nameObjects(stack);
+  const nameOf = createObjectNamer(stack);
   const fault = findFault(stack, nameOf);
   const groupWithoutCause = fault === undefined ? findGroupWithoutCause(stack, tone) : undefined;
   if (groupWithoutCause !== undefined) return { group: groupWithoutCause, state, cause: "" };

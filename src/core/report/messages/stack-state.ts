@@ -11,7 +11,7 @@ import {
 } from "../documents/status-predicates.ts";
 import { explainFailedRequests } from "./errors.ts";
 import { countHotfixes, explainRollback, explainWindow, listChildHolds } from "./incidents.ts";
-import { nameObjects } from "./objects.ts";
+import { createObjectNamer } from "./objects.ts";
 
 export interface StateSummary {
   readonly text: string;
@@ -74,7 +74,7 @@ function findManualRepair(stack: StackStatus): StateSummary | undefined {
   const [first] = stack.manualRepairs ?? [];
   if (first === undefined || !withoutReady(stack.objects).every(isSettled)) return undefined;
   return {
-    text: `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(nameObjects(stack)(first))}`,
+    text: `${shortCommit(stack.revision)} has not succeeded: ${explainManualRepair(createObjectNamer(stack)(first))}`,
     tone: findHold(stack) === undefined ? "bad" : "wait",
   };
 }
@@ -153,7 +153,7 @@ function findRejectedTip(stack: StackStatus): StateSummary | undefined {
 function findStall(stack: StackStatus): StateSummary | undefined {
   const [first, ...more] = withoutReady(stack.objects).filter(({ phase }) => phase === "Stalled");
   if (first === undefined) return undefined;
-  const name = nameObjects(stack)(first.id);
+  const name = createObjectNamer(stack)(first.id);
   const subject =
     more.length === 0 ? `${name} is making` : `${name} and ${more.length} more are making`;
   return { text: `stalled at ${shortCommit(stack.revision)}, ${subject} no progress`, tone: "bad" };

@@ -6,8 +6,8 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import {
+  serveKind as installCrdWithConditions,
   reportReady,
-  serveKind as serveConditions,
 } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject, serveKind } from "../../../support/drift/operated-object.ts";
@@ -140,12 +140,12 @@ describeReal("What operators add", () => {
     "a controller's keys survive when Git adds its first key to %s",
     async ([, manifest, placeholders], { onTestFinished: registerCleanup }) => {
       const object = await OperatedObject.open({ registerCleanup }, manifest);
-      const programData = { key: "aw==", ca: "YQ==" };
-      await object.patch("webhook", { data: programData });
+      const controllerData = { key: "aw==", ca: "YQ==" };
+      await object.patch("webhook", { data: controllerData });
       await object.reconcile();
       await object.commit({ ...manifest, data: { ...placeholders, git: "MQ==" } });
       expect(await object.restart()).toMatchObject({ inSync: true, drift: [] });
-      expect(objectAt(await object.live(), "data")).toEqual({ ...programData, git: "MQ==" });
+      expect(objectAt(await object.live(), "data")).toEqual({ ...controllerData, git: "MQ==" });
       expect(await object.explainOwners("/data/ca")).toContain("before Git gave it data");
 
       await object.commit({ ...manifest, data: { ...placeholders, git: "Mg==" } });
@@ -154,7 +154,7 @@ describeReal("What operators add", () => {
       await object.patch("kubectl-edit", { data: { mine: "eA==" } });
       await object.reconcile();
       expect(objectAt(await object.live(), "data")).toEqual({
-        ...programData,
+        ...controllerData,
         key: "bg==",
         git: "Mg==",
       });
@@ -186,7 +186,9 @@ describeReal("What operators add", () => {
   test.concurrent("the labels and annotations of APIcast's operator stay, and a person's label does not", async ({
     onTestFinished: registerCleanup,
   }) => {
-    const apicast = await serveConditions("APIcast", "apps.3scale.net", { hasStatus: true });
+    const apicast = await installCrdWithConditions("APIcast", "apps.3scale.net", {
+      hasStatus: true,
+    });
     const object = await OperatedObject.open({ registerCleanup }, apicast("edge", { replicas: 1 }));
     const labels = {
       ...objectAt(await reportReady(object.target), "metadata", "labels"),

@@ -78,7 +78,7 @@ describeReal("Pruning custom kinds", () => {
     expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
   });
 
-  test("a kind that was never served does not hold a prune after it has left Git", async () => {
+  test("a kind that was never served does not block pruning once it is removed from Git", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(KEPT, BASE));
     await stack.sync();

@@ -31,7 +31,7 @@ export interface Span {
 export interface Write extends Span {
   readonly auditId: string;
   readonly verb: string;
-  /** Empty for a cluster-scoped object, except that a Namespace is in itself. */
+  /** Empty for a cluster-scoped object, but a Namespace has its own name here. */
   readonly namespace: string;
   readonly key: string;
   /** Absent unless a replica sent it. */
@@ -61,7 +61,7 @@ export function parseWrite(event: AuditEvent, run: RunEntry): Write | undefined 
     auditId: event.auditID,
     verb: event.verb,
     startMs: Date.parse(event.requestReceivedTimestamp),
-    // The parser drops the microseconds.
+    // Add 1 ms, because `Date.parse` drops the microseconds.
     endMs: Date.parse(event.stageTimestamp) + 1,
     namespace,
     key: `${resource}/${metadata?.name ?? name}`,

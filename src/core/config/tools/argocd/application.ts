@@ -62,7 +62,7 @@ export function mapApplication(
       ? undefined
       : declaredMetadata;
   const spec: JsonObject = withoutUnset({
-    ...mapSources(stack, { application, locate: context.locate, diagnostics }),
+    ...mapSources(stack, { application, toSourceSettings: context.toSourceSettings, diagnostics }),
     ...policy,
     namespace,
     ...((namespaceMetadata !== undefined ||

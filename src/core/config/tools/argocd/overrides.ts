@@ -25,7 +25,7 @@ import { createExpander } from "./environment.ts";
 import { APPLICATION_FIELDS } from "./fields.ts";
 import { mapHelm } from "./helm.ts";
 import { mapKustomize } from "./kustomize.ts";
-import { isZero } from "./values.ts";
+import { isUnsetOrEmpty } from "./values.ts";
 
 /** The settings of a stack that an override file (`.argocd-source*.yaml`) can change. */
 export interface OverridableSettings {
@@ -82,7 +82,7 @@ export function applyOverrideFile(
   const diagnostics = new Diagnostics(file.path, "the override file");
   const patch = readPatch(file.text, diagnostics);
   const mapped = mapPatch(patch, settings, namespace, diagnostics);
-  const buildTool = ["helm", "kustomize"].find((key) => !isZero(patch[key]));
+  const buildTool = ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(patch[key]));
   function merge(section: string, current: object = {}): object {
     const replaced = Object.keys(objectAt(patch, section) ?? {}).map((field) =>
       STACK_KEY_BY_FIELD.get(`${section}.${field}`),

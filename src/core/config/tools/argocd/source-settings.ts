@@ -18,9 +18,9 @@ import {
   type StackSources,
   sourcesOf,
 } from "./sources.ts";
-import { flagAt, isZero, nonEmptyAt } from "./values.ts";
+import { flagAt, isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 
-interface Context extends Pick<MappingContext, "locate"> {
+interface Context extends Pick<MappingContext, "toSourceSettings"> {
   readonly application: ToolObject;
   readonly diagnostics: Diagnostics;
 }
@@ -65,7 +65,7 @@ function checkSource(source: JsonObject, { application: { body }, diagnostics }:
   if (nonEmptyAt(source, "repoURL") === undefined) {
     diagnostics.fail("has no source to render", "a repoURL, with a path or a chart");
   }
-  const types = ["helm", "kustomize", "directory"].filter((key) => !isZero(source[key]));
+  const types = ["helm", "kustomize", "directory"].filter((key) => !isUnsetOrEmpty(source[key]));
   if (types.length > 1) diagnostics.fail(`has a source with ${types.join(" and ")}`, "one of them");
   const namespace = nonEmptyAt(source, "helm", "namespace");
   if (namespace !== undefined && namespace !== textAt(body, "spec", "destination", "namespace")) {
@@ -92,12 +92,15 @@ function environmentOf({ id, body }: ToolObject, source: JsonObject): Record<str
  * Whether a chart in Git reads `$values` from another repository or revision. If so, the stack's `source`
  * points at the values, and `helm.chart` at the chart.
  */
-function hasValuesElsewhere(source: JsonObject, { application, locate }: Context): boolean {
+function hasValuesElsewhere(
+  source: JsonObject,
+  { application, toSourceSettings }: Context,
+): boolean {
   if (isPublishedChart(source) || isOci(source)) return false;
-  const chartLocation = locate(repositoryOf(source));
+  const chartLocation = toSourceSettings(repositoryOf(source));
   const references = referencedSourcesOf(source, sourcesOf(application.body));
   return references.some(
-    (each) => isOci(each) || !dequal(locate(repositoryOf(each)), chartLocation),
+    (each) => isOci(each) || !dequal(toSourceSettings(repositoryOf(each)), chartLocation),
   );
 }
 
@@ -111,13 +114,13 @@ function stackSourceOf(
   folderSource: JsonObject | undefined,
   context: Context,
 ): JsonObject {
-  const { application, locate, diagnostics } = context;
+  const { application, toSourceSettings, diagnostics } = context;
   const [repository = {}, ...others] = [
     folderSource ?? [],
     referencedSourcesOf(source, sourcesOf(application.body)),
   ]
     .flat()
-    .map((each) => (isOci(each) ? artifactOf(each) : locate(repositoryOf(each))));
+    .map((each) => (isOci(each) ? artifactOf(each) : toSourceSettings(repositoryOf(each))));
   if (others.some((each) => !dequal(each, repository))) {
     diagnostics.fail(
       "has a chart whose values are in several Git repositories or revisions",
@@ -129,7 +132,7 @@ function stackSourceOf(
     recurse: flagAt(folderSource["directory"], "recurse"),
     include: nonEmptyAt(folderSource, "directory", "include"),
     exclude: nonEmptyAt(folderSource, "directory", "exclude"),
-    build: ["helm", "kustomize"].find((key) => !isZero(folderSource[key])),
+    build: ["helm", "kustomize"].find((key) => !isUnsetOrEmpty(folderSource[key])),
     application: application.id.name,
   });
   return { ...repository, path: normalizeFolder(textAt(folderSource, "path") ?? ""), directory };
@@ -157,7 +160,7 @@ function chartOf(source: JsonObject): JsonObject {
 }
 
 /**
- * The keys for an OCI source. Setting `mediaType` keeps a Helm chart from being read as an empty
+ * The `source.artifact` settings for an OCI source. Setting `mediaType` keeps a Helm chart from being read as an empty
  * folder.
  */
 function artifactOf(source: JsonObject): JsonObject {

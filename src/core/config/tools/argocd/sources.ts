@@ -10,7 +10,7 @@ import {
 import { repositoryOrFolderKey } from "../../values/git.ts";
 import { toStackName } from "../stack-name.ts";
 import type { ToolObject } from "../tool.ts";
-import { isZero, nonEmptyAt } from "./values.ts";
+import { isUnsetOrEmpty, nonEmptyAt } from "./values.ts";
 
 /** The sources of an Application that are converted to one stack. */
 export interface StackSources {
@@ -35,10 +35,12 @@ export function isOci(source: JsonObject): boolean {
 
 /** Whether the source is a chart in a Helm repository or OCI registry, rather than in Git. */
 export function isPublishedChart(source: JsonObject): boolean {
-  return nonEmptyAt(source, "chart") !== undefined || (isOci(source) && !isZero(source["helm"]));
+  return (
+    nonEmptyAt(source, "chart") !== undefined || (isOci(source) && !isUnsetOrEmpty(source["helm"]))
+  );
 }
 
-/** The keys of `source` for a Git source's repository and revision. */
+/** Converts an Argo CD Git source to a stack's `source.url` and `source.revision`. */
 export function repositoryOf(source: JsonObject): JsonObject {
   const revision = nonEmptyAt(source, "targetRevision") ?? "HEAD";
   return { url: textAt(source, "repoURL") ?? "", revision };
@@ -105,8 +107,8 @@ function canShareStackWithChart(source: JsonObject, references: readonly JsonObj
   return (
     !isPublishedChart(source) &&
     !isOci(source) &&
-    isZero(source["helm"]) &&
-    isZero(source["kustomize"]) &&
+    isUnsetOrEmpty(source["helm"]) &&
+    isUnsetOrEmpty(source["kustomize"]) &&
     references.every((each) => repositoryAndRevisionOf(each) === repositoryAndRevisionOf(source))
   );
 }
@@ -119,6 +121,6 @@ function repositoryAndRevisionOf(source: JsonObject): string {
 function shortNameOf(source: JsonObject): string {
   const path = normalizeFolder(textAt(source, "path") ?? "");
   const location = path === "." ? normalizeFolder(textAt(source, "repoURL") ?? "") : path;
-  const lastName = location.slice(location.lastIndexOf("/") + 1);
-  return nonEmptyAt(source, "name") ?? nonEmptyAt(source, "chart") ?? lastName;
+  const lastPathSegment = location.slice(location.lastIndexOf("/") + 1);
+  return nonEmptyAt(source, "name") ?? nonEmptyAt(source, "chart") ?? lastPathSegment;
 }

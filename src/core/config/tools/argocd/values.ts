@@ -15,7 +15,7 @@ export function flagAt(value: Json | undefined, key: string): true | undefined {
 }
 
 /** Whether Go reads the value as the zero value of its type. */
-export function isZero(value: Json = null): boolean {
+export function isUnsetOrEmpty(value: Json = null): boolean {
   if (typeof value !== "object") return value === false || value === "";
-  return value === null || Object.values(value).every(isZero);
+  return value === null || Object.values(value).every(isUnsetOrEmpty);
 }

@@ -77,7 +77,7 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   if (id.name === FLUX_SYSTEM && id.namespace === FLUX_SYSTEM && context.find(id) === undefined) {
     return {
       ok: true,
-      value: { source: { ...context.locate({}), ...folder }, isSuspended: false },
+      value: { source: { ...context.toSourceSettings({}), ...folder }, isSuspended: false },
     };
   }
   const found = findSource(request);
@@ -91,7 +91,7 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
   if (folders.length > 0 && !folders.some((each) => isWithin(path, normalizeFolder(each)))) {
     return refuse(object, `does not check out all of ${path}`, "it in spec.sparseCheckout");
   }
-  const repositoryKeys = context.locate({ url: spec.url, ...ref });
+  const repositoryKeys = context.toSourceSettings({ url: spec.url, ...ref });
   // The parent's and the top-level stack's repositories keep their credentials, so Flux's Secrets are not
   // needed for them.
   const inheritsCredentials = [undefined, defaultsOf(context.parent).source.url].includes(

@@ -30,7 +30,7 @@ export function nameOfApplicationSet({ id }: ToolObject): string {
  */
 export function mapApplicationSet(
   object: ToolObject,
-  { locate }: MappingContext,
+  { toSourceSettings }: MappingContext,
   dependsOn: readonly string[],
 ): Mapping {
   const spec = objectAt(object.body, "spec") ?? {};
@@ -49,7 +49,7 @@ export function mapApplicationSet(
   return {
     type: "stack",
     spec: {
-      source: { ...(source && locate(source)), path: "." },
+      source: { ...(source && toSourceSettings(source)), path: "." },
       applicationSet: { namespace: object.id.namespace, spec },
       ...(dependsOn.length > 0 && { dependsOn }),
       // This stack has no objects of its own, so it prunes only child stacks. Each Application's

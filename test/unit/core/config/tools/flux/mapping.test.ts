@@ -46,7 +46,7 @@ function mapToStack(...bodies: readonly JsonObject[]) {
     siblings,
     find,
     peek: find,
-    locate: (source) => sourceKeysOf(source, PARENT),
+    toSourceSettings: (source) => sourceKeysOf(source, PARENT),
   });
   if (mapping.type === "stack") parse(name, mapping.spec);
   return {
