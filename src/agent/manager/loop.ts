@@ -211,19 +211,18 @@ async function runPass(stack: Reconciler, options: RunOptions): Promise<PassOutc
     for (const flush of statusFlushes) await flush;
   }
   timer.set(IN_SYNC_CHECK_MS, check);
+  let outcome: PassOutcome | undefined;
   try {
-    const outcome = await passWithSlot(stack, options).finally(awaitFlushes);
+    outcome = await passWithSlot(stack, options);
     if (outcome === undefined) return undefined;
+    await awaitFlushes();
     const { source, status } = stack;
     // A commit may have arrived since the pass compared the objects.
-    if (status.inSync && (source.awaitsParentCommit || !source.isCurrent(status.revision))) {
-      check();
-      await awaitFlushes();
-    }
-    return { ...outcome, status: stack.status };
+    if (status.inSync && (source.awaitsParentCommit || !source.isCurrent(status.revision))) check();
   } finally {
-    timer.stop();
+    await awaitFlushes().finally(() => timer.stop());
   }
+  return { ...outcome, status: stack.status };
 }
 
 /** @returns `undefined` if the stack was stopped while it waited for a slot. */
