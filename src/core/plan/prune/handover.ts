@@ -24,6 +24,7 @@ import type { ObjectPlan } from "../model/plan.ts";
 import { findLive } from "../model/snapshot.ts";
 import { needsResourceOf } from "./contention.ts";
 import type { Orphan } from "./dependents.ts";
+import { findMovedWorkloads } from "./moved-workloads.ts";
 import { findFirstUnread } from "./unfinished-rollouts.ts";
 
 const INGRESS = "Ingress.networking.k8s.io";
@@ -50,17 +51,41 @@ export function findUnreadySuccessor(
 ): Queried<ObjectPlan | undefined> {
   if (!isServing(object, context)) return withoutQueries(undefined);
   const { memos, desired } = context.snapshot;
-  const { value: manifests, queries } = findSuccessors(object, {
+  const namespaceObjects = {
     manifests: memos.call(groupTrafficManifests, desired.manifests).get(ref.id.namespace) ?? [],
     orphans: memos.call(groupTrafficOrphans, prunable).get(ref.id.namespace) ?? [],
     context,
-  });
-  const successors = manifests
+  };
+  const { value: manifests, queries } = findSuccessors(object, namespaceObjects);
+  const successors = [...manifests, ...findStartingElsewhere(object, namespaceObjects)]
     .flatMap(({ id }) => context.decided.get(objectKey(id)) ?? [])
     .filter((plan) => !plansAwaitingDelete.has(plan) && !needsResourceOf(plan, object, context));
   const unready = findFirstUnready(successors, context);
   const first = unready.value === undefined ? findFirstUnread(successors, context) : unready;
   return { value: first.value, queries: [...queries, ...first.queries] };
+}
+
+/**
+ * The workloads without a ready pod that replace an orphan in another namespace. An orphaned Ingress or
+ * Service stays as long as the workload behind it.
+ */
+function findStartingElsewhere(orphan: JsonObject, objects: TrafficObjects): readonly Manifest[] {
+  const { orphans, context } = objects;
+  if (isKind(orphan, INGRESS)) {
+    const backends = backendsOf(orphan);
+    return orphans
+      .filter((each) => isKind(each, "Service") && backends.includes(objectKey(idOf(each))))
+      .flatMap((service) => findStartingElsewhere(service, objects));
+  }
+  if (isKind(orphan, "Service")) {
+    return orphans
+      .filter((each) => selects(selectorOf(orphan), each) && isServing(each, context))
+      .flatMap((workload) => findStartingElsewhere(workload, objects));
+  }
+  return findMovedWorkloads(orphan, context).filter(({ id }) => {
+    const live = findLive(objectKey(id), context.snapshot);
+    return live === undefined || !isServing(live, context);
+  });
 }
 
 function groupTrafficManifests(

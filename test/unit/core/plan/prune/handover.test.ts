@@ -1,4 +1,5 @@
 import { expect, test } from "vitest";
+import { objectAt } from "../../../../../src/core/model/object/json.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
 import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
@@ -59,6 +60,39 @@ test.each([
   ["that is unrelated", "prune", [web, workload("new", { app: "cart" })]],
 ])("with an unready new workload %s, the action for the dropped one is %s", (_, action, git) => {
   expect(orphanActions(snapshotDuringRollout(git, [oldWorkload]))).toEqual([action]);
+});
+
+function applied(each, commit, { year, status = { observedGeneration: 1 } }) {
+  const object = withStatus(appliedAt(each, commit), each.id.group === "apps" ? status : {});
+  const creationTimestamp = `${year}-01-01T00:00:00Z`;
+  return { ...object, metadata: { ...objectAt(object, "metadata"), creationTimestamp } };
+}
+
+function application(namespace, image) {
+  const labels = { app: namespace };
+  const template = { metadata: { labels }, spec: { containers: [{ name: "main", image }] } };
+  const spec = JSON.stringify({ replicas: 1, selector: { matchLabels: labels }, template });
+  return [
+    manifest(`Deployment.apps/${namespace}/${namespace}`, { spec }),
+    manifest(`Service/${namespace}/web`, { spec: JSON.stringify({ selector: labels }) }),
+  ];
+}
+
+test.each([
+  // The actions are for the old Deployment, Ingress and Service.
+  ["is not created yet", "web:1", undefined, ["hold", "hold", "hold"]],
+  ["is not ready", "web:2", { year: 2026 }, ["hold", "hold", "hold"]],
+  ["has a ready pod", "web:2", { year: 2026, status: SERVING }, ["prune", "prune", "hold"]],
+  ["is older", "web:1", { year: 2024 }, ["prune", "prune", "hold"]],
+  ["runs another image", "cart:1", undefined, ["prune", "prune", "hold"]],
+])("an application is dropped while one in another namespace %s", (_, image, state, actions) => {
+  const before = [...application("shop", "web:1"), ingress("web", "shop.example")];
+  const git = application("store", image);
+  const live = [
+    ...before.map((each) => applied(each, OLD_COMMIT, { year: 2025, status: SERVING })),
+    ...(state === undefined ? [] : git.map((each) => applied(each, NEW_COMMIT, state))),
+  ];
+  expect(orphanActions(snapshotOf({ git, before, live }))).toEqual(actions);
 });
 
 test("a dropped workload without a ready pod waits for no successor", () => {

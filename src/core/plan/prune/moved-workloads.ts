@@ -1,0 +1,48 @@
+import type { Manifest } from "../../manifests/manifest.ts";
+import { groupBy } from "../../model/base/group-by.ts";
+import { type JsonObject, listAt, textAt } from "../../model/object/json.ts";
+import { podTemplateOrPodOf } from "../../model/object/kind-family.ts";
+import { idOf } from "../../model/object/live-object.ts";
+import { kindKey, objectKey } from "../../model/object/object-id.ts";
+import type { PlanContext } from "../context/plan-context.ts";
+import { findLive } from "../model/snapshot.ts";
+
+/**
+ * The workloads in Git that may replace an orphan in another namespace: they are newer, and have its kind
+ * and image repositories. Names and labels are not compared, because Flux derives them from the namespace.
+ */
+export function findMovedWorkloads(
+  orphan: JsonObject,
+  { snapshot }: PlanContext,
+): readonly Manifest[] {
+  const key = imagesKey(orphan);
+  if (key === "") return [];
+  const { namespace } = idOf(orphan);
+  const candidates = snapshot.memos.call(groupByImages, snapshot.desired.manifests).get(key) ?? [];
+  return candidates.filter(({ id, hook }) => {
+    if (hook !== undefined || id.namespace === namespace) return false;
+    const live = findLive(objectKey(id), snapshot);
+    return live === undefined || createdAt(live) >= createdAt(orphan);
+  });
+}
+
+function groupByImages(manifests: readonly Manifest[]): ReadonlyMap<string, readonly Manifest[]> {
+  return groupBy(manifests, ({ body }) => imagesKey(body));
+}
+
+/** The kind and the images without tags or digests. Empty for an object without containers. */
+function imagesKey(body: JsonObject): string {
+  const repositories = listAt(podTemplateOrPodOf(body), "spec", "containers").flatMap(
+    (each) =>
+      textAt(each, "image")
+        ?.split("@")[0]
+        ?.replace(/:[^:/]*$/, "") ?? [],
+  );
+  return repositories.length === 0
+    ? ""
+    : [kindKey(idOf(body)), ...repositories.toSorted()].join(" ");
+}
+
+function createdAt(object: JsonObject): string {
+  return textAt(object, "metadata", "creationTimestamp") ?? "";
+}
