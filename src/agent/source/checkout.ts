@@ -26,7 +26,11 @@ import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { isApplicationSetStack } from "./render/application-set.ts";
 import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
-import { checkDeclarations, findUnreadableInputs } from "./render/declarations.ts";
+import {
+  checkDeclarations,
+  findUnreadableInputs,
+  rejectMisspelledKinds,
+} from "./render/declarations.ts";
 import type { BuildOptions } from "./render/desired-state.ts";
 
 /** The maximum number of validation errors reported for one revision. */
@@ -109,9 +113,11 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
           ...checkDeclarations(content.children, options),
         ]
       : [];
-  if (!assembly.ok || isPartial || policyViolations.length > 0) {
+  const typos = rejectMisspelledKinds(content.children, samples, options);
+  if (!assembly.ok || isPartial || policyViolations.length + typos.length > 0) {
     const problems = [
       ...content.problems,
+      ...typos,
       ...(assembly.ok ? policyViolations : assembly.problems),
       // Dependency errors, such as cycles.
       ...[...graph.refused.values()].flat(),
@@ -135,7 +141,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     hasChildren: declaresChildrenIn(options.path, content),
   };
   const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
-  const unreadable = findUnreadableInputs(skippedInputs, unknownObjects);
+  const unreadable = findUnreadableInputs(skippedInputs, unknownObjects, options);
   const { unparsed } = content.children;
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),

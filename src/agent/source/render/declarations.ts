@@ -14,6 +14,11 @@ import {
   matchFolders,
   withFolderDefaults,
 } from "../../../core/config/children/folders.ts";
+import {
+  checkKindSpelling,
+  describeDeclaringKind,
+  findSimilarKind,
+} from "../../../core/config/children/misspelled-kinds.ts";
 import { findRefusedKeys } from "../../../core/config/children/spec.ts";
 import {
   belongsToTool,
@@ -116,6 +121,7 @@ export function containsOnlyDeclarations(text: string, { children, path }: Child
 export function findUnreadableInputs(
   skippedInputs: readonly SkippedInput[],
   unknownObjects: readonly ParsedManifest[],
+  { children }: ChildOptions,
 ): readonly Problem[] {
   const consequence = "no child is removed, because this may declare it";
   return [
@@ -124,14 +130,30 @@ export function findUnreadableInputs(
         ? []
         : { where, what: `${consequence}: ${fault}`, expected: "a valid or ignored file" },
     ),
-    ...unknownObjects
-      .filter((each) => resemblesDeclaration(each))
-      .map(({ apiVersion, id, location }) => ({
+    ...unknownObjects.flatMap((each) => {
+      const { apiVersion, id, location } = each;
+      const similar = findSimilarKind(id.kind, toolsIn(children?.from));
+      if (similar === undefined && !resemblesDeclaration(each)) return [];
+      return {
         where: formatLocation(location),
         what: `${consequence}: ${apiVersion} has no kind ${id.kind}`,
-        expected: "apiVersion: lockstep.dev/v1 and kind: Stack",
-      })),
+        expected:
+          similar === undefined
+            ? "apiVersion: lockstep.dev/v1 and kind: Stack"
+            : describeDeclaringKind(similar),
+      };
+    }),
   ];
+}
+
+/** @param samples An object of each kind that the stack applies. */
+export function rejectMisspelledKinds(
+  { toolDocuments }: ChildContent,
+  samples: readonly ParsedManifest[],
+  { children }: ChildOptions,
+): readonly Problem[] {
+  const tools = toolsIn(children?.from);
+  return [...toolDocuments, ...samples].flatMap((each) => checkKindSpelling(each, tools));
 }
 
 export function rejectUnexpectedDeclarations(

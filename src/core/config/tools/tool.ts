@@ -9,6 +9,11 @@ import type { FieldFinding, FieldTable } from "./fields.ts";
 
 export type ToolName = Conventions;
 
+/** A kind whose objects become child stacks. */
+export interface DeclaringKind extends Pick<ObjectId, "group" | "kind"> {
+  readonly isOnlyKindOfGroup: boolean;
+}
+
 /** Another GitOps tool, whose objects Lockstep reads as declarations of child stacks. */
 export interface Tool {
   readonly name: ToolName;
@@ -16,6 +21,7 @@ export interface Tool {
   readonly title: string;
   /** The kinds that Lockstep reads, by `Kind.group`. */
   readonly tables: ReadonlyMap<string, FieldTable>;
+  readonly declaringKinds: readonly DeclaringKind[];
   /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
   readonly isInstallation: (manifest: ParsedManifest) => boolean;
   /**

@@ -85,6 +85,16 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
     { "team/set.yaml": yaml(fluxObject("ResourceSet", "more", { inputs: [{ name: "a" }] })) },
     /^team\/set.yaml:6:1: spec of ResourceSet flux-system\/more is not supported/,
   ],
+  [
+    "a misspelled kind",
+    { "team/web.yaml": FILES["team/web.yaml"].replace("Kustomization", "Kustomisation") },
+    /^team\/web.yaml:1:1: kustomize.toolkit.fluxcd.io\/v1 has no kind Kustomisation/,
+  ],
+  [
+    "a misspelled API group",
+    { "team/web.yaml": FILES["team/web.yaml"].replace("fluxcd.io", "flux.io") },
+    /^team\/web.yaml:1:1: kustomize.toolkit.flux.io\/v1 has no kind Kustomization/,
+  ],
 ])("%s causes one error, and deletes nothing", async (_, changes, error) => {
   const agent = await runParent(FILES, SETTINGS);
   await agent.push(changes);
@@ -93,6 +103,20 @@ test.each<[string, Readonly<Record<string, string | null>>, RegExp]>([
   await agent.restart();
   expect(agent.deletes()).toEqual([]);
   expect(OBJECT_IDS.filter((id) => agent.has(id))).toEqual(OBJECT_IDS);
+});
+
+test("a Kustomization in an API group that the cluster does not serve removes no child", async () => {
+  const agent = await runParent(FILES, SETTINGS);
+  agent.cluster.unservedKinds.add("Kustomization.a.example");
+  await agent.push({
+    "team/web.yaml": FILES["team/web.yaml"].replace("kustomize.toolkit.fluxcd.io", "a.example"),
+  });
+  expect(JSON.stringify(agent.statusOf("team"))).toContain(
+    "a.example/v1 has no kind Kustomization",
+  );
+  expect(agent.statusOf("prod")?.inSync).toBe(false);
+  await agent.restart();
+  expect(agent.deletes()).toEqual([]);
 });
 
 test("a cycle in dependsOn holds its stacks, and deletes nothing", async () => {

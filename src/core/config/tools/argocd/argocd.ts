@@ -15,6 +15,10 @@ export const ARGO_CD: Tool = {
     ["ApplicationSet.argoproj.io", APPLICATION_SET_FIELDS],
     ["AppProject.argoproj.io", PROJECT_FIELDS],
   ]),
+  declaringKinds: [
+    { kind: "Application", group: "argoproj.io", isOnlyKindOfGroup: false },
+    { kind: "ApplicationSet", group: "argoproj.io", isOnlyKindOfGroup: false },
+  ],
   isInstallation,
   namesOf(object) {
     if (object.id.kind === "ApplicationSet") return [nameOfApplicationSet(object)];

@@ -3,13 +3,17 @@ import { generatedIdsOf } from "./artifact-generator.ts";
 import { mapHelmRelease } from "./helm-release.ts";
 import { mapKustomization } from "./kustomization.ts";
 import { findLeftOutReason, isInstallation } from "./left-out.ts";
-import { stackNameOf } from "./names.ts";
+import { GROUPS, stackNameOf } from "./names.ts";
 import { FLUX_TABLES } from "./tables.ts";
 
 export const FLUX: Tool = {
   name: "flux",
   title: "Flux",
   tables: FLUX_TABLES,
+  declaringKinds: [
+    { kind: "Kustomization", group: GROUPS.kustomize, isOnlyKindOfGroup: true },
+    { kind: "HelmRelease", group: GROUPS.helm, isOnlyKindOfGroup: true },
+  ],
   isInstallation,
   namesOf: ({ id }) => [stackNameOf(id) ?? []].flat(),
   generatedIdsOf,

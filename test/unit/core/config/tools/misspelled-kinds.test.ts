@@ -1,0 +1,38 @@
+import { expect, test } from "vitest";
+import { checkKindSpelling } from "../../../../../src/core/config/children/misspelled-kinds.ts";
+import { toolsIn } from "../../../../../src/core/config/children/tools.ts";
+import { manifest } from "../../../../support/plan/graph-builders.ts";
+
+function suggestionsFor(kind, from = ["flux", "argocd"]) {
+  return checkKindSpelling(manifest(`${kind}/shop/web`), toolsIn(from)).map(
+    (each) => each.expected,
+  );
+}
+
+test.each([
+  ["Helmrelease.helm.toolkit.fluxcd.io", "HelmRelease"],
+  ["Chart.helm.toolkit.fluxcd.io", "HelmRelease"],
+  ["HelmRelease.helm.toolkit.flux.io", "HelmRelease"],
+  ["HelmRelease.source.toolkit.fluxcd.io", "HelmRelease"],
+  ["Kustomization.helm.toolkit.fluxcd.io", "Kustomization"],
+  ["Aplication.argoproj.io", "Application"],
+  ["Application.argoproj", "Application"],
+  ["ApplicationSet.argoproject.io", "ApplicationSet"],
+])("%s is a misspelled %s, in a stack that reads its tool", (kind, meant) => {
+  expect(suggestionsFor(kind)).toEqual([expect.stringContaining(`kind: ${meant} in`)]);
+  expect(suggestionsFor(kind, ["lockstep"])).toEqual([]);
+});
+
+test.each([
+  "HelmRelease.helm.toolkit.fluxcd.io",
+  "HelmChart.source.toolkit.fluxcd.io",
+  "ImageUpdateAutomation.image.toolkit.fluxcd.io",
+  "Kustomization.kustomize.config.k8s.io",
+  "Release.helm.crossplane.io",
+  "Application.app.k8s.io",
+  "Rollout.argoproj.io",
+  "ReplicaSet.apps",
+  "ReplicationController",
+])("%s is not a typo", (kind) => {
+  expect(suggestionsFor(kind)).toEqual([]);
+});
