@@ -164,6 +164,28 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     expect(await findLive(stack, web("web"))).toBeUndefined();
   });
 
+  test.concurrent("a Deployment that moves to a missing namespace stays until it runs there", async ({
+    onTestFinished,
+  }) => {
+    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const namespace = `${stack.namespace}-new`;
+    const objects = [service("web"), web("web")];
+    const moved = objects.map((each) => ({ ...each, metadata: { name: "moved", namespace } }));
+    await syncOnly(stack, ...objects);
+    await commitOnly(stack, ...moved);
+    await untilOrphanHeld(stack, `its successor Deployment.apps/${namespace}/moved`);
+    await runPasses(stack, 3);
+    for (const each of objects) {
+      expect(await findLive(stack, each)).not.toHaveProperty("metadata.deletionTimestamp");
+    }
+    await syncOnly(stack, ...moved, {
+      apiVersion: "v1",
+      kind: "Namespace",
+      metadata: { name: namespace },
+    });
+    for (const each of objects) expect(await findLive(stack, each)).toBeUndefined();
+  });
+
   test.concurrent("a renamed Deployment is pruned early if its successor needs the same host port", async ({
     onTestFinished,
   }) => {
