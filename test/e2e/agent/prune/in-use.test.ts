@@ -167,7 +167,10 @@ describeReal("Pruning objects that are replaced under a new name", () => {
   test.concurrent("a Deployment that moves to a missing namespace stays until it runs there", async ({
     onTestFinished,
   }) => {
-    const stack = await openTestStack({ registerCleanup: onTestFinished });
+    const stack = await openTestStack({
+      registerCleanup: onTestFinished,
+      asAdminBecause: "installing the generated roles would create the missing namespace",
+    });
     const namespace = `${stack.namespace}-new`;
     const objects = [service("web"), web("web")];
     const moved = objects.map((each) => ({ ...each, metadata: { name: "moved", namespace } }));
