@@ -133,10 +133,11 @@ export function findMistypedFields(expression: Expression, body: Json): readonly
   switch (expression.kind) {
     case "comparison": {
       const { operator, sides } = expression;
-      const hasValidType = operator === "==" || operator === "!=" ? isScalar : Number.isFinite;
-      return [sides.left, sides.right].flatMap((each) =>
-        findMistypedOperand(each, body, hasValidType),
-      );
+      const [isValidLeft, isValidRight] = OPERAND_TYPES[operator];
+      return [
+        ...findMistypedOperand(sides.left, body, isValidLeft),
+        ...findMistypedOperand(sides.right, body, isValidRight),
+      ];
     }
     case "value":
       return findMistypedOperand(expression.operand, body, (each) => typeof each === "boolean");
@@ -176,6 +177,20 @@ export function isWellFormedCondition(condition: Json): boolean {
 }
 
 type TypeTest = (value: Json) => boolean;
+
+const OPERAND_TYPES: Readonly<Record<Comparator, readonly [left: TypeTest, right: TypeTest]>> = {
+  "==": [isScalar, isScalar],
+  "!=": [isScalar, isScalar],
+  "<": [Number.isFinite, Number.isFinite],
+  "<=": [Number.isFinite, Number.isFinite],
+  ">": [Number.isFinite, Number.isFinite],
+  ">=": [Number.isFinite, Number.isFinite],
+  contains: [(value) => isString(value) || isJsonList(value), isString],
+};
+
+function isString(value: Json): boolean {
+  return typeof value === "string";
+}
 
 function findMistypedOperand(
   operand: Operand,

@@ -1,5 +1,11 @@
 import { expect, test } from "vitest";
-import { isJsonList, isJsonObject, type Json } from "../../../../src/core/model/object/json.ts";
+import {
+  isJsonList,
+  isJsonObject,
+  type Json,
+  listAt,
+  objectAt,
+} from "../../../../src/core/model/object/json.ts";
 import { findMalformedField } from "../../../../src/core/rollout/health/health.ts";
 import { assessState, parseState, readStates } from "../../../support/rollout/health-states.ts";
 
@@ -56,5 +62,23 @@ test.each([
   (line) => {
     const state = parseState("Thing.example.com", line);
     expect(assessState(state)).toBe(state.expectedVerdict);
+  },
+);
+
+// Operators put a message on healthy conditions too, and the fixtures leave it out.
+test.each(["catalogue", "conventions"])(
+  "no ready fixture in %s changes when its conditions have a message",
+  (name) => {
+    const states = readStates(name).filter(({ expectedVerdict }) => expectedVerdict === "ready");
+    const changed = states.filter((state) => {
+      const status = objectAt(state.object, "status");
+      const conditions = listAt(status, "conditions")
+        .filter(isJsonObject)
+        .map((each) => ({ message: "it is defined correctly", ...each }));
+      const object = { ...state.object, status: { ...status, conditions } };
+      return conditions.length > 0 && assessState({ ...state, object }) !== "ready";
+    });
+    expect(states.length).toBeGreaterThan(20);
+    expect(changed.map(({ title }) => title)).toEqual([]);
   },
 );
