@@ -52,7 +52,7 @@ export interface Execution {
   readonly needsRequeue: boolean;
 }
 
-interface ExecutorDependencies {
+interface ExecutorDeps {
   readonly state: StateStore;
   readonly source: Pick<SourceTracker, "inputs" | "isCurrent" | "isRendering">;
   readonly cache: Pick<ClusterCache, "recordWrite" | "recordDelete">;
@@ -83,13 +83,13 @@ const NOTHING_SENT: StepOutcomes = { results: new Map(), acknowledgements: new M
 /** Executes plans, and tracks slow writes until their outcome can be recorded. */
 export class Executor {
   readonly #setup: StackSetup;
-  readonly #dependencies: ExecutorDependencies;
+  readonly #deps: ExecutorDeps;
   readonly #slowWrites = new Map<ObjectKey, SlowWrite>();
   #isWriting = false;
 
-  constructor(setup: StackSetup, dependencies: ExecutorDependencies) {
+  constructor(setup: StackSetup, deps: ExecutorDeps) {
     this.#setup = setup;
-    this.#dependencies = dependencies;
+    this.#deps = deps;
   }
 
   get isWriting(): boolean {
@@ -143,7 +143,7 @@ export class Executor {
   }
 
   async #send(plan: Plan, context: PlanContext, isLeader: () => boolean): Promise<StepOutcomes> {
-    const { source, state } = this.#dependencies;
+    const { source, state } = this.#deps;
     if (isLeader()) await state.read();
     if (!isLeader() || !state.allowsWrites) return NOTHING_SENT;
     // While a new revision is rendering, send only reverts: that revision may undo a pending change or
@@ -200,7 +200,7 @@ export class Executor {
   ): Promise<Outcome | undefined> {
     const key = objectKey(step.ref.id);
     let lateOutcome: Outcome | undefined;
-    const outcome = await this.#dependencies.requests.run({
+    const outcome = await this.#deps.requests.run({
       keys: [key],
       send: async () => this.#updateCacheAndMetrics(key, step, await request()),
       onLateResult: (result) => {
@@ -222,8 +222,8 @@ export class Executor {
 
   #updateCacheAndMetrics(key: ObjectKey, step: Step | AcknowledgeStep, outcome: Outcome): Outcome {
     const { config, ports } = this.#setup;
-    if (outcome.object !== undefined) this.#dependencies.cache.recordWrite(key, outcome.object);
-    if (outcome.kind === "deleted") this.#dependencies.cache.recordDelete(key);
+    if (outcome.object !== undefined) this.#deps.cache.recordWrite(key, outcome.object);
+    if (outcome.kind === "deleted") this.#deps.cache.recordDelete(key);
     if ("after" in step) {
       const count = countWrites(step, outcome);
       // The metric's verb `transfer` counts steps that began with a transfer of field ownership.

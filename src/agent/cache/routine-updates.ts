@@ -11,7 +11,7 @@ import type { WorkQueue } from "../runtime/work-queue.ts";
 const DEFER_MAX_MS = 5_000;
 
 /** `rollouts` holds the rollout status of each object as of the last pass. */
-interface Dependencies extends Pick<Snapshot, "rollouts" | "memos"> {
+interface Deps extends Pick<Snapshot, "rollouts" | "memos"> {
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly isInSync: () => boolean;
 }
@@ -23,13 +23,13 @@ interface Dependencies extends Pick<Snapshot, "rollouts" | "memos"> {
  */
 export class RoutineUpdates {
   readonly #rules: StackSetup["rules"];
-  readonly #dependencies: Dependencies;
+  readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #deferredKeys = new Set<ObjectKey>();
 
-  constructor({ ports, rules }: StackSetup, dependencies: Dependencies) {
+  constructor({ ports, rules }: StackSetup, deps: Deps) {
     this.#rules = rules;
-    this.#dependencies = dependencies;
+    this.#deps = deps;
     this.#timer = new Timer(ports.clock);
   }
 
@@ -38,7 +38,7 @@ export class RoutineUpdates {
    * @returns whether it was deferred.
    */
   defer(key: ObjectKey, object: JsonObject): boolean {
-    const { isInSync, memos, queue, rollouts } = this.#dependencies;
+    const { isInSync, memos, queue, rollouts } = this.#deps;
     const lastStatus = rollouts.get(key);
     if (lastStatus === undefined || !isInSync()) return false;
     const rule = this.#rules.health.get(kindKey(idOf(object)));

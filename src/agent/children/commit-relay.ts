@@ -19,7 +19,7 @@ import type { RunningStack } from "./running-stack.ts";
  */
 const HAS_TRAILER = /^Lockstep-[\w-]+[ \t]*:/im;
 
-interface RelayParts {
+interface RelayDeps {
   /** `undefined` unless the stack runs in this process with its current settings. */
   readonly running: (name: string) => RunningStack | undefined;
   /** The children that are at the parent's commit. */
@@ -47,7 +47,7 @@ interface CommitChanges {
  */
 export class CommitRelay {
   readonly #parentName: string;
-  readonly #parts: RelayParts;
+  readonly #deps: RelayDeps;
   #declarations: Declarations | undefined;
   /**
    * The parent's pinned commit, or its newest valid tip. It is never an older revision that the parent fell
@@ -65,9 +65,9 @@ export class CommitRelay {
   #queuedRefresh: Promise<void> | undefined;
   #hasStarted = false;
 
-  constructor(parentName: string, parts: RelayParts) {
+  constructor(parentName: string, deps: RelayDeps) {
     this.#parentName = parentName;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** The declarations of the parent's active revision. They are kept when the parent restarts. */
@@ -82,7 +82,7 @@ export class CommitRelay {
 
   /** Whether the declarations and the children's commits are those of the parent's tip, or of its pin. */
   get isAtTip(): boolean {
-    const parent = this.#parts.running(this.#parentName);
+    const parent = this.#deps.running(this.#parentName);
     return (
       parent !== undefined &&
       isTipActive(parent) &&
@@ -92,7 +92,7 @@ export class CommitRelay {
 
   /** Whether the parent may have a tip that the children have not been given, and that no pin holds back. */
   get isBehind(): boolean {
-    const source = this.#parts.running(this.#parentName)?.source;
+    const source = this.#deps.running(this.#parentName)?.source;
     if (source === undefined) return true;
     if (source.pins.isPinned) return false;
     return source.tip === "" || ![this.#parentCommit, this.#rejectedTip].includes(source.tip);
@@ -110,10 +110,10 @@ export class CommitRelay {
     options: CompareOptions,
     source: SourcePort,
   ): Promise<Difference> {
-    const { running, sameCommitChildren } = this.#parts;
+    const { running, sameCommitChildren } = this.#deps;
     const active = running(this.#parentName)?.source.active;
     return compareChildren({ ...options, before, after, active }, sameCommitChildren(), {
-      ...this.#parts,
+      ...this.#deps,
       source,
     });
   }
@@ -135,7 +135,7 @@ export class CommitRelay {
       (isTipValid && tip !== this.#parentCommit) || (hasSourceFailed(parent) && isNew)
         ? await this.readChanges(tip, source)
         : undefined;
-    if (this.#parts.running(this.#parentName) !== parent || parent.source.active !== active) return;
+    if (this.#deps.running(this.#parentName) !== parent || parent.source.active !== active) return;
     if (isTipValid) [this.#parentCommit, this.#rejectedTip] = [tip, ""];
     // A restarted parent may fall back to an older revision, whose declarations must not replace the
     // current ones.
@@ -163,8 +163,8 @@ export class CommitRelay {
     if (keys.every((key) => dequal(previous[key] || undefined, this.#pin[key] || undefined))) {
       return;
     }
-    for (const { name } of this.#parts.allChildren()) {
-      this.#parts.running(name)?.queue.requestPass();
+    for (const { name } of this.#deps.allChildren()) {
+      this.#deps.running(name)?.queue.requestPass();
     }
   }
 
@@ -182,7 +182,7 @@ export class CommitRelay {
     }
     this.#heldChildren.delete(child);
     // A child without a tip has just started or become the leader, and may have missed commits.
-    const hasTip = (this.#parts.running(child)?.source.tip ?? "") !== "";
+    const hasTip = (this.#deps.running(child)?.source.tip ?? "") !== "";
     const tip = (hasTip ? this.#tipsByChild.get(child) : undefined) ?? this.#parentCommit;
     this.#tipsByChild.set(child, tip);
     return tip;
@@ -195,9 +195,9 @@ export class CommitRelay {
   async refresh(): Promise<void> {
     this.#queuedRefresh ??= this.#oneRefreshAtATime(async () => {
       this.#queuedRefresh = undefined;
-      const parent = this.#parts.running(this.#parentName);
+      const parent = this.#deps.running(this.#parentName);
       await parent?.source.fetch();
-      if (this.#parts.running(this.#parentName) !== parent) return;
+      if (this.#deps.running(this.#parentName) !== parent) return;
       await parent?.source.activate().catch((error: unknown) => {
         // The parent's own pass reports API errors.
         if (!(error instanceof ClusterError)) throw error;
@@ -225,7 +225,7 @@ export class CommitRelay {
     if (!isFirstResult && areSameDeclarations(this.#declarations, declarations)) return;
     this.#hasStarted = true;
     this.#declarations = declarations;
-    this.#parts.onDeclarationsChanged();
+    this.#deps.onDeclarationsChanged();
   }
 
   /**
@@ -235,11 +235,11 @@ export class CommitRelay {
   #forwardCommit(commitChanges: CommitChanges, isTipValid: boolean): void {
     if (!isTipValid) this.#rejectedTip = commitChanges.commit;
     const sameCommitChildren = new Map(
-      this.#parts.sameCommitChildren().map((each) => [each.name, each]),
+      this.#deps.sameCommitChildren().map((each) => [each.name, each]),
     );
     for (const name of this.#tipsByChild.keys()) {
       const config = sameCommitChildren.get(name);
-      const child = this.#parts.running(name);
+      const child = this.#deps.running(name);
       if (config === undefined || child === undefined) this.#tipsByChild.delete(name);
       else if (!this.#isTouched(config, commitChanges)) continue;
       else if (isTipValid) {
@@ -253,7 +253,7 @@ export class CommitRelay {
    * Whether a commit concerns a child or one of its descendants, which get their commits through the child.
    */
   #isTouched({ name, children }: StackConfig, commitChanges: CommitChanges): boolean {
-    const child = this.#parts.running(name);
+    const child = this.#deps.running(name);
     const active = child?.source.active;
     // Until the child has rendered its tip, it is unknown which files it depends on.
     if (child === undefined || active === undefined) return true;
@@ -261,18 +261,18 @@ export class CommitRelay {
     if (commitChanges.changes?.touches(active.footprint ?? ["."]) !== false) return true;
     if (needsCommit(child, commitChanges)) return true;
     if ((children?.folders.length ?? 0) > 0) return true;
-    const relay = this.#parts.relayOf(name);
+    const relay = this.#deps.relayOf(name);
     if (relay === undefined) return false;
-    return relay.#parts.sameCommitChildren().some((each) => relay.#isTouched(each, commitChanges));
+    return relay.#deps.sameCommitChildren().some((each) => relay.#isTouched(each, commitChanges));
   }
 
   #requeueHeldChildren(): void {
-    for (const name of this.#heldChildren) this.#parts.running(name)?.source.fetchTrigger.fire();
+    for (const name of this.#heldChildren) this.#deps.running(name)?.source.fetchTrigger.fire();
     this.#heldChildren.clear();
   }
 
   #explainHold(): SourceError {
-    const parent = this.#parts.running(this.#parentName);
+    const parent = this.#deps.running(this.#parentName);
     const tip = parent?.source.tip ?? "";
     let cause = "has not read its newest commit yet";
     if (parent?.source.pins.isPinned === true) cause = "has no revision that it may apply";

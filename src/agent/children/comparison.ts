@@ -18,7 +18,7 @@ interface Commits extends CompareOptions {
   readonly active: Checkout | undefined;
 }
 
-interface Dependencies {
+interface Deps {
   readonly running: (name: string) => RunningStack | undefined;
   readonly isInTransition: (name: string) => boolean;
   readonly source: SourcePort;
@@ -34,7 +34,7 @@ interface Dependencies {
 export async function compareChildren(
   { before, after, active, ...options }: Commits,
   children: readonly StackConfig[],
-  { running, isInTransition, source }: Dependencies,
+  { running, isInTransition, source }: Deps,
 ): Promise<Difference> {
   const { revision } = after.desired;
   const declarationsAfter = declarationsByName(after);

@@ -17,7 +17,7 @@ import { continueRemoval } from "./removal.ts";
 import type { StackLookup } from "./removal-holds.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly stack: RunningStack;
   readonly lookup: StackLookup;
@@ -26,32 +26,32 @@ interface Parts {
 
 /** What a stack's pass needs to know about its family: the configured stack at its top, and all stacks below that. */
 export class FamilyMember {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #findJobs = memoizeScan((manifests: readonly Manifest[]) =>
     manifests.filter(isPlainJob),
   );
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** The prunes of the rest of the family. `undefined` unless the stack has a family, and may prune. */
   describePrunes(hasOrphans: boolean): FamilyPrunes | undefined {
-    const { config, previewedPrunes } = this.#parts.setup;
-    const { keptSecrets = [] } = this.#parts.stack.state.current?.content ?? {};
+    const { config, previewedPrunes } = this.#deps.setup;
+    const { keptSecrets = [] } = this.#deps.stack.state.current?.content ?? {};
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
-    return { ...this.#parts.totals.describe(config), keptSecrets, waitsUntilSecretsStored: true };
+    return { ...this.#deps.totals.describe(config), keptSecrets, waitsUntilSecretsStored: true };
   }
 
   isPruneConfirmed(revision: string): boolean {
-    const { setup, totals } = this.#parts;
+    const { setup, totals } = this.#deps;
     return setup.config.parent !== undefined && totals.isConfirmed(setup.config, revision);
   }
 
   onPlanned(plan: Plan, snapshot: Snapshot): void {
-    const { setup, stack, totals } = this.#parts;
+    const { setup, stack, totals } = this.#deps;
     if (this.#hasFamily) totals.onPlanned(setup.config, stack, plan, snapshot);
   }
 
@@ -60,7 +60,7 @@ export class FamilyMember {
    * renamed child does not run them again. Empty if there is none.
    */
   findEarlierHooks({ graph, manifests }: DesiredState): string {
-    const { lookup, setup } = this.#parts;
+    const { lookup, setup } = this.#deps;
     if (setup.config.parent === undefined || graph.hooks === undefined) return "";
     const hookKeys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
     const hookStateTexts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
@@ -74,7 +74,7 @@ export class FamilyMember {
 
   /** The outcomes that other stacks have recorded for this stack's Jobs, by object key. */
   findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobEnd> {
-    const { lookup, setup } = this.#parts;
+    const { lookup, setup } = this.#deps;
     const endedJobs = lookup.endedJobs();
     const outcomes = new Map<string, JobEnd>();
     if (endedJobs === undefined) return outcomes;
@@ -94,8 +94,8 @@ export class FamilyMember {
     stacks: StackSet,
     isLeader: () => boolean,
   ): Promise<void> {
-    const { setup } = this.#parts;
-    await continueRemoval(this.#parts, {
+    const { setup } = this.#deps;
+    await continueRemoval(this.#deps, {
       plan,
       snapshot,
       mayWrite: () => isLeader() && setup.stacks.current === stacks,
@@ -103,8 +103,8 @@ export class FamilyMember {
   }
 
   get #hasFamily(): boolean {
-    const { config } = this.#parts.setup;
+    const { config } = this.#deps.setup;
     const isParentOrChild = config.parent !== undefined || declaresChildren(config);
-    return isParentOrChild && this.#parts.lookup.tree().byName.has(config.name);
+    return isParentOrChild && this.#deps.lookup.tree().byName.has(config.name);
   }
 }

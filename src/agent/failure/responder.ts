@@ -29,9 +29,9 @@ import { Timer } from "../runtime/timers.ts";
 import type { SourceTracker } from "../source/tracker.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import type { LeaderElector } from "../state/leader-elector.ts";
-import { findRevertObstacle, type RevertParts, RevertPublisher } from "./revert-publisher.ts";
+import { findRevertObstacle, type RevertDeps, RevertPublisher } from "./revert-publisher.ts";
 
-interface Parts extends RevertParts {
+interface Deps extends RevertDeps {
   readonly source: SourceTracker;
   readonly elector: Pick<LeaderElector, "isLeader" | "term">;
   readonly state: InheritingStateStore;
@@ -53,7 +53,7 @@ interface TrackedStalls extends Pick<FailedRollout, "records" | "stalled"> {
  * the failed child is rolled back, not its parent. The top-level stack opens the revert pull request.
  */
 export class FailureResponder {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #revertPublisher: RevertPublisher | undefined;
   #trackedStalls: TrackedStalls | undefined;
@@ -64,11 +64,11 @@ export class FailureResponder {
   #leadershipTerm: number | undefined;
   #lastFailureText = "";
 
-  constructor(stack: Omit<Parts, "registry">, registry: Parts["registry"]) {
+  constructor(stack: Omit<Deps, "registry">, registry: Deps["registry"]) {
     const { elector, errors, queue, rollouts, setup, source, state } = stack;
-    this.#parts = { elector, errors, queue, registry, rollouts, setup, source, state };
+    this.#deps = { elector, errors, queue, registry, rollouts, setup, source, state };
     this.#timer = new Timer(setup.ports.clock);
-    this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#parts);
+    this.#revertPublisher = setup.config.parent ? undefined : new RevertPublisher(this.#deps);
   }
 
   get status(): Pick<StackStatus, "onFailure" | "revertPullRequest"> {
@@ -77,7 +77,7 @@ export class FailureResponder {
     const obstacle = this.#knownObstacle ?? failure?.noRollback;
     const noRollback = this.#isRollbackWanted ? obstacle : undefined;
     const willAct =
-      this.#knownObstacle === undefined || this.#parts.setup.config.onFailure?.pullRequest === true;
+      this.#knownObstacle === undefined || this.#deps.setup.config.onFailure?.pullRequest === true;
     const onFailure = {
       ...(this.#actsAtMs !== undefined && willAct && { actsAt: formatTime(this.#actsAtMs) }),
       ...(noRollback !== undefined && { noRollback }),
@@ -90,7 +90,7 @@ export class FailureResponder {
   }
 
   get #isRollbackWanted(): boolean {
-    const { setup, source, state } = this.#parts;
+    const { setup, source, state } = this.#deps;
     const isRolledBack = source.pins.isRollback || Boolean(state.current?.content.rollback);
     return setup.config.onFailure?.rollback === true && !isRolledBack;
   }
@@ -99,7 +99,7 @@ export class FailureResponder {
    * A child shows the revert pull request of its top-level stack only while the child itself has a failure.
    */
   #describeRevert(failure: Failure | undefined): Pick<Revert, "pullRequest" | "noPullRequest"> {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     if (setup.config.onFailure?.pullRequest !== true) return {};
     const obstacle = failure && findRevertObstacle(setup, failure);
     if (obstacle !== undefined) return { noPullRequest: obstacle };
@@ -115,7 +115,7 @@ export class FailureResponder {
    * @throws {ClusterError}
    */
   async respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
-    const { elector, queue, setup, state } = this.#parts;
+    const { elector, queue, setup, state } = this.#deps;
     if (setup.config.onFailure === undefined && !state.current?.content.failure) return;
     if (!isLeader() || this.#leadershipTerm !== elector.term) {
       [this.#trackedStalls, this.#actsAtMs, this.#leadershipTerm] = [
@@ -138,7 +138,7 @@ export class FailureResponder {
 
   /** Why the newest rollout will not be rolled back automatically, even if its stall lasts. */
   explainNoRollback(status: StackStatus): string | undefined {
-    const { rollouts, setup } = this.#parts;
+    const { rollouts, setup } = this.#deps;
     const [newest, ...earlier] = rollouts.records;
     if (newest === undefined) return undefined;
     const hasChildren = declaresChildren(setup.config);
@@ -156,11 +156,11 @@ export class FailureResponder {
   }
 
   get #storedFailure(): StoredFailure {
-    return parseFailure(this.#parts.state.current?.content.failure);
+    return parseFailure(this.#deps.state.current?.content.failure);
   }
 
   async #respond(snapshot: Snapshot, status: StackStatus, isLeader: () => boolean): Promise<void> {
-    const { queue, rollouts, setup, source, state } = this.#parts;
+    const { queue, rollouts, setup, source, state } = this.#deps;
     const { name, onFailure: { pullRequest, rollback } = {}, parent } = setup.config;
     const isEnabled = (pullRequest === true || rollback === true) && parent?.isRemoved !== true;
     this.#actsAtMs = undefined;
@@ -205,7 +205,7 @@ export class FailureResponder {
    * commit.
    */
   #hasRecovered({ isRollback }: Snapshot, status: StackStatus): boolean {
-    const { source, state } = this.#parts;
+    const { source, state } = this.#deps;
     return (
       (status.rollout === "complete" || status.rollout === "pruning") &&
       status.revision === source.tip &&
@@ -230,7 +230,7 @@ export class FailureResponder {
     if (dueAtMs === undefined) return undefined;
     if (dueAtMs <= nowMs || isRecorded) return trackedStalls;
     this.#actsAtMs = dueAtMs;
-    this.#timer.set(dueAtMs - nowMs, () => this.#parts.queue.requestPass());
+    this.#timer.set(dueAtMs - nowMs, () => this.#deps.queue.requestPass());
     return undefined;
   }
 
@@ -238,7 +238,7 @@ export class FailureResponder {
     { healthChecks = [], objects }: StackStatus,
     nowMs: number,
   ): TrackedStalls | undefined {
-    const { rollouts, setup } = this.#parts;
+    const { rollouts, setup } = this.#deps;
     const [newest, ...earlier] = rollouts.records;
     if (newest?.outcome !== "failed" || newest.trigger === "rollback") return undefined;
     const previous =
@@ -263,7 +263,7 @@ export class FailureResponder {
   }
 
   #findRollbackObstacle(status: StackStatus): string | undefined {
-    const { setup, state } = this.#parts;
+    const { setup, state } = this.#deps;
     const { onFailure, mode } = setup.config;
     if (onFailure?.rollback !== true) return "onFailure.rollback is off";
     if (state.suspension !== undefined) return "the stack is suspended";
@@ -274,7 +274,7 @@ export class FailureResponder {
 
   /** Requeues the stacks that read this stack's stored failure, whichever replica changed it. */
   #requeueReadersOfFailure(): void {
-    const { registry, setup, state } = this.#parts;
+    const { registry, setup, state } = this.#deps;
     const { failure = "", rollback = "" } = state.current?.content ?? {};
     const text = failure === "" ? "" : failure + rollback;
     if (text === this.#lastFailureText) return;

@@ -31,7 +31,7 @@ const STACKS_MAX = 20;
 /** The maximum number of commits, and of stacks, in the stored record of a revert. */
 const STORED_MAX = 100;
 
-export interface RevertParts
+export interface RevertDeps
   extends Pick<PublisherContext, "setup" | "elector" | "errors" | "queue" | "source"> {
   readonly state: Pick<StateStore, "current" | "write">;
   readonly registry: LocalStacks;
@@ -56,18 +56,18 @@ export function findRevertObstacle(setup: StackSetup, failure: Failure): string 
  * them from the stacks' states, so it does not matter which replica leads which stack.
  */
 export class RevertPublisher {
-  readonly #parts: RevertParts;
+  readonly #deps: RevertDeps;
   #pullRequest: BranchPullRequest | undefined;
   /** Why the last attempt found no file to restore. */
   #noFilesReason: string | undefined;
 
-  constructor(parts: RevertParts) {
-    this.#parts = parts;
+  constructor(deps: RevertDeps) {
+    this.#deps = deps;
   }
 
   /** @throws {ClusterError} */
   async update(isLeader: () => boolean): Promise<void> {
-    const { setup, source, state } = this.#parts;
+    const { setup, source, state } = this.#deps;
     const { revert: stored } = parseFailure(state.current?.content.failure);
     const isEnabled = setup.config.onFailure?.pullRequest === true;
     if (!isEnabled && stored === undefined) return;
@@ -118,7 +118,7 @@ export class RevertPublisher {
     const commits = newFailures.map(({ commit }) => commit);
     if (first !== undefined && (stored === undefined || this.#isMergedOrClosed(stored))) {
       return {
-        branch: incidentBranchOf(this.#parts.setup, `revert-${shortCommit(first.commit)}`),
+        branch: incidentBranchOf(this.#deps.setup, `revert-${shortCommit(first.commit)}`),
         commits: limitForStorage(commits),
         stacks: limitForStorage(newFailures.map(({ stack }) => stack)),
         settled: limitForStorage(recordedCommits),
@@ -178,7 +178,7 @@ export class RevertPublisher {
 
   /** Whether a stack's state has been read, or the stack is gone. */
   #isStateReadOrStackRemoved(name: string): boolean {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     if (registry.get(name)?.state.current !== undefined) return true;
     if (setup.stacks.current.get(name) !== undefined) return false;
     const { nameOwners } = registry.children;
@@ -189,7 +189,7 @@ export class RevertPublisher {
   }
 
   #listFailed(): readonly FailedStack[] {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     const { config } = setup;
     const family = declaresChildren(config)
       ? setup.stacks.current.all.filter(
@@ -212,7 +212,7 @@ export class RevertPublisher {
     if (this.#pullRequest?.branch !== revert?.branch) {
       this.stop();
       this.#noFilesReason = undefined;
-      this.#pullRequest = revert && new BranchPullRequest(this.#parts, revert.branch);
+      this.#pullRequest = revert && new BranchPullRequest(this.#deps, revert.branch);
     }
     return this.#pullRequest;
   }
@@ -221,7 +221,7 @@ export class RevertPublisher {
     tip: string,
     failedStacks: readonly FailedStack[],
   ): Promise<Proposal | undefined> {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     const draft = await RevertDraft.open(setup, registry, tip);
     const restoredStacks: RevertedStack[] = [];
     const omitted: { stack: string; reason: string }[] = [];

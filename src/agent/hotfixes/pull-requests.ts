@@ -24,7 +24,7 @@ import {
 import type { PublisherContext } from "../publish/context.ts";
 import { findWithholdReason, planOwnEdits } from "../publish/pull-request/edits.ts";
 
-type Parts = Omit<PublisherContext, "currentStatus">;
+type Deps = Omit<PublisherContext, "currentStatus">;
 
 interface Entry {
   readonly publisher: BranchPullRequest;
@@ -39,15 +39,15 @@ interface Entry {
  * records.
  */
 export class HotfixPullRequests {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #entries = new Map<string, Entry>();
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   observe(record: HotfixRecord): Omit<HotfixObservation, "editedPaths"> {
-    const { setup } = this.#parts;
+    const { setup } = this.#deps;
     if (!mayOpenPullRequests(setup)) return { unavailable: explainNoPullRequest(setup) };
     const entry = this.#entries.get(this.#branchOf(record));
     return {
@@ -72,7 +72,7 @@ export class HotfixPullRequests {
     }
     for (const [branch, record] of recordsByBranch) {
       const entry = this.#entries.get(branch) ?? {
-        publisher: new BranchPullRequest(this.#parts, branch),
+        publisher: new BranchPullRequest(this.#deps, branch),
         goal: "watch",
       };
       this.#entries.set(branch, entry);
@@ -98,7 +98,7 @@ export class HotfixPullRequests {
     record: HotfixRecord,
     edits: readonly PlannedDrift[] = [],
   ): void {
-    const { setup, source } = this.#parts;
+    const { setup, source } = this.#deps;
     if (record.end !== undefined || record.isWithdrawn === true) {
       entry.goal = "close";
       entry.publisher.close(explainClose(record, setup.ports.clock.now()));
@@ -123,12 +123,12 @@ export class HotfixPullRequests {
     hotfix: HotfixRecord,
     edits: readonly PlannedDrift[],
   ): Promise<Proposal | undefined> {
-    const { setup, source } = this.#parts;
+    const { setup, source } = this.#deps;
     const { desired } = source;
     if (desired === undefined) return undefined;
     const drifts = edits
       .filter(({ drift }) => isReportable(drift))
-      .map((each) => withholdValues(each, findWithholdReason(this.#parts, each.drift)).drift);
+      .map((each) => withholdValues(each, findWithholdReason(this.#deps, each.drift)).drift);
     const { adoption, base } = await this.#planEdits(desired, drifts);
     entry.proposal = {
       paths: adoption.edited.map(({ drift }) => drift.path),
@@ -154,26 +154,26 @@ export class HotfixPullRequests {
     active: DesiredState,
     drifts: readonly ProposedDrift[],
   ): Promise<{ readonly adoption: Adoption<ProposedDrift>; readonly base: string }> {
-    const { tipRevision, pins } = this.#parts.source;
+    const { tipRevision, pins } = this.#deps.source;
     if (pins.isPinned && tipRevision !== undefined) {
-      const adoption = await planOwnEdits(this.#parts, tipRevision.desired, drifts);
+      const adoption = await planOwnEdits(this.#deps, tipRevision.desired, drifts);
       // `git-moved` means that Git has changed the field since the edit was detected.
       const hasConflict = adoption.unadopted.some(({ reason }) => reason === "git-moved");
       if (!hasConflict) return { adoption, base: tipRevision.desired.revision };
     }
-    return { adoption: await planOwnEdits(this.#parts, active, drifts), base: active.revision };
+    return { adoption: await planOwnEdits(this.#deps, active, drifts), base: active.revision };
   }
 
   #branchOf({ id, sinceMs, round }: HotfixRecord): string {
     const name = (id.split("/").at(-1) ?? "").replaceAll(/[^a-z0-9]+/gi, "-").slice(0, 40);
     const kind = id.replace(/\W.*/s, "").toLowerCase();
     // Two namespaces may have an object of this name.
-    const suffix = this.#parts.setup.ports.digest(`${id} ${sinceMs} ${round}`).slice(0, 8);
-    return incidentBranchOf(this.#parts.setup, `hotfix-${kind}-${name}-${suffix}`);
+    const suffix = this.#deps.setup.ports.digest(`${id} ${sinceMs} ${round}`).slice(0, 8);
+    return incidentBranchOf(this.#deps.setup, `hotfix-${kind}-${name}-${suffix}`);
   }
 }
 
-function explainNoPullRequest({ ports }: Parts["setup"]): string {
+function explainNoPullRequest({ ports }: Deps["setup"]): string {
   return ports.pullRequests === undefined
     ? "no pull request: reports.pullRequest is not set, so commit the fix yourself"
     : "no pull request: the stack follows another repository or ref than its forge, so commit the fix yourself";

@@ -30,7 +30,7 @@ import { Timer } from "../runtime/timers.ts";
 import type { StateStore } from "../state/store.ts";
 import { HotfixPullRequests } from "./pull-requests.ts";
 
-type Parts = Omit<PublisherContext, "currentStatus"> & {
+type Deps = Omit<PublisherContext, "currentStatus"> & {
   readonly state: Pick<StateStore, "current">;
   readonly cache: { readonly watches: Pick<Watches, "listen"> };
 };
@@ -44,7 +44,7 @@ const PENDING_MS_MAX = 60_000;
 /** Starts and ends the hot-fixes of one stack. The state ConfigMap holds them, and only the leader changes it. */
 export class HotfixTracker {
   readonly pullRequests: HotfixPullRequests;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #timer: Timer;
   /** The requests from hot-fix annotations that are not stored yet, by object id. */
   readonly #pendingRequests = new Map<string, { request: AnnotatedRequest; seenAtMs: number }>();
@@ -55,11 +55,11 @@ export class HotfixTracker {
   #hasNewRequest = false;
   #leadingSinceMs: number | undefined;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.pullRequests = new HotfixPullRequests(parts);
-    this.#timer = new Timer(parts.setup.ports.clock);
-    parts.cache.watches.listen((live) => this.#onWatchedObject(live));
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.pullRequests = new HotfixPullRequests(deps);
+    this.#timer = new Timer(deps.setup.ports.clock);
+    deps.cache.watches.listen((live) => this.#onWatchedObject(live));
   }
 
   /** Whether a hot-fix annotation has arrived that the current plan may not know about. */
@@ -82,16 +82,16 @@ export class HotfixTracker {
     if (!isNewRequest(request, stored.requests)) {
       if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
       const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: it was used before, or the stack has ${HOTFIXES_MAX}; run lockstep hotfix`;
-      this.#parts.setup.ports.log.warn(message, { id: request.id });
+      this.#deps.setup.ports.log.warn(message, { id: request.id });
     } else if (!this.#isPending(request) && this.#addPending(request)) {
       this.#hasNewRequest = true;
-      this.#parts.queue.requestPass();
+      this.#deps.queue.requestPass();
     }
   }
 
   #findRequest(live: JsonObject): AnnotatedRequest | undefined {
     if (annotationOf(live, CONTROL_KEYS.hotfix) === undefined) return undefined;
-    const { ports, rules } = this.#parts.setup;
+    const { ports, rules } = this.#deps.setup;
     // A ReplicaSet has a copy of its Deployment's annotations.
     if (labelOf(live, CONTROL_KEYS.partOf) !== rules.applySetId) return undefined;
     return findHotfixRequest(live, { digest: ports.digest, nowMs: this.#now(), rules }).request;
@@ -117,7 +117,7 @@ export class HotfixTracker {
 
   /** Stores what has changed. @param plan `undefined` if no revision is active. @throws {ClusterError} */
   async update(plan: Plan | undefined, isLeader: () => boolean): Promise<void> {
-    const { queue, state } = this.#parts;
+    const { queue, state } = this.#deps;
     const clock = this.#hotfixClock();
     this.#leadingSinceMs = isLeader() ? clock.leadingSinceMs : undefined;
     for (const { hotfixRequest } of plan?.active ?? []) {
@@ -168,7 +168,7 @@ export class HotfixTracker {
 
   #withRequestsAndExpiry(stored: StoredHotfixes): StoredHotfixes {
     const clock = this.#hotfixClock();
-    const { allowSkip } = this.#parts.setup.rules;
+    const { allowSkip } = this.#deps.setup.rules;
     const records = stored.records.map((each) => withExpiry(each, clock, allowSkip));
     return [...this.#pendingRequests.values()].reduce<StoredHotfixes>(
       (before, { request }) => applyAnnotation(before, request, clock.nowMs),
@@ -191,7 +191,7 @@ export class HotfixTracker {
 
   /** Returns the last known hot-fixes while the state ConfigMap is being read again. */
   #currentHotfixes(): StoredHotfixes {
-    const content = this.#parts.state.current?.content;
+    const content = this.#deps.state.current?.content;
     if (content !== undefined) this.#lastKnownHotfixes = this.#parse(content);
     return this.#lastKnownHotfixes;
   }
@@ -201,7 +201,7 @@ export class HotfixTracker {
   }
 
   #now(): number {
-    return this.#parts.setup.ports.clock.now();
+    return this.#deps.setup.ports.clock.now();
   }
 }
 

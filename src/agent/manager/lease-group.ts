@@ -14,7 +14,7 @@ import type { StackBalancer } from "./balancer.ts";
 /** How many stacks store their state at once before a handover. */
 const FLUSH_CONCURRENCY = 16;
 
-interface LeaseGroupParts {
+interface LeaseGroupDeps {
   readonly clock: ClockPort;
   readonly log: LogPort;
   readonly lease: LeasePort;
@@ -32,11 +32,11 @@ export interface LeaseClaim {
 
 /** The Leases of an agent's stacks. */
 export class LeaseGroups {
-  readonly #parts: LeaseGroupParts;
+  readonly #deps: LeaseGroupDeps;
   readonly #groups = new Map<string, LeaseGroup>();
 
-  constructor(parts: LeaseGroupParts) {
-    this.#parts = parts;
+  constructor(deps: LeaseGroupDeps) {
+    this.#deps = deps;
   }
 
   /** Names the loops that have stopped making progress. */
@@ -52,7 +52,7 @@ export class LeaseGroups {
 
   claim(stack: StackConfig): LeaseClaim {
     const name = leaseNameOf(stack);
-    const group = this.#groups.get(name) ?? new LeaseGroup(stack, this.#parts);
+    const group = this.#groups.get(name) ?? new LeaseGroup(stack, this.#deps);
     this.#groups.set(name, group);
     return group.claim();
   }
@@ -66,7 +66,7 @@ class LeaseGroup {
   readonly root: string;
   readonly watchdog: Watchdog;
   readonly #name: string;
-  readonly #parts: LeaseGroupParts;
+  readonly #deps: LeaseGroupDeps;
   readonly #balancer: StackBalancer;
   readonly #elector: LeaderElector;
   readonly #joinedStacks = new Set<Reconciler>();
@@ -77,13 +77,13 @@ class LeaseGroup {
   #loopEnded = Promise.resolve();
 
   /** @param stack Any stack of the group. */
-  constructor(stack: StackConfig, parts: LeaseGroupParts) {
-    const { clock, log } = parts;
+  constructor(stack: StackConfig, deps: LeaseGroupDeps) {
+    const { clock, log } = deps;
     this.root = rootNameOf(stack);
     this.watchdog = new Watchdog(clock);
     this.#name = leaseNameOf(stack);
-    this.#parts = parts;
-    this.#balancer = parts.balancerOf(this.#name);
+    this.#deps = deps;
+    this.#balancer = deps.balancerOf(this.#name);
     this.#elector = new LeaderElector({
       stack,
       clock,
@@ -130,7 +130,7 @@ class LeaseGroup {
       const started = this.#loopEnded.then(async () => this.#renew());
       this.#loop = { abortController, started };
       this.#loopEnded = this.#run(started, abortController.signal).catch(
-        this.#parts.onInternalError,
+        this.#deps.onInternalError,
       );
     }
     await this.#loop.started;
@@ -144,13 +144,13 @@ class LeaseGroup {
     }, signal);
     this.#balancer.drop(this.#name);
     // Step down before the request, so that a stack that joins meanwhile does not lead.
-    const released = this.#elector.release(this.#parts.lease);
+    const released = this.#elector.release(this.#deps.lease);
     this.#elector.stepDown();
     await released;
   }
 
   async #renew(): Promise<void> {
-    const hold = async (name: string) => this.#balancer.hold(this.#parts.lease, name);
+    const hold = async (name: string) => this.#balancer.hold(this.#deps.lease, name);
     await this.watchdog.guard("lease", async () => this.#elector.renew({ hold }));
   }
 
@@ -161,7 +161,7 @@ class LeaseGroup {
   async #rebalance(): Promise<void> {
     if (!this.#elector.isLeader || !this.#balancer.hasSurplus || !this.#isIdle) return;
     const statusesBeforeFlush = new Map([...this.#joinedStacks].map((each) => [each, each.status]));
-    await warnOnApiError(this.#parts.log, this.root, async () => {
+    await warnOnApiError(this.#deps.log, this.root, async () => {
       // The next leader continues from the stored state, which includes the reports that are still to be written.
       await this.#forEachStack(async ({ notifier, recorder }) => {
         await notifier.settle();
@@ -172,7 +172,7 @@ class LeaseGroup {
         [...this.#joinedStacks].every((each) => each.status === statusesBeforeFlush.get(each)) &&
         this.#balancer.dropIfSurplus(this.#name)
       ) {
-        await this.#elector.handOver(this.#parts.lease, async () =>
+        await this.#elector.handOver(this.#deps.lease, async () =>
           this.#forEachStack(async (each) => each.flush()),
         );
       }

@@ -26,7 +26,7 @@ export interface RunnableStack {
   readonly openPreviews?: (() => PreviewPublisher) | undefined;
 }
 
-export interface ManagedStackParts {
+export interface ManagedStackDeps {
   readonly clock: ClockPort;
   readonly leases: LeaseGroups;
   readonly schedule: SchedulePort;
@@ -47,7 +47,7 @@ interface OpenStack {
 /** A stack with one version of its settings, from its start until its last write. */
 export class ManagedStack {
   readonly config: StackConfig;
-  readonly #parts: ManagedStackParts;
+  readonly #deps: ManagedStackDeps;
   readonly #abortController = new AbortController();
   #reconciler: Reconciler | undefined;
   /**
@@ -56,10 +56,10 @@ export class ManagedStack {
    */
   #leaseClaim: LeaseClaim | undefined;
 
-  constructor(config: StackConfig, parts: ManagedStackParts) {
+  constructor(config: StackConfig, deps: ManagedStackDeps) {
     this.config = config;
-    this.#parts = parts;
-    this.#leaseClaim = parts.leases.claim(config);
+    this.#deps = deps;
+    this.#leaseClaim = deps.leases.claim(config);
   }
 
   /** `undefined` until the stack has started. */
@@ -70,7 +70,7 @@ export class ManagedStack {
   get health(): StackHealth {
     return (
       (this.#reconciler &&
-        this.#parts.registry.children.healthOf(this.config, this.#reconciler)) ?? {
+        this.#deps.registry.children.healthOf(this.config, this.#reconciler)) ?? {
         ...healthOfStatus(emptyStatus(this.config.name)),
         isLeader: false,
         isCommitRejected: false,
@@ -99,7 +99,7 @@ export class ManagedStack {
 
   /** Tries until the stack opens. @returns `undefined` if it was stopped first. */
   async #open(): Promise<OpenStack | undefined> {
-    const { clock, onStartError, registry } = this.#parts;
+    const { clock, onStartError, registry } = this.#deps;
     const { signal } = this.#abortController;
     for (let count = 1; !signal.aborted; count += 1) {
       const result = await this.#tryOpen();
@@ -118,7 +118,7 @@ export class ManagedStack {
   async #tryOpen(): Promise<OpenStack | AgentError> {
     let opened: RunnableStack | undefined;
     try {
-      opened = await this.#parts.open(this.config);
+      opened = await this.#deps.open(this.config);
       return { stack: opened.stack, previews: opened.openPreviews?.() };
     } catch (error) {
       await opened?.stack.close();
@@ -128,7 +128,7 @@ export class ManagedStack {
   }
 
   async #run({ stack, previews }: OpenStack): Promise<void> {
-    const { clock, leases, onStatus, registry, schedule, webhooks } = this.#parts;
+    const { clock, leases, onStatus, registry, schedule, webhooks } = this.#deps;
     this.#reconciler = stack;
     this.#leaseClaim ??= leases.claim(this.config);
     const { signal } = this.#abortController;

@@ -8,20 +8,18 @@ import { ConfiguredStacks } from "../runtime/configured-stacks.ts";
 import { untilAborted } from "../runtime/timers.ts";
 import { LeaseGroups } from "./lease-group.ts";
 import { type LiveView, type LiveViewStore, openLiveViewStore } from "./live-view.ts";
-import { ManagedStack, type ManagedStackParts, type RunnableStack } from "./managed-stack.ts";
+import { ManagedStack, type ManagedStackDeps, type RunnableStack } from "./managed-stack.ts";
 import { Replica } from "./replica.ts";
 import { WebhookRouter } from "./webhooks.ts";
 
 /** What all stacks of a process share. */
-export interface ManagerPorts extends Pick<ManagedStackParts, "clock" | "registry" | "schedule"> {
+export interface ManagerPorts extends Pick<ManagedStackDeps, "clock" | "registry" | "schedule"> {
   readonly lease: LeasePort;
   readonly log: LogPort;
   readonly digest: Digest;
 }
 
-interface ManagerOptions
-  extends ManagerPorts,
-    Pick<ManagedStackParts, "onStartError" | "onStatus"> {
+interface ManagerOptions extends ManagerPorts, Pick<ManagedStackDeps, "onStartError" | "onStatus"> {
   readonly clusterName: string;
   readonly agentNamespace: string;
   /** Called when stacks are about to start or stop, after an edit or a commit. */
@@ -46,7 +44,7 @@ interface StackChanges {
 export class StackManager {
   readonly webhooks = new WebhookRouter();
   readonly #options: ManagerOptions;
-  readonly #parts: ManagedStackParts;
+  readonly #deps: ManagedStackDeps;
   /** The configured stacks and their children, including those that this process does not run. */
   readonly #allStacks: ConfiguredStacks;
   readonly #replica: Replica;
@@ -94,7 +92,7 @@ export class StackManager {
     });
     options.registry.children.onChange = () => this.#update();
     this.webhooks.onAccepted = () => this.#replica.relayWebhook();
-    this.#parts = {
+    this.#deps = {
       ...options,
       leases: new LeaseGroups({
         ...options,
@@ -131,7 +129,7 @@ export class StackManager {
         (loop) => `the ${loop} loop of stack ${config.name}`,
       ),
     );
-    return [...loops, ...this.#parts.leases.stuckLoops];
+    return [...loops, ...this.#deps.leases.stuckLoops];
   }
 
   /**
@@ -250,7 +248,7 @@ export class StackManager {
   }
 
   #start(config: StackConfig): void {
-    const stack = new ManagedStack(config, this.#parts);
+    const stack = new ManagedStack(config, this.#deps);
     const earlierWritesEnded = namesOf(config).map(async (name) =>
       this.#writesEndedByName.get(name),
     );

@@ -37,7 +37,7 @@ type Goal =
       readonly build: () => Promise<Proposal | undefined>;
     };
 
-type Parts = Pick<PublisherContext, "setup" | "elector" | "errors" | "queue">;
+type Deps = Pick<PublisherContext, "setup" | "elector" | "errors" | "queue">;
 
 /** Whether the stack has a forge, and its files are on the branch that pull requests target. */
 export function mayOpenPullRequests({
@@ -67,7 +67,7 @@ export function incidentBranchOf({ clusterName, config }: StackSetup, subject: s
  */
 export class BranchPullRequest {
   readonly branch: string;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #timer: Timer;
   #goal: Goal | undefined;
   #reachedGoal: Goal | undefined;
@@ -79,10 +79,10 @@ export class BranchPullRequest {
   #failureCount = 0;
   #lastError: ErrorStatus | undefined;
 
-  constructor(parts: Parts, branch: string) {
+  constructor(deps: Deps, branch: string) {
     this.branch = branch;
-    this.#parts = parts;
-    this.#timer = new Timer(parts.setup.ports.clock);
+    this.#deps = deps;
+    this.#timer = new Timer(deps.setup.ports.clock);
   }
 
   /** `undefined` until the forge has been read. A change requests a pass. */
@@ -139,10 +139,10 @@ export class BranchPullRequest {
 
   #startIfDue(): void {
     const goal = this.#goal;
-    const ports = this.#parts.setup.ports.pullRequests;
+    const ports = this.#deps.setup.ports.pullRequests;
     if (goal === undefined || ports === undefined || this.#isStopped) return;
     if (!this.#isDue || this.#delivery !== undefined) return;
-    if (!this.#parts.elector.isLeader) return this.#clearError();
+    if (!this.#deps.elector.isLeader) return this.#clearError();
     this.#isDue = false;
     this.#timer.stop();
     this.#delivery = this.#deliver(ports, goal)
@@ -154,7 +154,7 @@ export class BranchPullRequest {
   }
 
   async #deliver(ports: PullRequestPorts, goal: Goal): Promise<void> {
-    const { queue, setup } = this.#parts;
+    const { queue, setup } = this.#deps;
     const found = await ports.forge.findPullRequest({ head: this.branch, base: ports.base.branch });
     this.#recordPullRequest(found);
     const wasGoalReached = isSameGoal(goal, this.#reachedGoal);
@@ -237,11 +237,11 @@ export class BranchPullRequest {
         : { state: found.state, number: found.number, url: found.url };
     if (dequal(latest, this.#current)) return;
     this.#current = latest;
-    this.#parts.queue.requestPass();
+    this.#deps.queue.requestPass();
   }
 
   #assertLeader(): void {
-    if (!this.#parts.elector.isLeader || this.#isStopped) throw new AbandonedAttempt();
+    if (!this.#deps.elector.isLeader || this.#isStopped) throw new AbandonedAttempt();
   }
 
   #handleError(error: unknown): void {
@@ -249,7 +249,7 @@ export class BranchPullRequest {
     if (error instanceof AbandonedAttempt) return;
     if (!(error instanceof AgentError)) throw error;
     if (this.#isStopped) return;
-    const { errors, queue, setup } = this.#parts;
+    const { errors, queue, setup } = this.#deps;
     const message = `cannot update the pull request of branch ${this.branch}: ${error.message}`;
     if (errors.set("branchPullRequest", { code: error.code, message })) queue.requestPass();
     this.#lastError = errors.get("branchPullRequest");
@@ -260,7 +260,7 @@ export class BranchPullRequest {
 
   /** A stack may have several of these pull requests, so only this one's error is cleared. */
   #clearError(): void {
-    const { errors, queue } = this.#parts;
+    const { errors, queue } = this.#deps;
     this.#failureCount = 0;
     const error = errors.get("branchPullRequest");
     if (error === undefined || error !== this.#lastError) return;

@@ -25,7 +25,7 @@ const EVENTS_WITH_SUBJECT: readonly Notification["event"][] = [
   "rollback",
 ];
 
-interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "queue"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
   readonly state: Pick<StateStore, "current" | "read" | "write">;
   readonly source: Pick<SourceTracker, "inputs">;
@@ -39,7 +39,7 @@ interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "queu
  * was reported, and the notifications that no receiver has accepted yet.
  */
 export class Notifier {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #stateChanges: StateChanges;
   readonly #outbox: Outbox;
   readonly #deadlineTimer: Timer;
@@ -56,11 +56,11 @@ export class Notifier {
   #lastAttemptedText: string | undefined;
   #writes: Promise<void> = Promise.resolve();
 
-  constructor(parts: Parts) {
-    const { config, ports } = parts.setup;
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    const { config, ports } = deps.setup;
+    this.#deps = deps;
     this.#deadlineTimer = new Timer(ports.clock);
-    this.#outbox = new Outbox(parts, () => this.#storeInBackground());
+    this.#outbox = new Outbox(deps, () => this.#storeInBackground());
     this.#stateChanges = new StateChanges({
       deadlineMs: config.gates.progressDeadlineMs,
       reportsRollouts: config.parent?.sharesCommit !== true,
@@ -74,14 +74,14 @@ export class Notifier {
    */
   get storedFields(): Pick<StoredState, "notified"> {
     if (!this.#hasReceivers) return { notified: "" };
-    if (this.#restoredTerm !== this.#parts.elector.term) return {};
+    if (this.#restoredTerm !== this.#deps.elector.term) return {};
     const { notified } = this.#stateChanges;
     const count = this.#notificationCount === 0 ? undefined : this.#notificationCount;
     return { notified: serializeNotified({ ...notified, count, outbox: this.#outbox.pending }) };
   }
 
   restore(content: StoredState, status: StackStatus | undefined): void {
-    const { elector } = this.#parts;
+    const { elector } = this.#deps;
     if (!this.#hasReceivers || !elector.isLeader) return;
     const stored = parseNotified(content.notified);
     // After a lost connection, this process may have sent notifications that it could not store. Keep its
@@ -105,7 +105,7 @@ export class Notifier {
     await this.#readRejectedTip();
     // A write conflict clears the cached state. Read it again, or a suspended stack would be reported as
     // resumed.
-    const { elector, state } = this.#parts;
+    const { elector, state } = this.#deps;
     while (state.current === undefined) await state.read();
     if (!elector.isLeader) return;
     this.#hasPublishedPass = true;
@@ -121,7 +121,7 @@ export class Notifier {
 
   /** Reports a pass that `publish` was not called for: it threw, was incomplete, or had no Lease. */
   onPassEnded(): void {
-    const { currentStatus, elector, setup } = this.#parts;
+    const { currentStatus, elector, setup } = this.#deps;
     const wasPublished = this.#hasPublishedPass;
     this.#hasPublishedPass = false;
     if (wasPublished || !this.#hasReceivers) return;
@@ -153,7 +153,7 @@ export class Notifier {
   }
 
   get #hasReceivers(): boolean {
-    return (this.#parts.setup.ports.receivers?.length ?? 0) > 0;
+    return (this.#deps.setup.ports.receivers?.length ?? 0) > 0;
   }
 
   #yieldToOtherLeader(): void {
@@ -165,8 +165,8 @@ export class Notifier {
     this.#deadlineTimer.stop();
   }
 
-  #view(status = this.#parts.currentStatus()): StackView {
-    const { registry, rollouts, setup, state } = this.#parts;
+  #view(status = this.#deps.currentStatus()): StackView {
+    const { registry, rollouts, setup, state } = this.#deps;
     const nowMs = setup.ports.clock.now();
     const ancestorErrors = (setup.config.parent?.lineage ?? []).flatMap(
       (name) => registry.get(name)?.status.refusals.filter(({ id }) => id === "") ?? [],
@@ -176,7 +176,7 @@ export class Notifier {
       suspension: activeSuspension(state.current?.content, nowMs),
       rollouts: rollouts.records,
       isAutomaticRollbackOn: setup.config.onFailure?.rollback === true,
-      explainNoRollback: () => this.#parts.failures.explainNoRollback(status),
+      explainNoRollback: () => this.#deps.failures.explainNoRollback(status),
       hasOnFailureActed: parseFailure(state.current?.content.failure).failure !== undefined,
       isObserveMode: ["observe", "off"].includes(setup.config.parent?.modeMax ?? setup.config.mode),
       failingAncestorServices: ancestorErrors.map(({ service }) => service),
@@ -185,7 +185,7 @@ export class Notifier {
   }
 
   #send(changes: readonly Change[]): void {
-    const { queue, setup } = this.#parts;
+    const { queue, setup } = this.#deps;
     this.#notificationCount += changes.length;
     this.#outbox.add(changes.map((each) => this.#toNotification(each)));
     const { dueAtMs } = this.#stateChanges;
@@ -194,7 +194,7 @@ export class Notifier {
   }
 
   #toNotification({ event, commit: ownCommit, details, ...others }: Change): Notification {
-    const { currentStatus, rollouts, setup, source } = this.#parts;
+    const { currentStatus, rollouts, setup, source } = this.#deps;
     const commit = ownCommit ?? currentStatus().revision;
     const { subject = "" } =
       [...rollouts.records, this.#rejectedTip].find((each) => each?.commit === commit) ?? {};
@@ -216,7 +216,7 @@ export class Notifier {
    * it from.
    */
   async #readRejectedTip(): Promise<void> {
-    const { currentStatus, setup } = this.#parts;
+    const { currentStatus, setup } = this.#deps;
     const { tip: commit, problems } = currentStatus();
     if (problems.length === 0 || commit === "" || commit === this.#rejectedTip?.commit) return;
     const { message } = await setup.ports.source.readCommit(commit).catch((error: unknown) => {
@@ -235,7 +235,7 @@ export class Notifier {
   }
 
   async #write(): Promise<void> {
-    const { elector, state } = this.#parts;
+    const { elector, state } = this.#deps;
     const { notified = this.#lastAttemptedText } = this.storedFields;
     if (!elector.isLeader || notified === this.#lastAttemptedText) return;
     this.#lastAttemptedText = notified;

@@ -14,23 +14,23 @@ const PENDING_MAX = 100;
 /** The events that link to the revert pull request if it is open. */
 const FAILURE_EVENTS: ReadonlySet<string> = new Set(["stalled", "blocked", "rollback"]);
 
-interface Parts extends Pick<PublisherContext, "setup" | "currentStatus"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus"> {
   readonly elector: Pick<LeaderElector, "isLeader" | "otherHolder" | "term">;
 }
 
 /** The notifications of a stack that no receiver has accepted yet. They are sent in order. */
 export class Outbox {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #onDelivered: () => void;
   readonly #timer: Timer;
   #unsent: readonly Notification[] = [];
   readonly #deliveries = new Map<Notification, Promise<void>>();
   #isStopped = false;
 
-  constructor(parts: Parts, onDelivered: () => void) {
-    this.#parts = parts;
+  constructor(deps: Deps, onDelivered: () => void) {
+    this.#deps = deps;
     this.#onDelivered = onDelivered;
-    this.#timer = new Timer(parts.setup.ports.clock);
+    this.#timer = new Timer(deps.setup.ports.clock);
   }
 
   get pending(): readonly Notification[] {
@@ -59,8 +59,8 @@ export class Outbox {
   }
 
   async settle(): Promise<void> {
-    const { clock, receivers = [] } = this.#parts.setup.ports;
-    if (this.#parts.elector.isLeader) this.#sendDue(0);
+    const { clock, receivers = [] } = this.#deps.setup.ports;
+    if (this.#deps.elector.isLeader) this.#sendDue(0);
     if (this.#deliveries.size === 0) return;
     for (const each of receivers) each.flushBatch?.();
     const abortController = new AbortController();
@@ -79,7 +79,7 @@ export class Outbox {
   }
 
   #sendDue(linkWaitMs: number): void {
-    const { elector, setup } = this.#parts;
+    const { elector, setup } = this.#deps;
     this.#timer.stop();
     for (const notification of this.#unsent) {
       const link = this.#findPullRequestLink(notification);
@@ -95,7 +95,7 @@ export class Outbox {
   }
 
   async #deliver(notification: Notification, url: string | undefined): Promise<void> {
-    const { currentStatus, elector, setup } = this.#parts;
+    const { currentStatus, elector, setup } = this.#deps;
     const { term } = elector;
     let wasLeftToNextLeader = false;
     function isLeftToNextLeader(): boolean {
@@ -121,8 +121,8 @@ export class Outbox {
     isExpected: boolean;
     url: string | undefined;
   } {
-    const { config, stacks } = this.#parts.setup;
-    const { hotfixes, revertPullRequest, rollback } = this.#parts.currentStatus();
+    const { config, stacks } = this.#deps.setup;
+    const { hotfixes, revertPullRequest, rollback } = this.#deps.currentStatus();
     if (event === "hotfix") {
       const hotfix = hotfixes?.find(({ id }) => id === object);
       const root = stacks.current.get(rootNameOf(config)) ?? config;

@@ -30,7 +30,7 @@ const BACKOFF: Backoff = { firstMs: 60_000 };
 /** If the health is unknown for this long, the healthy period starts again. */
 const UNKNOWN_HEALTH_MS_MAX = 30_000;
 
-interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly otherStacks: Pick<OtherStacks, "readStatus">;
 }
 
@@ -45,7 +45,7 @@ interface Target extends PromoteConfig {
  * this leader counts.
  */
 export class Promoter {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #target: Target | undefined;
   /** The other stacks that must be healthy. */
   #requiredStacks: readonly StackConfig[] = [];
@@ -55,9 +55,9 @@ export class Promoter {
     | undefined;
   #retryAtMs = 0;
 
-  constructor(parts: Parts) {
-    const { config, ports } = parts.setup;
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    const { config, ports } = deps.setup;
+    this.#deps = deps;
     this.#target = ports.promotion && config.promote && { ...config.promote, git: ports.promotion };
   }
 
@@ -83,7 +83,7 @@ export class Promoter {
    */
   onPassEnded(): void {
     if (this.#healthyPeriod === undefined) return;
-    if (findObstacle(this.#parts.currentStatus(), this.#healthyPeriod.commit) !== undefined) {
+    if (findObstacle(this.#deps.currentStatus(), this.#healthyPeriod.commit) !== undefined) {
       this.#healthyPeriod = undefined;
     }
   }
@@ -91,9 +91,9 @@ export class Promoter {
   async run(signal: AbortSignal): Promise<void> {
     const target = this.#target;
     if (target === undefined) return;
-    const { elector, setup } = this.#parts;
+    const { elector, setup } = this.#deps;
     while (!signal.aborted) {
-      const commit = this.#parts.currentStatus().revision;
+      const commit = this.#deps.currentStatus().revision;
       const isPending = commit !== "" && !(isDone(this.#status) && this.#status?.commit === commit);
       const isPromotingStack = this.#updateRequiredStacks();
       if (!elector.isLeader || !isPromotingStack) this.#healthyPeriod = undefined;
@@ -115,7 +115,7 @@ export class Promoter {
    * of them.
    */
   #updateRequiredStacks(): boolean {
-    const { config, stacks } = this.#parts.setup;
+    const { config, stacks } = this.#deps.setup;
     const promotedStacks = stacks.current.findPromotedTogether(config);
     const isPromotingStack = promotedStacks[0]?.name === config.name;
     const required = isPromotingStack
@@ -125,7 +125,7 @@ export class Promoter {
     this.#requiredStacks = required;
     if (!isPromotingStack && this.#status !== undefined) {
       this.#status = undefined;
-      this.#parts.queue.requestPass();
+      this.#deps.queue.requestPass();
     }
     return isPromotingStack;
   }
@@ -135,7 +135,7 @@ export class Promoter {
    * nothing new to report.
    */
   async #promoteIfDue(target: Target, commit: string): Promise<Outcome | undefined> {
-    const { clock } = this.#parts.setup.ports;
+    const { clock } = this.#deps.setup.ports;
     try {
       const { reason, isKnown } = await this.#assessHealth(commit);
       if (reason !== undefined) {
@@ -169,7 +169,7 @@ export class Promoter {
   async #assessHealth(
     commit: string,
   ): Promise<{ readonly reason: string | undefined; readonly isKnown: boolean }> {
-    const { otherStacks, setup } = this.#parts;
+    const { otherStacks, setup } = this.#deps;
     const otherStatuses = await Promise.all(
       this.#requiredStacks.map(async (stack) => {
         const { status } = await otherStacks.readStatus(stack);
@@ -182,7 +182,7 @@ export class Promoter {
     // Report the deepest child's obstacle first, because it is also what holds up its ancestors.
     const statuses = [
       ...otherStatuses.filter(({ status }) => status.parent !== undefined).toReversed(),
-      { status: this.#parts.currentStatus(), expectedCommit: commit },
+      { status: this.#deps.currentStatus(), expectedCommit: commit },
       ...otherStatuses.filter(({ status }) => status.parent === undefined),
     ];
     return {
@@ -195,11 +195,11 @@ export class Promoter {
 
   async #promote(target: Target, commit: string): Promise<Outcome | undefined> {
     const { branch, git, head } = target;
-    const { elector, setup } = this.#parts;
+    const { elector, setup } = this.#deps;
     const mayPush = (): boolean =>
       elector.isLeader &&
       this.#healthyPeriod?.commit === commit &&
-      this.#parts.currentStatus().rollout === "complete";
+      this.#deps.currentStatus().rollout === "complete";
     if (head === undefined) {
       return (await git.fastForward(branch, commit, mayPush)) ? { state: "promoted" } : undefined;
     }
@@ -221,7 +221,7 @@ export class Promoter {
     { head, branch: base, afterMs }: Target & { readonly head: string },
     commit: string,
   ): Promise<string> {
-    const { clusterName: cluster, config } = this.#parts.setup;
+    const { clusterName: cluster, config } = this.#deps.setup;
     const stacks = [config, ...this.#requiredStacks].flatMap(({ name, parent }) =>
       parent === undefined ? [name] : [],
     );
@@ -237,7 +237,7 @@ export class Promoter {
 
   #setStatus(status: PromotionStatus): void {
     if (dequal(status, this.#status)) return;
-    const { queue, setup } = this.#parts;
+    const { queue, setup } = this.#deps;
     this.#status = status;
     if (status.state !== "held") {
       const level = status.state === "failed" ? "warn" : "info";

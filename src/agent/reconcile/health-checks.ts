@@ -27,7 +27,7 @@ const STALLED_POLL_MS = 30_000;
 
 const FINAL_PHASES: ReadonlySet<string> = new Set(["Ready", "Done", "Skipped"]);
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly cache: Pick<ClusterCache, "relatedOf" | "readOwned">;
   readonly dependencies: Pick<StackDependencies, "check">;
@@ -39,14 +39,14 @@ interface Parts {
  * they have passed they are not repeated for that revision, so an idle stack sends no requests.
  */
 export class HealthChecks {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #passedDesiredState: DesiredState | undefined;
   /** When the checks first ran for the manifests with the digest `content`. */
   #deadlineStart: { readonly content: string; readonly atMs: number } | undefined;
   #unmet: readonly HealthCheckStatus[] = [];
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   get unmet(): readonly HealthCheckStatus[] {
@@ -56,12 +56,12 @@ export class HealthChecks {
   get retryAtMs(): number | undefined {
     if (this.#unmet.length === 0) return undefined;
     const isProgressing = this.#unmet.some((each) => each.isProgressing);
-    return this.#parts.setup.ports.clock.now() + (isProgressing ? POLL_MS : STALLED_POLL_MS);
+    return this.#deps.setup.ports.clock.now() + (isProgressing ? POLL_MS : STALLED_POLL_MS);
   }
 
   async update({ plan, snapshot }: PlannedPass, isSinglePass: boolean): Promise<void> {
     const { desired, digest, memos } = snapshot;
-    const { config, ports, rules } = this.#parts.setup;
+    const { config, ports, rules } = this.#deps.setup;
     if (config.gates.healthChecks === undefined || this.#passedDesiredState === desired) return;
     if (!plan.objects.every(({ phase }) => FINAL_PHASES.has(phase))) {
       this.#unmet = [];
@@ -72,7 +72,7 @@ export class HealthChecks {
     const content = memos.call(digestContent, desired.manifests, digest);
     if (this.#deadlineStart?.content !== content) this.#deadlineStart = { content, atMs: nowMs };
     const isPastDeadline = nowMs >= this.#deadlineStart.atMs + rules.progressDeadlineMs;
-    const unmet = (await this.#parts.requests.run({
+    const unmet = (await this.#deps.requests.run({
       keys: [],
       send: async () => this.#runChecks(desired, isSinglePass),
     })) ?? [{ target: "gates.healthChecks", message: "they are being read", isProgressing: true }];
@@ -87,7 +87,7 @@ export class HealthChecks {
     desired: DesiredState,
     isSinglePass: boolean,
   ): Promise<readonly HealthCheckStatus[]> {
-    const { config, ports } = this.#parts.setup;
+    const { config, ports } = this.#deps.setup;
     const lists = new OwnedLists(ports.cluster);
     const results = await Promise.all([
       ...listCheckedObjects(config).map(async (ref) => this.#checkObject(ref, desired, lists)),
@@ -103,7 +103,7 @@ export class HealthChecks {
     desired: DesiredState,
     lists: OwnedLists,
   ): Promise<HealthCheckStatus | undefined> {
-    const { cache, setup } = this.#parts;
+    const { cache, setup } = this.#deps;
     const { ports, rules } = setup;
     const servedKind = await ports.cluster.findKind(configuredRef.id).catch((error: unknown) => {
       if (!(error instanceof ClusterError)) throw error;
@@ -134,7 +134,7 @@ export class HealthChecks {
     desired: DesiredState,
     isSinglePass: boolean,
   ): Promise<HealthCheckStatus | undefined> {
-    const { config, stacks } = this.#parts.setup;
+    const { config, stacks } = this.#deps.setup;
     const target = `stack ${name}`;
     const other = stacks.current.get(name);
     if (other === undefined) {
@@ -149,7 +149,7 @@ export class HealthChecks {
       const message = "it depends on this stack; remove the check or its dependsOn";
       return { target, message, isProgressing: false };
     }
-    const { blocker } = (await this.#parts.dependencies.check(other, desired, isSinglePass)) ?? {};
+    const { blocker } = (await this.#deps.dependencies.check(other, desired, isSinglePass)) ?? {};
     const isProgressing = blocker !== undefined && reasonInfo(blocker.reason).endsBy === "progress";
     return blocker && { target, message: blocker.have, isProgressing };
   }

@@ -10,7 +10,7 @@ import type { Recorder } from "./recorder.ts";
  */
 const QUIET_MS = 5_000;
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly registry: Pick<StackRegistry, "children">;
   readonly state: Pick<InheritingStateStore, "current" | "write">;
@@ -26,22 +26,22 @@ interface Progress {
 
 /** Tracks the request that `lockstep sync` stores for a stack with `apply.manual`, and removes it when done. */
 export class ManualSync {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #quietEndsAtMs: number | undefined;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Whether a sync of this stack was requested for the commit that it is at. */
   get isRunning(): boolean {
-    const { registry, setup, state } = this.#parts;
+    const { registry, setup, state } = this.#deps;
     const commit = state.current?.content.requestedSync;
     return commit !== undefined && registry.children.hasRendered(setup.config, commit);
   }
 
   get retryAtMs(): number | undefined {
-    const nowMs = this.#parts.setup.ports.clock.now();
+    const nowMs = this.#deps.setup.ports.clock.now();
     return (this.#quietEndsAtMs ?? 0) > nowMs ? this.#quietEndsAtMs : undefined;
   }
 
@@ -51,7 +51,7 @@ export class ManualSync {
    * @throws {ClusterError}
    */
   async onPassEnded({ status, isSettled, isLeader }: Progress): Promise<boolean> {
-    const { recorder, registry, setup, state } = this.#parts;
+    const { recorder, registry, setup, state } = this.#deps;
     if (this.isRunning) registry.children.requeueAwaitingSync(setup.config.name);
     if (!this.isRunning || !isSettled() || !isLeader()) {
       this.#quietEndsAtMs = undefined;

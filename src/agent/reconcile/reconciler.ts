@@ -73,7 +73,7 @@ export interface PassOptions {
   readonly isSinglePass?: boolean;
 }
 
-/** Parts that the simulator replaces, to skip parsing and to check each plan. */
+/** Components that the simulation replaces, to skip parsing and to check each plan. */
 interface Overrides {
   readonly checkOut?: typeof checkOut;
   readonly readManifests?: typeof readManifests;
@@ -86,7 +86,7 @@ type PassResult = Omit<PassOutcome, "status" | "startedAtMs" | "durationMs"> & {
 };
 
 /**
- * Reconciles one stack. It wires up the parts, each of which owns its state, and runs the passes.
+ * Reconciles one stack. It wires up the components, each of which owns its state, and runs the passes.
  */
 export class Reconciler {
   readonly setup: StackSetup;
@@ -146,39 +146,39 @@ export class Reconciler {
     const { cache, elector, errors, otherStacks, requests, source, state } = this;
     const currentStatus = (): StackStatus => this.#status.current;
     const base = { setup, registry, queue, requests, errors, elector, currentStatus };
-    const parts = { ...base, cache, otherStacks, source, state };
-    this.#dependencies = new StackDependencies(parts);
-    this.#healthChecks = new HealthChecks({ ...parts, dependencies: this.#dependencies });
-    this.hotfixes = new HotfixTracker(parts);
+    const deps = { ...base, cache, otherStacks, source, state };
+    this.#dependencies = new StackDependencies(deps);
+    this.#healthChecks = new HealthChecks({ ...deps, dependencies: this.#dependencies });
+    this.hotfixes = new HotfixTracker(deps);
     this.planning = new PlannerState(setup, {
-      ...parts,
+      ...deps,
       hotfixes: this.hotfixes,
       family: registry.children.createFamilyMember(setup, this),
       otherAgent: new OtherAgent(setup, queue, registry),
       dependencies: this.#dependencies,
       planner: overrides.planner ?? new Planner(),
     });
-    this.executor = new Executor(setup, parts);
-    this.rollouts = new RolloutRecorder({ ...parts, children: registry.children });
+    this.executor = new Executor(setup, deps);
+    this.rollouts = new RolloutRecorder({ ...deps, children: registry.children });
     const { executor, hotfixes, planning, rollouts } = this;
 
-    this.promoter = new Promoter(parts);
-    this.reports = new ReportPublisher({ ...parts, rollouts });
-    this.pullRequests = new PullRequestPublisher(parts, this.reports);
-    this.commitStatuses = new CommitStatusPublisher(parts);
+    this.promoter = new Promoter(deps);
+    this.reports = new ReportPublisher({ ...deps, rollouts });
+    this.pullRequests = new PullRequestPublisher(deps, this.reports);
+    this.commitStatuses = new CommitStatusPublisher(deps);
     this.failures = new FailureResponder(this, registry);
-    this.notifier = new Notifier({ ...parts, rollouts, failures: this.failures });
+    this.notifier = new Notifier({ ...deps, rollouts, failures: this.failures });
     const { commitStatuses, notifier, promoter, pullRequests, reports } = this;
     const publishers = { commitStatuses, notifier, promoter, pullRequests, reports };
-    this.recorder = new Recorder({ ...parts, ...publishers, executor, planning, rollouts });
-    this.#manualSync = new ManualSync({ ...parts, recorder: this.recorder });
+    this.recorder = new Recorder({ ...deps, ...publishers, executor, planning, rollouts });
+    this.#manualSync = new ManualSync({ ...deps, recorder: this.recorder });
     const trackers = { failures: this.failures, healthChecks: this.#healthChecks, hotfixes };
     this.#status = new StatusTracker(
-      { ...parts, ...publishers, ...trackers, planning, rollouts: this.rollouts },
+      { ...deps, ...publishers, ...trackers, planning, rollouts: this.rollouts },
       registry.children,
       overrides.summarizer,
     );
-    this.#secretCollector = new PassSecretCollector(parts, this.#status);
+    this.#secretCollector = new PassSecretCollector(deps, this.#status);
     this.#registry = registry;
     registry.add(setup.config.name, this);
   }

@@ -34,7 +34,7 @@ const SLOW_KIND_RETRY_MS = 600_000;
 /** The maximum number of fields in a fight that get their own gauge. */
 const CONTESTED_MAX = 20;
 
-interface Parts extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
+interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elector" | "queue"> {
   readonly state: StateStore;
   readonly cache: Pick<ClusterCache, "mayHaveMembers" | "hasMembersWithEarlierName">;
   readonly planning: Pick<PlannerState, "history" | "receipts">;
@@ -53,7 +53,7 @@ interface RecordedPass extends Omit<PassSummary, "status">, Pick<PlannedPass, "p
 
 /** Records a pass in metrics, the publishers, Events and the state ConfigMap. Async methods throw `ClusterError`. */
 export class Recorder {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #timer: Timer;
   readonly #slowKindsUntilMs = new Map<string, number>();
   #writtenAtMs = 0;
@@ -63,20 +63,20 @@ export class Recorder {
   #lastMeasuredStatus: StackStatus | undefined;
   #serializedStatus: { readonly status: StackStatus; readonly text: string } | undefined;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#timer = new Timer(parts.setup.ports.clock);
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#timer = new Timer(deps.setup.ports.clock);
   }
 
   /** Records one pass. @param pass `undefined` if no revision is active. */
   async record(pass: RecordedPass | undefined, isLeader: () => boolean): Promise<void> {
-    const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#parts;
-    const status = this.#parts.currentStatus();
+    const { cache, commitStatuses, pullRequests, reports, requests, setup, state } = this.#deps;
+    const status = this.#deps.currentStatus();
     this.#recordMetrics(pass?.drift ?? []);
     // Report what this pass reverted, even after losing the Lease.
     if (pass !== undefined) reports.publish([...pass.drift, ...pass.stillContested]);
     if (!isLeader()) return;
-    await this.#parts.notifier.publish(pass?.drift);
+    await this.#deps.notifier.publish(pass?.drift);
     commitStatuses.publish();
     if (pass !== undefined) {
       pullRequests.publish(pass);
@@ -94,7 +94,7 @@ export class Recorder {
 
   /** Writes pending changes to the state ConfigMap at once, regardless of the rate limit. */
   async flush(): Promise<void> {
-    const { elector, planning, state } = this.#parts;
+    const { elector, planning, state } = this.#deps;
     if (state.current === undefined) return;
     const storedFights = planning.history.storedFights;
     await state.write((newest) =>
@@ -119,8 +119,8 @@ export class Recorder {
       queue,
       setup,
       state,
-    } = this.#parts;
-    const status = this.#parts.currentStatus();
+    } = this.#deps;
+    const status = this.#deps.currentStatus();
     const { clock } = setup.ports;
     const { content, live } = await state.read();
     const revision = pass?.plan.revision ?? content.revision;
@@ -167,9 +167,9 @@ export class Recorder {
    * state.
    */
   #keepStoredCommit(stored: StoredState, changes: Partial<StoredState>): Partial<StoredState> {
-    const status = this.#parts.currentStatus();
+    const status = this.#deps.currentStatus();
     const { revision } = stored;
-    if (this.#parts.setup.config.parent?.sharesCommit !== true || !status.inSync) return changes;
+    if (this.#deps.setup.config.parent?.sharesCommit !== true || !status.inSync) return changes;
     this.#firstInSyncRevision ??= status.revision;
     if (status.revision !== this.#firstInSyncRevision || status.revision === revision) {
       return changes;
@@ -189,18 +189,18 @@ export class Recorder {
    * `offers` the pull request's proposals, and `queue` the unsent drift reports.
    */
   #deferrableFields(stored: StoredState): Partial<StoredState> {
-    const { pullRequests, reports } = this.#parts;
-    const status = this.#parts.currentStatus();
+    const { pullRequests, reports } = this.#deps;
+    const status = this.#deps.currentStatus();
     if (this.#serializedStatus?.status !== status) {
       this.#serializedStatus = { status, text: renderStatusText(status) };
     }
     return {
       status: this.#serializedStatus.text,
-      receipts: this.#parts.planning.receipts.text,
+      receipts: this.#deps.planning.receipts.text,
       offers: pullRequests.storedText,
       queue: reports.storedText,
-      ...this.#parts.notifier.storedFields,
-      rollouts: this.#parts.rollouts.storedText(stored),
+      ...this.#deps.notifier.storedFields,
+      rollouts: this.#deps.rollouts.storedText(stored),
     };
   }
 
@@ -212,7 +212,7 @@ export class Recorder {
     { plan, index }: RecordedPass,
     recordedScope: ApplySetScope,
   ): Promise<ApplySetScope> {
-    const { executor, setup } = this.#parts;
+    const { executor, setup } = this.#deps;
     const currentScope = unionScopes(
       index.scope,
       scopeOf(
@@ -233,7 +233,7 @@ export class Recorder {
   }
 
   async #mayHaveMembers(kind: string): Promise<boolean> {
-    const { cache, requests, setup } = this.#parts;
+    const { cache, requests, setup } = this.#deps;
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
     const hasMembers = await requests.run({
@@ -245,8 +245,8 @@ export class Recorder {
   }
 
   #recordMetrics(drift: readonly DriftStatus[]): void {
-    const { setup } = this.#parts;
-    const status = this.#parts.currentStatus();
+    const { setup } = this.#deps;
+    const status = this.#deps.currentStatus();
     const { metrics } = setup.ports;
     const stack = setup.config.name;
     for (const each of drift) metrics.driftFound({ stack, class: each.class, action: each.action });

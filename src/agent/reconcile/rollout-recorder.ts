@@ -48,7 +48,7 @@ import type { PlannedPass } from "./planning/planner-state.ts";
 
 type Records = readonly RolloutRecord[];
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly source: SourceTracker;
   readonly state: Pick<StateStore, "allowsWrites" | "current" | "suspension" | "write">;
@@ -61,7 +61,7 @@ interface Parts {
  * write. Its outcome can be observed again after a crash, so it is stored with the next status write.
  */
 export class RolloutRecorder {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #parsed: { readonly text: string; readonly records: Records } = { text: "", records: [] };
   /** A history that is not stored yet. It is valid only while the stored history equals `base`. */
   #unstored: { readonly base: string; readonly text: string } | undefined;
@@ -70,13 +70,13 @@ export class RolloutRecorder {
   readonly #memos = new Memos();
   readonly #childRecordQueue = pLimit(1);
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
+  constructor(deps: Deps) {
+    this.#deps = deps;
   }
 
   /** Newest first, with an outcome that may not be stored yet. */
   get records(): Records {
-    const text = this.storedText(this.#parts.state.current?.content);
+    const text = this.storedText(this.#deps.state.current?.content);
     if (text !== this.#parsed.text) this.#parsed = { text, records: parseRollouts(text) };
     return this.#parsed.records;
   }
@@ -95,10 +95,10 @@ export class RolloutRecorder {
   /** The history to store before the plan's steps, or `undefined` if the stored one needs no change. */
   async prepare({ plan, snapshot }: PlannedPass): Promise<string | undefined> {
     const { records } = this;
-    const children = this.#parts.children.listRollouts(this.#parts.setup.config);
+    const children = this.#deps.children.listRollouts(this.#deps.setup.config);
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
-      snapshot.isRollback === true || declaresChildren(this.#parts.setup.config);
+      snapshot.isRollback === true || declaresChildren(this.#deps.setup.config);
     if (ownChanges.length === 0 && !mayBeginWithoutWrites) return undefined;
     const origin = this.#origin(snapshot);
     const continuesNewestRollout = hasSameContent(records[0], origin);
@@ -124,7 +124,7 @@ export class RolloutRecorder {
    * @throws {ClusterError}
    */
   async recordForChildren(childRollouts: readonly RolloutStart[]): Promise<void> {
-    const { elector, source, state } = this.#parts;
+    const { elector, source, state } = this.#deps;
     await this.#childRecordQueue(async () => {
       const { desired, pins } = source;
       function mayWrite(): boolean {
@@ -161,7 +161,7 @@ export class RolloutRecorder {
    * @param status The stack's own status, without its children.
    */
   async observe(snapshot: Snapshot, execution: Execution, status: StackStatus): Promise<void> {
-    const { children, setup, source, state } = this.#parts;
+    const { children, setup, source, state } = this.#deps;
     if (state.current === undefined || state.suspension !== undefined) return;
     if (status.otherAgent !== undefined || !source.isCurrent(status.revision)) return;
     const { rollouts: base = "" } = state.current.content;
@@ -188,7 +188,7 @@ export class RolloutRecorder {
    */
   #withFirstFailure(progress: Progress, records: Records): Progress {
     if (progress.cause === undefined) return progress;
-    const first = findFirstFailure(records, declaresChildren(this.#parts.setup.config));
+    const first = findFirstFailure(records, declaresChildren(this.#deps.setup.config));
     if (first === undefined) return progress;
     const cause = `the change of ${shortCommit(first)} failed again: ${progress.cause}`;
     return { ...progress, cause };
@@ -204,7 +204,7 @@ export class RolloutRecorder {
     snapshot: Snapshot,
     { isDone, cause }: Progress,
   ): Promise<Records | undefined> {
-    const { children, setup } = this.#parts;
+    const { children, setup } = this.#deps;
     const [newest] = records;
     if (!isDone && (cause === undefined || newest?.outcome !== "in-progress")) return undefined;
     const origin = this.#origin(snapshot);
@@ -220,8 +220,8 @@ export class RolloutRecorder {
 
   /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): Origin {
-    const { digest } = this.#parts.setup.ports;
-    const { active, inputs, pins } = this.#parts.source;
+    const { digest } = this.#deps.setup.ports;
+    const { active, inputs, pins } = this.#deps.source;
     const declarations =
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<Origin, "trigger"> = {
@@ -243,7 +243,7 @@ export class RolloutRecorder {
     origin: Origin,
     childRollouts: readonly RolloutStart[],
   ): Promise<boolean> {
-    const { setup, source } = this.#parts;
+    const { setup, source } = this.#deps;
     const [newest] = this.records;
     if (this.#rollbackNeedsRecord(origin)) return true;
     if (isAt(newest, origin)) return false;
@@ -265,17 +265,17 @@ export class RolloutRecorder {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
     if (newest?.trigger === "rollback" && isAt(newest, origin)) return false;
-    return parseRollback(this.#parts.state.current?.content.rollback)?.to === origin.commit;
+    return parseRollback(this.#deps.state.current?.content.rollback)?.to === origin.commit;
   }
 
   async #beginAfterAncestors(records: Records, origin: Origin): Promise<Records> {
-    const { children, setup } = this.#parts;
+    const { children, setup } = this.#deps;
     await children.recordAncestorRollouts(setup.config, { ...origin, start: this.#now });
     return this.#begin(records, origin);
   }
 
   async #begin(records: Records, origin: Origin): Promise<Records> {
-    const { setup, source } = this.#parts;
+    const { setup, source } = this.#deps;
     // A removed child is at its parent's commit, which its own repository may not have.
     const { message, author } =
       setup.config.parent?.isRemoved === true
@@ -288,15 +288,15 @@ export class RolloutRecorder {
   }
 
   #serialize(records: Records): string {
-    const { setup, state } = this.#parts;
+    const { setup, state } = this.#deps;
     if (setup.config.reports.history !== true) return serializeRollouts(records);
     const reportedRollouts = state.current?.content.reportedRollouts;
     return serializeRollouts(records, countUnreported(records, reportedRollouts));
   }
 
   get #now(): string {
-    return new Date(this.#parts.setup.ports.clock.now()).toISOString();
+    return new Date(this.#deps.setup.ports.clock.now()).toISOString();
   }
 
-  readonly #mask = (text: string): string => this.#parts.source.inputs.secrets.mask(text);
+  readonly #mask = (text: string): string => this.#deps.source.inputs.secrets.mask(text);
 }

@@ -6,7 +6,7 @@ import type { StackRegistry } from "../stacks/registry.ts";
 import type { PlannedPass } from "./planning/planner-state.ts";
 import type { StatusTracker } from "./status-tracker.ts";
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly otherStacks: Pick<OtherStacks, "readSecrets">;
   readonly registry: Pick<StackRegistry, "secrets" | "collectSecrets">;
@@ -17,15 +17,15 @@ interface Parts {
  * from the cluster.
  */
 export class PassSecretCollector {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #status: Pick<StatusTracker, "maskDrift">;
   readonly #unwatchedSecrets: UnwatchedSecrets;
   #hasRestoredDrift = false;
 
-  constructor(parts: Parts, status: Pick<StatusTracker, "maskDrift">) {
-    this.#parts = parts;
+  constructor(deps: Deps, status: Pick<StatusTracker, "maskDrift">) {
+    this.#deps = deps;
     this.#status = status;
-    this.#unwatchedSecrets = new UnwatchedSecrets(parts.setup.ports);
+    this.#unwatchedSecrets = new UnwatchedSecrets(deps.setup.ports);
   }
 
   restore(hasDrift: boolean): void {
@@ -33,7 +33,7 @@ export class PassSecretCollector {
   }
 
   async collect({ plan, steps }: Execution, { snapshot, index }: PlannedPass): Promise<void> {
-    const { otherStacks, registry } = this.#parts;
+    const { otherStacks, registry } = this.#deps;
     const hasRestoredDrift = this.#hasRestoredDrift;
     this.#hasRestoredDrift = false;
     if (hasRestoredDrift || plan.active.some(({ drifts }) => drifts.length > 0)) {

@@ -29,7 +29,7 @@ import type { HealthChecks } from "./health-checks.ts";
 import type { PlannerState } from "./planning/planner-state.ts";
 import type { RolloutRecorder } from "./rollout-recorder.ts";
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly registry: { readonly isConfigRejected: boolean };
   readonly source: SourceTracker;
@@ -50,7 +50,7 @@ interface Parts {
  * readers can skip their work.
  */
 export class StatusTracker {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #children: Pick<ChildStacks, "findRemovalHold" | "summarize">;
   readonly #summarizer: Pick<StatusSummarizer, "summarize">;
   #own: StackStatus;
@@ -64,14 +64,14 @@ export class StatusTracker {
   #lastComparedAt = "";
 
   constructor(
-    parts: Parts,
+    deps: Deps,
     children: Pick<ChildStacks, "findRemovalHold" | "summarize">,
     summarizer: Pick<StatusSummarizer, "summarize"> = new StatusSummarizer(),
   ) {
     this.#summarizer = summarizer;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#children = children;
-    this.#own = emptyStatus(parts.setup.config.name);
+    this.#own = emptyStatus(deps.setup.config.name);
   }
 
   get current(): StackStatus {
@@ -101,7 +101,7 @@ export class StatusTracker {
   }
 
   #updateWithFamily(): StackStatus {
-    const { setup } = this.#parts;
+    const { setup } = this.#deps;
     const own = this.#own;
     const { parent } = setup.config;
     const summary = this.#children.summarize(setup.config);
@@ -123,7 +123,7 @@ export class StatusTracker {
   /** Restores a stored status, so that each condition keeps its start time. */
   restore(status: StackStatus): void {
     const { rollout: _, children: __, parent: ___, removed: ____, ...storedFields } = status;
-    const { setup, state } = this.#parts;
+    const { setup, state } = this.#deps;
     this.#lastComparedAt =
       status.notEnforcing?.lastSeenAt ?? lastWriteOf(state.current?.live, setup.rules.manager);
     // `refusals` is the public name for API errors, and `problems` for validation errors.
@@ -132,7 +132,7 @@ export class StatusTracker {
 
   /** Masks the known secrets in the drift that was restored. */
   maskDrift(): void {
-    const { secrets } = this.#parts.source.inputs;
+    const { secrets } = this.#deps.source.inputs;
     const drift = this.#own.drift.map((each) => secrets.maskEntry(each));
     this.#own = reuseIfEqual(this.#own, { ...this.#own, drift });
   }
@@ -140,7 +140,7 @@ export class StatusTracker {
   /** Records a pass without a complete plan. The objects keep their last known state. */
   markUnknown(details: Partial<StackStatus> = {}): void {
     const { rollout: _, reconciling: __, suspended, ...lastKnown } = this.#own;
-    const { state } = this.#parts;
+    const { state } = this.#deps;
     const keepsSuspension =
       suspended !== undefined && (suspended.manual !== true || state.awaitsSync);
     const lastKnownWithPins = this.#withPins({
@@ -152,7 +152,7 @@ export class StatusTracker {
       this.#own,
       state.current === undefined
         ? next
-        : withHotfixes(withSuspension(next, state.suspension), this.#parts.hotfixes.status),
+        : withHotfixes(withSuspension(next, state.suspension), this.#deps.hotfixes.status),
     );
   }
 
@@ -177,7 +177,7 @@ export class StatusTracker {
       pullRequests: { pullRequestState },
       setup,
       source,
-    } = this.#parts;
+    } = this.#deps;
     const { plan } = execution;
     const nowMs = setup.ports.clock.now();
     this.#lastComparedAt = timeText(nowMs);
@@ -223,7 +223,7 @@ export class StatusTracker {
     const refusals = status.refusals.map((each) =>
       markServiceAccountDenial(each, setup.config.serviceAccount),
     );
-    const promotion = isPreview ? undefined : this.#parts.promoter.status;
+    const promotion = isPreview ? undefined : this.#deps.promoter.status;
     const rollout = assessRollout(status);
     const isFullyObserved =
       staleWarnings.length + cacheErrors.length === 0 &&
@@ -237,7 +237,7 @@ export class StatusTracker {
       ...this.#otherAgent,
       ...(suspendedInGit !== undefined && { suspendedInGit }),
       ...source.pins.status,
-      ...this.#parts.failures.status,
+      ...this.#deps.failures.status,
       ...(promotion && !isOutdatedHold(promotion, { ...status, rollout }) && { promotion }),
       inSync: status.inSync && staleWarnings.length === 0 && this.#isUpToDate(plan.revision),
     });
@@ -247,7 +247,7 @@ export class StatusTracker {
 
   /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
   #isUpToDate(revision: string): boolean {
-    const { planning, source } = this.#parts;
+    const { planning, source } = this.#deps;
     // Before its first fetch, a new leader cannot know whether a closed window is holding a newer commit.
     if (source.tip === "" && source.pins.areWindowsClosed) return false;
     return (
@@ -261,7 +261,7 @@ export class StatusTracker {
 
   /** Adds what else can keep a stack out of sync: unmet health checks, hot-fixes and manual repairs. */
   #withOtherSyncConditions(summarized: StackStatus, snapshot: Snapshot): StackStatus {
-    const { healthChecks, hotfixes, rollouts, source } = this.#parts;
+    const { healthChecks, hotfixes, rollouts, source } = this.#deps;
     const unmet = source.inputs.secrets.maskMessages(healthChecks.unmet);
     const checked = withHealthChecks(withoutNeedlessManualSuspension(summarized), unmet);
     const status = withHotfixes(checked, hotfixes.status);
@@ -273,7 +273,7 @@ export class StatusTracker {
    * chosen.
    */
   #withPins(status: StackStatus): StackStatus {
-    const { pins } = this.#parts.source;
+    const { pins } = this.#deps.source;
     const { rollback: _, window: __, ...otherFields } = status;
     return pins.hasChosen ? { ...otherFields, ...pins.status } : status;
   }
@@ -283,12 +283,12 @@ export class StatusTracker {
    * rewrite the status of thousands of children.
    */
   get #configWarnings(): StackStatus["lints"] {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     return registry.isConfigRejected && setup.config.parent === undefined ? [CONFIG_REJECTED] : [];
   }
 
   get #otherAgent(): Pick<StackStatus, "otherAgent"> {
-    const { status } = this.#parts.planning.otherAgent;
+    const { status } = this.#deps.planning.otherAgent;
     return status === undefined ? {} : { otherAgent: status };
   }
 
@@ -297,7 +297,7 @@ export class StatusTracker {
    * which shows what the sync would do.
    */
   #suspension(isPreview: boolean): StackStatus["suspended"] {
-    const { setup, state } = this.#parts;
+    const { setup, state } = this.#deps;
     const isManual = state.awaitsSync && !isPreview;
     return state.suspension ?? (isManual ? manualSuspension(setup.config) : undefined);
   }
@@ -306,7 +306,7 @@ export class StatusTracker {
     rollout: ReturnType<typeof assessRollout>,
     isFullyObserved: boolean,
   ): Pick<StackStatus, "rollout" | "reconciling" | "chart" | "helmRevision"> {
-    const { source } = this.#parts;
+    const { source } = this.#deps;
     const chart = source.chart.describe(source.inputs.applied.helm.chart);
     const { release } = source.inputs;
     const fields = { ...(chart && { chart }), ...(release && { helmRevision: release.revision }) };

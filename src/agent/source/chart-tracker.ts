@@ -26,7 +26,7 @@ const FIRST_CHECK_WAIT_MS = 2_000;
 
 const BACKOFF: Backoff = { firstMs: 5_000, maxMs: 300_000 };
 
-interface Parts {
+interface Deps {
   readonly errors: Pick<StackErrors, "set" | "clear">;
   readonly queue: Pick<WorkQueue, "requestPass">;
   readonly requests: Pick<SlowRequests, "isEnabled">;
@@ -44,7 +44,7 @@ interface FailedCheck {
  */
 export class ChartTracker {
   readonly #setup: Pick<StackSetup, "config" | "ports" | "renderers">;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   /** The configured chart, if its version is a range. */
   readonly #rangedChart: PublishedChart | undefined;
   /** The result of the last successful check. */
@@ -56,10 +56,10 @@ export class ChartTracker {
   #chosen: { readonly helm: HelmSettings; readonly isChecked: boolean };
   #problems: readonly Problem[] = [];
 
-  constructor(setup: Pick<StackSetup, "config" | "ports" | "renderers">, parts: Parts) {
+  constructor(setup: Pick<StackSetup, "config" | "ports" | "renderers">, deps: Deps) {
     const { helm } = setup.config;
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#rangedChart = hasVersionRange(helm.chart) ? helm.chart : undefined;
     this.#chosen = { helm, isChecked: this.#rangedChart === undefined };
   }
@@ -162,7 +162,7 @@ export class ChartTracker {
     const timer = new Timer(clock);
     await new Promise<void>((resolve, reject) => {
       Promise.resolve(this.#runningCheck).then(resolve, reject);
-      if (this.#parts.requests.isEnabled) timer.set(FIRST_CHECK_WAIT_MS, resolve);
+      if (this.#deps.requests.isEnabled) timer.set(FIRST_CHECK_WAIT_MS, resolve);
     });
     timer.stop();
   }
@@ -184,12 +184,12 @@ export class ChartTracker {
       const retryAtMs = nextAttemptAtMs(BACKOFF, { atMs: ports.clock.now(), count });
       this.#failure = { error, count, retryAtMs };
     }
-    this.#parts.queue.requestPass();
+    this.#deps.queue.requestPass();
   }
 
   /** Puts an expected error into the stack's status, and rethrows an internal one in the pass. */
   #reportError(error: unknown): void {
-    const { errors } = this.#parts;
+    const { errors } = this.#deps;
     this.#problems = error instanceof RenderError && this.isUnresolved ? [error.problem] : [];
     if (error === undefined || this.#problems.length > 0) errors.clear("chart");
     else if (error instanceof SourceError) errors.set("chart", error);

@@ -36,7 +36,7 @@ export type CompareChildren = (
   options: CompareOptions,
 ) => Promise<Difference>;
 
-interface Parts {
+interface Deps {
   readonly inputs: Pick<StackInputs, "find" | "current">;
   readonly renderer: Pick<ReleaseRenderer, "checkOutToCompare">;
   readonly compareChildren: CompareChildren;
@@ -47,13 +47,13 @@ const NO_DIFFERENCE: ReadonlySet<string> = new Set();
 /** Tells whether a change of commit or inputs changes a stack. Methods throw `ClusterError`. */
 export class Comparer {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   /** Created at the first use, because most stacks never compare. */
   #results: LRUCache<string, { difference: Difference; untilMs: number }> | undefined;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   async compare(
@@ -73,7 +73,7 @@ export class Comparer {
     this.#results ??= new LRUCache({ max: RESULTS_MAX });
     const cached = this.#results.get(key);
     if (cached !== undefined && clock.now() < cached.untilMs) return cached.difference;
-    const { inputs } = this.#parts;
+    const { inputs } = this.#deps;
     const difference = await this.#compare(
       [before.commit, await inputs.find(before.inputs)],
       [after.commit, await inputs.find(after.inputs)],
@@ -90,7 +90,7 @@ export class Comparer {
     after: string,
     options: CompareOptions,
   ): Promise<Difference> {
-    const { current } = this.#parts.inputs;
+    const { current } = this.#deps.inputs;
     return this.#compare([before, current], [after, current], options);
   }
 
@@ -113,7 +113,7 @@ export class Comparer {
       const directlyChanged = haveSameContent(before, after)
         ? []
         : [name, ...findChildrenWithChangedDeclaration(before, after)];
-      const changedChildren = await this.#parts.compareChildren(
+      const changedChildren = await this.#deps.compareChildren(
         before.desired.revision,
         after,
         options,
@@ -135,7 +135,7 @@ export class Comparer {
     suffixCommit?: string,
   ): Promise<Checkout | "invalid" | "unknown"> {
     if (inputs === undefined) return "unknown";
-    const result = await this.#parts.renderer.checkOutToCompare(commit, {
+    const result = await this.#deps.renderer.checkOutToCompare(commit, {
       ...inputs,
       suffixCommit,
     });

@@ -47,7 +47,7 @@ export interface PinForChildren {
   readonly origin?: Origin | undefined;
 }
 
-export interface PinParts {
+export interface PinDeps {
   readonly state: Pick<
     InheritingStateStore,
     "ancestorRollouts" | "current" | "read" | "readStatus" | "suspension" | "write"
@@ -91,7 +91,7 @@ const NO_CHOICE: Choice = {};
 export class Pins {
   readonly comparer: Comparer;
   readonly #setup: StackSetup;
-  readonly #parts: PinParts;
+  readonly #deps: PinDeps;
   readonly #loader: Loader;
   #choice = NO_CHOICE;
   #pinForChildren: PinForChildren = {};
@@ -104,13 +104,13 @@ export class Pins {
   readonly #rollbackReview: RollbackReview;
   readonly #digestContent = memoize(digestContent);
 
-  constructor(setup: StackSetup, parts: PinParts, loader: Loader) {
+  constructor(setup: StackSetup, deps: PinDeps, loader: Loader) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
     this.#loader = loader;
-    this.comparer = new Comparer(setup, { ...loader, compareChildren: parts.compareChildren });
+    this.comparer = new Comparer(setup, { ...loader, compareChildren: deps.compareChildren });
     this.#rollbackReview = new RollbackReview(setup, {
-      ...parts,
+      ...deps,
       ...loader,
       comparer: this.comparer,
     });
@@ -233,7 +233,7 @@ export class Pins {
     const window = await this.#decideWindow(newest);
     if (window?.kind !== "held" || window.begunRollout === undefined) {
       this.#loadFailure = undefined;
-      this.#parts.errors.clear("pin");
+      this.#deps.errors.clear("pin");
       return { ...(window && { window }), ...(window?.kind === "held" && { pin: {} }) };
     }
     const commitWithInputs = window.begunRollout;
@@ -250,7 +250,7 @@ export class Pins {
   applyChoice(choice: Choice, active: LoadedRevision | undefined, isTip: boolean): void {
     const { pin, rollback, window } = choice;
     this.#choice = choice;
-    const parentPin = this.#parts.parentPin();
+    const parentPin = this.#deps.parentPin();
     const isAtTip = isTip && pin === undefined;
     const ownRollback = rollback && { rolledBackAt: rollback.since, rollback: statusOf(rollback) };
     const inheritedRollback = isAtTip
@@ -290,7 +290,7 @@ export class Pins {
       async () => (await this.#decideWindow(rendered))?.kind === "held",
     );
     if (next === rollback) return false;
-    const isWritten = await this.#parts.state.write((newest) =>
+    const isWritten = await this.#deps.state.write((newest) =>
       isLeader() && rollbackKey(parseRollback(newest.rollback)) === rollbackKey(rollback)
         ? { rollback: next === undefined ? "" : JSON.stringify(next) }
         : {},
@@ -312,7 +312,7 @@ export class Pins {
   get #requestedRollback(): StoredRollback | undefined {
     if (this.#isPreview) return this.#previewedRollback;
     if (this.#setup.config.parent?.isRemoved === true) return undefined;
-    const content = this.#parts.state.current?.content;
+    const content = this.#deps.state.current?.content;
     const text = content === undefined ? this.#storedRollback.text : (content.rollback ?? "");
     if (text !== this.#storedRollback.text) {
       this.#storedRollback = { text, rollback: parseRollback(text) };
@@ -329,10 +329,10 @@ export class Pins {
     if (config.parent?.isRemoved === true || this.#inheritRollback(commit)) return undefined;
     const contentDigest = (): string =>
       this.#digestContent(revision.desired.manifests, ports.digest);
-    const areAncestorWindowsOverridden = this.#parts.parentPin()?.overrodeWindow === true;
+    const areAncestorWindowsOverridden = this.#deps.parentPin()?.overrodeWindow === true;
     return decideWindow(
       { commit, inputs, message: revision.message, areAncestorWindowsOverridden, contentDigest },
-      { ...this.#parts, ...this.#loader, setup: this.#setup, comparer: this.comparer },
+      { ...this.#deps, ...this.#loader, setup: this.#setup, comparer: this.comparer },
     );
   }
 
@@ -347,11 +347,11 @@ export class Pins {
    * commit that the child has rolled out before.
    */
   #inheritRollback(commit: string | undefined): PinForChildren | undefined {
-    const { rolledBackAt, rollback } = this.#parts.parentPin() ?? {};
+    const { rolledBackAt, rollback } = this.#deps.parentPin() ?? {};
     const { parent } = this.#setup.config;
     if (rolledBackAt === undefined || parent === undefined) return undefined;
     if (!parent.sharesCommit) {
-      const records = parseRollouts(this.#parts.state.current?.content.rollouts);
+      const records = parseRollouts(this.#deps.state.current?.content.rollouts);
       const wasRolledOut = records.some(
         (each) =>
           each.commit === commit && (each.start <= rolledBackAt || each.trigger === "rollback"),
@@ -367,7 +367,7 @@ export class Pins {
    * ended. The stack would otherwise run the old hooks, and prune the data that the rollback kept.
    */
   #findEndedRollback(active: LoadedRevision | undefined): PinForChildren | undefined {
-    const [newest] = parseRollouts(this.#parts.state.current?.content.rollouts);
+    const [newest] = parseRollouts(this.#deps.state.current?.content.rollouts);
     const isAtRolledBackRevision =
       newest?.trigger === "rollback" && newest.commit === active?.commit;
     return isAtRolledBackRevision ? { rolledBackAt: newest.start } : undefined;
@@ -379,7 +379,7 @@ export class Pins {
     active: LoadedRevision | undefined,
     isRollback: boolean,
   ): Promise<LoadedRevision | undefined> {
-    const { errors } = this.#parts;
+    const { errors } = this.#deps;
     const { clock } = this.#setup.ports;
     const key = `${commitWithInputs.commit} ${commitWithInputs.inputs}`;
     const isLoaded =

@@ -15,7 +15,7 @@ import {
 } from "./release/release.ts";
 import { type Baseline, isBaseline, isUntracked, type Revisions } from "./release/revisions.ts";
 
-interface Parts {
+interface Deps {
   readonly inputs: Pick<StackInputs, "readNewest" | "isHistoryAccessible" | "revisions">;
   readonly readState: () => Promise<Pick<StoredState, "revision" | "release">>;
   readonly checkOut: (commit: string, inputs: InputOptions) => Promise<CheckOutResult>;
@@ -35,7 +35,7 @@ export interface Rendered {
  */
 export class ReleaseRenderer {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #revisions: Revisions;
   /** The last known Helm revision, from which the next is numbered. */
   #baseline: Baseline = { kind: "inherited", revision: 0 };
@@ -47,10 +47,10 @@ export class ReleaseRenderer {
    */
   #ineffectiveLookupsId = "";
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
-    this.#parts = parts;
-    this.#revisions = parts.inputs.revisions;
+    this.#deps = deps;
+    this.#revisions = deps.inputs.revisions;
   }
 
   /** Whether the newest render may change without a commit, through an object that it looked up. */
@@ -176,7 +176,7 @@ export class ReleaseRenderer {
     choose: (key: string) => Promise<ReleaseRevision>,
   ): Promise<Rendered> {
     let release: ReleaseRevision | undefined;
-    const result = await this.#parts.checkOut(commit, {
+    const result = await this.#deps.checkOut(commit, {
       ...inputs,
       release: async (chartsKey) => {
         release = await choose(this.#setup.ports.digest(chartsKey));
@@ -235,7 +235,7 @@ export class ReleaseRenderer {
     if (!result.ok || release === undefined || release.lookups !== undefined) return undefined;
     const nextRelease = this.#revisions.open(this.#baseline, release.key, release.revision + 1);
     if (nextRelease.lookups?.responses.length !== 0) return nextRelease;
-    await this.#parts
+    await this.#deps
       .readManifests(commit, { ...inputs, release: async () => nextRelease })
       .catch((error: unknown) => {
         if (!(error instanceof SourceError)) throw error;
@@ -245,12 +245,12 @@ export class ReleaseRenderer {
 
   async #readBaseline(key: string, inputs: InputOptions): Promise<Baseline> {
     const { config } = this.#setup;
-    const { release, options = inputs } = (await this.#parts.inputs.readNewest()) ?? {};
+    const { release, options = inputs } = (await this.#deps.inputs.readNewest()) ?? {};
     if (release) {
       const id = releaseIdOf(config.namespace, inputs.helm);
       return (release.id ?? id) === id ? { kind: "applied", ...release } : this.#readFromHelm();
     }
-    const state = await this.#parts.readState();
+    const state = await this.#deps.readState();
     if (/^[1-9]\d{0,8}$/.test(state.release)) {
       return { kind: "inherited", revision: Number(state.release) };
     }
@@ -260,7 +260,7 @@ export class ReleaseRenderer {
       };
       const { baseline } = this.#untrackedInstall;
       // If revisions cannot be stored, every render remains an install.
-      const cannotStoreRevisions = !this.#parts.inputs.isHistoryAccessible;
+      const cannotStoreRevisions = !this.#deps.inputs.isHistoryAccessible;
       if (baseline) return cannotStoreRevisions ? { kind: "applied", revision: 1, key } : baseline;
     }
     return this.#readFromHelm();
@@ -278,7 +278,7 @@ export class ReleaseRenderer {
   async #readUntrackedInstall(commit: string, inputs: InputOptions): Promise<Baseline | undefined> {
     const { digest } = this.#setup.ports;
     let key: string | undefined;
-    const manifests = await this.#parts
+    const manifests = await this.#deps
       .readManifests(commit, {
         ...inputs,
         release: async (chartsKey) => {

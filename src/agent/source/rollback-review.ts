@@ -34,7 +34,7 @@ type TipRecord = NonNullable<StoredRollback["seen"]> & { readonly baseline: Inpu
  */
 type Verdict = "ends" | "held" | "continues" | "undecided";
 
-interface Parts {
+interface Deps {
   readonly state: Pick<StateStore, "read">;
   readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "storeUnapplied">;
   readonly comparer: Comparer;
@@ -56,13 +56,13 @@ export function originOf({ commit, inputs, inputsId }: Revision, config: StackCo
  */
 export class RollbackReview {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #hasComparisonFailed = false;
   #hasNewInputs = false;
 
-  constructor(setup: Pick<StackSetup, "config" | "ports">, parts: Parts) {
+  constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   get hasComparisonFailed(): boolean {
@@ -90,7 +90,7 @@ export class RollbackReview {
     rendered: Revision | undefined,
     isHeldByWindow: () => Promise<boolean>,
   ): Promise<StoredRollback | undefined> {
-    const { inputs } = this.#parts;
+    const { inputs } = this.#deps;
     if (rendered === undefined && rollback.seen !== undefined) return rollback;
     const current = rendered?.inputs ?? inputs.current;
     const currentBaseline = await this.#readBaseline(current);
@@ -125,7 +125,7 @@ export class RollbackReview {
    * declaration.
    */
   async #readBaseline(current: Revision["inputs"]): Promise<InputsBaseline | undefined> {
-    const { ancestorPins, inputs } = this.#parts;
+    const { ancestorPins, inputs } = this.#deps;
     const { config, ports } = this.#setup;
     const ids = { inputs: await inputs.idOf(current), declared: await inputs.identifyDeclared() };
     const origins = config.parent && ancestorPins()?.map(({ origin }) => origin);
@@ -222,13 +222,13 @@ export class RollbackReview {
   ): Promise<boolean> {
     // Do not end a rollback that has not begun: a closed window would then keep the stack at the bad
     // rollout.
-    const [newest] = parseRollouts((await this.#parts.state.read()).content.rollouts);
+    const [newest] = parseRollouts((await this.#deps.state.read()).content.rollouts);
     if (newest !== undefined && newest.trigger !== "rollback") return false;
     return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
   }
 
   async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<Difference> {
-    return this.#parts.comparer.compare(before, after, { ignoresSuffix: true });
+    return this.#deps.comparer.compare(before, after, { ignoresSuffix: true });
   }
 
   /** Whether a mirror may have yet to receive the commit that was rolled back. */

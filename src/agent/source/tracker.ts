@@ -22,7 +22,7 @@ import { type EarlierManifests, readEarlierManifests } from "./earlier-manifests
 import { findFallbackInputs } from "./fallback.ts";
 import { HistoryCheck } from "./history-check.ts";
 import { type InputOptions, StackInputs } from "./inputs.ts";
-import { type LoadedRevision, type PinParts, Pins } from "./pins.ts";
+import { type LoadedRevision, type PinDeps, Pins } from "./pins.ts";
 import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
@@ -34,7 +34,7 @@ const FIRST_RENDER_MS = 10_000;
 
 /** How a stack's source is connected to its parent and its children. */
 export interface SourceLink
-  extends Pick<PinParts, "parentPin" | "ancestorPins" | "compareChildren"> {
+  extends Pick<PinDeps, "parentPin" | "ancestorPins" | "compareChildren"> {
   readonly findTip: SourcePort["findTip"];
   readonly awaitsParentCommit: () => boolean;
   readonly onTipMoved: () => void;
@@ -42,7 +42,7 @@ export interface SourceLink
   readonly onActivated: () => Promise<void>;
 }
 
-interface Parts extends PinParts, SourceLink {
+interface Deps extends PinDeps, SourceLink {
   readonly requests: Pick<SlowRequests, "run" | "isEnabled">;
   readonly queue: WorkQueue;
   readonly isLeader: () => boolean;
@@ -80,7 +80,7 @@ export class SourceTracker {
   /** Fired when the repository may have a new commit. */
   readonly fetchTrigger = new Trigger();
   readonly #setup: StackSetup;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #cache = openSourceCache();
   readonly #collectPrivateValues = memoize(
     (manifests: DesiredState["manifests"], secrets: SecretValues, { variables }: InputOptions) => {
@@ -106,27 +106,27 @@ export class SourceTracker {
   /** Counts resets, so that a result from before a reset can be dropped. */
   #epoch = 0;
 
-  constructor(setup: StackSetup, parts: Parts) {
+  constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
     this.inputs = new StackInputs(setup, {
-      onChange: () => parts.queue.requestPass(),
-      mayWrite: parts.isLeader,
-      sharedSecrets: parts.secrets,
-      currentState: () => parts.state.current?.content,
+      onChange: () => deps.queue.requestPass(),
+      mayWrite: deps.isLeader,
+      sharedSecrets: deps.secrets,
+      currentState: () => deps.state.current?.content,
     });
-    this.chart = new ChartTracker(setup, parts);
+    this.chart = new ChartTracker(setup, deps);
     this.#renderer = new ReleaseRenderer(setup, {
       inputs: this.inputs,
-      readState: async () => (await parts.state.read()).content,
+      readState: async () => (await deps.state.read()).content,
       // Ignore an invalid declaration here, so that the recorded revision is still enforced. `#loadNewest`
       // rejects the tip instead.
       checkOut: async (commit, inputs) =>
-        parts.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
-      readManifests: async (commit, inputs) => parts.readManifests(commit, this.#optionsOf(inputs)),
+        deps.checkOut(commit, { ...this.#optionsOf(inputs), declarationProblems: undefined }),
+      readManifests: async (commit, inputs) => deps.readManifests(commit, this.#optionsOf(inputs)),
     });
     this.#historyCheck = new HistoryCheck(setup);
-    this.pins = new Pins(setup, parts, {
+    this.pins = new Pins(setup, deps, {
       inputs: this.inputs,
       renderer: this.#renderer,
       load: async (commit, inputs, rendered) => this.#toLoadedRevision(commit, inputs, rendered),
@@ -181,7 +181,7 @@ export class SourceTracker {
 
   /** Whether an ancestor is slow to pass on a commit that may change this stack. */
   get awaitsParentCommit(): boolean {
-    return this.#parts.awaitsParentCommit();
+    return this.#deps.awaitsParentCommit();
   }
 
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
@@ -191,7 +191,7 @@ export class SourceTracker {
     if (this.pins.isPinned) return true;
     return (
       ["", revision, this.#rejectedTip?.commit].includes(this.#tip) ||
-      this.#parts.errors.has("source") ||
+      this.#deps.errors.has("source") ||
       this.chart.isUnresolved
     );
   }
@@ -219,7 +219,7 @@ export class SourceTracker {
     if (this.#setup.policy.checkManifests(this.desired?.manifests ?? []).length > 0) this.reset();
     else if (wasStackRemoved && this.#rejectedTip !== undefined) {
       this.#rejectedTip = { ...this.#rejectedTip, commit: "", retryAtMs: undefined };
-      this.#parts.queue.requestPass();
+      this.#deps.queue.requestPass();
     }
   }
 
@@ -230,11 +230,11 @@ export class SourceTracker {
     const epoch = this.#epoch;
     this.recheckLookups();
     try {
-      const tip = await this.#parts.findTip();
+      const tip = await this.#deps.findTip();
       return epoch === this.#epoch && this.observeTip(tip);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      this.#parts.errors.set("source", error);
+      this.#deps.errors.set("source", error);
       return false;
     }
   }
@@ -247,7 +247,7 @@ export class SourceTracker {
   recheckLookups(): void {
     if (!this.looksUpForeignObjects) return;
     this.#areLookupsDue = true;
-    this.#parts.queue.requestPass();
+    this.#deps.queue.requestPass();
   }
 
   get fetchedAtMs(): number | undefined {
@@ -266,8 +266,8 @@ export class SourceTracker {
     const level = config.parent !== undefined && this.#tip === "" ? "debug" : "info";
     ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.#tip = commit;
-    this.#parts.onTipMoved();
-    this.#parts.queue.requestPass();
+    this.#deps.onTipMoved();
+    this.#deps.queue.requestPass();
     return true;
   }
 
@@ -279,7 +279,7 @@ export class SourceTracker {
     this.#activation = this.#activation
       .catch(() => undefined)
       .then(async () => this.#activate())
-      .then(this.#parts.onActivated);
+      .then(this.#deps.onActivated);
     await this.#activation;
   }
 
@@ -290,7 +290,7 @@ export class SourceTracker {
    * @throws {ClusterError}
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
-    const { errors } = this.#parts;
+    const { errors } = this.#deps;
     // Ignore the tip's checkout until the chart check succeeds: until then, a version range resolves to the
     // version that was rolled back to.
     const isTipReliable =
@@ -349,7 +349,7 @@ export class SourceTracker {
         : await this.#historyCheck.check(recordedRevision, commit, commit === this.#tip);
     if (epoch !== this.#epoch) return false;
     if (error !== undefined) {
-      this.#parts.errors.set("source", error);
+      this.#deps.errors.set("source", error);
       return false;
     }
     const hasFailed = this.#historyCheck.failedCommit !== undefined;
@@ -368,7 +368,7 @@ export class SourceTracker {
     return readEarlierManifests(commit, wantedDigests, {
       setup: this.#setup,
       inputs: this.inputs,
-      readManifests: async (inputs) => this.#parts.readManifests(commit, this.#optionsOf(inputs)),
+      readManifests: async (inputs) => this.#deps.readManifests(commit, this.#optionsOf(inputs)),
     });
   }
 
@@ -383,7 +383,7 @@ export class SourceTracker {
     const epoch = this.#epoch;
     // Read the state first, so that a stored rollback is known before the parent passes a commit on to its
     // children.
-    if (declaresChildren(this.#setup.config)) await this.#parts.state.read();
+    if (declaresChildren(this.#setup.config)) await this.#deps.state.read();
     const hasOutdatedScopes = await this.#isUnknownKindServed();
     if (hasOutdatedScopes && !this.pins.isPinned) await this.#reloadActive();
     await this.#loadNewest();
@@ -458,7 +458,7 @@ export class SourceTracker {
 
   async #tryLoadRecorded(): Promise<void> {
     const epoch = this.#epoch;
-    const { content } = await this.#parts.state.read();
+    const { content } = await this.#deps.state.read();
     const inputs = await findFallbackInputs(this.#setup.config, content, this);
     if (inputs !== undefined && epoch === this.#epoch) {
       await this.#tryLoadApplied(content.revision, inputs);
@@ -467,7 +467,7 @@ export class SourceTracker {
 
   /** Checks out the tip. If that is slow, it continues in the background, for a later call. */
   async #tryLoadTip(commit: string, inputs: InputOptions): Promise<void> {
-    const { requests } = this.#parts;
+    const { requests } = this.#deps;
     const previous = this.#backgroundRender;
     if (previous?.commit === commit && previous.inputs === inputs) {
       if (previous.isSettled || !requests.isEnabled) await this.#finishTipRender(previous);
@@ -529,7 +529,7 @@ export class SourceTracker {
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
       if (isTip) this.#unreadableTip = commit;
-      this.#parts.errors.set("source", error);
+      this.#deps.errors.set("source", error);
     }
   }
 
@@ -582,6 +582,6 @@ export class SourceTracker {
   #clearSourceError(): void {
     this.#historyCheck.clearFailure();
     this.#unreadableTip = undefined;
-    if (this.#parts.errors.clear("source")) this.#parts.queue.requestPass();
+    if (this.#deps.errors.clear("source")) this.#deps.queue.requestPass();
   }
 }

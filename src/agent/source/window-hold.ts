@@ -13,7 +13,7 @@ import type { InheritingStateStore } from "../state/inheriting-store.ts";
 import { type CommitWithInputs, type Comparer, type Difference, isSame } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
-interface Parts {
+interface Deps {
   readonly setup: Pick<StackSetup, "config" | "ports">;
   readonly state: Pick<
     InheritingStateStore,
@@ -43,28 +43,28 @@ export type WindowDecision =
     };
 
 /** Decides whether a revision may become active, given the stack's windows. @throws {ClusterError} */
-export async function decideWindow(candidate: Candidate, parts: Parts): Promise<WindowDecision> {
-  const { config, ports } = parts.setup;
+export async function decideWindow(candidate: Candidate, deps: Deps): Promise<WindowDecision> {
+  const { config, ports } = deps.setup;
   const nowMs = ports.clock.now();
   const modeAllowsWrites = !["observe", "off"].includes(config.mode);
-  if (!modeAllowsWrites || parts.calendar.assess(config, nowMs, "").kind === "open") {
+  if (!modeAllowsWrites || deps.calendar.assess(config, nowMs, "").kind === "open") {
     return { kind: "open" };
   }
-  const records = parseRollouts((await parts.state.read()).content.rollouts);
+  const records = parseRollouts((await deps.state.read()).content.rollouts);
   const [newest] = records;
   // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
   // return to the commit after a rollback.
   const message = records.some(({ commit }) => commit === candidate.commit)
     ? ""
     : candidate.message;
-  const isInAncestorRollout = parts.state.ancestorRollouts.some((each) =>
+  const isInAncestorRollout = deps.state.ancestorRollouts.some((each) =>
     isStillPendingFor(each, newest, config),
   );
-  const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, parts.state);
+  const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isInAncestorRollout && !wasSkipped);
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
-  const verdict = parts.calendar.assess({ ...config, windows }, nowMs, message);
+  const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
     return candidate.areAncestorWindowsOverridden ? { kind: "overridden" } : verdict;
   }
@@ -73,9 +73,9 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
   if (!declaresChildren(config) && newest?.content === candidate.contentDigest()) {
     return { kind: "unchanged" };
   }
-  const begunRollout = await findBegunRollout(newest, parts);
+  const begunRollout = await findBegunRollout(newest, deps);
   const difference = begunRollout
-    ? await parts.comparer.compare(begunRollout, candidate)
+    ? await deps.comparer.compare(begunRollout, candidate)
     : new Set([config.name]);
   if (isSame(difference)) return { kind: "unchanged" };
   const status = {
@@ -92,7 +92,7 @@ export async function decideWindow(candidate: Candidate, parts: Parts): Promise<
 function findIgnoredOverride(
   message: string,
   difference: Difference,
-  { name, parent }: Parts["setup"]["config"],
+  { name, parent }: Deps["setup"]["config"],
 ): Pick<WindowHoldStatus, "ignoredOverride"> {
   const changedStacks = typeof difference === "string" ? [] : difference;
   const namedStack = [name, ...(parent?.lineage ?? []), ...changedStacks].find(
@@ -106,7 +106,7 @@ function findIgnoredOverride(
  * @param message The commit message, whose trailer may override the windows.
  */
 export function findClosedWindow(
-  { config, ports }: Parts["setup"],
+  { config, ports }: Deps["setup"],
   calendar: WindowCalendar,
   message = "",
 ): Pick<StackStatus, "closedWindow"> {
@@ -142,7 +142,7 @@ function statusOf(
  */
 async function wasSkippedByAncestorRollout(
   isInAncestorRollout: boolean,
-  state: Parts["state"],
+  state: Deps["state"],
 ): Promise<boolean> {
   if (!isInAncestorRollout) return false;
   const { suspended, window } = (await state.readStatus()) ?? {};
@@ -154,7 +154,7 @@ async function wasSkippedByAncestorRollout(
 function isStillPendingFor(
   { outcome, start, held = [] }: RolloutRecord,
   newestOwnRollout: RolloutRecord | undefined,
-  { name, parent }: Parts["setup"]["config"],
+  { name, parent }: Deps["setup"]["config"],
 ): boolean {
   const names = [name, ...(parent?.lineage ?? [])];
   const isHeld =
@@ -168,7 +168,7 @@ function isStillPendingFor(
  */
 async function findBegunRollout(
   newest: RolloutRecord | undefined,
-  { state, inputs, comparer }: Parts,
+  { state, inputs, comparer }: Deps,
 ): Promise<CommitWithInputs | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {

@@ -28,7 +28,7 @@ const NEW_KIND_WAIT_MS = 15_000;
 /** How long after its own start a stack waits for a parent that may declare its AppProject. */
 const PROJECT_WAIT_MS = 120_000;
 
-interface Parts {
+interface Deps {
   readonly setup: StackSetup;
   readonly requests: SlowRequests;
   readonly otherStacks: Pick<OtherStacks, "readStatus" | "plan" | "findTip" | "progressKey">;
@@ -46,7 +46,7 @@ interface CheckResult {
 
 /** Decides whether the stacks of `dependsOn` have rolled out. */
 export class StackDependencies {
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #dependencies: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
   #isReading = false;
@@ -57,13 +57,10 @@ export class StackDependencies {
   readonly #startedAtMs: number;
   readonly #rollbackOrder: RollbackOrder;
 
-  constructor(parts: Parts) {
-    this.#parts = parts;
-    this.#rollbackOrder = new RollbackOrder(
-      parts.setup,
-      (name) => parts.registry.get(name)?.status,
-    );
-    this.#startedAtMs = parts.setup.ports.clock.now();
+  constructor(deps: Deps) {
+    this.#deps = deps;
+    this.#rollbackOrder = new RollbackOrder(deps.setup, (name) => deps.registry.get(name)?.status);
+    this.#startedAtMs = deps.setup.ports.clock.now();
   }
 
   get awaitedStacks(): readonly string[] {
@@ -80,11 +77,11 @@ export class StackDependencies {
     const atMs = (this.#lastUnblocked?.atMs ?? -Infinity) + NEW_KIND_WAIT_MS;
     const isKindMissing =
       this.#passAtMs < atMs &&
-      withoutReady(this.#parts.currentStatus().objects).some(({ blockers }) =>
+      withoutReady(this.#deps.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
     return isKindMissing || this.#waits.length > 0
-      ? this.#parts.setup.ports.clock.now() + RESULT_TTL_MS
+      ? this.#deps.setup.ports.clock.now() + RESULT_TTL_MS
       : undefined;
   }
 
@@ -93,11 +90,11 @@ export class StackDependencies {
    * called.
    */
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
-    const { config, stacks } = this.#parts.setup;
+    const { config, stacks } = this.#deps.setup;
     // A rollback must not wait for a dependency that has failed, or that is rolled back too.
     if (isRollback) {
-      const rollback = this.#parts.registry.get(config.name)?.source.pins.rollback;
-      this.#waits = this.#rollbackOrder.check(rollback, this.#parts.currentStatus());
+      const rollback = this.#deps.registry.get(config.name)?.source.pins.rollback;
+      this.#waits = this.#rollbackOrder.check(rollback, this.#deps.currentStatus());
       return this.#waits;
     }
     // Include indirect dependencies: a direct one that a commit does not change counts as rolled
@@ -111,19 +108,19 @@ export class StackDependencies {
       this.#waits = knownWaits;
       return knownWaits;
     }
-    this.#passAtMs = this.#parts.setup.ports.clock.now();
+    this.#passAtMs = this.#deps.setup.ports.clock.now();
     const result = this.#result;
     const isResultCurrent =
       result?.revision === revision &&
       haveSameItems(result.stacks, this.#dependencies) &&
       this.#passAtMs < result.untilMs &&
-      result.progressKey === this.#parts.otherStacks.progressKey(this.#dependencies);
+      result.progressKey === this.#deps.otherStacks.progressKey(this.#dependencies);
     this.#waits = isResultCurrent ? result.waits : [];
     return isResultCurrent ? result.waits : "unread";
   }
 
   #findProjectWaits(): readonly StackWait[] {
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     if (setup.ports.clock.now() >= this.#startedAtMs + PROJECT_WAIT_MS) return [];
     const name = registry.children.findParentThatMayDeclareDefaultProject(setup.config);
     const detail = "it is starting, and may declare the AppProject default";
@@ -139,7 +136,7 @@ export class StackDependencies {
   async read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const waits = this.#isReading
       ? undefined
-      : await this.#parts.requests.run({
+      : await this.#deps.requests.run({
           keys: [],
           send: async () => this.#read(desired, isSinglePass),
         });
@@ -154,7 +151,7 @@ export class StackDependencies {
   async #read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const { revision } = desired;
     const stacks = this.#dependencies;
-    const progressKey = this.#parts.otherStacks.progressKey(stacks);
+    const progressKey = this.#deps.otherStacks.progressKey(stacks);
     this.#isReading = true;
     const results = await Promise.all(
       stacks.map(async (each) => this.check(each, desired, isSinglePass)),
@@ -162,7 +159,7 @@ export class StackDependencies {
       this.#isReading = false;
     });
     const waits = results.filter((each) => each !== undefined);
-    const atMs = this.#parts.setup.ports.clock.now();
+    const atMs = this.#deps.setup.ports.clock.now();
     if (waits.length > 0) this.#lastUnblocked = undefined;
     else if (this.#lastUnblocked?.revision !== revision) this.#lastUnblocked = { revision, atMs };
     this.#result = { revision, stacks, waits, progressKey, untilMs: atMs + RESULT_TTL_MS };
@@ -175,7 +172,7 @@ export class StackDependencies {
     desired: DesiredState,
     isSinglePass: boolean,
   ): Promise<StackWait | undefined> {
-    const { otherStacks, setup } = this.#parts;
+    const { otherStacks, setup } = this.#deps;
     try {
       const dependencyState = isSinglePass
         ? { status: await otherStacks.plan(stack), hasAgent: true }
@@ -191,7 +188,7 @@ export class StackDependencies {
       };
       const wait = checkDependency(dependency, desired.graph);
       if (wait === undefined || !isEarlierWave(stack, setup.config)) return wait;
-      return limitWaveWait(wait, dependency, this.#parts.currentStatus());
+      return limitWaveWait(wait, dependency, this.#deps.currentStatus());
     } catch (error) {
       if (!(error instanceof AgentError)) throw error;
       return waitForStack(
@@ -209,7 +206,7 @@ export class StackDependencies {
   #withoutLaterChange(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
     const { window, ...statusWithoutWindow } = status;
     if (window === undefined) return { status, tip };
-    const { registry, setup } = this.#parts;
+    const { registry, setup } = this.#deps;
     const isChangeAfterRollout =
       registry.get(setup.config.name)?.source.pins.areWindowsClosed === true ||
       descendsFrom(setup.config, window.inheritedFrom ?? status.name);

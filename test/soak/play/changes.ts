@@ -102,7 +102,7 @@ function moveVersion(step: number): Commit["edit"] {
   return ({ minorVersion }) => ({ minorVersion: minorVersion + step });
 }
 
-interface Parts {
+interface Deps {
   readonly cluster: Cluster;
   readonly forge: Forge;
   readonly recorder: Recorder;
@@ -112,7 +112,7 @@ interface Parts {
 export class Changes {
   readonly random: Random;
   apps: readonly App[];
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   #previous: { readonly subject: string; readonly apps: readonly App[] } = {
     subject: "",
     apps: [],
@@ -121,13 +121,13 @@ export class Changes {
   #recent: readonly string[] = [];
   #editCount = 0;
 
-  constructor(random: Random, childCount: number, parts: Parts) {
+  constructor(random: Random, childCount: number, deps: Deps) {
     this.random = random;
-    this.#parts = parts;
-    execFileSync(programPath("age-keygen"), ["-o", parts.recorder.pathOf("ageKey")], {
+    this.#deps = deps;
+    execFileSync(programPath("age-keygen"), ["-o", deps.recorder.pathOf("ageKey")], {
       stdio: "ignore",
     });
-    parts.recorder.plantSecret("age key", this.#findInKey(/(?<=AGE-SECRET-KEY-)\w+/));
+    deps.recorder.plantSecret("age key", this.#findInKey(/(?<=AGE-SECRET-KEY-)\w+/));
     this.apps = Array.from({ length: childCount + SPARE_COUNT }, (_, index) => {
       const app = firstApp(index + 1);
       return app.hasSops ? { ...app, credentials: this.encryptNewPassword(app) } : app;
@@ -155,7 +155,7 @@ export class Changes {
   }
 
   async play(change: Change): Promise<void> {
-    const { cluster, recorder } = this.#parts;
+    const { cluster, recorder } = this.#deps;
     if (change === "revert") {
       await this.#push(`Revert "${this.#previous.subject}"`, this.#previous.apps);
     } else if (change === "manual edit") {
@@ -179,7 +179,7 @@ export class Changes {
       apiVersion: "v1",
       kind: "Secret",
       metadata: { name: "credentials", namespace },
-      stringData: { password: this.#parts.recorder.plantSecret(`${namespace}/credentials`) },
+      stringData: { password: this.#deps.recorder.plantSecret(`${namespace}/credentials`) },
     });
     const flags = ["--age", this.#findInKey(/age1\w+/), "--encrypted-regex", "^stringData$"];
     const args = ["encrypt", ...flags, "--filename-override", "credentials.yaml"];
@@ -187,7 +187,7 @@ export class Changes {
   }
 
   #findInKey(pattern: RegExp): string {
-    return pattern.exec(readFileSync(this.#parts.recorder.pathOf("ageKey"), "utf8"))?.[0] ?? "";
+    return pattern.exec(readFileSync(this.#deps.recorder.pathOf("ageKey"), "utf8"))?.[0] ?? "";
   }
 
   /** Often picks a child of the latest commit, so that changes meet rollouts in progress. */
@@ -200,7 +200,7 @@ export class Changes {
   }
 
   async #push(subject: string, apps: readonly App[]): Promise<void> {
-    const { forge } = this.#parts;
+    const { forge } = this.#deps;
     await forge.push(subject, filesOf(apps, forge.gitUrl));
     this.#previous = { subject, apps: this.apps };
     this.apps = apps;
@@ -216,7 +216,7 @@ export class Changes {
     this.#editCount += 1;
     const address = { apiVersion, kind, namespace, name };
     try {
-      await this.#parts.cluster.send(async (admin) => {
+      await this.#deps.cluster.send(async (admin) => {
         await (merge === undefined ? admin.delete(address) : admin.patch(address, { merge }));
       });
     } catch (error) {

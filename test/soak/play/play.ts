@@ -61,23 +61,23 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
     startControlPlane({ hasControllers: true, auditPolicy }),
     startGitea(),
   ]);
-  const parts = { recorder, cluster: new Cluster(plane), forge: new Forge(gitea, recorder) };
+  const deps = { recorder, cluster: new Cluster(plane), forge: new Forge(gitea, recorder) };
   try {
     await link(plane.address.auditLog, recorder.pathOf("audit"));
     print("The control plane and Gitea are running.");
-    return await playOn(await setUp(options, parts), { ...options, print });
+    return await playOn(await setUp(options, deps), { ...options, print });
   } finally {
-    parts.forge.close();
-    await Promise.all([parts.cluster.close(), gitea.stop()]);
+    deps.forge.close();
+    await Promise.all([deps.cluster.close(), gitea.stop()]);
     clearInterval(keepAlive);
   }
 }
 
 async function setUp(
   { seed, program, childCount }: PlayOptions,
-  parts: Pick<Stage, "cluster" | "forge" | "recorder">,
+  deps: Pick<Stage, "cluster" | "forge" | "recorder">,
 ): Promise<Stage> {
-  const { cluster, forge, recorder } = parts;
+  const { cluster, forge, recorder } = deps;
   const folder = await mkdtemp(join(tmpdir(), "lockstep-replicas-"));
   const started: Replica[] = [];
   process.once("exit", () => {
@@ -85,9 +85,9 @@ async function setUp(
     rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
   });
   await forge.open();
-  const changes = new Changes(seededRandom(seed), childCount, parts);
+  const changes = new Changes(seededRandom(seed), childCount, deps);
   await changes.pushAll();
-  const installation = await install({ folder, program }, parts);
+  const installation = await install({ folder, program }, deps);
   for (const app of changes.apps) {
     await cluster.apply(externalSecretOf(app, recorder));
     if (app.hasClaim) await cluster.apply(volumeOf(app));
@@ -98,7 +98,7 @@ async function setUp(
     new Replica("b", installation, cluster, recorder),
   ] as const;
   started.push(...replicas);
-  return { ...parts, changes, replicas };
+  return { ...deps, changes, replicas };
 }
 
 async function playOn(stage: Stage, options: PlayOptions): Promise<readonly string[]> {

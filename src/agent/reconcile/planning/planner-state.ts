@@ -34,7 +34,7 @@ import { ExternalTargets } from "./external-targets.ts";
 import { GeneratedValues } from "./generated-values.ts";
 import type { HistoryStore } from "./history-store.ts";
 import { PodUsers } from "./pod-users.ts";
-import { ofType, type QueryParts, QueryRunner } from "./query-runner.ts";
+import { ofType, type QueryDeps, QueryRunner } from "./query-runner.ts";
 import { SnapshotBuilder } from "./snapshot-builder.ts";
 
 /**
@@ -55,7 +55,7 @@ const OBJECTS_PER_YIELD = 200;
  */
 const NO_CONTENT = {};
 
-interface Parts extends QueryParts {
+interface Deps extends QueryDeps {
   readonly source: SourceTracker;
   readonly state: StateStore;
   readonly otherStacks: Pick<
@@ -94,7 +94,7 @@ export class PlannerState {
   /** Stored digests of earlier checks, so that a restart needs no dry run of unchanged objects. */
   readonly receipts: Receipts;
   readonly #setup: StackSetup;
-  readonly #parts: Parts;
+  readonly #deps: Deps;
   readonly #queries: QueryRunner;
   readonly #builder = new SnapshotBuilder();
   readonly #generatedValues: GeneratedValues;
@@ -121,21 +121,21 @@ export class PlannerState {
   #lastStackSet: StackSet | undefined;
   #lastConfirmedCommit = "";
 
-  constructor(setup: StackSetup, parts: Parts) {
+  constructor(setup: StackSetup, deps: Deps) {
     this.#setup = setup;
-    this.#parts = parts;
-    this.#queries = new QueryRunner(setup, parts);
+    this.#deps = deps;
+    this.#queries = new QueryRunner(setup, deps);
     this.#generatedValues = new GeneratedValues(setup.cryptography);
     this.receipts = new Receipts(setup.ports.digest, [setup.version, setup.rules]);
     this.external = new ExternalTargets(setup);
   }
 
   get family(): FamilyMember {
-    return this.#parts.family;
+    return this.#deps.family;
   }
 
   get otherAgent(): OtherAgent {
-    return this.#parts.otherAgent;
+    return this.#deps.otherAgent;
   }
 
   get history(): HistoryStore {
@@ -159,7 +159,7 @@ export class PlannerState {
 
   /** @throws {ClusterError} */
   async plan(active: ActiveRevision, options: PlanOptions): Promise<PlannedPass> {
-    const { cache, otherStacks } = this.#parts;
+    const { cache, otherStacks } = this.#deps;
     const { index, ...initialSnapshot } = await this.#observe(active, options);
     let snapshot: Snapshot = initialSnapshot;
     let plan = await this.#planOnce(snapshot);
@@ -176,7 +176,7 @@ export class PlannerState {
         if (plan.queries.some(({ type }) => type === "stacks")) {
           snapshot = {
             ...snapshot,
-            stackWaits: await this.#parts.dependencies.read(active.desired, options.isSinglePass),
+            stackWaits: await this.#deps.dependencies.read(active.desired, options.isSinglePass),
           };
         }
         const isPreview = options.isSinglePass && !options.mayWrite;
@@ -195,7 +195,7 @@ export class PlannerState {
     } finally {
       this.#isQuerying = false;
     }
-    if (plan.queries.length === 0) this.#parts.family.onPlanned(plan, snapshot);
+    if (plan.queries.length === 0) this.#deps.family.onPlanned(plan, snapshot);
     return { plan, snapshot, index };
   }
 
@@ -237,13 +237,13 @@ export class PlannerState {
     // Requeue for a new watch: the object may change before the watch starts, and no event would
     // report that.
     if (this.#watchedByName().some(({ id }) => !watchedKeys.has(objectKey(id)))) {
-      this.#parts.queue.requestPass();
+      this.#deps.queue.requestPass();
     }
   }
 
   #watchedByName(): readonly ObjectRef[] {
     const implicitNamespaces = this.#findImplicitNamespaces(
-      this.#parts.source.desired?.manifests ?? [],
+      this.#deps.source.desired?.manifests ?? [],
     );
     return [...implicitNamespaces, ...this.#unmanagedRefs.values(), ...this.#blockerRefs];
   }
@@ -252,9 +252,9 @@ export class PlannerState {
     active: ActiveRevision,
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
-    const { cache, family, otherStacks, requests, state } = this.#parts;
+    const { cache, family, otherStacks, requests, state } = this.#deps;
     const { ports, stacks } = this.#setup;
-    const { isRollback } = this.#parts.source.pins;
+    const { isRollback } = this.#deps.source.pins;
     const rules = await this.otherAgent.beginPass();
     const { desired, unknownKinds } = active;
     const observed = await cache.observe(desired, {
@@ -302,10 +302,10 @@ export class PlannerState {
       podUsers: this.#podUsers.read(cache.watches, changedKeys.size > 0, nowMs),
       isSinglePass: options.isSinglePass,
       isSuspended: state.suspension !== undefined,
-      hotfixes: this.#parts.hotfixes.beginPlan(liveOrphans),
+      hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans),
       isRollback,
       otherStacks: otherStacks.describe(cache.orphans),
-      stackWaits: this.#parts.dependencies.beginPass(desired, isRollback),
+      stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
       family: family.describePrunes(cache.orphans.size > 0),
       confirmedPrune:
         (!isRollback && confirmsPrune(active.message, rules.name)) ||
@@ -317,7 +317,7 @@ export class PlannerState {
         retry: live && annotationOf(live, RETRY_KEY),
       },
       hasReceipt: this.receipts.createCheck(
-        this.#parts.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),
+        this.#deps.source.inputs.receiptSecret ?? observed.sources?.keys?.digest(NO_CONTENT),
       ),
       external: this.external.read(),
     };
@@ -330,12 +330,12 @@ export class PlannerState {
   async #fetchIfNewConfirmation(commit: string): Promise<string> {
     const isNew = !["", this.#lastRevision, this.#lastConfirmedCommit].includes(commit);
     this.#lastConfirmedCommit = commit;
-    if (isNew) await this.#parts.source.fetch();
+    if (isNew) await this.#deps.source.fetch();
     return commit;
   }
 
   #addResults(queryResults: readonly QueryResult[], slowKeys: readonly ObjectKey[]): void {
-    const { cache } = this.#parts;
+    const { cache } = this.#deps;
     const nowMs = this.#setup.ports.clock.now();
     for (const result of queryResults) {
       this.#builder.add(result, nowMs);
@@ -358,12 +358,12 @@ export class PlannerState {
     const changed = this.#builder.takeChangedKeys();
     const input = withLookupValues(
       await this.#generatedValues.withLiveValues(snapshot, changed),
-      this.#parts.source.inputs.release?.lookups?.responses ?? [],
+      this.#deps.source.inputs.release?.lookups?.responses ?? [],
     );
     for (const key of changed) this.#changedKeys.add(key);
     const isFull = this.#needsFullPlan;
     this.#needsFullPlan = false;
-    const steps = this.#parts.planner.planInSteps(input, isFull ? "all" : changed);
+    const steps = this.#deps.planner.planInSteps(input, isFull ? "all" : changed);
     for (let count = 1; ; count += 1) {
       const step = steps.next();
       if (step.done === true) return step.value;

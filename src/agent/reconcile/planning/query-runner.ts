@@ -29,7 +29,7 @@ const EXTENDED_WAIT_TTL_MS = 120_000;
  */
 const GIT_WAIT_MS = 10_000;
 
-export interface QueryParts {
+export interface QueryDeps {
   readonly source: Pick<SourceTracker, "desired" | "fetch" | "readEarlierManifests">;
   readonly state: Pick<StateStore, "applySetIds" | "current">;
   readonly otherStacks: Pick<OtherStacks, "refresh">;
@@ -40,16 +40,16 @@ export interface QueryParts {
 /** Runs the planner's queries against the cluster, Git and the other stacks. */
 export class QueryRunner {
   readonly #setup: StackSetup;
-  readonly #parts: QueryParts;
+  readonly #deps: QueryDeps;
   readonly #lateResults: QueryResult[] = [];
   readonly #extendedWaits = new Map<
     ObjectKey,
     { readonly waitMs: number; readonly untilMs: number }
   >();
 
-  constructor(setup: StackSetup, parts: QueryParts) {
+  constructor(setup: StackSetup, deps: QueryDeps) {
     this.#setup = setup;
-    this.#parts = parts;
+    this.#deps = deps;
   }
 
   /** Returns the results that arrived after their pass had continued without them. */
@@ -67,7 +67,7 @@ export class QueryRunner {
     readonly slowKeys: readonly ObjectKey[];
   }> {
     const reads = ofType(queries, "object");
-    const isBatch = !this.#parts.requests.isEnabled || reads.length > SINGLE_READS_MAX;
+    const isBatch = !this.#deps.requests.isEnabled || reads.length > SINGLE_READS_MAX;
     const singleQueries = [
       ...(isBatch ? [] : reads),
       ...ofType(queries, "listed-object"),
@@ -83,7 +83,7 @@ export class QueryRunner {
       ),
     ];
     const slowKeys: ObjectKey[] = [];
-    const keysWithSlowRequest = new Set(this.#parts.requests.heldKeys);
+    const keysWithSlowRequest = new Set(this.#deps.requests.heldKeys);
     const manifestQueries = ofType(queries, "manifest-at");
     const unreachableResults = manifestQueries
       .filter(({ ref }) => keysWithSlowRequest.has(objectKey(ref.id)))
@@ -116,13 +116,13 @@ export class QueryRunner {
   async #queryCluster(query: ClusterQuery, lists: OwnedLists): Promise<QueryResult | undefined> {
     const { ports, rules } = this.#setup;
     const key = objectKey(query.ref.id);
-    return this.#parts.requests.run({
+    return this.#deps.requests.run({
       keys: [key],
       waitMs: this.#extendedWaits.get(key)?.waitMs,
       send: async () =>
         queryCluster(query, ports, {
           paths: rules.versionPaths,
-          cache: this.#parts.cache,
+          cache: this.#deps.cache,
           lists,
           managers: [rules.manager, ...rules.renamedFrom],
         }),
@@ -161,7 +161,7 @@ export class QueryRunner {
   async #readEarlierManifests(
     queries: readonly QueryOf<"manifest-at">[],
   ): Promise<readonly QueryResult[]> {
-    const { source } = this.#parts;
+    const { source } = this.#deps;
     // Fetch first: another process may have applied a newer commit. If the tip has moved, this pass
     // writes nothing.
     await source.fetch();
@@ -190,7 +190,7 @@ export class QueryRunner {
     queries: readonly QueryOf<"other-stacks">[],
     slowKeys: ObjectKey[],
   ): Promise<readonly QueryResult[]> {
-    const { otherStacks, source } = this.#parts;
+    const { otherStacks, source } = this.#deps;
     const revision = source.desired?.revision;
     return this.#runBatch(queries, slowKeys, {
       waitMs: GIT_WAIT_MS,
@@ -211,7 +211,7 @@ export class QueryRunner {
       send: async () => {
         const dependentsByTarget = await searchDependents(
           this.#setup,
-          this.#parts.state,
+          this.#deps.state,
           queries.map(({ ref }) => ref.id),
         );
         return [...dependentsByTarget].map(([object, value]) => ({
@@ -243,7 +243,7 @@ export class QueryRunner {
     const keys = queries.map(({ ref }) => objectKey(ref.id));
     const [first] = keys;
     if (first === undefined) return [];
-    const results = await this.#parts.requests.run({
+    const results = await this.#deps.requests.run({
       keys,
       waitMs: request.waitMs ?? this.#extendedWaits.get(first)?.waitMs,
       send: request.send,
