@@ -127,7 +127,7 @@ export class BenchCluster {
         name: `app-${file}`,
       },
       { merge: { status: { observedGeneration: 1, conditions } } },
-      { as: "kube-controller-manager", subresource: "status" },
+      { fieldManager: "kube-controller-manager", subresource: "status" },
     );
   }
 

@@ -205,7 +205,8 @@ async function measureReverts(activeRun: ActiveRun): Promise<Figure> {
     const patch = { merge: { data: { mode: "edited" } } };
     return {
       awaitedEvent: `${name} initial`,
-      trigger: async () => activeRun.cluster.admin.patch(target, patch, { as: "kubectl-edit" }),
+      trigger: async () =>
+        activeRun.cluster.admin.patch(target, patch, { fieldManager: "kubectl-edit" }),
     };
   });
 }

@@ -5,25 +5,25 @@ import { container, identityOf, widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 // In RICH_SPEC, `keyed`, `set`, `atomic` and `plain` are lists of type map, set, atomic and unset.
 // `whole` is an atomic map, `open` has no schema, and `nothing` is nullable.
 compareScenarios("fields of custom resources", [
   scenario("unknown fields are pruned", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
-    await actor.create(widget({ a: "1", b: { c: 1 } }), { as: "alice" });
+    await actor.create(widget({ a: "1", b: { c: 1 } }), { fieldManager: "alice" });
     await actor.create(widget({ a: "1", b: 2 }, { metadata: { name: "y" } }), {
       fieldValidation: "Strict",
     });
-    await actor.apply(widget({ a: "1", b: 2 }), { as: "bob" });
+    await actor.apply(widget({ a: "1", b: 2 }), { fieldManager: "bob" });
     await actor.patch(widget({}), { merge: { spec: { b: 2 }, other: 1 } });
   }),
   scenario("defaults of a schema", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.create(widget({ nested: {} }), { as: "alice" });
-    await actor.apply(widget({ size: 4 }, { metadata: { name: "y" } }), { as: "alice" });
-    await actor.apply(widget({}, { metadata: { name: "y" } }), { as: "alice" });
+    await actor.create(widget({ nested: {} }), { fieldManager: "alice" });
+    await actor.apply(widget({ size: 4 }, { metadata: { name: "y" } }), { fieldManager: "alice" });
+    await actor.apply(widget({}, { metadata: { name: "y" } }), { fieldManager: "alice" });
     await actor.create(
       widget({ size: null, nothing: null, mode: null }, { metadata: { name: "z" } }),
     );
@@ -73,7 +73,7 @@ compareScenarios("fields of custom resources", [
   }),
   scenario("keyed lists are owned by item", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ keyed: [{ name: "a", value: "1" }] }), { as: "alice" });
+    await actor.apply(widget({ keyed: [{ name: "a", value: "1" }] }), { fieldManager: "alice" });
     await actor.apply(
       widget({
         keyed: [
@@ -81,39 +81,41 @@ compareScenarios("fields of custom resources", [
           { name: "a", port: 1 },
         ],
       }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.apply(widget({ keyed: [{ name: "a", value: "2" }] }), { as: "bob" });
-    await actor.apply(widget({ keyed: [] }), { as: "alice" });
-    await actor.apply(widget({}), { as: "bob" });
+    await actor.apply(widget({ keyed: [{ name: "a", value: "2" }] }), { fieldManager: "bob" });
+    await actor.apply(widget({ keyed: [] }), { fieldManager: "alice" });
+    await actor.apply(widget({}), { fieldManager: "bob" });
   }),
   scenario("sets are owned by value", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ set: ["a", "b"] }), { as: "alice" });
-    await actor.apply(widget({ set: ["c", "b"] }), { as: "bob" });
-    await actor.apply(widget({ set: ["a"] }), { as: "alice" });
-    await actor.apply(widget({ set: ["d", "d"] }), { as: "alice" });
+    await actor.apply(widget({ set: ["a", "b"] }), { fieldManager: "alice" });
+    await actor.apply(widget({ set: ["c", "b"] }), { fieldManager: "bob" });
+    await actor.apply(widget({ set: ["a"] }), { fieldManager: "alice" });
+    await actor.apply(widget({ set: ["d", "d"] }), { fieldManager: "alice" });
   }),
   scenario("atomic and plain lists are owned whole", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ atomic: ["a"], plain: ["a"] }), { as: "alice" });
-    await actor.apply(widget({ plain: ["a", "b"] }), { as: "bob" });
-    await actor.apply(widget({ plain: ["a", "b"] }), { as: "bob", force: "true" });
-    await actor.apply(widget({ plain: ["a", "a"] }), { as: "bob" });
+    await actor.apply(widget({ atomic: ["a"], plain: ["a"] }), { fieldManager: "alice" });
+    await actor.apply(widget({ plain: ["a", "b"] }), { fieldManager: "bob" });
+    await actor.apply(widget({ plain: ["a", "b"] }), { fieldManager: "bob", force: "true" });
+    await actor.apply(widget({ plain: ["a", "a"] }), { fieldManager: "bob" });
   }),
   scenario("maps are owned by key, atomic ones whole", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ labels: { a: "1" }, whole: { a: "1" } }), { as: "alice" });
-    await actor.apply(widget({ labels: { b: "1" } }), { as: "bob" });
-    await actor.apply(widget({ whole: { b: "1" } }), { as: "bob" });
-    await actor.apply(widget({ labels: {} }), { as: "alice" });
+    await actor.apply(widget({ labels: { a: "1" }, whole: { a: "1" } }), { fieldManager: "alice" });
+    await actor.apply(widget({ labels: { b: "1" } }), { fieldManager: "bob" });
+    await actor.apply(widget({ whole: { b: "1" } }), { fieldManager: "bob" });
+    await actor.apply(widget({ labels: {} }), { fieldManager: "alice" });
   }),
   scenario("ownership of content without a schema is deduced", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ open: { a: { b: [1, { c: "x" }] }, n: null } }), { as: "alice" });
-    await actor.apply(widget({ open: { a: { d: true } } }), { as: "bob" });
-    await actor.apply(widget({ open: { a: { b: [2] } } }), { as: "bob" });
-    await actor.apply(widget({ open: {} }), { as: "alice" });
+    await actor.apply(widget({ open: { a: { b: [1, { c: "x" }] }, n: null } }), {
+      fieldManager: "alice",
+    });
+    await actor.apply(widget({ open: { a: { d: true } } }), { fieldManager: "bob" });
+    await actor.apply(widget({ open: { a: { b: [2] } } }), { fieldManager: "bob" });
+    await actor.apply(widget({ open: {} }), { fieldManager: "alice" });
   }),
   scenario("an embedded object", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
@@ -131,8 +133,8 @@ compareScenarios("fields of custom resources", [
   }),
   scenario("a wrong type in an apply", async (actor) => {
     await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.apply(widget({ keyed: "x" }), { as: "alice" });
-    await actor.apply(widget({ labels: ["x"] }), { as: "alice" });
-    await actor.apply(widget({ size: "x" }), { as: "alice" });
+    await actor.apply(widget({ keyed: "x" }), { fieldManager: "alice" });
+    await actor.apply(widget({ labels: ["x"] }), { fieldManager: "alice" });
+    await actor.apply(widget({ size: "x" }), { fieldManager: "alice" });
   }),
 ]);

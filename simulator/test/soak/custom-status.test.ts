@@ -8,7 +8,7 @@ import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONDITIONS = {
   type: "array",
@@ -49,15 +49,27 @@ function withCondition(type: string, status: string): JsonObject {
 compareScenarios("status and scale of custom objects", [
   scenario("a PUT of the status", async (actor) => {
     await serveWithStatus(actor);
-    const created = await actor.create(widget({ a: "1" }), { as: "alice" });
-    await actor.update({ ...created, status: { phase: "Ready" } }, { as: "operator" }, "status");
-    await actor.update({ ...created, status: { phase: "Failed" } }, { as: "operator" }, "status");
-    await actor.update(widget({}, { status: { phase: "Failed" } }), { as: "operator" }, "status");
+    const created = await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
+    await actor.update(
+      { ...created, status: { phase: "Ready" } },
+      { fieldManager: "operator" },
+      "status",
+    );
+    await actor.update(
+      { ...created, status: { phase: "Failed" } },
+      { fieldManager: "operator" },
+      "status",
+    );
+    await actor.update(
+      widget({}, { status: { phase: "Failed" } }),
+      { fieldManager: "operator" },
+      "status",
+    );
     await actor.get(widget({}), {}, "status");
   }),
   scenario("the spec and the metadata of a status write are ignored", async (actor) => {
     await serveWithStatus(actor);
-    const created = await actor.create(widget({ a: "1" }), { as: "alice" });
+    const created = await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
     const metadata = {
       name: "x",
       resourceVersion: resourceVersionOf(created),
@@ -67,7 +79,7 @@ compareScenarios("status and scale of custom objects", [
     };
     await actor.update(
       widget({ a: "9" }, { metadata, status: { phase: "Ready" } }),
-      { as: "operator" },
+      { fieldManager: "operator" },
       "status",
     );
     await actor.get(widget({}));
@@ -89,15 +101,23 @@ compareScenarios("status and scale of custom objects", [
   scenario("conditions of two operators", async (actor) => {
     await serveWithStatus(actor);
     await actor.create(widget({ a: "1" }));
-    await actor.apply(withCondition("A", "True"), { as: "operator-a" }, "status");
-    await actor.apply(withCondition("B", "True"), { as: "operator-b" }, "status");
-    await actor.apply(withCondition("A", "False"), { as: "operator-b" }, "status");
-    await actor.apply(withCondition("A", "False"), { as: "operator-b", force: "true" }, "status");
-    await actor.apply(widget({}, { status: {} }), { as: "operator-a" }, "status");
+    await actor.apply(withCondition("A", "True"), { fieldManager: "operator-a" }, "status");
+    await actor.apply(withCondition("B", "True"), { fieldManager: "operator-b" }, "status");
+    await actor.apply(withCondition("A", "False"), { fieldManager: "operator-b" }, "status");
+    await actor.apply(
+      withCondition("A", "False"),
+      { fieldManager: "operator-b", force: "true" },
+      "status",
+    );
+    await actor.apply(widget({}, { status: {} }), { fieldManager: "operator-a" }, "status");
   }),
   scenario("a status apply to a missing object", async (actor) => {
     await serveWithStatus(actor);
-    await actor.apply(widget({}, { status: { phase: "Ready" } }), { as: "operator-a" }, "status");
+    await actor.apply(
+      widget({}, { status: { phase: "Ready" } }),
+      { fieldManager: "operator-a" },
+      "status",
+    );
   }),
   scenario("a strategic patch of the status", async (actor) => {
     await serveWithStatus(actor);
@@ -110,12 +130,12 @@ compareScenarios("status and scale of custom objects", [
     await actor.patch(
       widget({}),
       { json: [{ op: "add", path: "/status", value: { phase: "Ready" } }] },
-      { subresource: "status", as: "operator" },
+      { subresource: "status", fieldManager: "operator" },
     );
   }),
   scenario("a scale by PUT", async (actor) => {
     await serveWithStatus(actor);
-    await actor.create(widget({ replicas: 1 }), { as: "alice" });
+    await actor.create(widget({ replicas: 1 }), { fieldManager: "alice" });
     await actor.patch(
       widget({}),
       { merge: { status: { replicas: 1, selector: "app=x" } } },
@@ -147,7 +167,7 @@ compareScenarios("status and scale of custom objects", [
     await actor.patch(
       widget({}),
       { merge: { spec: { replicas: 2 } } },
-      { subresource: "scale", as: "scaler" },
+      { subresource: "scale", fieldManager: "scaler" },
     );
   }),
 ]);

@@ -6,7 +6,7 @@ import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, RICH_SPEC, STRING } from "./objects/widget-schema.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 compareScenarios("custom resources", [
   scenario("a CRD gets its names and defaults", async (actor) => {
@@ -23,31 +23,35 @@ compareScenarios("custom resources", [
   }),
   scenario("create, get and list", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
-    await actor.create(widget({ a: "1" }), { as: "alice" });
+    await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
     await actor.get(widget({}));
     await actor.send({ method: "GET", path: WIDGETS });
     await actor.delete(widget({}));
   }),
   scenario("without a status subresource, a status change raises the generation", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
-    await actor.create(widget({ a: "1" }, { status: { b: "1" } }), { as: "alice" });
-    await actor.patch(widget({}), { merge: { status: { b: "2" } } }, { as: "bob" });
-    await actor.patch(widget({}), { merge: { metadata: { labels: { a: "1" } } } }, { as: "bob" });
+    await actor.create(widget({ a: "1" }, { status: { b: "1" } }), { fieldManager: "alice" });
+    await actor.patch(widget({}), { merge: { status: { b: "2" } } }, { fieldManager: "bob" });
+    await actor.patch(
+      widget({}),
+      { merge: { metadata: { labels: { a: "1" } } } },
+      { fieldManager: "bob" },
+    );
   }),
   scenario("with a status subresource", async (actor) => {
     await serveWidgets(
       actor,
       widgetCrd(objectOf({ a: STRING }), { version: { subresources: { status: {} } } }),
     );
-    await actor.create(widget({ a: "1" }, { status: { b: "1" } }), { as: "alice" });
-    await actor.patch(widget({}), { merge: { status: { b: "2" } } }, { as: "bob" });
+    await actor.create(widget({ a: "1" }, { status: { b: "1" } }), { fieldManager: "alice" });
+    await actor.patch(widget({}), { merge: { status: { b: "2" } } }, { fieldManager: "bob" });
     await actor.patch(
       widget({}),
       { merge: { status: { b: "2" }, spec: { a: "9" }, metadata: { labels: { a: "1" } } } },
-      { as: "bob", subresource: "status" },
+      { fieldManager: "bob", subresource: "status" },
     );
-    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "carol" });
-    await actor.apply(widget({}, { status: { c: "3" } }), { as: "dave" }, "status");
+    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { fieldManager: "carol" });
+    await actor.apply(widget({}, { status: { c: "3" } }), { fieldManager: "dave" }, "status");
   }),
   scenario("with a scale subresource", async (actor) => {
     const scale = {
@@ -61,7 +65,7 @@ compareScenarios("custom resources", [
         version: { subresources: { status: {}, scale } },
       }),
     );
-    await actor.create(widget({ replicas: 2 }), { as: "alice" });
+    await actor.create(widget({ replicas: 2 }), { fieldManager: "alice" });
     await actor.send({ method: "GET", path: `${WIDGETS}/x/scale` });
     await actor.send({
       method: "PATCH",
@@ -78,15 +82,15 @@ compareScenarios("custom resources", [
     await actor.patch(
       widget({}),
       { json: [{ op: "replace", path: "/spec/a", value: "3" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("an update needs a resourceVersion", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
-    const created = await actor.create(widget({ a: "1" }), { as: "alice" });
-    await actor.update(widget({ a: "2" }), { as: "bob" });
-    await actor.update({ ...created, spec: { a: "2" } }, { as: "bob" });
-    await actor.update({ ...created, spec: { a: "3" } }, { as: "bob" });
+    const created = await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
+    await actor.update(widget({ a: "2" }), { fieldManager: "bob" });
+    await actor.update({ ...created, spec: { a: "2" } }, { fieldManager: "bob" });
+    await actor.update({ ...created, spec: { a: "3" } }, { fieldManager: "bob" });
   }),
   scenario("names that are not allowed", async (actor) => {
     await serveWidgets(actor, widgetCrd(objectOf({ a: STRING })));
@@ -125,10 +129,16 @@ compareScenarios("custom resources", [
     const version = objectAt(spec, "versions", 0) ?? {};
     const versions = [version, { ...version, name: "v2", storage: false }];
     await serveWidgets(actor, { ...crd, spec: { ...spec, versions } });
-    await actor.apply(widget({ a: "1" }), { as: "alice" });
+    await actor.apply(widget({ a: "1" }), { fieldManager: "alice" });
     await actor.send({ method: "GET", path: "/apis/$ns.example.com/v2/namespaces/$ns/widgets/x" });
-    await actor.apply({ ...widget({ a: "2" }), apiVersion: "$ns.example.com/v2" }, { as: "bob" });
-    await actor.apply({ ...widget({ a: "2" }), apiVersion: "$ns.example.com/v2" }, { as: "alice" });
+    await actor.apply(
+      { ...widget({ a: "2" }), apiVersion: "$ns.example.com/v2" },
+      { fieldManager: "bob" },
+    );
+    await actor.apply(
+      { ...widget({ a: "2" }), apiVersion: "$ns.example.com/v2" },
+      { fieldManager: "alice" },
+    );
     await actor.get(widget({}));
   }),
 ]);

@@ -8,7 +8,7 @@ import { widget, widgetCrd } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CRD_PATH = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/widgets.$ns.example.com";
 const SIMPLE_CRD = widgetCrd(objectOf({ a: STRING }));
@@ -31,13 +31,13 @@ function withNames(names: JsonObject): JsonObject {
 
 compareScenarios("custom resource definitions", [
   scenario("by server-side apply", async (actor) => {
-    await actor.apply(SIMPLE_CRD, { as: "alice" });
+    await actor.apply(SIMPLE_CRD, { fieldManager: "alice" });
     await actor.untilServed(WIDGETS);
-    await actor.apply(SIMPLE_CRD, { as: "alice" });
-    await actor.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { as: "alice" });
-    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { as: "bob" });
+    await actor.apply(SIMPLE_CRD, { fieldManager: "alice" });
+    await actor.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { fieldManager: "alice" });
+    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { fieldManager: "bob" });
     await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), {
-      as: "bob",
+      fieldManager: "bob",
       force: "true",
     });
   }),
@@ -55,14 +55,14 @@ compareScenarios("custom resource definitions", [
     });
     await actor.untilBodyContains(`${WIDGETS}/x`, '"b":"new"');
     await actor.get(widget({}));
-    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { as: "bob" });
+    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { fieldManager: "bob" });
   }),
   scenario("an update without a resourceVersion", async (actor) => {
-    const created = await actor.create(SIMPLE_CRD, { as: "alice" });
-    await actor.update(SIMPLE_CRD, { as: "bob" });
+    const created = await actor.create(SIMPLE_CRD, { fieldManager: "alice" });
+    await actor.update(SIMPLE_CRD, { fieldManager: "bob" });
     await actor.untilServed(WIDGETS);
     const metadata = { name: "widgets.$ns.example.com", resourceVersion: "1" };
-    await actor.update({ ...SIMPLE_CRD, metadata }, { as: "bob" });
+    await actor.update({ ...SIMPLE_CRD, metadata }, { fieldManager: "bob" });
     if (resourceVersionOf(created) === "") throw new Error("no version");
   }),
   scenario("immutable fields of a CRD", async (actor) => {
@@ -100,7 +100,7 @@ compareScenarios("custom resource definitions", [
         { name: "v2", storage: false, deprecated: true, deprecationWarning: "go to v1" },
       ),
     );
-    await actor.create(widget({ a: "1" }), { as: "alice" });
+    await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
     await forEachInOrder(["v1", "v1beta1", "v1alpha1", "v2"], async (version) =>
       actor.send({
         method: "GET",
@@ -110,7 +110,7 @@ compareScenarios("custom resource definitions", [
     await actor.send({ method: "GET", path: "/apis/$ns.example.com" });
     await actor.apply(
       { ...widget({ a: "2" }), apiVersion: "$ns.example.com/v1beta1" },
-      { as: "alice", force: "true" },
+      { fieldManager: "alice", force: "true" },
     );
     await actor.get(widget({}));
   }),

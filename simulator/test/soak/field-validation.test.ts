@@ -15,7 +15,7 @@ import {
 import { RICH_SPEC } from "./objects/widget-schema.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const WITH_UNKNOWN_FIELD = configMap({ a: "1" }, { notAField: 1, labels: { a: "1" } });
@@ -137,7 +137,7 @@ compareScenarios("field validation", [
         { json: [{ op: "add", path: "/spec/notAField", value: 1 }] },
         { fieldValidation },
       );
-      await actor.apply(widget({ notAField: 1 }), { as: "alice", fieldValidation });
+      await actor.apply(widget({ notAField: 1 }), { fieldManager: "alice", fieldValidation });
     });
   }),
 ]);

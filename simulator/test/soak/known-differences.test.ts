@@ -16,7 +16,7 @@ import {
 } from "./objects/objects.ts";
 import { objectOf, STRING } from "./objects/widget-schema.ts";
 
-// `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// `$ns` stands for the scenario's namespace.
 
 const DOCS_PAGE = join(import.meta.dirname, "../../../docs/development/embedded-cluster.md");
 const EVENT = {
@@ -71,7 +71,7 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
       widgetCrd(objectOf({ a: STRING }), { version: WITH_STATUS_SUBRESOURCE }),
     );
     const applied = widget({ a: "1" }, { metadata: { name: "x", labels: { b: null } } });
-    await actor.apply(applied, { as: "alice" });
+    await actor.apply(applied, { fieldManager: "alice" });
     await actor.patch(widget({}), { merge: {} });
   }),
   scenario("kinds: core and events.k8s.io Events are stored separately", async (actor) => {
@@ -122,7 +122,7 @@ const KNOWN_DIFFERENCES: readonly Scenario[] = [
     "ownership: a Service's defaulted policy after a change to ExternalName and back",
     async (actor) => {
       const webService = service([{ port: 80, name: "http" }]);
-      await actor.create(webService, { as: "alice" });
+      await actor.create(webService, { fieldManager: "alice" });
       await actor.patch(webService, {
         merge: { spec: { type: "ExternalName", externalName: "a.b" } },
       });

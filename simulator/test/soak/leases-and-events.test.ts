@@ -6,7 +6,7 @@ import { forEachInOrder } from "./harness/sequential.ts";
 import { namespacedObject } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const EVENTS = "/api/v1/namespaces/$ns/events";
 
@@ -32,7 +32,7 @@ compareScenarios("leases and events", [
   scenario("a lease is renewed", async (actor) => {
     const first = await actor.create(
       lease({ holderIdentity: "a", renewTime: "2024-01-01T00:00:00.000001Z" }),
-      { as: "a" },
+      { fieldManager: "a" },
     );
     const metadata = { name: "x", resourceVersion: resourceVersionOf(first) };
     const next = {
@@ -41,16 +41,16 @@ compareScenarios("leases and events", [
       acquireTime: "2024-01-01T00:00:02.123456789Z",
       leaseTransitions: 1,
     };
-    await actor.update({ ...lease(next), metadata }, { as: "a" });
-    await actor.update({ ...lease(next), metadata }, { as: "b" });
-    await actor.update(lease(next), { as: "b" });
+    await actor.update({ ...lease(next), metadata }, { fieldManager: "a" });
+    await actor.update({ ...lease(next), metadata }, { fieldManager: "b" });
+    await actor.update(lease(next), { fieldManager: "b" });
     await actor.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
   }),
   scenario("a PUT creates a missing lease", async (actor) => {
-    await actor.update(lease({ holderIdentity: "a" }), { as: "a" });
+    await actor.update(lease({ holderIdentity: "a" }), { fieldManager: "a" });
     await actor.update(
       { ...lease({}), metadata: { name: "x", resourceVersion: "5" } },
-      { as: "a" },
+      { fieldManager: "a" },
     );
   }),
   scenario("invalid leases", async (actor) => {
@@ -68,17 +68,19 @@ compareScenarios("leases and events", [
     );
   }),
   scenario("leases by apply", async (actor) => {
-    await actor.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), { as: "a" });
-    await actor.apply(lease({ holderIdentity: "b" }), { as: "b" });
-    await actor.apply(lease({ holderIdentity: "b" }), { as: "b", force: "true" });
-    await actor.apply(lease({}), { as: "a" });
+    await actor.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), {
+      fieldManager: "a",
+    });
+    await actor.apply(lease({ holderIdentity: "b" }), { fieldManager: "b" });
+    await actor.apply(lease({ holderIdentity: "b" }), { fieldManager: "b", force: "true" });
+    await actor.apply(lease({}), { fieldManager: "a" });
   }),
   scenario("an event's count is patched", async (actor) => {
-    await actor.create(event(), { as: "c" });
+    await actor.create(event(), { fieldManager: "c" });
     await actor.patch(
       event(),
       { strategic: { count: 2, lastTimestamp: "2024-01-01T00:01:00Z" } },
-      { as: "c" },
+      { fieldManager: "c" },
     );
     await actor.get(event());
   }),
@@ -97,7 +99,7 @@ compareScenarios("leases and events", [
         reportingController: "example.com/c",
         reportingInstance: "i",
       },
-      { as: "c" },
+      { fieldManager: "c" },
     );
     await actor.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
   }),

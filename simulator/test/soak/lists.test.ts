@@ -4,7 +4,7 @@ import { scenario } from "./harness/scenario.ts";
 import { container, deployment, identityOf, pod, service } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 const HTTP = { name: "http", port: 80 };
 const HTTPS = { name: "https", port: 443 };
@@ -62,17 +62,17 @@ function withCondition(type: string): JsonObject {
 
 compareScenarios("lists", [
   scenario("containers of two managers", async (actor) => {
-    await actor.apply(withContainers("a"), { as: "alice" });
-    await actor.apply(withContainers("b"), { as: "bob" });
-    await actor.apply(withContainers("a"), { as: "bob" });
-    await actor.apply(withContainers("c"), { as: "alice" });
+    await actor.apply(withContainers("a"), { fieldManager: "alice" });
+    await actor.apply(withContainers("b"), { fieldManager: "bob" });
+    await actor.apply(withContainers("a"), { fieldManager: "bob" });
+    await actor.apply(withContainers("c"), { fieldManager: "alice" });
   }),
   scenario("removing an item with a single owner", async (actor) => {
-    await actor.apply(withEnv("A", "B"), { as: "alice" });
-    await actor.apply(withEnv("A"), { as: "alice" });
+    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
+    await actor.apply(withEnv("A"), { fieldManager: "alice" });
   }),
   scenario("removing an item in which another manager owns a field", async (actor) => {
-    await actor.apply(withEnv("A", "B"), { as: "alice" });
+    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
     await actor.patch(
       withEnv(),
       {
@@ -82,12 +82,12 @@ compareScenarios("lists", [
           },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.apply(withEnv("A"), { as: "alice" });
+    await actor.apply(withEnv("A"), { fieldManager: "alice" });
   }),
   scenario("an item that another manager added by a patch survives applies", async (actor) => {
-    await actor.apply(withEnv("A"), { as: "alice" });
+    await actor.apply(withEnv("A"), { fieldManager: "alice" });
     await actor.patch(
       withEnv(),
       {
@@ -97,118 +97,124 @@ compareScenarios("lists", [
           },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.apply(withEnv("A", "B"), { as: "alice" });
-    await actor.apply(withEnv("B"), { as: "alice" });
+    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
+    await actor.apply(withEnv("B"), { fieldManager: "alice" });
   }),
   scenario("the order of the applied list wins", async (actor) => {
-    await actor.apply(withEnv("A", "B", "C"), { as: "alice" });
-    await actor.apply(withEnv("C", "B", "A"), { as: "alice" });
-    await actor.apply(withEnv("B", "D", "A", "C"), { as: "alice" });
+    await actor.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
+    await actor.apply(withEnv("C", "B", "A"), { fieldManager: "alice" });
+    await actor.apply(withEnv("B", "D", "A", "C"), { fieldManager: "alice" });
   }),
   scenario("other managers' items keep their position", async (actor) => {
-    await actor.apply(withEnv("A", "B", "C"), { as: "alice" });
-    await actor.apply(withEnv("X", "C", "Y", "A"), { as: "bob" });
-    await actor.apply(withEnv("C", "A"), { as: "alice" });
-    await actor.apply(withEnv("Y"), { as: "bob" });
+    await actor.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
+    await actor.apply(withEnv("X", "C", "Y", "A"), { fieldManager: "bob" });
+    await actor.apply(withEnv("C", "A"), { fieldManager: "alice" });
+    await actor.apply(withEnv("Y"), { fieldManager: "bob" });
   }),
   scenario("ports are keyed by number and protocol", async (actor) => {
-    await actor.apply(service([HTTP]), { as: "alice" });
-    await actor.apply(service([HTTPS]), { as: "bob" });
-    await actor.apply(service([{ ...HTTP, protocol: "TCP" }]), { as: "alice" });
-    await actor.apply(service([HTTP, { name: "dns", port: 80, protocol: "UDP" }]), { as: "alice" });
-    await actor.apply(service([HTTP]), { as: "alice" });
+    await actor.apply(service([HTTP]), { fieldManager: "alice" });
+    await actor.apply(service([HTTPS]), { fieldManager: "bob" });
+    await actor.apply(service([{ ...HTTP, protocol: "TCP" }]), { fieldManager: "alice" });
+    await actor.apply(service([HTTP, { name: "dns", port: 80, protocol: "UDP" }]), {
+      fieldManager: "alice",
+    });
+    await actor.apply(service([HTTP]), { fieldManager: "alice" });
   }),
   scenario("duplicate keys in an applied list", async (actor) => {
-    await actor.apply(withEnv("A", "A"), { as: "alice" });
-    await actor.apply(withContainers("a", "a"), { as: "alice" });
-    await actor.apply(service([HTTP, { ...HTTP, name: "again" }]), { as: "alice" });
+    await actor.apply(withEnv("A", "A"), { fieldManager: "alice" });
+    await actor.apply(withContainers("a", "a"), { fieldManager: "alice" });
+    await actor.apply(service([HTTP, { ...HTTP, name: "again" }]), { fieldManager: "alice" });
   }),
   scenario("duplicate items written by an update", async (actor) => {
-    await actor.create(withEnv("A", "A", "B"), { as: "alice" });
-    await actor.apply(withEnv("B"), { as: "bob" });
-    await actor.apply(withEnv("A"), { as: "bob", force: "true" });
+    await actor.create(withEnv("A", "A", "B"), { fieldManager: "alice" });
+    await actor.apply(withEnv("B"), { fieldManager: "bob" });
+    await actor.apply(withEnv("A"), { fieldManager: "bob", force: "true" });
     await actor.patch(
       withEnv(),
       { json: [{ op: "remove", path: "/spec/template/spec/containers/0/env/0" }] },
-      { as: "carol" },
+      { fieldManager: "carol" },
     );
   }),
   scenario("an item without its key", async (actor) => {
-    await actor.apply(deployment([{ image: "web:1.0.0" }]), { as: "alice" });
-    await actor.apply(service([{ name: "http" }]), { as: "alice" });
+    await actor.apply(deployment([{ image: "web:1.0.0" }]), { fieldManager: "alice" });
+    await actor.apply(service([{ name: "http" }]), { fieldManager: "alice" });
   }),
   scenario("an atomic list is owned as a whole", async (actor) => {
-    await actor.apply(withArgs("a", "b"), { as: "alice" });
-    await actor.apply(withArgs("a", "b"), { as: "bob" });
-    await actor.apply(withArgs("a"), { as: "bob" });
-    await actor.apply(withArgs("a"), { as: "bob", force: "true" });
-    await actor.apply(withArgs(), { as: "alice" });
+    await actor.apply(withArgs("a", "b"), { fieldManager: "alice" });
+    await actor.apply(withArgs("a", "b"), { fieldManager: "bob" });
+    await actor.apply(withArgs("a"), { fieldManager: "bob" });
+    await actor.apply(withArgs("a"), { fieldManager: "bob", force: "true" });
+    await actor.apply(withArgs(), { fieldManager: "alice" });
   }),
   scenario("updating one item of an atomic list takes over the whole list", async (actor) => {
-    await actor.apply(deployment([container("web", { command: ["a", "b"] })]), { as: "alice" });
+    await actor.apply(deployment([container("web", { command: ["a", "b"] })]), {
+      fieldManager: "alice",
+    });
     await actor.patch(
       deployment(),
       { json: [{ op: "replace", path: "/spec/template/spec/containers/0/command/1", value: "c" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.apply(deployment([container("web")]), { as: "alice" });
+    await actor.apply(deployment([container("web")]), { fieldManager: "alice" });
   }),
   scenario("atomic structs: a selector", async (actor) => {
-    await actor.apply(service([HTTP], { selector: { app: "x" } }), { as: "alice" });
+    await actor.apply(service([HTTP], { selector: { app: "x" } }), { fieldManager: "alice" });
     await actor.apply(identityOf(service([]), { spec: { selector: { tier: "y" } } }), {
-      as: "bob",
+      fieldManager: "bob",
     });
-    await actor.apply(identityOf(service([]), { spec: { selector: { app: "x" } } }), { as: "bob" });
+    await actor.apply(identityOf(service([]), { spec: { selector: { app: "x" } } }), {
+      fieldManager: "bob",
+    });
     await actor.patch(
       service([]),
       { merge: { spec: { selector: { more: "1" } } } },
-      { as: "carol" },
+      { fieldManager: "carol" },
     );
   }),
   scenario("atomic lists in keyed items: tolerations", async (actor) => {
-    await actor.apply(withTolerations("a"), { as: "alice" });
-    await actor.apply(withTolerations("b"), { as: "bob" });
-    await actor.apply(withTolerations("a", "b"), { as: "alice" });
+    await actor.apply(withTolerations("a"), { fieldManager: "alice" });
+    await actor.apply(withTolerations("b"), { fieldManager: "bob" });
+    await actor.apply(withTolerations("a", "b"), { fieldManager: "alice" });
   }),
   scenario("volumes and their mounts", async (actor) => {
-    await actor.apply(withVolumes("a", "b"), { as: "alice" });
-    await actor.apply(withVolumes("c", "a"), { as: "bob" });
-    await actor.apply(withVolumes("b"), { as: "alice" });
+    await actor.apply(withVolumes("a", "b"), { fieldManager: "alice" });
+    await actor.apply(withVolumes("c", "a"), { fieldManager: "bob" });
+    await actor.apply(withVolumes("b"), { fieldManager: "alice" });
   }),
   scenario("switching the member of a union", async (actor) => {
-    await actor.apply(withVolume({ emptyDir: {} }), { as: "alice" });
-    await actor.apply(withVolume({ configMap: { name: "x" } }), { as: "alice" });
-    await actor.apply(withVolume({ secret: { secretName: "x" } }), { as: "bob" });
+    await actor.apply(withVolume({ emptyDir: {} }), { fieldManager: "alice" });
+    await actor.apply(withVolume({ configMap: { name: "x" } }), { fieldManager: "alice" });
+    await actor.apply(withVolume({ secret: { secretName: "x" } }), { fieldManager: "bob" });
   }),
   scenario("topology constraints have two keys", async (actor) => {
-    await actor.apply(withSpreadConstraints("zone"), { as: "alice" });
-    await actor.apply(withSpreadConstraints("host"), { as: "bob" });
-    await actor.apply(withSpreadConstraints("zone", "host"), { as: "alice" });
-    await actor.apply(withSpreadConstraints("zone"), { as: "bob" });
+    await actor.apply(withSpreadConstraints("zone"), { fieldManager: "alice" });
+    await actor.apply(withSpreadConstraints("host"), { fieldManager: "bob" });
+    await actor.apply(withSpreadConstraints("zone", "host"), { fieldManager: "alice" });
+    await actor.apply(withSpreadConstraints("zone"), { fieldManager: "bob" });
   }),
   scenario("image pull secrets and host aliases", async (actor) => {
-    await actor.apply(podWithSecretsAndAliases(["a"], ["10.0.0.1"]), { as: "alice" });
-    await actor.apply(podWithSecretsAndAliases(["b"], ["10.0.0.1"]), { as: "bob" });
+    await actor.apply(podWithSecretsAndAliases(["a"], ["10.0.0.1"]), { fieldManager: "alice" });
+    await actor.apply(podWithSecretsAndAliases(["b"], ["10.0.0.1"]), { fieldManager: "bob" });
   }),
   scenario("empty lists", async (actor) => {
     await actor.apply(deployment([container("web", { env: [], args: [], ports: [] })]), {
-      as: "alice",
+      fieldManager: "alice",
     });
-    await actor.apply(withEnv("A"), { as: "bob" });
-    await actor.apply(deployment([]), { as: "carol" });
+    await actor.apply(withEnv("A"), { fieldManager: "bob" });
+    await actor.apply(deployment([]), { fieldManager: "carol" });
   }),
   scenario("conditions of a status are keyed by type", async (actor) => {
     await actor.create(deployment());
     await actor.apply(
       identityOf(deployment(), withCondition("Available")),
-      { as: "alice" },
+      { fieldManager: "alice" },
       "status",
     );
     await actor.apply(
       identityOf(deployment(), withCondition("Progressing")),
-      { as: "bob" },
+      { fieldManager: "bob" },
       "status",
     );
     await actor.get(deployment());
@@ -218,27 +224,27 @@ compareScenarios("lists", [
       deployment([container("web")], {
         metadata: { labels: { "app.kubernetes.io/name": "x", "a.b": "c" } },
       }),
-      { as: "alice" },
+      { fieldManager: "alice" },
     );
     await actor.apply(
       deployment([container("web")], { metadata: { labels: { "app.kubernetes.io/name": "y" } } }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("a quoted key in a conflict", async (actor) => {
-    await actor.apply(withEnv("A"), { as: "alice" });
+    await actor.apply(withEnv("A"), { fieldManager: "alice" });
     await actor.apply(deployment([container("web", { env: [{ name: "A", value: "other" }] })]), {
-      as: "bob",
+      fieldManager: "bob",
     });
   }),
   scenario("value and valueFrom of one variable", async (actor) => {
-    await actor.apply(withEnv("A"), { as: "alice" });
+    await actor.apply(withEnv("A"), { fieldManager: "alice" });
     const withValueFrom = deployment([
       container("web", {
         env: [{ name: "A", valueFrom: { configMapKeyRef: { name: "x", key: "k" } } }],
       }),
     ]);
-    await actor.apply(withValueFrom, { as: "bob" });
-    await actor.apply(withValueFrom, { as: "alice" });
+    await actor.apply(withValueFrom, { fieldManager: "bob" });
+    await actor.apply(withValueFrom, { fieldManager: "alice" });
   }),
 ]);

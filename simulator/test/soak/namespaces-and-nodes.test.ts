@@ -12,8 +12,7 @@ import {
 } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object. The
-// option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
 
 const NODE = clusterScopedObject("v1", "Node", {});
 const NAMESPACE = clusterScopedObject("v1", "Namespace", {});
@@ -30,7 +29,7 @@ compareScenarios("namespaces, nodes and reviews", [
     await actor.apply(
       identityOf(NAMESPACE, { metadata: { name: "$ns-wide", labels: { b: "2" } } }),
       {
-        as: "bob",
+        fieldManager: "bob",
       },
     );
   }),
@@ -62,7 +61,10 @@ compareScenarios("namespaces, nodes and reviews", [
     await actor.send({ method: "DELETE", path: "/api/v1/namespaces/nowhere" });
   }),
   scenario("a node is cordoned and tainted", async (actor) => {
-    await actor.create({ ...NODE, spec: { podCIDR: "10.9.0.0/24", taints: [] } }, { as: "alice" });
+    await actor.create(
+      { ...NODE, spec: { podCIDR: "10.9.0.0/24", taints: [] } },
+      { fieldManager: "alice" },
+    );
     await forEachInOrder<JsonObject>(
       [
         { unschedulable: true },
@@ -78,7 +80,7 @@ compareScenarios("namespaces, nodes and reviews", [
         { providerID: "x" },
         { providerID: "y" },
       ],
-      async (spec) => actor.patch(NODE, { merge: { spec } }, { as: "bob" }),
+      async (spec) => actor.patch(NODE, { merge: { spec } }, { fieldManager: "bob" }),
     );
   }),
   scenario("a node's status", async (actor) => {
@@ -94,7 +96,7 @@ compareScenarios("namespaces, nodes and reviews", [
           },
         },
       },
-      { subresource: "status", as: "kubelet" },
+      { subresource: "status", fieldManager: "kubelet" },
     );
     await actor.patch(
       NODE,
@@ -104,7 +106,7 @@ compareScenarios("namespaces, nodes and reviews", [
           spec: { unschedulable: true },
         },
       },
-      { subresource: "status", as: "kubelet" },
+      { subresource: "status", fieldManager: "kubelet" },
     );
     await actor.send({
       method: "GET",

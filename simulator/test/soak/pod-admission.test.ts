@@ -11,8 +11,7 @@ import {
 } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object. The
-// option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace. `$ns-wide` names its cluster-scoped object.
 
 const SCHEDULING_API_VERSION = "scheduling.k8s.io/v1";
 
@@ -170,11 +169,15 @@ compareScenarios("admission of pods", [
         { nominatedNodeName: "m" },
       ],
       async (status) =>
-        actor.patch(pod([]), { strategic: { status } }, { subresource: "status", as: "kubelet" }),
+        actor.patch(
+          pod([]),
+          { strategic: { status } },
+          { subresource: "status", fieldManager: "kubelet" },
+        ),
     );
     await actor.apply(
       identityOf(pod([]), { status: { conditions: [{ type: "Mine", status: "True" }] } }),
-      { as: "readiness-controller" },
+      { fieldManager: "readiness-controller" },
       "status",
     );
   }),

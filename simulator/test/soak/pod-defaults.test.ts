@@ -5,7 +5,7 @@ import { defaultsScenario } from "./objects/defaults-scenario.ts";
 import { container, deployment, job, namespacedObject, pod, workload } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 const HTTP_GET = { httpGet: { port: 80 } };
 
@@ -127,14 +127,14 @@ compareScenarios("defaults of pods and workloads", [
           },
         },
       },
-      { as: "alice" },
+      { fieldManager: "alice" },
     );
     await actor.create(
       {
         ...job({ completions: 3, parallelism: 2, completionMode: "Indexed" }),
         metadata: { name: "y" },
       },
-      { as: "alice" },
+      { fieldManager: "alice" },
     );
   }),
   scenario("an image's tag decides the pull policy", async (actor) => {

@@ -6,7 +6,7 @@ import { forEachInOrder } from "./harness/sequential.ts";
 import { configMap, container, deployment, pod, secret } from "./objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const ACCEPT_TABLE = "application/json;as=Table;v=v1;g=meta.k8s.io,application/json";
@@ -25,7 +25,7 @@ async function get(actor: Actor, path: string, accept?: string): ReturnType<Acto
 
 compareScenarios("reads", [
   scenario("create and get", async (actor) => {
-    await actor.create(configMap({ a: "1" }), { as: "alice" });
+    await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
     await actor.get(configMap({}));
   }),
   scenario("creating twice", async (actor) => {
@@ -179,13 +179,13 @@ compareScenarios("reads", [
     await get(actor, "/api/v1/namespaces?fieldSelector=metadata.name%3D$ns");
   }),
   scenario("an update and its conflicts", async (actor) => {
-    const created = await actor.create(configMap({ a: "1" }), { as: "alice" });
-    await actor.update({ ...created, data: { a: "2" } }, { as: "bob" });
-    await actor.update({ ...created, data: { a: "3" } }, { as: "bob" });
-    await actor.update(configMap({ a: "4" }), { as: "bob" });
-    await actor.update(configMap({ a: "4" }), { as: "bob" });
+    const created = await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.update({ ...created, data: { a: "2" } }, { fieldManager: "bob" });
+    await actor.update({ ...created, data: { a: "3" } }, { fieldManager: "bob" });
+    await actor.update(configMap({ a: "4" }), { fieldManager: "bob" });
+    await actor.update(configMap({ a: "4" }), { fieldManager: "bob" });
     await actor.update(configMap({ a: "4" }, { uid: "01234567-89ab-cdef-0123-456789abcdef" }), {
-      as: "bob",
+      fieldManager: "bob",
     });
     await actor.update({ ...configMap({}), metadata: { name: "none" } });
     await actor.send({
@@ -200,7 +200,7 @@ compareScenarios("reads", [
     });
   }),
   scenario("an update keeps what only the server sets", async (actor) => {
-    await actor.create(configMap({ a: "1" }), { as: "alice" });
+    await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
     await actor.update(
       configMap(
         { a: "1" },
@@ -210,18 +210,18 @@ compareScenarios("reads", [
           deletionTimestamp: "2001-01-01T00:00:00Z",
         },
       ),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.update(configMap({ a: "1" }, { resourceVersion: "0" }), { as: "bob" });
-    await actor.update(configMap({ a: "1" }, { resourceVersion: "x" }), { as: "bob" });
+    await actor.update(configMap({ a: "1" }, { resourceVersion: "0" }), { fieldManager: "bob" });
+    await actor.update(configMap({ a: "1" }, { resourceVersion: "x" }), { fieldManager: "bob" });
   }),
   scenario("more than ten managers", async (actor) => {
     // The names sort in the order of the writes, so the result does not depend on the timestamps.
-    await actor.create(configMap({ m10: "0" }), { as: "m10" });
+    await actor.create(configMap({ m10: "0" }), { fieldManager: "m10" });
     await forEachInOrder(
       Array.from({ length: 13 }, (_, index) => `m${index + 11}`),
       async (name) =>
-        actor.patch(configMap({}), { merge: { data: { [name]: "1" } } }, { as: name }),
+        actor.patch(configMap({}), { merge: { data: { [name]: "1" } } }, { fieldManager: name }),
     );
     await actor.get(configMap({}));
   }),

@@ -108,7 +108,9 @@ describeReal("The agent as a process", () => {
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+      fieldManager: "painter",
+    });
     await eventually("the push of the report has started", () =>
       server.requests.some((each) => each.includes("receive-pack")),
     );
@@ -127,7 +129,9 @@ describeReal("The agent as a process", () => {
     agent.signal("SIGKILL");
     await agent.exited;
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+      fieldManager: "painter",
+    });
     const { code, stdout } = await lockstep(["sync"], { folder: workspace.folder });
     expect([code, stdout]).toEqual([0, expect.stringContaining("shop: in sync")]);
     expect([await liveSkyColour(), await leaseHolder()]).toEqual(["blue", ""]);

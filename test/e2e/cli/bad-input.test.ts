@@ -63,7 +63,9 @@ describeReal("Bad input", () => {
     expect(await writesSince(mark)).toEqual([]);
     expect(await liveSkyColour()).toBe("blue");
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, { as: "painter" });
+    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+      fieldManager: "painter",
+    });
     expect(await run("sync")).toMatchObject({ code: 2 });
     expect(await liveSkyColour()).toBe("blue");
     await workspace.reset(goodCommit);

@@ -24,7 +24,7 @@ describeReal("lockstep disown", () => {
     const live = await admin().patch(
       web,
       { merge: { metadata: { finalizers } } },
-      { as: "manager" },
+      { fieldManager: "manager" },
     );
     const owner = {
       apiVersion: "apps/v1",
@@ -35,11 +35,11 @@ describeReal("lockstep disown", () => {
       controller: false,
     };
     const merge = { metadata: { ownerReferences: [owner] } };
-    await admin().patch(targetIn(workspace.namespace, DB), { merge }, { as: "manager" });
+    await admin().patch(targetIn(workspace.namespace, DB), { merge }, { fieldManager: "manager" });
   });
   afterAll(async () => {
     const merge = { metadata: { finalizers: [] } };
-    await admin().patch(targetIn(workspace.namespace, WEB), { merge }, { as: "manager" });
+    await admin().patch(targetIn(workspace.namespace, WEB), { merge }, { fieldManager: "manager" });
     await workspace.close();
   });
 

@@ -70,7 +70,11 @@ describeReal("Monitoring", () => {
         "the colour is reverted to blue",
         async () => textAt(await admin().get(target), "data", "colour") === "blue",
       );
-      await admin().patch(target, { merge: { data: { colour } } }, { as: "other-manager" });
+      await admin().patch(
+        target,
+        { merge: { data: { colour } } },
+        { fieldManager: "other-manager" },
+      );
     }
     for (const each of await dashboardQueries()) {
       await eventually(each, async () => (await query(each)).length > 0);

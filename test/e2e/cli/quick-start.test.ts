@@ -48,7 +48,7 @@ test("on the embedded cluster, one report commit records a drift, and a second r
   await quickStart.cluster.patch(
     settings,
     { merge: { data: { [key]: "edited" } } },
-    { as: "other-manager" },
+    { fieldManager: "other-manager" },
   );
 
   await eventually(
@@ -125,13 +125,13 @@ test("on the embedded cluster, fields added by three other managers are removed,
         },
       },
     },
-    { as: "somebody" },
+    { fieldManager: "somebody" },
   );
   const typeMeta = { apiVersion: "apps/v1", kind: "Deployment" };
   const metadata = { name: "web", namespace: "shop" };
   await cluster.apply(
     { ...typeMeta, metadata: { ...metadata, labels: { team: "x" } } },
-    { as: "labeller" },
+    { fieldManager: "labeller" },
   );
   await kubectl(["annotate", "-n", "shop", "deployment/web", "note=1"], quickStart);
 

@@ -122,14 +122,18 @@ describeReal("lockstep release", () => {
     await workspace.commit(fileWithModeOff(SKY));
     expect(await run("release", idIn(workspace.namespace, SKY))).toMatchObject({ code: 0 });
     const target = targetIn(workspace.namespace, SKY);
-    await admin().patch(target, { merge: { data: { cloud: "white" } } }, { as: "person" });
+    await admin().patch(
+      target,
+      { merge: { data: { cloud: "white" } } },
+      { fieldManager: "person" },
+    );
     expect(entriesOf(await live(SKY))).toContain("person Update");
     const other = {
       ...SKY,
       metadata: { name: "sky", namespace: workspace.namespace },
       data: { colour: "grey" },
     };
-    const applied = await admin().apply(other, { as: "other-tool" });
+    const applied = await admin().apply(other, { fieldManager: "other-tool" });
     expect(applied["data"]).toEqual({ colour: "grey", only: "here", cloud: "white" });
 
     await workspace.commit(manifestFiles(configMapManifest("sky", { colour: "blue" })));

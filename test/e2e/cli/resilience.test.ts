@@ -391,7 +391,11 @@ test
       const created = await eventually("x is created", async () => client.find(x), LONG_WAIT);
       expect(created.data).toEqual({ value: "1" });
       await untilEqual(async () => syncedRevision(agent), commit);
-      await client.patch(x, { merge: { data: { value: "edited" } } }, { as: "kubectl-edit" });
+      await client.patch(
+        x,
+        { merge: { data: { value: "edited" } } },
+        { fieldManager: "kubectl-edit" },
+      );
       await untilEqual(async () => (await client.get(x)).data, { value: "1" });
     },
   );

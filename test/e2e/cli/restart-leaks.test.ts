@@ -94,7 +94,7 @@ describeReal("Secrets that restart workloads", () => {
       name: DIGEST_KEYS_SECRET,
     };
     const k2 = randomBytes(32).toString("base64");
-    await admin().patch(keysSecret, { merge: { data: { k2 } } }, { as: "person" });
+    await admin().patch(keysSecret, { merge: { data: { k2 } } }, { fieldManager: "person" });
     const invalidSecrets = [
       { ...secret("wrong-type", {}), data: { token: [canaries.randomValue("of a wrong type")] } },
       { ...secret("not-base64", {}), data: { token: `${canaries.randomValue("no base64")}!` } },
@@ -157,12 +157,12 @@ function base64(text: string): string {
 /** Creates or changes a Secret that is not in Git. */
 async function applySecret({ namespace }: Workspace, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace };
-  await admin().apply({ ...object, metadata }, { as: "person", force: true });
+  await admin().apply({ ...object, metadata }, { fieldManager: "person", force: true });
 }
 
 async function editManagedSecret({ namespace }: Workspace, data: JsonObject): Promise<void> {
   const target: ObjectAddress = { apiVersion: "v1", kind: "Secret", namespace, name: "managed" };
-  await admin().patch(target, { merge: { data } }, { as: "kubectl-edit" });
+  await admin().patch(target, { merge: { data } }, { fieldManager: "kubectl-edit" });
 }
 
 /** The status of the agent's only stack. */

@@ -54,7 +54,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   async function changeSecret(content: string): Promise<void> {
     const target = targetIn(workspace.namespace, secret("db", {}));
     const data = { a: Buffer.from(content).toString("base64") };
-    await admin().patch(target, { merge: { data } }, { as: "person" });
+    await admin().patch(target, { merge: { data } }, { fieldManager: "person" });
   }
 
   async function status(): Promise<string> {
@@ -117,7 +117,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
       await admin().patch(
         { apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) },
         { merge: { status: { conditions } } },
-        { as: "person", subresource: "status" },
+        { fieldManager: "person", subresource: "status" },
       );
     }
     expect(pods).toHaveLength(2);

@@ -58,7 +58,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
 
   async function changePassword(password: string): Promise<void> {
     const data = { password: Buffer.from(password).toString("base64") };
-    await admin().patch(secretIn(workspace), { merge: { data } }, { as: "person" });
+    await admin().patch(secretIn(workspace), { merge: { data } }, { fieldManager: "person" });
   }
 
   /** The Deployment's revision number. */
@@ -115,7 +115,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
       await admin().patch(
         targetIn(workspace.namespace, SKY),
         { merge: { data: { [dataKey]: "white" } } },
-        { as: "kubectl-edit" },
+        { fieldManager: "kubectl-edit" },
       );
       await eventually("the added key is reverted", async () => {
         const live = await admin().get(targetIn(workspace.namespace, SKY));

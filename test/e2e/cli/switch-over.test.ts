@@ -118,8 +118,8 @@ describeReal("switching over to Lockstep", () => {
     const webTracking = { labels: fluxOriginLabels("kustomize", "apps") };
     const mapTracking = helmMetadata("main", fluxOriginLabels("helm", "main"));
     const map = configMapManifest("main-db", { value: "hi" }, { namespace, ...mapTracking });
-    await admin().apply(withMetadata(web, webTracking), { as: "kustomize-controller" });
-    await admin().apply(map, { as: "helm-controller" });
+    await admin().apply(withMetadata(web, webTracking), { fieldManager: "kustomize-controller" });
+    await admin().apply(map, { fieldManager: "helm-controller" });
     for (const each of [root, apps, release("main", "hi")]) await createLive(each);
     await switchOver.addControllers("kustomize-controller", "helm-controller");
 
@@ -199,8 +199,8 @@ describeReal("switching over to Lockstep", () => {
       argoTrackingMetadata("web", web),
       argoTrackingMetadata("words", map),
     ];
-    await admin().create(withMetadata(web, webTracking), { as: "argocd-controller" });
-    await admin().create(withMetadata(map, mapTracking), { as: "argocd-controller" });
+    await admin().create(withMetadata(web, webTracking), { fieldManager: "argocd-controller" });
+    await admin().create(withMetadata(map, mapTracking), { fieldManager: "argocd-controller" });
     for (const each of [application("cluster"), ...applications]) await createLive(each);
     await switchOver.addControllers("argocd-application-controller");
 
@@ -213,7 +213,7 @@ describeReal("switching over to Lockstep", () => {
       });
     }
     const edit = { merge: { data: { value: "edited" } } };
-    await admin().patch(objectAddressOf(map), edit, { as: "kubectl-edit" });
+    await admin().patch(objectAddressOf(map), edit, { fieldManager: "kubectl-edit" });
     await switchOver.untilAll(3, ({ drift, name }) => {
       const expected = { path: "/data/value", manager: "kubectl-edit", action: "observed" };
       expect(drift).toMatchObject(name === "words" ? [expected] : []);

@@ -38,7 +38,7 @@ async function grant(
     apiVersion: `${RBAC}/v1`,
     metadata: { name: user.replaceAll(":", "-"), namespace },
   };
-  await admin().apply({ ...base, kind, rules }, { as: "admin" });
+  await admin().apply({ ...base, kind, rules }, { fieldManager: "admin" });
   await admin().apply(
     {
       ...base,
@@ -46,7 +46,7 @@ async function grant(
       roleRef: { apiGroup: RBAC, kind, name: base.metadata.name },
       subjects: [{ apiGroup: RBAC, kind: "User", name: user }],
     },
-    { as: "admin" },
+    { fieldManager: "admin" },
   );
 }
 

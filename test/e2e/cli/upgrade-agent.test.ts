@@ -208,7 +208,11 @@ describeReal("an upgrade of a running agent, under the roles of its release", ()
       /** Edits the ConfigMap as a person, and waits until that is proposed and reported. */
       async function edit(key: string, value: string): Promise<void> {
         const ref = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "settings" };
-        await admin().patch(ref, { merge: { data: { [key]: value } } }, { as: "kubectl-edit" });
+        await admin().patch(
+          ref,
+          { merge: { data: { [key]: value } } },
+          { fieldManager: "kubectl-edit" },
+        );
         await shop.until(
           `${key} is proposed and reported`,
           async () =>

@@ -120,7 +120,11 @@ async function rollouts(workspace: Workspace): Promise<string> {
 
 // Edits the ConfigMap. The level is also the field manager, to identify the edit in reports.
 async function editLevel({ namespace }: Workspace, level: string): Promise<void> {
-  await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { level } } }, { as: level });
+  await admin().patch(
+    targetIn(namespace, SETTINGS),
+    { merge: { data: { level } } },
+    { fieldManager: level },
+  );
 }
 
 /**

@@ -110,7 +110,7 @@ describeReal("starting without a configuration file", () => {
     await admin().patch(
       targetIn(workspace.namespace, configMapManifest("sky", {})),
       { merge: { data: { colour: "red" } } },
-      { as: "kubectl-edit" },
+      { fieldManager: "kubectl-edit" },
     );
     expect(await run("sync URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     expect(await colourOf("sky")).toBe("blue");

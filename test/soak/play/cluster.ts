@@ -34,7 +34,9 @@ export class Cluster {
   }
 
   async apply(object: JsonObject): Promise<void> {
-    await this.send(async (admin) => admin.apply(object, { as: "administrator", force: true }));
+    await this.send(async (admin) =>
+      admin.apply(object, { fieldManager: "administrator", force: true }),
+    );
   }
 
   /** A token of the agent's account. It is bound to a new pod, whose name the audit log then shows. */

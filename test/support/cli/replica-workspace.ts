@@ -84,7 +84,7 @@ export async function openReplicaWorkspace(context: TestContext): Promise<Replic
     },
     async edit(name) {
       const merge = { data: { value: "edited" } };
-      await admin().patch({ ...configMaps, name }, { merge }, { as: "kubectl-edit" });
+      await admin().patch({ ...configMaps, name }, { merge }, { fieldManager: "kubectl-edit" });
     },
     async leaseCounts() {
       const leases = await admin().list({

@@ -41,7 +41,11 @@ export async function denyDowngrades(elasticsearch: ObjectAddress): Promise<void
     expression: "object.spec.version >= oldObject.spec.version",
     probe: async () => {
       const merge = { spec: { version: "0.0.1" } };
-      await admin().patch(elasticsearch, { merge }, { as: "policy-probe", isDryRun: true });
+      await admin().patch(
+        elasticsearch,
+        { merge },
+        { fieldManager: "policy-probe", isDryRun: true },
+      );
     },
   });
 }
@@ -82,7 +86,7 @@ export async function denyRollouts(workload: ObjectAddress): Promise<() => Promi
       await admin().patch(
         workload,
         { merge: { spec: { template } } },
-        { as: "policy-probe", isDryRun: true },
+        { fieldManager: "policy-probe", isDryRun: true },
       );
     },
   });
@@ -91,7 +95,7 @@ export async function denyRollouts(workload: ObjectAddress): Promise<() => Promi
     await eventually("the policy is gone", async () => {
       const merge = { spec: { template } };
       return !(await isRejected(async () => {
-        await admin().patch(workload, { merge }, { as: "policy-probe", isDryRun: true });
+        await admin().patch(workload, { merge }, { fieldManager: "policy-probe", isDryRun: true });
       }));
     });
   };

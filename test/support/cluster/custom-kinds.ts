@@ -66,5 +66,9 @@ export async function serveKind(
 export async function reportReady(target: ObjectAddress): Promise<JsonObject> {
   await eventually(`${target.name} exists`, async () => admin().find(target));
   const status = { conditions: [{ type: "Ready", status: "True" }] };
-  return admin().patch(target, { merge: { status } }, { as: "manager", subresource: "status" });
+  return admin().patch(
+    target,
+    { merge: { status } },
+    { fieldManager: "manager", subresource: "status" },
+  );
 }

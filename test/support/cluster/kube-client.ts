@@ -25,8 +25,8 @@ export interface ObjectAddress {
 }
 
 export interface WriteOptions {
-  /** The field manager. The server defaults it to the client's user agent. */
-  readonly as?: string;
+  /** The server defaults it to the client's user agent. */
+  readonly fieldManager?: string;
   readonly force?: boolean;
   readonly isDryRun?: boolean;
   readonly subresource?: string;
@@ -117,7 +117,10 @@ export class KubeClient {
     return this.#send({ method: "PUT", path: path + queryOf(options), body: object });
   }
 
-  async apply(object: JsonObject, options: WriteOptions & { as: string }): Promise<JsonObject> {
+  async apply(
+    object: JsonObject,
+    options: WriteOptions & { fieldManager: string },
+  ): Promise<JsonObject> {
     return this.patch(objectAddressOf(object), { apply: object }, options);
   }
 
@@ -240,9 +243,9 @@ function pluralIn(resources: readonly Json[], kind: string): string | undefined 
   return textAt(match, "name");
 }
 
-function queryOf({ as, force, isDryRun }: WriteOptions): string {
+function queryOf({ fieldManager, force, isDryRun }: WriteOptions): string {
   const query = new URLSearchParams({
-    ...(as === undefined ? {} : { fieldManager: as }),
+    ...(fieldManager === undefined ? {} : { fieldManager }),
     ...(force === undefined ? {} : { force: String(force) }),
     ...(isDryRun === true ? { dryRun: "All" } : {}),
   }).toString();

@@ -24,6 +24,6 @@ export async function makeReady(namespace: string, pod: JsonObject): Promise<voi
   await admin().patch(
     { apiVersion: "v1", kind: "Pod", namespace, name: nameOf(pod) },
     { strategic: { status: { conditions } } },
-    { as: "kubelet", subresource: "status" },
+    { fieldManager: "kubelet", subresource: "status" },
   );
 }

@@ -51,10 +51,14 @@ export interface PassWithWrites {
 export async function changeAndReconcile(
   fixture: FightFixture,
   target: ObjectAddress,
-  change: { readonly as: string; readonly patch: JsonObject; readonly subresource?: string },
+  change: {
+    readonly fieldManager: string;
+    readonly patch: JsonObject;
+    readonly subresource?: string;
+  },
 ): Promise<PassWithWrites> {
-  const { as, patch, subresource } = change;
-  const options = subresource === undefined ? { as } : { as, subresource };
+  const { fieldManager, patch, subresource } = change;
+  const options = subresource === undefined ? { fieldManager } : { fieldManager, subresource };
   await admin().patch(target, { merge: patch }, options);
   return reconcile(fixture, target);
 }

@@ -65,7 +65,7 @@ export class OperatedObject {
   }
 
   async patch(fieldManager: string, merge: JsonObject, subresource = ""): Promise<void> {
-    await admin().patch(this.target, { merge }, { as: fieldManager, subresource });
+    await admin().patch(this.target, { merge }, { fieldManager, subresource });
   }
 
   /** Reads the whole object and sends it back with this spec, as a typed Go client does. */
@@ -76,7 +76,7 @@ export class OperatedObject {
       ...objectAt(metadata, "annotations"),
     };
     const mergedMetadata = { ...objectAt(live, "metadata"), ...metadata, annotations };
-    await admin().update({ ...live, metadata: mergedMetadata, spec }, { as: fieldManager });
+    await admin().update({ ...live, metadata: mergedMetadata, spec }, { fieldManager });
   }
 
   async reconcile(): Promise<StackStatus> {

@@ -58,7 +58,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
   await admin().patch(
     targetIn(stack.namespace, autoscaler()),
     { merge: { status: { conditions } } },
-    { as: HPA_MANAGER, subresource: "status" },
+    { fieldManager: HPA_MANAGER, subresource: "status" },
   );
   await passUntilInSync(stack);
 }
@@ -66,7 +66,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
 /** Scales as the HorizontalPodAutoscaler controller does. */
 export async function scale(target: ObjectAddress, replicas: number): Promise<void> {
   const patch = { merge: { spec: { replicas } } };
-  await admin().patch(target, patch, { as: HPA_MANAGER, subresource: "scale" });
+  await admin().patch(target, patch, { fieldManager: HPA_MANAGER, subresource: "scale" });
 }
 
 export async function replicasOf(target: ObjectAddress): Promise<unknown> {

@@ -128,7 +128,7 @@ export class Release {
       spec: { clusterIP: "None" },
     }));
     for (const object of [database, ...peers]) {
-      await admin().apply({ apiVersion: "v1", ...object }, { as: "neighbour" });
+      await admin().apply({ apiVersion: "v1", ...object }, { fieldManager: "neighbour" });
     }
   }
 }

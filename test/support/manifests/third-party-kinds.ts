@@ -49,7 +49,7 @@ export async function installThirdPartyCrd(kind: keyof typeof THIRD_PARTY_KINDS)
       versions: [{ name: VERSION, served: true, storage: true, schema, subresources }],
     },
   };
-  await admin().apply(definition, { as: "crd-installer", force: true });
+  await admin().apply(definition, { fieldManager: "crd-installer", force: true });
   await eventually(`${kind} is served`, async () => {
     const live = await admin().get(objectAddressOf(definition));
     return JSON.stringify(live["status"] ?? {}).includes('"Established"');

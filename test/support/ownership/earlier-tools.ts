@@ -63,7 +63,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     trackingKeys: Object.keys(FLUX_LABELS),
     async install(namespace, manifest) {
       const body = inNamespace(namespace, withMetadata(manifest, { labels: FLUX_LABELS }));
-      await admin().apply(body, { as: "kustomize-controller", force: true });
+      await admin().apply(body, { fieldManager: "kustomize-controller", force: true });
     },
   },
   {
@@ -74,7 +74,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     async install(namespace, manifest) {
       const trackingMetadata = { labels: HELM_LABELS, annotations: HELM_ANNOTATIONS };
       await admin().create(inNamespace(namespace, withMetadata(manifest, trackingMetadata)), {
-        as: "helm-controller",
+        fieldManager: "helm-controller",
       });
     },
   },
@@ -90,7 +90,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
       );
       const annotations = { [LAST_APPLIED]: JSON.stringify(trackedManifest) };
       await admin().create(withMetadata(trackedManifest, { annotations }), {
-        as: "argocd-controller",
+        fieldManager: "argocd-controller",
       });
     },
   },
@@ -102,7 +102,7 @@ export const EARLIER_TOOLS: readonly EarlierTool[] = [
     async install(namespace, manifest) {
       const labels = { "app.kubernetes.io/instance": "apps" };
       const body = inNamespace(namespace, withMetadata(manifest, { labels }));
-      await admin().apply(body, { as: "argocd-controller", force: true });
+      await admin().apply(body, { fieldManager: "argocd-controller", force: true });
     },
   },
 ];

@@ -55,23 +55,27 @@ async function send(
   { write, body, target, live }: WriteRequest,
   client: KubeClient,
 ): Promise<void> {
-  const as = write.by;
+  const fieldManager = write.by;
   switch (write.kind) {
     case "merge":
-      await client.patch(target, { merge: body }, { as });
+      await client.patch(target, { merge: body }, { fieldManager });
       return;
     case "put":
-      await client.update(mergeAll([live, body]), { as });
+      await client.update(mergeAll([live, body]), { fieldManager });
       return;
     case "apply":
     case "co-own":
-      await client.apply(mergeAll([emptyManifestOf(target), body]), { as, force: true });
+      await client.apply(mergeAll([emptyManifestOf(target), body]), { fieldManager, force: true });
       return;
     case "scale":
-      await client.patch(target, { merge: body }, { as, subresource: "scale" });
+      await client.patch(target, { merge: body }, { fieldManager, subresource: "scale" });
       return;
     case "reset":
-      await client.patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as });
+      await client.patch(
+        target,
+        { merge: { metadata: { managedFields: [{}] } } },
+        { fieldManager },
+      );
   }
 }
 

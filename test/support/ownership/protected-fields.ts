@@ -43,7 +43,7 @@ export async function patchAsForeignManager(
   target: ObjectAddress,
   patch: JsonObject,
 ): Promise<void> {
-  await admin().patch(target, { merge: patch }, { as: FOREIGN_MANAGER });
+  await admin().patch(target, { merge: patch }, { fieldManager: FOREIGN_MANAGER });
 }
 
 export async function scaleAsForeignManager(
@@ -53,7 +53,7 @@ export async function scaleAsForeignManager(
   await admin().patch(
     target,
     { merge: { spec: { replicas } } },
-    { as: FOREIGN_MANAGER, subresource: "scale" },
+    { fieldManager: FOREIGN_MANAGER, subresource: "scale" },
   );
 }
 
@@ -101,7 +101,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
       await admin().patch(
         target,
         { json: [{ op: "replace", path, value: nodePort }] },
-        { as: FOREIGN_MANAGER },
+        { fieldManager: FOREIGN_MANAGER },
       );
     },
     valueOf: (live) => valueAt(live, "spec", "ports", 0, "nodePort"),
@@ -163,7 +163,7 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
       await admin().patch(
         target,
         { json: [{ op: "add", path, value: caBundle() }] },
-        { as: FOREIGN_MANAGER },
+        { fieldManager: FOREIGN_MANAGER },
       );
     },
     valueOf: (live) => valueAt(live, "webhooks", 0, "clientConfig", "caBundle"),
@@ -236,7 +236,11 @@ export const PROTECTED_FIELDS: readonly ProtectedField[] = [
     setField: async (target) => {
       const path = "/spec/template/spec/containers/0/env";
       const value = [{ name: "STAKATER_LOGIN_SECRET", value: "1f2e" }];
-      await admin().patch(target, { json: [{ op: "add", path, value }] }, { as: FOREIGN_MANAGER });
+      await admin().patch(
+        target,
+        { json: [{ op: "add", path, value }] },
+        { fieldManager: FOREIGN_MANAGER },
+      );
     },
     valueOf: (live) => valueAt(live, "spec", "template", "spec", "containers", 0, "env"),
     foreignOwnedPaths: [

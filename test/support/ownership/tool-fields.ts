@@ -88,7 +88,7 @@ async function injectCa(target: ObjectAddress, path: string): Promise<void> {
   await admin().patch(
     target,
     { json: [{ op: "add", path, value: caBundle() }] },
-    { as: FOREIGN_MANAGER },
+    { fieldManager: FOREIGN_MANAGER },
   );
 }
 

@@ -59,7 +59,7 @@ export async function openInSync(
 /** Creates an object in the stack's namespace, as a user. */
 export async function create(stack: TestStack, object: JsonObject): Promise<void> {
   const metadata = { ...objectAt(object, "metadata"), namespace: stack.namespace };
-  await admin().create({ ...object, metadata }, { as: "person" });
+  await admin().create({ ...object, metadata }, { fieldManager: "person" });
 }
 
 /** Changes a Secret's data, as a user. */
@@ -75,7 +75,7 @@ export async function setData(
     namespace: stack.namespace,
     name,
   };
-  await admin().patch(target, { merge: { data: encoded } }, { as: "person" });
+  await admin().patch(target, { merge: { data: encoded } }, { fieldManager: "person" });
 }
 
 /** How many pod templates a workload has had, counted by its ReplicaSets or ControllerRevisions. */

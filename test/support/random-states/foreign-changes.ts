@@ -13,8 +13,8 @@ export async function createUnmanaged(body: JsonObject, isClientSide: boolean): 
   const labelled = mergePatch(body, { metadata: { labels: { theirs: "1" } } });
   if (!isJsonObject(labelled)) return;
   await (isClientSide
-    ? admin().create(withLastApplied(labelled), { as: CLIENT_SIDE_MANAGER })
-    : admin().apply(labelled, { as: "kustomize-controller" }));
+    ? admin().create(withLastApplied(labelled), { fieldManager: CLIENT_SIDE_MANAGER })
+    : admin().apply(labelled, { fieldManager: "kustomize-controller" }));
 }
 
 /** Makes the object's foreign change, if the live object exists. */
@@ -45,7 +45,10 @@ const FOREIGN_CHANGES: Readonly<
     await patchAs("Mozilla", target, edits.add);
   },
   async "co-own it"({ body }) {
-    await admin().apply(withoutStringData(body), { as: "kustomize-controller", force: true });
+    await admin().apply(withoutStringData(body), {
+      fieldManager: "kustomize-controller",
+      force: true,
+    });
   },
   async "apply it client-side"({ target, body, edits }) {
     const next = mergePatch(withoutStringData(body), edits.add);
@@ -71,8 +74,12 @@ const FOREIGN_CHANGES: Readonly<
   },
 };
 
-async function patchAs(as: string, target: ObjectAddress, patch: JsonObject): Promise<void> {
-  await admin().patch(target, { merge: patch }, { as });
+async function patchAs(
+  fieldManager: string,
+  target: ObjectAddress,
+  patch: JsonObject,
+): Promise<void> {
+  await admin().patch(target, { merge: patch }, { fieldManager });
 }
 
 function withLastApplied(body: JsonObject): JsonObject {

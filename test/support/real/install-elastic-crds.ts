@@ -15,7 +15,9 @@ const FIXTURE = join(import.meta.dirname, "../../fixtures/elastic-crds.yaml");
 /** Installs the test CRDs of the Elastic kinds and waits until they are served. */
 export async function installElasticCrds(admin: KubeClient): Promise<void> {
   const crds = await readElasticCrds();
-  await Promise.all(crds.map(async (crd) => admin.apply(crd, { as: "elastic-operator" })));
+  await Promise.all(
+    crds.map(async (crd) => admin.apply(crd, { fieldManager: "elastic-operator" })),
+  );
   await Promise.all(crds.map(async (crd) => untilServed(admin, crd)));
 }
 

@@ -208,13 +208,13 @@ async function changeDigestKeys(run: Run, agentAction: AgentAction): Promise<voi
   if (agentAction === "nothing" || (await admin().find(target)) === undefined) return;
   if (agentAction === "rotate") {
     const data = { [`k${newest + 1}`]: randomBytes(32).toString("base64") };
-    await admin().patch(target, { merge: { data } }, { as: "person" });
+    await admin().patch(target, { merge: { data } }, { fieldManager: "person" });
     run.digestKeyNumbers = [...run.digestKeyNumbers, newest + 1];
   }
   if (agentAction === "forget") {
     const olderKeyNumbers = run.digestKeyNumbers.filter((key) => key !== newest);
     const data = Object.fromEntries(olderKeyNumbers.map((key) => [`k${key}`, null]));
-    await admin().patch(target, { merge: { data } }, { as: "person" });
+    await admin().patch(target, { merge: { data } }, { fieldManager: "person" });
     run.digestKeyNumbers = [newest];
   }
   if (agentAction !== "lose-keys") return;
@@ -260,13 +260,13 @@ function targetOf({ namespace }: TestStack, { kind, name }: ScenarioSource): Obj
 async function writeContent(stack: TestStack, source: ScenarioSource): Promise<void> {
   const { data: _, binaryData: __, ...withoutData } = await admin().get(targetOf(stack, source));
   const content = contentOf(source.kind, source.content ?? 0);
-  await admin().update({ ...withoutData, ...content }, { as: "person" });
+  await admin().update({ ...withoutData, ...content }, { fieldManager: "person" });
 }
 
 async function editMetadata(stack: TestStack, source: ScenarioSource): Promise<void> {
   const labels = { "lockstep.dev/watched-by": source.isLabelled ? "lockstep" : null };
   const metadata = { labels, annotations: { note: `n${source.annotationCounter}` } };
-  await admin().patch(targetOf(stack, source), { merge: { metadata } }, { as: "person" });
+  await admin().patch(targetOf(stack, source), { merge: { metadata } }, { fieldManager: "person" });
 }
 
 /** Deletes the workload (`lose`), clears its `managedFields` (`reset`), or restarts it. */
@@ -274,10 +274,10 @@ async function changeLiveWorkload(target: ObjectAddress, { what }: ScenarioEvent
   if (what === "lose") return admin().delete(target);
   if (what === "reset") {
     const json = [{ op: "replace", path: "/metadata/managedFields", value: [{}] }];
-    await admin().patch(target, { json }, { as: "person" });
+    await admin().patch(target, { json }, { fieldManager: "person" });
     return;
   }
   const annotations = { "kubectl.kubernetes.io/restartedAt": randomBytes(6).toString("hex") };
   const merge = { spec: { template: { metadata: { annotations } } } };
-  await admin().patch(target, { merge }, { as: "kubectl-rollout" });
+  await admin().patch(target, { merge }, { fieldManager: "kubectl-rollout" });
 }

@@ -44,6 +44,6 @@ export async function setElasticStatus(
   return client.patch(
     target,
     { merge: { status: fields } },
-    { as: "elastic-operator", subresource: "status" },
+    { fieldManager: "elastic-operator", subresource: "status" },
   );
 }

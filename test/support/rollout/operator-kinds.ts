@@ -40,7 +40,7 @@ export async function writeStatus(
   await admin().patch(
     targetIn(stack.namespace, target),
     { merge: { status } },
-    { as: "operator", subresource: "status" },
+    { fieldManager: "operator", subresource: "status" },
   );
 }
 
@@ -67,7 +67,7 @@ export async function installCrd(groupKind: string, status: JsonObject): Promise
       },
       spec: { group, scope: "Namespaced", names: { kind, plural }, versions },
     },
-    { as: "guest", force: true },
+    { fieldManager: "guest", force: true },
   );
   await eventually(`${kind} is served`, async () =>
     admin().list({ apiVersion: `${group}/v1alpha1`, kind, namespace: "default" }),
@@ -81,6 +81,6 @@ export async function applyOwnedWorkload(owner: JsonObject, workload: JsonObject
   const ownerReferences = [{ apiVersion, kind, name, uid, controller: true }];
   await admin().apply(
     { ...workload, metadata: { ...objectAt(workload, "metadata"), namespace, ownerReferences } },
-    { as: "manager" },
+    { fieldManager: "manager" },
   );
 }

@@ -188,7 +188,7 @@ async function editObject(run: Run, scenarioObject: ScenarioObject, change: Edit
   const after = await admin().patch(
     targetOf(scenarioObject, run.stack.namespace),
     isWorkload ? { strategic: patch } : { merge: patch },
-    { as: "kubectl-edit" },
+    { fieldManager: "kubectl-edit" },
   );
   run.foreignRevisions.add(Number(resourceVersionOf(after)));
   run.trace.push(

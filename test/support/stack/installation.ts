@@ -206,7 +206,7 @@ export class Installation {
     const subjects = [{ apiGroup: RBAC_GROUP, kind: "Group", name: this.#serviceAccountGroup }];
     await Promise.all(
       [role, { ...binding, subjects }].map(async (each) =>
-        admin().apply(each, { as: "installer", force: true }),
+        admin().apply(each, { fieldManager: "installer", force: true }),
       ),
     );
   }

@@ -36,21 +36,21 @@ const CREATORS: Readonly<
   none: async () => undefined,
   "kubectl apply": async (body) =>
     admin().create(withMetadata(body, { annotations: { [LAST_APPLIED]: JSON.stringify(body) } }), {
-      as: "kubectl-client-side-apply",
+      fieldManager: "kubectl-client-side-apply",
     }),
-  "kubectl create": async (body) => admin().create(body, { as: "kubectl-create" }),
-  "our name, Update": async (body) => admin().create(body, { as: "lockstep" }),
-  "an earlier name": async (body) => admin().apply(body, { as: EARLIER_MANAGER_NAME }),
-  "a peer's apply": async (body) => admin().apply(body, { as: "argocd-controller" }),
+  "kubectl create": async (body) => admin().create(body, { fieldManager: "kubectl-create" }),
+  "our name, Update": async (body) => admin().create(body, { fieldManager: "lockstep" }),
+  "an earlier name": async (body) => admin().apply(body, { fieldManager: EARLIER_MANAGER_NAME }),
+  "a peer's apply": async (body) => admin().apply(body, { fieldManager: "argocd-controller" }),
   "unnamed client": async (body) => admin().create(body),
   async reset(body) {
-    await admin().create(body, { as: "somebody" });
+    await admin().create(body, { fieldManager: "somebody" });
     await resetManagedFields(objectAddressOf(body));
   },
   "another version": async (body, { kind }) =>
     admin().create(
       { ...body, apiVersion: kind.otherVersion ?? kind.apiVersion },
-      { as: "kubectl-create" },
+      { fieldManager: "kubectl-create" },
     ),
 };
 
@@ -139,7 +139,7 @@ async function sendForeignWrite(
       await admin().patch(
         target,
         { merge: { metadata: { finalizers: ["example.com/hold"] } } },
-        { as: "x-tool" },
+        { fieldManager: "x-tool" },
       );
       return;
     case "forge our name":
@@ -147,14 +147,18 @@ async function sendForeignWrite(
   }
 }
 
-async function applyAs(as: string, body: JsonObject): Promise<void> {
-  await admin().apply(body, { as, force: true });
+async function applyAs(fieldManager: string, body: JsonObject): Promise<void> {
+  await admin().apply(body, { fieldManager, force: true });
 }
 
 /** Updates the object with a GET and a PUT, as an editor does. */
-async function updateAs(as: string, target: ObjectAddress, fields: JsonObject): Promise<void> {
+async function updateAs(
+  fieldManager: string,
+  target: ObjectAddress,
+  fields: JsonObject,
+): Promise<void> {
   const live = await admin().get(target);
-  await admin().update(mergeParts(live, fields), { as });
+  await admin().update(mergeParts(live, fields), { fieldManager });
 }
 
 /** Changes the values, but keeps the shape and the merge keys. */
@@ -208,30 +212,42 @@ async function replaceManagedFields(
     { op: "replace", path: "/metadata/managedFields", value: entries },
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
   ];
-  await admin().patch(target, { json }, { as: "forger" });
+  await admin().patch(target, { json }, { fieldManager: "forger" });
 }
 
 async function resetManagedFields(target: ObjectAddress): Promise<void> {
-  await admin().patch(target, { merge: { metadata: { managedFields: [{}] } } }, { as: "resetter" });
+  await admin().patch(
+    target,
+    { merge: { metadata: { managedFields: [{}] } } },
+    { fieldManager: "resetter" },
+  );
 }
 
 /** The server keeps ten Update entries, so twelve make it merge the oldest into `ancient-changes`. */
 async function writeAsTwelveManagers(target: ObjectAddress): Promise<void> {
   for (let index = 0; index < 12; index += 1) {
     const labels = { [`many-${index}`]: "1" };
-    await admin().patch(target, { merge: { metadata: { labels } } }, { as: `many-${index}` });
+    await admin().patch(
+      target,
+      { merge: { metadata: { labels } } },
+      { fieldManager: `many-${index}` },
+    );
   }
 }
 
 async function writeStatus(target: ObjectAddress, { status }: FuzzKind): Promise<void> {
   if (status === undefined) return;
-  await admin().patch(target, { merge: { status } }, { as: "operator", subresource: "status" });
+  await admin().patch(
+    target,
+    { merge: { status } },
+    { fieldManager: "operator", subresource: "status" },
+  );
 }
 
 async function scale(target: ObjectAddress, { kind }: FuzzKind): Promise<void> {
   if (kind !== "Deployment") return;
   const merge = { spec: { replicas: 4 } };
-  await admin().patch(target, { merge }, { as: "kubectl", subresource: "scale" });
+  await admin().patch(target, { merge }, { fieldManager: "kubectl", subresource: "scale" });
 }
 
 function emptyManifestOf({ apiVersion, kind, name, namespace }: ObjectAddress): JsonObject {

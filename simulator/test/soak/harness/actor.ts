@@ -87,15 +87,14 @@ function pathOf(
     .join("/");
 }
 
-/** Options of a write. `as` is the field manager; the others become query parameters unchanged. */
+/** The query parameters of a write. */
 export interface Query {
-  readonly as?: string;
   readonly [parameter: string]: string | undefined;
 }
 
 /**
- * The client that a test scenario uses. It sends requests to one server, and records the responses in
- * `exchanges`, so that they can be compared with those of the other server.
+ * Sends a scenario's requests to the simulator or to a real API server, and records the responses in
+ * `exchanges`, so that the two can be compared.
  */
 export class Actor {
   readonly #address: KubeAddress;
@@ -254,9 +253,8 @@ function agentOf({ url, ca }: KubeAddress): Agent {
   return agent;
 }
 
-function queryString({ as, ...parameters }: Query): string {
+function queryString(parameters: Query): string {
   const query = new URLSearchParams();
-  if (as !== undefined) query.set("fieldManager", as);
   for (const [key, value] of Object.entries(parameters)) {
     if (value !== undefined) query.set(key, value);
   }

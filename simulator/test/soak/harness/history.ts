@@ -44,38 +44,42 @@ export async function runHistory(actor: Actor, writes: readonly Write[]): Promis
 
 // oxlint-disable-next-line complexity -- one line per verb
 async function send(actor: Actor, write: Write): Promise<unknown> {
-  const { manager: as, content, status } = write;
+  const { manager: fieldManager, content, status } = write;
   switch (write.verb) {
     case "apply":
-      return actor.apply(content, { as });
+      return actor.apply(content, { fieldManager });
     case "force-apply":
-      return actor.apply(content, { as, force: "true" });
+      return actor.apply(content, { fieldManager, force: "true" });
     case "dry-run-apply":
-      return actor.apply(content, { as, force: "true", dryRun: "All" });
+      return actor.apply(content, { fieldManager, force: "true", dryRun: "All" });
     case "create":
-      return actor.create(content, { as });
+      return actor.create(content, { fieldManager });
     case "merge":
-      return actor.patch(content, { merge: content }, { as });
+      return actor.patch(content, { merge: content }, { fieldManager });
     case "strategic":
-      return actor.patch(content, { strategic: content }, { as });
+      return actor.patch(content, { strategic: content }, { fieldManager });
     case "update":
-      return update(actor, content, as);
+      return update(actor, content, fieldManager);
     case "json":
-      return actor.patch(content, { json: write.operations }, { as });
+      return actor.patch(content, { json: write.operations }, { fieldManager });
     case "apply-status":
-      return actor.apply(status, { as }, "status");
+      return actor.apply(status, { fieldManager }, "status");
     case "force-status":
-      return actor.apply(status, { as, force: "true" }, "status");
+      return actor.apply(status, { fieldManager, force: "true" }, "status");
     case "merge-status":
-      return actor.patch(status, { merge: status }, { as, subresource: "status" });
+      return actor.patch(status, { merge: status }, { fieldManager, subresource: "status" });
     case "scale":
       return actor.patch(
         content,
         { merge: { spec: { replicas: write.replicas } } },
-        { as, subresource: "scale" },
+        { fieldManager, subresource: "scale" },
       );
     case "reset-managed-fields":
-      return actor.patch(content, { merge: { metadata: { managedFields: [{}] } } }, { as });
+      return actor.patch(
+        content,
+        { merge: { metadata: { managedFields: [{}] } } },
+        { fieldManager },
+      );
     case "delete":
       return actor.delete(identityOf(content));
   }
@@ -85,8 +89,8 @@ async function send(actor: Actor, write: Write): Promise<unknown> {
  * Sends a PUT of `content` with the object's current resourceVersion, as a client's read-modify-write
  * does.
  */
-async function update(actor: Actor, content: JsonObject, as: string): Promise<unknown> {
+async function update(actor: Actor, content: JsonObject, fieldManager: string): Promise<unknown> {
   const resourceVersion = resourceVersionOf(await actor.get(content));
   const metadata = { ...objectAt(content, "metadata"), resourceVersion };
-  return actor.update({ ...content, metadata }, { as });
+  return actor.update({ ...content, metadata }, { fieldManager });
 }

@@ -7,8 +7,8 @@ import { type Scenario, scenario } from "../harness/scenario.ts";
  */
 export function defaultsScenario(title: string, object: JsonObject): Scenario {
   return scenario(`defaults of ${title}`, async (actor) => {
-    await actor.create(object, { as: "alice" });
-    await actor.apply(object, { as: "bob" });
-    await actor.apply(object, { as: "bob" });
+    await actor.create(object, { fieldManager: "alice" });
+    await actor.apply(object, { fieldManager: "bob" });
+    await actor.apply(object, { fieldManager: "bob" });
   });
 }

@@ -13,14 +13,14 @@ import {
 } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 /** Tests which fields are immutable, with one merge patch of the spec per change. */
 function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): Scenario {
   return scenario(`changes to a ${textAt(object, "kind") ?? ""}`, async (actor) => {
-    await actor.create(object, { as: "alice" });
+    await actor.create(object, { fieldManager: "alice" });
     await forEachInOrder(specs, async (spec) =>
-      actor.patch(object, { merge: { spec } }, { as: "bob" }),
+      actor.patch(object, { merge: { spec } }, { fieldManager: "bob" }),
     );
   });
 }

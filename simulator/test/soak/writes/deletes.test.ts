@@ -4,7 +4,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, workload } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAP = configMap({});
 const OTHER_UID = "01234567-89ab-cdef-0123-456789abcdef";
@@ -48,10 +48,14 @@ compareScenarios("deletes", [
     await actor.get(CONFIG_MAP);
   }),
   scenario("an apply of a terminating object", async (actor) => {
-    await actor.apply(configMap({ a: "1" }, { finalizers: ["example.com/a"] }), { as: "alice" });
+    await actor.apply(configMap({ a: "1" }, { finalizers: ["example.com/a"] }), {
+      fieldManager: "alice",
+    });
     await actor.delete(CONFIG_MAP);
-    await actor.apply(configMap({ a: "2" }, { finalizers: ["example.com/a"] }), { as: "alice" });
-    await actor.apply(configMap({ a: "3" }), { as: "alice" });
+    await actor.apply(configMap({ a: "2" }, { finalizers: ["example.com/a"] }), {
+      fieldManager: "alice",
+    });
+    await actor.apply(configMap({ a: "3" }), { fieldManager: "alice" });
     await actor.get(CONFIG_MAP);
   }),
   scenario("a dry run deletes nothing", async (actor) => {

@@ -3,7 +3,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
@@ -12,32 +12,36 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
 
 compareScenarios("JSON patches", [
   scenario("JSON patch: all operations", async (actor) => {
-    await actor.create(configMap({ a: "1", b: "2" }), { as: "alice" });
+    await actor.create(configMap({ a: "1", b: "2" }), { fieldManager: "alice" });
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "add", path: "/data/c", value: "3" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "replace", path: "/data/a", value: "9" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.patch(CONFIG_MAP, { json: [{ op: "remove", path: "/data/b" }] }, { as: "bob" });
+    await actor.patch(
+      CONFIG_MAP,
+      { json: [{ op: "remove", path: "/data/b" }] },
+      { fieldManager: "bob" },
+    );
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "move", from: "/data/a", path: "/data/m" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "copy", from: "/data/m", path: "/data/n" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "test", path: "/data/n", value: "9" }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("JSON patch: lists", async (actor) => {
@@ -46,16 +50,20 @@ compareScenarios("JSON patches", [
     await actor.patch(
       WEB,
       { json: [{ op: "add", path: `${env}/-`, value: { name: "B", value: "2" } }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       WEB,
       { json: [{ op: "add", path: `${env}/0`, value: { name: "C", value: "3" } }] },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/1` }] }, { as: "bob" });
-    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/7` }] }, { as: "bob" });
-    await actor.patch(WEB, { json: [{ op: "add", path: `${env}/9`, value: {} }] }, { as: "bob" });
+    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/1` }] }, { fieldManager: "bob" });
+    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/7` }] }, { fieldManager: "bob" });
+    await actor.patch(
+      WEB,
+      { json: [{ op: "add", path: `${env}/9`, value: {} }] },
+      { fieldManager: "bob" },
+    );
   }),
   scenario("JSON patch: failures", async (actor) => {
     await actor.create(configMap({ a: "1" }));

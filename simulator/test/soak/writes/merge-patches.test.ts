@@ -3,7 +3,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
@@ -12,26 +12,30 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
 
 compareScenarios("merge patches", [
   scenario("a merge patch sets, replaces and removes", async (actor) => {
-    await actor.create(configMap({ a: "1", b: "1" }), { as: "alice" });
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2", b: null, c: "3" } } }, { as: "bob" });
+    await actor.create(configMap({ a: "1", b: "1" }), { fieldManager: "alice" });
+    await actor.patch(
+      CONFIG_MAP,
+      { merge: { data: { a: "2", b: null, c: "3" } } },
+      { fieldManager: "bob" },
+    );
   }),
   scenario("a merge patch that changes nothing", async (actor) => {
-    await actor.create(configMap({ a: "1" }), { as: "alice" });
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } }, { as: "bob" });
-    await actor.patch(CONFIG_MAP, { merge: {} }, { as: "bob" });
-    await actor.patch(CONFIG_MAP, { merge: { data: { zz: null } } }, { as: "bob" });
+    await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } }, { fieldManager: "bob" });
+    await actor.patch(CONFIG_MAP, { merge: {} }, { fieldManager: "bob" });
+    await actor.patch(CONFIG_MAP, { merge: { data: { zz: null } } }, { fieldManager: "bob" });
   }),
   scenario("a merge patch replaces lists", async (actor) => {
     await actor.create(WEB);
     await actor.patch(
       WEB,
       { merge: { spec: { template: { spec: { containers: [container("new")] } } } } },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("a merge patch of null data", async (actor) => {
-    await actor.create(configMap({ a: "1" }), { as: "alice" });
-    await actor.patch(CONFIG_MAP, { merge: { data: null } }, { as: "bob" });
+    await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.patch(CONFIG_MAP, { merge: { data: null } }, { fieldManager: "bob" });
   }),
   scenario("merge patches that are not objects", async (actor) => {
     await actor.create(configMap({ a: "1" }));

@@ -6,7 +6,7 @@ import { forEachInOrder } from "../harness/sequential.ts";
 import { configMap } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const UID = "01234567-89ab-cdef-0123-456789abcdef";
 const OWNER = { apiVersion: "v1", kind: "ConfigMap", name: "owner", uid: UID };
@@ -39,8 +39,10 @@ compareScenarios("owner references, finalizers and generated names", [
   }),
   scenario("the same reference twice", async (actor) => {
     await actor.create(configMapOwnedBy(OWNER, OWNER));
-    await actor.update(configMapOwnedBy(OWNER, { ...OWNER, controller: true }), { as: "bob" });
-    await actor.apply(configMapOwnedBy(OWNER, OWNER), { as: "carol" });
+    await actor.update(configMapOwnedBy(OWNER, { ...OWNER, controller: true }), {
+      fieldManager: "bob",
+    });
+    await actor.apply(configMapOwnedBy(OWNER, OWNER), { fieldManager: "carol" });
   }),
   scenario("references by merge and strategic patch", async (actor) => {
     const owner = await actor.create(configMap({}, { name: "owner" }));
@@ -88,13 +90,13 @@ compareScenarios("owner references, finalizers and generated names", [
   scenario("metadata of an apply that only the server sets", async (actor) => {
     await actor.apply(
       configMap({}, { creationTimestamp: "2001-01-01T00:00:00Z", generation: 7, selfLink: "/x" }),
-      { as: "alice" },
+      { fieldManager: "alice" },
     );
-    await actor.apply(configMap({}, { creationTimestamp: null }), { as: "alice" });
+    await actor.apply(configMap({}, { creationTimestamp: null }), { fieldManager: "alice" });
     await actor.apply(configMap({}, { deletionTimestamp: "2001-01-01T00:00:00Z" }), {
-      as: "alice",
+      fieldManager: "alice",
     });
-    await actor.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { as: "alice" });
-    await actor.apply(configMap({}, { namespace: "other" }), { as: "alice" });
+    await actor.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { fieldManager: "alice" });
+    await actor.apply(configMap({}, { namespace: "other" }), { fieldManager: "alice" });
   }),
 ]);

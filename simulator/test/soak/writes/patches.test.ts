@@ -3,7 +3,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, pod, secret } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
@@ -50,7 +50,7 @@ compareScenarios("patches of all kinds", [
   }),
   scenario("the data of a Secret by patches", async (actor) => {
     await actor.create(secret({ a: "YQ==" }));
-    await actor.patch(secret({}), { merge: { stringData: { b: "b" } } }, { as: "bob" });
+    await actor.patch(secret({}), { merge: { stringData: { b: "b" } } }, { fieldManager: "bob" });
     await actor.patch(secret({}), { merge: { data: { a: "not base64!" } } });
     await actor.patch(secret({}), { merge: { type: "other" } });
   }),

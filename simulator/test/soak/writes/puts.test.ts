@@ -15,7 +15,7 @@ import {
 } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const RBAC = "rbac.authorization.k8s.io/v1";
 const RULE = { apiGroups: [""], resources: ["pods"], verbs: ["get"] };
@@ -48,12 +48,18 @@ const OBJECTS: readonly JsonObject[] = [
 function putScenario(object: JsonObject): Scenario {
   return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
     const withStaleVersion = { ...object, metadata: { name: "x", resourceVersion: "7" } };
-    await actor.update(withStaleVersion, { as: "alice" });
-    await actor.update({ ...object, metadata: { name: "x", uid: OTHER_UID } }, { as: "alice" });
-    await actor.update(object, { as: "alice", dryRun: "All" });
-    await actor.update(object, { as: "alice" });
-    await actor.create(object, { as: "bob" });
-    await actor.update({ ...object, metadata: { name: "x", labels: { a: "1" } } }, { as: "bob" });
+    await actor.update(withStaleVersion, { fieldManager: "alice" });
+    await actor.update(
+      { ...object, metadata: { name: "x", uid: OTHER_UID } },
+      { fieldManager: "alice" },
+    );
+    await actor.update(object, { fieldManager: "alice", dryRun: "All" });
+    await actor.update(object, { fieldManager: "alice" });
+    await actor.create(object, { fieldManager: "bob" });
+    await actor.update(
+      { ...object, metadata: { name: "x", labels: { a: "1" } } },
+      { fieldManager: "bob" },
+    );
   });
 }
 

@@ -4,7 +4,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap, container, deployment, service } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 const CONFIG_MAP = configMap({});
 const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })], {
@@ -17,23 +17,29 @@ function containersPatch(...containers: readonly JsonObject[]): { readonly strat
 
 compareScenarios("strategic merge patches", [
   scenario("a strategic patch merges containers by name", async (actor) => {
-    await actor.create(WEB, { as: "alice" });
-    await actor.patch(WEB, containersPatch({ name: "web", image: "web:2.0.0" }), { as: "bob" });
-    await actor.patch(WEB, containersPatch(container("side")), { as: "bob" });
-    await actor.patch(WEB, containersPatch({ name: "side", $patch: "delete" }), { as: "bob" });
+    await actor.create(WEB, { fieldManager: "alice" });
+    await actor.patch(WEB, containersPatch({ name: "web", image: "web:2.0.0" }), {
+      fieldManager: "bob",
+    });
+    await actor.patch(WEB, containersPatch(container("side")), { fieldManager: "bob" });
+    await actor.patch(WEB, containersPatch({ name: "side", $patch: "delete" }), {
+      fieldManager: "bob",
+    });
   }),
   scenario("a strategic patch replaces with $patch", async (actor) => {
-    await actor.create(WEB, { as: "alice" });
-    await actor.patch(WEB, containersPatch({ $patch: "replace" }, container("new")), { as: "bob" });
+    await actor.create(WEB, { fieldManager: "alice" });
+    await actor.patch(WEB, containersPatch({ $patch: "replace" }, container("new")), {
+      fieldManager: "bob",
+    });
     await actor.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "replace", a: "1" } } } },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "delete" } } } },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("a strategic patch follows $setElementOrder", async (actor) => {
@@ -52,7 +58,7 @@ compareScenarios("strategic merge patches", [
           },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("a strategic patch of a set of values", async (actor) => {
@@ -93,7 +99,7 @@ compareScenarios("strategic merge patches", [
           },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
   scenario("a strategic patch removes with null", async (actor) => {
@@ -105,9 +111,9 @@ compareScenarios("strategic merge patches", [
           spec: { replicas: null, template: { metadata: { labels: { extra: null } } } },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
-    await actor.patch(WEB, containersPatch({ name: "web", env: null }), { as: "bob" });
+    await actor.patch(WEB, containersPatch({ name: "web", env: null }), { fieldManager: "bob" });
   }),
   scenario("a strategic patch without a merge key", async (actor) => {
     await actor.create(WEB);
@@ -130,7 +136,7 @@ compareScenarios("strategic merge patches", [
           },
         },
       },
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
 ]);

@@ -15,7 +15,7 @@ import {
 } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. `$ns` stands for the scenario's namespace. The option `as` is the field manager of a write.
+// responses. `$ns` stands for the scenario's namespace.
 
 const WEB = deployment([container("web")], { spec: { replicas: 2 } });
 const CONDITION = {
@@ -40,31 +40,34 @@ const SCALE_PATH = "/apis/apps/v1/namespaces/$ns/deployments/x/scale";
 
 compareScenarios("subresources and generation", [
   scenario("a status is ignored on create", async (actor) => {
-    await actor.create({ ...WEB, status: { replicas: 7 } }, { as: "alice" });
-    await actor.create({ ...pod([container("a")]), status: { phase: "Running" } }, { as: "alice" });
+    await actor.create({ ...WEB, status: { replicas: 7 } }, { fieldManager: "alice" });
+    await actor.create(
+      { ...pod([container("a")]), status: { phase: "Running" } },
+      { fieldManager: "alice" },
+    );
   }),
   scenario("a status is ignored on update", async (actor) => {
-    const created = await actor.create(WEB, { as: "alice" });
-    await actor.update({ ...created, status: { replicas: 7 } }, { as: "bob" });
-    await actor.patch(WEB, { merge: { status: { replicas: 7 } } }, { as: "bob" });
-    await actor.apply(identityOf(WEB, { status: { replicas: 7 } }), { as: "carol" });
+    const created = await actor.create(WEB, { fieldManager: "alice" });
+    await actor.update({ ...created, status: { replicas: 7 } }, { fieldManager: "bob" });
+    await actor.patch(WEB, { merge: { status: { replicas: 7 } } }, { fieldManager: "bob" });
+    await actor.apply(identityOf(WEB, { status: { replicas: 7 } }), { fieldManager: "carol" });
   }),
   scenario("a status is written through its subresource", async (actor) => {
-    const created = await actor.create(WEB, { as: "alice" });
+    const created = await actor.create(WEB, { fieldManager: "alice" });
     const status = { replicas: 2, observedGeneration: 1, conditions: [CONDITION] };
-    await actor.update({ ...created, status }, { as: "controller" }, "status");
+    await actor.update({ ...created, status }, { fieldManager: "controller" }, "status");
     await actor.get(WEB, {}, "status");
     await actor.patch(
       WEB,
       { merge: { status: { replicas: 3 } } },
-      { as: "other", subresource: "status" },
+      { fieldManager: "other", subresource: "status" },
     );
   }),
   scenario("the status subresource ignores other fields", async (actor) => {
-    const created = await actor.create(WEB, { as: "alice" });
+    const created = await actor.create(WEB, { fieldManager: "alice" });
     await actor.update(
       { ...created, spec: deployment([container("other")])["spec"] ?? {}, status: { replicas: 2 } },
-      { as: "controller" },
+      { fieldManager: "controller" },
       "status",
     );
     await actor.patch(
@@ -76,17 +79,21 @@ compareScenarios("subresources and generation", [
           status: { readyReplicas: 1 },
         },
       },
-      { as: "controller", subresource: "status" },
+      { fieldManager: "controller", subresource: "status" },
     );
     await actor.get(WEB);
   }),
   scenario("the first apply is to the status of a terminating pod", async (actor) => {
     const metadata = { name: "x", finalizers: ["example.com/a"] };
-    await actor.create({ ...pod([container("a")]), metadata }, { as: "alice" });
+    await actor.create({ ...pod([container("a")]), metadata }, { fieldManager: "alice" });
     await actor.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
     await actor.delete(pod([]));
     const conditions = [{ type: "Ready", status: "True" }];
-    await actor.apply(identityOf(pod([]), { status: { conditions } }), { as: "bob" }, "status");
+    await actor.apply(
+      identityOf(pod([]), { status: { conditions } }),
+      { fieldManager: "bob" },
+      "status",
+    );
   }),
   scenario("invalid statuses", async (actor) => {
     const kinds = ["Deployment", "StatefulSet", "ReplicaSet"];
@@ -106,23 +113,39 @@ compareScenarios("subresources and generation", [
     );
   }),
   scenario("a status update with a stale resourceVersion", async (actor) => {
-    const created = await actor.create(WEB, { as: "alice" });
+    const created = await actor.create(WEB, { fieldManager: "alice" });
     await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await actor.update({ ...created, status: { replicas: 2 } }, { as: "controller" }, "status");
-  }),
-  scenario("apply to the status", async (actor) => {
-    await actor.create(WEB, { as: "alice" });
-    await actor.apply(identityOf(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
-    await actor.apply(identityOf(WEB, { status: { replicas: 3 } }), { as: "other" }, "status");
-    await actor.apply(
-      identityOf(WEB, { spec: { replicas: 5 }, status: { readyReplicas: 3 } }),
-      { as: "other" },
+    await actor.update(
+      { ...created, status: { replicas: 2 } },
+      { fieldManager: "controller" },
       "status",
     );
-    await actor.apply(identityOf(WEB, {}), { as: "other" }, "status");
+  }),
+  scenario("apply to the status", async (actor) => {
+    await actor.create(WEB, { fieldManager: "alice" });
+    await actor.apply(
+      identityOf(WEB, { status: { replicas: 2 } }),
+      { fieldManager: "controller" },
+      "status",
+    );
+    await actor.apply(
+      identityOf(WEB, { status: { replicas: 3 } }),
+      { fieldManager: "other" },
+      "status",
+    );
+    await actor.apply(
+      identityOf(WEB, { spec: { replicas: 5 }, status: { readyReplicas: 3 } }),
+      { fieldManager: "other" },
+      "status",
+    );
+    await actor.apply(identityOf(WEB, {}), { fieldManager: "other" }, "status");
   }),
   scenario("apply to the status of a missing object", async (actor) => {
-    await actor.apply(identityOf(WEB, { status: { replicas: 2 } }), { as: "controller" }, "status");
+    await actor.apply(
+      identityOf(WEB, { status: { replicas: 2 } }),
+      { fieldManager: "controller" },
+      "status",
+    );
   }),
   scenario("a kind without a status subresource", async (actor) => {
     await actor.create(configMap({}));
@@ -130,7 +153,7 @@ compareScenarios("subresources and generation", [
     await actor.patch(configMap({}), { merge: {} }, { subresource: "status" });
   }),
   scenario("the scale of a Deployment", async (actor) => {
-    await actor.create(WEB, { as: "alice" });
+    await actor.create(WEB, { fieldManager: "alice" });
     await actor.send({ method: "GET", path: SCALE_PATH });
     await actor.send({
       method: "PUT",
@@ -146,7 +169,7 @@ compareScenarios("subresources and generation", [
     await actor.get(WEB);
   }),
   scenario("the scale with a stale resourceVersion", async (actor) => {
-    const created = await actor.create(WEB, { as: "alice" });
+    const created = await actor.create(WEB, { fieldManager: "alice" });
     await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
     const body = {
       ...scaleOf(5),
@@ -155,11 +178,11 @@ compareScenarios("subresources and generation", [
     await actor.send({ method: "PUT", path: SCALE_PATH, body });
   }),
   scenario("a negative scale", async (actor) => {
-    await actor.create(WEB, { as: "alice" });
+    await actor.create(WEB, { fieldManager: "alice" });
     await actor.send({ method: "PUT", path: SCALE_PATH, body: scaleOf(-1) });
   }),
   scenario("scale by apply", async (actor) => {
-    await actor.apply(WEB, { as: "alice" });
+    await actor.apply(WEB, { fieldManager: "alice" });
     await actor.send({
       method: "PATCH",
       path: `${SCALE_PATH}?fieldManager=scaler`,
@@ -172,8 +195,8 @@ compareScenarios("subresources and generation", [
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
-    await actor.apply(deployment(), { as: "alice" });
-    await actor.apply(WEB, { as: "alice" });
+    await actor.apply(deployment(), { fieldManager: "alice" });
+    await actor.apply(WEB, { fieldManager: "alice" });
   }),
   scenario("the scale of a StatefulSet and a ReplicaSet", async (actor) => {
     await actor.create(workload("StatefulSet", { serviceName: "x", replicas: 1 }));
@@ -219,7 +242,7 @@ compareScenarios("subresources and generation", [
     await actor.patch(configMap({}), { merge: { data: { a: "1" } } });
   }),
   scenario("a pod's generation and status", async (actor) => {
-    await actor.create(pod([container("a")]), { as: "alice" });
+    await actor.create(pod([container("a")]), { fieldManager: "alice" });
     await actor.patch(
       pod([]),
       {
@@ -227,7 +250,7 @@ compareScenarios("subresources and generation", [
           status: { phase: "Running", conditions: [{ type: "Ready", status: "True" }] },
         },
       },
-      { as: "kubelet", subresource: "status" },
+      { fieldManager: "kubelet", subresource: "status" },
     );
     await actor.patch(pod([]), { merge: { metadata: { labels: { a: "1" } } } });
   }),
@@ -237,7 +260,7 @@ compareScenarios("subresources and generation", [
     await actor.patch(WEB, { merge: {} }, { subresource: "nonsense" });
   }),
   scenario("binding a pod to a node", async (actor) => {
-    await actor.create(pod([container("a")]), { as: "alice" });
+    await actor.create(pod([container("a")]), { fieldManager: "alice" });
     const binding = {
       apiVersion: "v1",
       kind: "Binding",

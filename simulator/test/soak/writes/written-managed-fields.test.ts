@@ -4,7 +4,7 @@ import { scenario } from "../harness/scenario.ts";
 import { configMap } from "../objects/objects.ts";
 
 // Each scenario sends the same requests to a real API server and to the embedded one, and expects equal
-// responses. The option `as` is the field manager of a write.
+// responses.
 
 const CONFIG_MAP = configMap({});
 
@@ -14,7 +14,7 @@ function managedFieldsPatch(entry: JsonObject): { readonly merge: JsonObject } {
 
 compareScenarios("managedFields that a client writes", [
   scenario("JSON patch of managedFields moves ownership", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
     const entry = {
       manager: "bob",
       operation: "Apply",
@@ -26,25 +26,37 @@ compareScenarios("managedFields that a client writes", [
     await actor.patch(
       CONFIG_MAP,
       { json: [{ op: "replace", path: "/metadata/managedFields", value: [entry] }] },
-      { as: "carol" },
+      { fieldManager: "carol" },
     );
-    await actor.apply(configMap({}), { as: "bob" });
+    await actor.apply(configMap({}), { fieldManager: "bob" });
   }),
   scenario("managedFields are reset by an empty list, not by null", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { as: "alice" });
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: null } } }, { as: "bob" });
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: [] } } }, { as: "bob" });
-    await actor.patch(CONFIG_MAP, { merge: { data: { b: "1" } } }, { as: "bob" });
-    await actor.apply(configMap({ a: "1" }), { as: "alice" });
-    await actor.apply(configMap({}), { as: "alice" });
+    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.patch(
+      CONFIG_MAP,
+      { merge: { metadata: { managedFields: null } } },
+      { fieldManager: "bob" },
+    );
+    await actor.patch(
+      CONFIG_MAP,
+      { merge: { metadata: { managedFields: [] } } },
+      { fieldManager: "bob" },
+    );
+    await actor.patch(CONFIG_MAP, { merge: { data: { b: "1" } } }, { fieldManager: "bob" });
+    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.apply(configMap({}), { fieldManager: "alice" });
   }),
   scenario("managedFields are reset by a list of one empty entry", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { as: "alice" });
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { managedFields: [{}] } } }, { as: "bob" });
-    await actor.apply(configMap({ a: "2" }), { as: "bob" });
+    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await actor.patch(
+      CONFIG_MAP,
+      { merge: { metadata: { managedFields: [{}] } } },
+      { fieldManager: "bob" },
+    );
+    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob" });
   }),
   scenario("managedFields that cannot be read", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { as: "alice" });
+    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
     await actor.patch(
       CONFIG_MAP,
       managedFieldsPatch({
@@ -54,7 +66,7 @@ compareScenarios("managedFields that a client writes", [
         fieldsType: "FieldsV1",
         fieldsV1: {},
       }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
@@ -65,7 +77,7 @@ compareScenarios("managedFields that a client writes", [
         fieldsType: "FieldsV2",
         fieldsV1: {},
       }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
@@ -76,7 +88,7 @@ compareScenarios("managedFields that a client writes", [
         fieldsType: "FieldsV1",
         fieldsV1: { nocolon: {} },
       }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
     await actor.patch(
       CONFIG_MAP,
@@ -87,7 +99,7 @@ compareScenarios("managedFields that a client writes", [
         fieldsType: "FieldsV1",
         fieldsV1: { "z:bogus": {}, "f:data": { ".": {} } },
       }),
-      { as: "bob" },
+      { fieldManager: "bob" },
     );
   }),
 ]);

@@ -123,7 +123,7 @@ async function editAndPropose(fixture: Fixture, edits: readonly FieldEdit[]): Pr
       if (first === undefined) return;
       const patch = patchOf(await admin().get(first.target), objectEdits);
       if (patch.length === 0) return;
-      await admin().patch(first.target, { json: patch }, { as: "kubectl-edit" });
+      await admin().patch(first.target, { json: patch }, { fieldManager: "kubectl-edit" });
       targets.push(first.target);
     }),
   );

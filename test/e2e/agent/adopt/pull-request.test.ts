@@ -107,7 +107,11 @@ describeReal("A stack's pull request on Gitea", () => {
   test("a controller's reverted value is not proposed", async () => {
     const giteaStack = await open();
     const target = targetIn(giteaStack.stack.namespace, COLOURS);
-    await admin().patch(target, { merge: { data: { sky: "grey" } } }, { as: "some-operator" });
+    await admin().patch(
+      target,
+      { merge: { data: { sky: "grey" } } },
+      { fieldManager: "some-operator" },
+    );
     await untilWatchDelivers(giteaStack.stack, target);
     await giteaStack.pass();
     expect(await liveSkyColour(giteaStack)).toBe("blue");

@@ -134,7 +134,7 @@ describeReal("Applying", () => {
         ...configMapManifest("web", { colour: "red" }),
         metadata: { name: "web", namespace: stack.namespace },
       },
-      { as: "tuner" },
+      { fieldManager: "tuner" },
     );
     await untilWatchDelivers(stack, target);
 

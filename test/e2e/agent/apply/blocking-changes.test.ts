@@ -100,7 +100,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
-      as: "helm",
+      fieldManager: "helm",
     });
     await syncOnly(stack, WITH_RECREATE_STRATEGY);
     expect(objectAt(await findLive(stack, WITH_RECREATE_STRATEGY), "spec", "strategy")).toEqual({

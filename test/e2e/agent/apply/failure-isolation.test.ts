@@ -128,7 +128,7 @@ async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
   const targets = names.map((name) => targetIn(stack.namespace, configMapManifest(name, {})));
   await Promise.all(
     targets.map(async (target) =>
-      admin().patch(target, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" }),
+      admin().patch(target, { merge: { data: { extra: "x" } } }, { fieldManager: "kubectl-edit" }),
     ),
   );
   await untilWatchDelivers(stack, ...targets);

@@ -130,7 +130,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
           await admin().patch(
             targetIn(namespace, deployment(random.pick(["db", "web"]))),
             { merge: edit },
-            { as: "kubectl-edit" },
+            { fieldManager: "kubectl-edit" },
           );
         }
         await stack.commit({ "all.yaml": manifestText(...randomObjects(random)) });

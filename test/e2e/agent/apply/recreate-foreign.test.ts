@@ -46,7 +46,7 @@ describeReal("Immutable objects with foreign changes", () => {
     await stack.commit(manifestFiles(before));
     await stack.sync();
     const target = targetIn(stack.namespace, before);
-    await admin().patch(target, { merge: { metadata: FOREIGN_LABELS } }, { as: "evil" });
+    await admin().patch(target, { merge: { metadata: FOREIGN_LABELS } }, { fieldManager: "evil" });
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));
     const { drift, inSync } = await stack.sync();
@@ -66,7 +66,10 @@ describeReal("Immutable objects with foreign changes", () => {
     );
     const target = targetIn(stack.namespace, existingManifest);
     const metadata = { name: "web", namespace: stack.namespace };
-    const existing = await admin().create({ ...existingManifest, metadata }, { as: "somebody" });
+    const existing = await admin().create(
+      { ...existingManifest, metadata },
+      { fieldManager: "somebody" },
+    );
     const mark = await auditMark();
     await stack.commit(manifestFiles(wanted));
     const [planned] = (await stack.preview()).objects;

@@ -133,7 +133,11 @@ describeReal("Refused manifests", () => {
       await stack.sync();
       await denyForbiddenConfigMaps(namespace);
       const steady = targetIn(namespace, before);
-      await admin().patch(steady, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
+      await admin().patch(
+        steady,
+        { merge: { data: { extra: "x" } } },
+        { fieldManager: "kubectl-edit" },
+      );
       await untilWatchDelivers(stack, steady);
 
       const dependsOnBad = withMetadata(configMapManifest("on-bad", { a: "1" }), {

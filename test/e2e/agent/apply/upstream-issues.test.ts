@@ -44,7 +44,9 @@ describeReal("Problems reported against other tools", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await admin().create(withEnv({ value: "a" }, { namespace: stack.namespace }), { as: "helm" });
+    await admin().create(withEnv({ value: "a" }, { namespace: stack.namespace }), {
+      fieldManager: "helm",
+    });
     await syncOnly(stack, withEnv({ value: "a" }));
     // `syncOnly` adds the ConfigMap `kept` to every commit.
     const changed = withEnv({ valueFrom: { configMapKeyRef: { name: "kept", key: "mode" } } });

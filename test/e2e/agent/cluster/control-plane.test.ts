@@ -27,7 +27,7 @@ describeReal("The test control plane", () => {
       web,
       { apply: deployment(namespace, "web:broken-2.0.0") },
       {
-        as: "kubectl-edit",
+        fieldManager: "kubectl-edit",
         force: true,
       },
     );
@@ -68,8 +68,11 @@ describeReal("The test control plane", () => {
       kind: "ConfigMap",
       metadata: { name: "settings", namespace },
     };
-    await client.apply({ ...settings, data: { a: "1" } }, { as: "agent", isDryRun: true });
-    await client.apply({ ...settings, data: { a: "2" } }, { as: "agent", force: true });
+    await client.apply(
+      { ...settings, data: { a: "1" } },
+      { fieldManager: "agent", isDryRun: true },
+    );
+    await client.apply({ ...settings, data: { a: "2" } }, { fieldManager: "agent", force: true });
     const entries = await auditSince(mark, { user: user.name, namespace });
 
     expect(entries.map(summarizeEntry)).toEqual([

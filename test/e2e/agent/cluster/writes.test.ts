@@ -78,12 +78,12 @@ describeReal("ClusterPort on a real API server", () => {
       const { cluster } = await connectTestCluster();
       const namespace = await freshNamespace();
       const ref = configMapRef(namespace, "owned");
-      await admin().apply(configMap(namespace, "owned", { a: "1" }), { as: "lockstep" });
+      await admin().apply(configMap(namespace, "owned", { a: "1" }), { fieldManager: "lockstep" });
       const target = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "owned" };
       const snapshot = await admin().patch(
         target,
         { merge: { data: { b: "2" } } },
-        { as: "somebody" },
+        { fieldManager: "somebody" },
       );
       const lockstepEntries = listAt(snapshot, "metadata", "managedFields").filter(
         (entry) => textAt(entry, "manager") === "lockstep",
@@ -92,7 +92,11 @@ describeReal("ClusterPort on a real API server", () => {
         { op: "replace", path: "/metadata/managedFields", value: lockstepEntries },
         { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(snapshot) },
       ] as const;
-      const later = await admin().patch(target, { merge: { data: { c: "3" } } }, { as: "third" });
+      const later = await admin().patch(
+        target,
+        { merge: { data: { c: "3" } } },
+        { fieldManager: "third" },
+      );
       expect((await errorOf(cluster.patchMetadata({ ref, patch }))).code).toBe("conflict");
       expect(managersOf(await admin().get(target))).toEqual(managersOf(later));
 

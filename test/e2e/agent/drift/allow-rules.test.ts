@@ -30,18 +30,18 @@ describeReal("Allow rules", () => {
     if (config === undefined || web === undefined) throw new Error("expected two targets");
     await stack.commit(manifestFiles(...objects));
     await stack.pass();
-    for (const as of UPDATERS) {
-      const merge = { metadata: { annotations: { [as]: "1" } } };
-      await admin().patch(config, { merge }, { as });
+    for (const fieldManager of UPDATERS) {
+      const merge = { metadata: { annotations: { [fieldManager]: "1" } } };
+      await admin().patch(config, { merge }, { fieldManager });
     }
     const { apiVersion, kind, ...metadata } = config;
     const applied = { apiVersion, kind, metadata: { ...metadata, annotations: { applied: "1" } } };
-    await admin().apply(applied, { as: "applier" });
+    await admin().apply(applied, { fieldManager: "applier" });
     const ofPath = { metadata: { annotations: { "of-path": "1", beside: "1" } } };
-    await admin().patch(config, { merge: ofPath }, { as: "of-path" });
+    await admin().patch(config, { merge: ofPath }, { fieldManager: "of-path" });
     for (const target of [config, web]) {
       const merge = { metadata: { annotations: { "of-kind": "1" } } };
-      await admin().patch(target, { merge }, { as: "of-kind" });
+      await admin().patch(target, { merge }, { fieldManager: "of-kind" });
     }
     await untilWatchDelivers(stack, config, web);
 

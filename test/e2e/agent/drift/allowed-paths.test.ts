@@ -29,8 +29,8 @@ describeReal("Ignored and allowed differences", () => {
     await stack.commit(manifestFiles(sea));
     await passUntilInSync(stack);
     const target = targetIn(stack.namespace, sea);
-    await admin().patch(target, { merge: { data: { sky: "red" } } }, { as: "painter-1" });
-    await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
+    await admin().patch(target, { merge: { data: { sky: "red" } } }, { fieldManager: "painter-1" });
+    await admin().patch(target, { merge: { data: { depth: "11" } } }, { fieldManager: "tuner" });
     await untilWatchDelivers(stack, target);
 
     const id = idIn(stack.namespace, sea);
@@ -69,8 +69,8 @@ describeReal("Ignored and allowed differences", () => {
     await stack.commit(manifestFiles(configMapManifest("sea", { depth: "9", waves: "1" })));
     await passUntilInSync(stack);
     const target = targetIn(stack.namespace, configMapManifest("sea", {}));
-    await admin().patch(target, { merge: { data: { depth: "11" } } }, { as: "tuner" });
-    await admin().patch(target, { merge: { data: { waves: "2" } } }, { as: "anna" });
+    await admin().patch(target, { merge: { data: { depth: "11" } } }, { fieldManager: "tuner" });
+    await admin().patch(target, { merge: { data: { waves: "2" } } }, { fieldManager: "anna" });
     await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     expect((await admin().get(target))["data"]).toEqual({ depth: "11", waves: "1" });

@@ -66,11 +66,11 @@ describeReal("Attribution of removals", () => {
   test("forged manager names are reported unchanged, an Update operation under the manager name lockstep is foreign, and the drift and blame commands write nothing", async () => {
     const stack = await openObserving();
     const target = targetIn(stack.namespace, COLOURS);
-    await admin().patch(target, { merge: { data: { sky: "dark" } } }, { as: "lockstep" });
+    await admin().patch(target, { merge: { data: { sky: "dark" } } }, { fieldManager: "lockstep" });
     await admin().patch(
       target,
       { merge: { data: { moon: "1" } } },
-      { as: "kube-controller-manager" },
+      { fieldManager: "kube-controller-manager" },
     );
     await untilWatchDelivers(stack, target);
     const mark = await auditMark();

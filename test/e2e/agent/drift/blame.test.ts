@@ -42,7 +42,7 @@ function asString(value: Json): string {
 }
 
 async function edit(stack: TestStack, target: ObjectAddress, data: JsonObject): Promise<void> {
-  await admin().patch(target, { merge: { data } }, { as: "painter" });
+  await admin().patch(target, { merge: { data } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);
 }
 
@@ -53,7 +53,11 @@ describeReal("Blame", () => {
     await passUntilInSync(stack);
     const target = targetIn(stack.namespace, web());
     await scale(target, 5);
-    await admin().patch(target, { merge: { metadata: { labels: { tier: "z" } } } }, { as: "anna" });
+    await admin().patch(
+      target,
+      { merge: { metadata: { labels: { tier: "z" } } } },
+      { fieldManager: "anna" },
+    );
     await untilWatchDelivers(stack, target);
     const lines = await blameLines(stack, web());
     const hpa = `HorizontalPodAutoscaler.autoscaling/${stack.namespace}/web`;

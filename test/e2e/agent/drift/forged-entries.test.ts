@@ -119,7 +119,7 @@ async function forge(target: ObjectAddress, forgery: Forgery): Promise<void> {
   };
   const value: readonly Json[] = [...listAt(live, "metadata", "managedFields"), entry];
   const json = [{ op: "replace", path: "/metadata/managedFields", value: [...value] }];
-  await admin().patch(target, { json }, { as: "forger" });
+  await admin().patch(target, { json }, { fieldManager: "forger" });
 }
 
 describeReal("Forged entries of managedFields", () => {
@@ -134,7 +134,7 @@ describeReal("Forged entries of managedFields", () => {
     await stack.sync();
     for (const { target, forgery } of rows) {
       const merge = { metadata: { annotations: { "example.com/by": "keeper" } } };
-      await admin().patch(target, { merge }, { as: "keeper" });
+      await admin().patch(target, { merge }, { fieldManager: "keeper" });
       await forge(target, forgery);
     }
     await untilWatchDelivers(stack, ...targets);

@@ -71,8 +71,8 @@ describeReal("Ignored paths", () => {
     await stack.commit(manifestFiles(web()));
     const target = targetIn(stack.namespace, web());
     await passUntilInSync(stack);
-    await admin().patch(target, { merge: annotationPatch("tuned") }, { as: "tuner-1" });
-    await admin().patch(target, { merge: annotationPatch("noted") }, { as: "somebody" });
+    await admin().patch(target, { merge: annotationPatch("tuned") }, { fieldManager: "tuner-1" });
+    await admin().patch(target, { merge: annotationPatch("noted") }, { fieldManager: "somebody" });
     await untilWatchDelivers(stack, target);
     const status = await stack.sync();
     expect(status.drift.map(formatDriftStatus).toSorted()).toEqual([
@@ -97,7 +97,7 @@ describeReal("Ignored paths", () => {
     await passUntilInSync(stack);
     const argsPath = "/spec/template/spec/containers/0/args";
     const json = [{ op: "replace", path: argsPath, value: ["x", "b"] }];
-    await admin().patch(target, { json }, { as: "somebody" });
+    await admin().patch(target, { json }, { fieldManager: "somebody" });
     await untilWatchDelivers(stack, target);
     const status = await stack.sync();
     const argsSegments = ["spec", "template", "spec", "containers", 0, "args"] as const;
@@ -118,12 +118,15 @@ describeReal("Ignored paths", () => {
     );
     const target = objectAddressOf(annotatedWebhook);
     onTestFinished(async () => admin().delete(target));
-    await admin().create({ ...annotatedWebhook, metadata: { name: target.name } }, { as: "helm" });
+    await admin().create(
+      { ...annotatedWebhook, metadata: { name: target.name } },
+      { fieldManager: "helm" },
+    );
     await stack.commit(manifestFiles(annotatedWebhook));
     await passUntilInSync(stack);
     const bundle = Buffer.from(realCluster().ca).toString("base64");
     const injected = { ...withCaBundle(webhook, bundle), metadata: { name: target.name } };
-    await admin().apply(injected, { as: "cert-manager-cainjector", force: true });
+    await admin().apply(injected, { fieldManager: "cert-manager-cainjector", force: true });
     await untilWatchDelivers(stack, target);
     await passUntilInSync(stack);
     await stack.commit(manifestFiles(withMetadata(annotatedWebhook, { labels: { tier: "b" } })));

@@ -67,7 +67,7 @@ async function applyProtectedObjects(
     const existing = await field.existingObject?.(target.name, namespace);
     if (existing !== undefined) {
       const metadata = { ...objectAt(existing, "metadata"), namespace };
-      await admin().create({ ...existing, metadata }, { as: FOREIGN_MANAGER });
+      await admin().create({ ...existing, metadata }, { fieldManager: FOREIGN_MANAGER });
     }
     protectedObjects.push({ field, manifest, target });
   }

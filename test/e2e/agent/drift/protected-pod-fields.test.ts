@@ -35,7 +35,7 @@ async function schedule(target: ObjectAddress): Promise<void> {
   await admin().patch(
     target,
     { strategic },
-    { as: "kubectl-debug", subresource: "ephemeralcontainers" },
+    { fieldManager: "kubectl-debug", subresource: "ephemeralcontainers" },
   );
 }
 
@@ -61,11 +61,11 @@ describeReal("Protected fields of a Pod", () => {
       requireFeature("EphemeralContainers");
       const { stack, target } = await openScheduled();
       const reset = { metadata: { managedFields: [{}] } };
-      await admin().patch(target, { merge: reset }, { as: "resetter" });
+      await admin().patch(target, { merge: reset }, { fieldManager: "resetter" });
       if (peer !== undefined) {
         const { apiVersion, kind } = target;
         const metadata = { name: "web", namespace: stack.namespace, annotations: { foreign: "1" } };
-        await admin().apply({ apiVersion, kind, metadata }, { as: peer });
+        await admin().apply({ apiVersion, kind, metadata }, { fieldManager: peer });
       }
       await untilWatchDelivers(stack, target);
       const before = await admin().get(target);

@@ -36,7 +36,11 @@ describeReal("A resized Pod", () => {
     const strategic = {
       spec: { containers: [{ name: "web", resources: { requests: { cpu: "200m" } } }] },
     };
-    await admin().patch(target, { strategic }, { as: "kubectl-patch", subresource: "resize" });
+    await admin().patch(
+      target,
+      { strategic },
+      { fieldManager: "kubectl-patch", subresource: "resize" },
+    );
     await untilWatchDelivers(stack, target);
     const status = await stack.pass();
     expect(

@@ -37,8 +37,8 @@ async function skyOf({ namespace }: TestStack): Promise<JsonObject> {
   return admin().get(targetIn(namespace, SKY));
 }
 
-async function editSky(stack: TestStack, as: string, data: JsonObject): Promise<void> {
-  await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { as });
+async function editSky(stack: TestStack, fieldManager: string, data: JsonObject): Promise<void> {
+  await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { fieldManager });
 }
 
 /** Requests a revert by annotation, and waits for the watch to deliver the change. */
@@ -101,13 +101,13 @@ describeReal("A revert on demand", () => {
     await admin().patch(
       target,
       { merge: { spec: { minReadySeconds: 9 }, metadata: { labels: { by: "anna" } } } },
-      { as: "anna" },
+      { fieldManager: "anna" },
     );
     const container = { name: "web", image: "web:1.0.1", env: [{ name: "B", value: "ben" }] };
     await admin().patch(
       target,
       { strategic: { spec: { template: { spec: { containers: [container] } } } } },
-      { as: "ben" },
+      { fieldManager: "ben" },
     );
     await annotate(target, `${REVERT}=anna`);
     const observer = await openTestStack({ reuseFrom: stack, config: ["mode: observe"] });

@@ -56,7 +56,7 @@ async function writeAllowedAnnotations(fixture: FightFixture, manifest: JsonObje
   for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
     const patch = { metadata: { annotations: { tuned: String(round) } } };
     const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, manifest), {
-      as: TUNER,
+      fieldManager: TUNER,
       patch,
     });
     expect(writes).toEqual([]);
@@ -104,7 +104,7 @@ describeReal("Repeated changes that are not a fight", () => {
     const target = targetIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
-      await changeAndReconcile(fixture, target, { as: "rival", patch });
+      await changeAndReconcile(fixture, target, { fieldManager: "rival", patch });
     }
     expect(fixture.stack.reconciler.status.fights).toMatchObject([
       // `contested` means that the revert budget is used up.
@@ -117,7 +117,7 @@ describeReal("Repeated changes that are not a fight", () => {
     const fixture = await openFightFixture([manifest], { config: CONFIG });
     const target = targetIn(fixture.stack.namespace, manifest);
     for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
-      const change = { as: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
+      const change = { fieldManager: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
       const { writes, status } = await changeAndReconcile(fixture, target, change);
       expect([writes, status.fights]).toEqual([[], []]);
     }
@@ -131,7 +131,7 @@ describeReal("Repeated changes that are not a fight", () => {
     for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
       const conditions = [{ type: "Busy", status: "True", reason: `round-${round}` }];
       const { status, writes } = await changeAndReconcile(fixture, target, {
-        as: "churner",
+        fieldManager: "churner",
         patch: { status: { conditions } },
         subresource: "status",
       });

@@ -39,9 +39,9 @@ async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
 async function changeColour(
   sky: SkyFixture,
   colour: string,
-  as = "painter",
+  fieldManager = "painter",
 ): Promise<PassWithWrites> {
-  return changeAndReconcile(sky, sky.target, { as, patch: { data: { sky: colour } } });
+  return changeAndReconcile(sky, sky.target, { fieldManager, patch: { data: { sky: colour } } });
 }
 
 /** Changes the colour five times, which uses up the revert budget. */
@@ -175,7 +175,10 @@ describeReal("Fights", () => {
       const target = targetIn(namespace, manifest);
       const writeCounts: number[] = [];
       for (let round = 0; round < 3; round += 1) {
-        const { writes } = await changeAndReconcile(fixture, target, { as: "rival", patch });
+        const { writes } = await changeAndReconcile(fixture, target, {
+          fieldManager: "rival",
+          patch,
+        });
         writeCounts.push(writes.length);
       }
       expect(writeCounts.map((each) => each > 0)).toEqual([true, true, false]);

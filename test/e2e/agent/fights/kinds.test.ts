@@ -88,7 +88,7 @@ describeReal("Fights over any kind", () => {
       const id = idIn(fixture.stack.namespace, row.manifest);
       const writeCounts: number[] = [];
       for (let round = 0; round < 5; round += 1) {
-        const change = { as: "rival", patch: row.patch(round) };
+        const change = { fieldManager: "rival", patch: row.patch(round) };
         writeCounts.push((await changeAndReconcile(fixture, target, change)).writes.length);
       }
       expect(writeCounts.map((count) => count > 0)).toEqual([true, true, true, false, false]);
@@ -131,13 +131,16 @@ describeReal("Fights over any kind", () => {
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
-      await changeAndReconcile(fixture, targetIn(namespace, core), { as: "rival", patch });
+      await changeAndReconcile(fixture, targetIn(namespace, core), {
+        fieldManager: "rival",
+        patch,
+      });
     }
     expect(contestedMessage(reconciler.status, coreId)).toMatch(/^rival changed /);
     expect(contestedMessage(reconciler.status, otherId)).toBeUndefined();
 
     const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, other), {
-      as: "visitor",
+      fieldManager: "visitor",
       patch,
     });
     expect(writes).toEqual(["patch services/web 200"]);

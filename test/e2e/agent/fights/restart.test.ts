@@ -26,7 +26,10 @@ async function changeColour(
   target: ObjectAddress,
   colour: string,
 ): ReturnType<typeof changeAndReconcile> {
-  return changeAndReconcile(fixture, target, { as: "painter", patch: { data: { sky: colour } } });
+  return changeAndReconcile(fixture, target, {
+    fieldManager: "painter",
+    patch: { data: { sky: colour } },
+  });
 }
 
 /**

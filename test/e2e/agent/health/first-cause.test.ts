@@ -113,7 +113,7 @@ async function openStackWithOldPod(kind: string): Promise<TestStack> {
   await admin().patch(
     { apiVersion: "v1", kind: "Pod", namespace, name },
     { merge: { status: { containerStatuses: [{ ...status, state: { waiting } }] } } },
-    { as: "kubelet", subresource: "status" },
+    { fieldManager: "kubelet", subresource: "status" },
   );
   return stack;
 }

@@ -72,7 +72,7 @@ async function writeOperatorStatus(
   await admin().patch(
     targetIn(stack.namespace, object),
     { merge: { status: { observedGeneration, ...status } } },
-    { as: "operator", subresource: "status" },
+    { fieldManager: "operator", subresource: "status" },
   );
 }
 

@@ -181,6 +181,6 @@ async function writeStatus(target: ObjectAddress, status: JsonObject): Promise<v
   await admin().patch(
     target,
     { merge: { status } },
-    { as: "database-operator", subresource: "status" },
+    { fieldManager: "database-operator", subresource: "status" },
   );
 }

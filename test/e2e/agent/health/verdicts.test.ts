@@ -102,7 +102,7 @@ describeReal("Health of objects with real controllers", () => {
     await admin().patch(
       objectAddressOf(webhook),
       { json: [{ op: "add", path: "/webhooks/0/clientConfig/caBundle", value: fixture.caBundle }] },
-      { as: "ca-injector" },
+      { fieldManager: "ca-injector" },
     );
     expect(await fixture.verdictOf(webhook)).toBe("ok");
   });
@@ -132,7 +132,7 @@ describeReal("Health of objects with real controllers", () => {
     await admin().patch(
       objectAddressOf(finalizedConfigMap),
       { json: [{ op: "remove", path: "/metadata/finalizers" }] },
-      { as: "test" },
+      { fieldManager: "test" },
     );
 
     const group = `c${suffix}.test.lockstep.dev`;
@@ -189,7 +189,7 @@ describeReal("Health of objects with real controllers", () => {
     await admin().patch(
       objectAddressOf(balancer),
       { merge: { status: { loadBalancer: { ingress: [{ ip: "192.0.2.7" }] } } } },
-      { as: "cloud", subresource: "status" },
+      { fieldManager: "cloud", subresource: "status" },
     );
     expect(await fixture.verdictOf(balancer)).toBe("ok");
     await fixture.untilVerdict(replicationController, "ok");

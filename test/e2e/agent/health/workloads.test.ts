@@ -115,7 +115,7 @@ function nextTemplate(): JsonObject {
 }
 
 async function patch(object: JsonObject, spec: JsonObject): Promise<void> {
-  await admin().patch(objectAddressOf(object), { merge: { spec } }, { as: "test" });
+  await admin().patch(objectAddressOf(object), { merge: { spec } }, { fieldManager: "test" });
 }
 
 async function podNames({ namespace }: HealthFixture): Promise<readonly string[]> {

@@ -211,7 +211,7 @@ describeReal("What operators add", () => {
     const data = { "tls.key": "aw==" };
     await admin().create(
       { ...SECRET, metadata: { ...SECRET.metadata, namespace }, data },
-      { as: "webhook" },
+      { fieldManager: "webhook" },
     );
     const object = await OperatedObject.open({ registerCleanup, namespace }, SECRET);
     expect(objectAt(await object.live(), "data")).toEqual(data);
@@ -259,13 +259,16 @@ describeReal("What operators add", () => {
     ),
   )(
     "a takeover from %s removes its managedFields entry",
-    async (as, { onTestFinished: registerCleanup }) => {
+    async (fieldManager, { onTestFinished: registerCleanup }) => {
       const namespace = await freshNamespace();
       const manifest = configMapManifest("sky", { colour: "blue" }, { namespace });
-      const installed = withMetadata(manifest, { labels: { by: as }, annotations: { by: as } });
-      await (as === "argocd-controller"
-        ? admin().create(installed, { as })
-        : admin().apply(installed, { as }));
+      const installed = withMetadata(manifest, {
+        labels: { by: fieldManager },
+        annotations: { by: fieldManager },
+      });
+      await (fieldManager === "argocd-controller"
+        ? admin().create(installed, { fieldManager })
+        : admin().apply(installed, { fieldManager }));
       const object = await OperatedObject.open({ registerCleanup, namespace }, manifest);
       const entries = listAt(await object.live(), "metadata", "managedFields");
       expect(entries.map((each) => textAt(each, "manager"))).toEqual(["lockstep"]);

@@ -36,7 +36,7 @@ describeReal("gates of a reference", () => {
     await admin().patch(
       es,
       { json: [{ op: "remove", path: "/status/version" }] },
-      { as: "elastic-operator", subresource: "status" },
+      { fieldManager: "elastic-operator", subresource: "status" },
     );
     const missingBlocker = await fixture.untilKibanaHeld("the missing version is seen", (line) =>
       line.includes("VersionUnknown"),
@@ -195,7 +195,7 @@ describeReal("gates of a reference", () => {
     expect(blockersOf(stack, id)).toEqual([
       `Elasticsearch/logs VersionBehind wants ${NEW} has ${OLD}`,
     ]);
-    await admin().patch(es, { merge: { spec: { version: NEW } } }, { as: "its-owner" });
+    await admin().patch(es, { merge: { spec: { version: NEW } } }, { fieldManager: "its-owner" });
     await runPasses(stack, 5);
     expect(textAt(await admin().get(kibana), "spec", "version")).toBe(OLD);
 

@@ -48,7 +48,11 @@ describeReal("an agent that is killed", () => {
     };
     // Deletes the receipts (digests of the applied objects), so that the next agent must send a dry run for
     // each object. The test waits for those dry runs.
-    await admin().patch(state, { merge: { data: { receipts: null } } }, { as: "kubectl-edit" });
+    await admin().patch(
+      state,
+      { merge: { data: { receipts: null } } },
+      { fieldManager: "kubectl-edit" },
+    );
     const restartMark = await auditMark();
     const third = await startAgent(stack);
     await untilDryRunsSent(stack, restartMark, third);

@@ -67,7 +67,11 @@ describeReal("A stalled upgrade", () => {
 
     // Drift in other objects is still reverted.
     const notes = targetIn(namespace, configMapManifest("notes", {}));
-    await admin().patch(notes, { merge: { data: { extra: "x" } } }, { as: "kubectl-edit" });
+    await admin().patch(
+      notes,
+      { merge: { data: { extra: "x" } } },
+      { fieldManager: "kubectl-edit" },
+    );
     await untilWatchDelivers(stack, notes);
     await runPasses(stack, 2);
     expect((await admin().get(notes))["data"]).toEqual({ version: "2.0.0" });

@@ -79,7 +79,7 @@ describeReal("the order of tiers", () => {
     const patched = await admin().patch(
       es,
       { merge: { metadata: { annotations: { note: "x" } }, spec: { count: 3 } } },
-      { as: "helper" },
+      { fieldManager: "helper" },
     );
     expect(numberAt(patched, "metadata", "generation")).toBe(observed + 2);
     await setElasticStatus(admin(), es, { observedGeneration: observed + 1 });

@@ -86,7 +86,7 @@ async function createRestrictedUser(): Promise<{ user: TestUser; widen: () => Pr
   });
   return {
     user,
-    widen: async () => admin().apply(roleFor(["*"]), { as: "admin", force: true }),
+    widen: async () => admin().apply(roleFor(["*"]), { fieldManager: "admin", force: true }),
   };
 }
 

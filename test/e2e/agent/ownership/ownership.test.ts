@@ -131,11 +131,11 @@ describeReal("Foreign field managers", () => {
     });
     const web = targetIn(stack.namespace, WEB);
     const tuned = { metadata: { annotations: { tuned: "yes" } } };
-    await admin().patch(web, { merge: tuned }, { as: "tuner-update" });
+    await admin().patch(web, { merge: tuned }, { fieldManager: "tuner-update" });
     const { apiVersion, kind, ...metadata } = web;
     await admin().apply(
       { apiVersion, kind, metadata: { ...metadata, labels: { tuned: "yes" } } },
-      { as: "tuner" },
+      { fieldManager: "tuner" },
     );
     const before = await admin().get(web);
     await addForeignFields(web);

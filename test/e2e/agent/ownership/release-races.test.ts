@@ -39,7 +39,7 @@ async function openStackWithSky(): Promise<{
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
   const target = targetIn(stack.namespace, SKY);
-  await admin().patch(target, { merge: { data: { kept: "yes" } } }, { as: "keeper" });
+  await admin().patch(target, { merge: { data: { kept: "yes" } } }, { fieldManager: "keeper" });
   return { stack, target };
 }
 
@@ -69,9 +69,13 @@ async function releaseSky(
 async function writeAsOthers(target: ObjectAddress): Promise<void> {
   const { namespace = "" } = target;
   const metadata = { labels: { by: "anna" }, annotations: { seen: "here" } };
-  await admin().patch(target, { merge: { metadata, data: { cloud: "white" } } }, { as: "anna" });
+  await admin().patch(
+    target,
+    { merge: { metadata, data: { cloud: "white" } } },
+    { fieldManager: "anna" },
+  );
   const peer = configMapManifest("sky", { night: "black", star: "one" }, { namespace });
-  await admin().apply(peer, { as: "peer", force: true });
+  await admin().apply(peer, { fieldManager: "peer", force: true });
 }
 
 describeReal("A second writer between two requests of a release", () => {
@@ -118,7 +122,7 @@ describeReal("A second writer between two requests of a release", () => {
       admin().patch(
         target,
         { merge: { metadata: { labels: { [STACK_LABEL]: null } } } },
-        { as: "anna" },
+        { fieldManager: "anna" },
       ),
     );
     expect(releaseResult.outcome).toBe("released");
@@ -131,7 +135,7 @@ describeReal("A second writer between two requests of a release", () => {
     const labels = { [STACK_LABEL]: "other", [PART_OF_LABEL]: "applyset-other-v1" };
     const takeOverManifest = configMapManifest("sky", {}, { namespace, labels });
     const releaseResult = await releaseSky(stack, "beforePatch", async () =>
-      admin().apply(takeOverManifest, { as: "other-agent", force: true }),
+      admin().apply(takeOverManifest, { fieldManager: "other-agent", force: true }),
     );
     expect(releaseResult).toMatchObject({
       outcome: "not-ours",
@@ -160,7 +164,7 @@ describeReal("A second writer between two requests of a release", () => {
     const releaseResult = await releaseSky(stack, "beforePatch", async () => {
       await admin().delete(target);
       const replacement = configMapManifest("sky", { day: "grey" }, { namespace });
-      recreatedObjects.push(await admin().create(replacement, { as: "anna" }));
+      recreatedObjects.push(await admin().create(replacement, { fieldManager: "anna" }));
     });
     expect(releaseResult.outcome).toBe("not-ours");
     expect([await admin().get(target)]).toEqual(recreatedObjects);
@@ -173,7 +177,11 @@ describeReal("A second writer between two requests of a release", () => {
     const cluster = interpose(stack.reconciler.setup.ports.agentCluster, {
       beforePatch: async () => {
         count += 1;
-        await admin().patch(target, { merge: { data: { count: String(count) } } }, { as: "anna" });
+        await admin().patch(
+          target,
+          { merge: { data: { count: String(count) } } },
+          { fieldManager: "anna" },
+        );
       },
     });
     const releasedStack = stackToRelease(stack, cluster);

@@ -53,7 +53,7 @@ function blockersOf(stack: TestStack): readonly string[] {
 
 async function removeLabelsAndAnnotations(target: ObjectAddress): Promise<void> {
   const merge = { metadata: { labels: null, annotations: null } };
-  await admin().patch(target, { merge }, { as: "evil" });
+  await admin().patch(target, { merge }, { fieldManager: "evil" });
 }
 
 describeReal("An object whose ownership labels were removed", () => {

@@ -29,13 +29,13 @@ function permutations<Item>(items: readonly Item[]): readonly (readonly Item[])[
 }
 
 async function updateAs(manager: string, target: ObjectAddress, patch: JsonObject): Promise<void> {
-  await admin().patch(target, { merge: patch }, { as: manager });
+  await admin().patch(target, { merge: patch }, { fieldManager: manager });
 }
 
 async function applyAs(manager: string, target: ObjectAddress, fields: JsonObject): Promise<void> {
   const { namespace, name } = target;
   await admin().apply(configMapManifest(name, fields, { namespace: namespace ?? "" }), {
-    as: manager,
+    fieldManager: manager,
   });
 }
 

@@ -61,7 +61,7 @@ describeReal("The first sync of a manually created object", () => {
             const [, namespace = ""] = namespaceFlag.split("=");
             await admin().create(
               { ...body, metadata: { name: textAt(body, "metadata", "name") ?? "", namespace } },
-              { as: "lockstep" },
+              { fieldManager: "lockstep" },
             );
           },
         },

@@ -198,7 +198,7 @@ let kindsInstalled: Promise<unknown> | undefined;
 async function installCrds(): Promise<void> {
   kindsInstalled ??= Promise.all(
     FUZZ_CRDS.map(async (definition) => {
-      const live = await admin().apply(definition, { as: "definer", force: true });
+      const live = await admin().apply(definition, { fieldManager: "definer", force: true });
       await eventually("the kinds are served", async () => {
         const liveDefinition = await admin().get(objectAddressOf(live));
         return JSON.stringify(liveDefinition["status"] ?? {}).includes('"Established"');

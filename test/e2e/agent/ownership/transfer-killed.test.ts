@@ -113,7 +113,7 @@ async function killAt(killPoint: keyof RequestHooks, previousStack: TestStack): 
 }
 
 async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as: manager });
+  await admin().patch(target, { merge }, { fieldManager: manager });
 }
 
 async function applyAs(
@@ -121,7 +121,10 @@ async function applyAs(
   { namespace = "", name }: ObjectAddress,
   data: JsonObject,
 ): Promise<void> {
-  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), {
+    fieldManager: manager,
+    force: true,
+  });
 }
 
 /** The data and `managedFields`, without timestamps. */

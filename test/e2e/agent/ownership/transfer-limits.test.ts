@@ -52,7 +52,7 @@ async function writeEntries(
     },
     { op: "replace", path: "/metadata/resourceVersion", value: resourceVersionOf(live) },
   ];
-  return admin().patch(target, { json }, { as: "forger" });
+  return admin().patch(target, { json }, { fieldManager: "forger" });
 }
 
 function entry(manager: string, fieldsV1: JsonObject, overrides: JsonObject = {}): JsonObject {
@@ -121,7 +121,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     const { stack, target } = await openWithConfigMap();
     const names = Array.from({ length: MANAGER_COUNT }, (_, index) => `m-${index}`);
     const data = Object.fromEntries(names.map((name) => [name, "1"]));
-    await admin().patch(target, { merge: { data } }, { as: "m-0" });
+    await admin().patch(target, { merge: { data } }, { fieldManager: "m-0" });
     await writeEntries(target, (entries) => [
       ...entries.filter((each) => isJsonObject(each) && each["manager"] !== "m-0"),
       ...names.map((name) => entry(name, { "f:data": { "f:two": {}, [`f:${name}`]: {} } })),
@@ -138,7 +138,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     const { stack, target } = await openWithConfigMap(big);
     const { namespace } = stack;
     const peerManifest = configMapManifest("a", { two: "2", zz: "1" }, { namespace });
-    await admin().apply(peerManifest, { as: "peer", force: true });
+    await admin().apply(peerManifest, { fieldManager: "peer", force: true });
 
     const after = await dropKeyTwo(stack, target, big);
 
@@ -207,7 +207,7 @@ describeReal("Ownership transfer in extreme cases", () => {
       await stack.sync();
       const before = await admin().get(target);
       await admin().apply(configMapManifest("a", { two: "2" }, { namespace: stack.namespace }), {
-        as: "peer",
+        fieldManager: "peer",
         force: true,
       });
       await stack.commit(manifestFiles(configMapManifest("a", { one: "1" })));

@@ -14,11 +14,14 @@ import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as: manager });
+  await admin().patch(target, { merge }, { fieldManager: manager });
 }
 
 async function applyAs(manager: string, { namespace = "", name }: ObjectAddress, data: JsonObject) {
-  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), {
+    fieldManager: manager,
+    force: true,
+  });
 }
 
 describeReal("A second writer between two requests", () => {

@@ -18,7 +18,7 @@ describeReal("Fields in Git that another manager owns", () => {
     await stack.commit(manifestFiles(colours));
     await stack.sync();
     for (const sky of ["dark", "blue"]) {
-      await admin().patch(target, { merge: { data: { sky } } }, { as: "k9s" });
+      await admin().patch(target, { merge: { data: { sky } } }, { fieldManager: "k9s" });
     }
     await untilWatchDelivers(stack, target);
     await stack.pass();

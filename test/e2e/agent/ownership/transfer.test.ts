@@ -23,11 +23,14 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 const PAUSED = { paused: true };
 const WEB = deployment("web", { spec: PAUSED });
 async function updateAs(manager: string, target: ObjectAddress, merge: JsonObject): Promise<void> {
-  await admin().patch(target, { merge }, { as: manager });
+  await admin().patch(target, { merge }, { fieldManager: manager });
 }
 
 async function applyAs(manager: string, { namespace = "", name }: ObjectAddress, data: JsonObject) {
-  await admin().apply(configMapManifest(name, data, { namespace }), { as: manager, force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), {
+    fieldManager: manager,
+    force: true,
+  });
 }
 
 describeReal("Ownership transfer from different initial managedFields", () => {

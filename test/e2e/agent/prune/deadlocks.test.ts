@@ -54,7 +54,7 @@ describeReal("Pruning that could deadlock", () => {
     await admin().patch(
       target,
       { merge: { metadata: { finalizers: ["example.org/drain"] } } },
-      { as: "queue-operator" },
+      { fieldManager: "queue-operator" },
     );
     await commitOnly(stack);
     stack.start();
@@ -70,7 +70,7 @@ describeReal("Pruning that could deadlock", () => {
     await admin().patch(
       target,
       { merge: { metadata: { finalizers: null } } },
-      { as: "queue-operator" },
+      { fieldManager: "queue-operator" },
     );
     await stack.stop();
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });

@@ -127,7 +127,7 @@ describeReal("Protections of other tools", () => {
     const labels = { [`${FLUX_PREFIX}/prune`]: "disabled" };
     const metadata = { namespace: stack.namespace, annotations, labels };
     await admin().apply(configMapManifest("stays", { a: "old" }, metadata), {
-      as: "kustomize-controller",
+      fieldManager: "kustomize-controller",
     });
     await stack.commit(manifestFiles(UNCHANGED));
     expect((await stack.sync()).inSync).toBe(true);
@@ -153,7 +153,11 @@ describeReal("Protections of other tools", () => {
       return live.map((each) => atob(textAt(each, "data", "key") ?? ""));
     }
     for (const target of targets) {
-      await admin().patch(target, { merge: { stringData: { key: "real" } } }, { as: "issuer" });
+      await admin().patch(
+        target,
+        { merge: { stringData: { key: "real" } } },
+        { fieldManager: "issuer" },
+      );
       await untilWatchDelivers(stack, target);
     }
     expect((await stack.sync()).inSync).toBe(true);
@@ -193,10 +197,10 @@ describeReal("Progressive delivery", () => {
     await admin().patch(
       target,
       { merge: { spec: controllerFields.spec } },
-      { as: "kubectl-argo-rollouts" },
+      { fieldManager: "kubectl-argo-rollouts" },
     );
     const { metadata } = controllerFields;
-    await admin().patch(target, { merge: { metadata } }, { as: "rollouts-controller" });
+    await admin().patch(target, { merge: { metadata } }, { fieldManager: "rollouts-controller" });
     await untilWatchDelivers(stack, target);
     await removeFromGit(stack, ...dependencies);
     await runPasses(stack, 2);

@@ -56,7 +56,7 @@ async function editConfigMap(
   data: JsonObject,
   manager = "painter",
 ): Promise<void> {
-  await admin().patch(target, { merge: { data } }, { as: manager });
+  await admin().patch(target, { merge: { data } }, { fieldManager: manager });
   await untilWatchDelivers(stack, target);
   await stack.pass();
 }
@@ -139,7 +139,11 @@ describeReal("The drift report in the repository", () => {
       // Waits for the next second: the repeated drift needs a new `managedFields` timestamp.
       const second = epochSeconds();
       await eventually("the next second", () => epochSeconds() > second);
-      await admin().patch(fixture.target, { merge: { data: { sky: "white" } } }, { as: "painter" });
+      await admin().patch(
+        fixture.target,
+        { merge: { data: { sky: "white" } } },
+        { fieldManager: "painter" },
+      );
       await editConfigMap(fixture, { sky: "green" });
       await runPasses(stack, 3);
 

@@ -202,7 +202,7 @@ async function runWithKill(outage: Outage, { inject, repair }: Fault): Promise<r
 async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]): Promise<void> {
   const lease = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", namespace };
   const merge = { spec: { holderIdentity: null } };
-  await admin().patch({ ...lease, name: `lockstep-${name}` }, { merge }, { as: "test" });
+  await admin().patch({ ...lease, name: `lockstep-${name}` }, { merge }, { fieldManager: "test" });
 }
 
 /** Makes a kubectl edit, and runs a pass that finds it. */

@@ -216,7 +216,7 @@ function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boo
 async function causeReportedDrift({ stack, clock }: ReportingStack, key: string): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
   clock.move(REPORT_INTERVAL_MS);
-  await admin().patch(target, { merge: { data: { [key]: "here" } } }, { as: "painter" });
+  await admin().patch(target, { merge: { data: { [key]: "here" } } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);
   await stack.pass();
   await settle(stack);

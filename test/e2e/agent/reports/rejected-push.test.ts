@@ -145,7 +145,7 @@ describeReal("A repository that rejects drift reports", () => {
 
 async function editConfigMap(stack: TestStack, data: JsonObject): Promise<void> {
   const target = targetIn(stack.namespace, COLOURS);
-  await admin().patch(target, { merge: { data } }, { as: "painter" });
+  await admin().patch(target, { merge: { data } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);
   await stack.pass();
 }

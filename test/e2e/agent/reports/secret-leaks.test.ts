@@ -61,7 +61,7 @@ async function changeSensitiveValues(stack: TestStack): Promise<void> {
     wiki: `https://bot:${PLANTED.inUrl}@wiki.example/?q=1`,
     header: `Authorization: Bearer ${PLANTED.bearer}`,
   };
-  await admin().patch(links, { merge: { data } }, { as: "linker" });
+  await admin().patch(links, { merge: { data } }, { fieldManager: "linker" });
   await untilWatchDelivers(stack, login, links);
 }
 

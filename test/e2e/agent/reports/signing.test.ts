@@ -45,7 +45,11 @@ describeReal("A signed drift report", () => {
       await runPasses(stack, 2);
 
       const target = targetIn(stack.namespace, COLOURS);
-      await admin().patch(target, { merge: { data: { sky: "green" } } }, { as: "painter" });
+      await admin().patch(
+        target,
+        { merge: { data: { sky: "green" } } },
+        { fieldManager: "painter" },
+      );
       await untilWatchDelivers(stack, target);
       const failedStatus = await passAndPublish(stack);
       expect((await admin().get(target))["data"]).toEqual({ sky: "blue" });

@@ -41,7 +41,7 @@ async function rewriteManagedFields(
   const live = await admin().get(target);
   const entries = listAt(live, "metadata", "managedFields").filter(isJsonObject);
   const json = [{ op: "replace", path: "/metadata/managedFields", value: rewrite(entries) }];
-  await admin().patch(target, { json }, { as: "person" });
+  await admin().patch(target, { json }, { fieldManager: "person" });
   await untilWatchDelivers(stack, target);
 }
 

@@ -38,7 +38,7 @@ async function addWatchLabel({ namespace }: TestStack): Promise<void> {
   await admin().patch(
     { apiVersion: "v1", kind: "Secret", namespace, name: "db" },
     { merge: { metadata: { labels: WATCH_LABEL } } },
-    { as: "person" },
+    { fieldManager: "person" },
   );
 }
 

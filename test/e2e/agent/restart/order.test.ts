@@ -115,7 +115,7 @@ describeReal("restarts among other changes", () => {
       await admin().patch(
         targetIn(stack.namespace, WEB),
         { merge: { spec: { template: { metadata: { annotations } } } } },
-        { as: "kubectl-edit" },
+        { fieldManager: "kubectl-edit" },
       );
       await eventually("the restart annotation is restored", async () => {
         await stack.pass();

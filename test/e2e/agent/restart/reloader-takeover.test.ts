@@ -43,7 +43,7 @@ describeReal("Taking over restarts from another tool", () => {
     await admin().patch(
       targetIn(stack.namespace, WEB),
       { strategic: RELOADER_PATCH },
-      { as: "Reloader" },
+      { fieldManager: "Reloader" },
     );
     await stack.commit(manifestFiles(WEB));
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);

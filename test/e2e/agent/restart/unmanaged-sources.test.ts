@@ -58,7 +58,7 @@ async function createUnmanagedSources(stack: TestStack): Promise<void> {
 async function addDigestKey({ agentNamespace: namespace }: TestStack, name: string): Promise<void> {
   const keysSecret = { apiVersion: "v1", kind: "Secret", namespace, name: "lockstep-digest-keys" };
   const data = { [name]: randomBytes(32).toString("base64") };
-  await admin().patch(keysSecret, { merge: { data } }, { as: "person" });
+  await admin().patch(keysSecret, { merge: { data } }, { fieldManager: "person" });
 }
 
 describeReal("Secrets and ConfigMaps that are not in Git", () => {

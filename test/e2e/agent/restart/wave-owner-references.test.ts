@@ -52,7 +52,7 @@ async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promi
 async function setOwners(stack: TestStack, name: string, owners: readonly Json[]): Promise<void> {
   const merge = { metadata: { ownerReferences: [...owners] } };
   const target = targetIn(stack.namespace, secret(name, {}));
-  await admin().patch(target, { merge }, { as: "manager" });
+  await admin().patch(target, { merge }, { fieldManager: "manager" });
 }
 
 async function readSecret(stack: TestStack, name: string): Promise<JsonObject> {

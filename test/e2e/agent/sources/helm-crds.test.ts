@@ -78,7 +78,7 @@ describeReal("the CRDs of a chart", () => {
       expect(await restarted.sync()).toMatchObject({ inSync: true });
       expect(await liveFields()).toEqual(installer === "the stack" ? ["host"] : ["host", "path"]);
 
-      await admin().apply(crd("auth", "host", "path"), { as: "other-team", force: true });
+      await admin().apply(crd("auth", "host", "path"), { fieldManager: "other-team", force: true });
       const restartedAgain = await openTestStack({ reuseFrom: stack });
       expect(JSON.stringify((await restartedAgain.sync()).lints)).toContain("spec.auth");
       expect(await liveFields()).toEqual(["auth", "host", "path"]);

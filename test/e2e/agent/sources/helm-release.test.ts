@@ -65,7 +65,7 @@ async function setPassword({ namespace }: TestStack, name: string, password: str
       metadata: { name, namespace },
       data: { password: btoa(password) },
     },
-    { as: "kubectl-edit", force: true },
+    { fieldManager: "kubectl-edit", force: true },
   );
 }
 

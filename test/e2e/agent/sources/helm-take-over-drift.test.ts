@@ -92,7 +92,11 @@ describeReal("taking over a Helm release", () => {
         metadata: { labels: { team: "a" } },
         spec: { ingress: [{ ports: [{ port: 5432, protocol: "UDP" }] }] },
       };
-      await admin().patch({ ...policy, namespace }, { merge: edit }, { as: "kubectl-edit" });
+      await admin().patch(
+        { ...policy, namespace },
+        { merge: edit },
+        { fieldManager: "kubectl-edit" },
+      );
       const restarted = await openTestStack({ reuseFrom: stack });
       const { inSync, drift } = await restarted.sync();
       expect(drift.map(({ path, manager }) => `${path} ${manager}`).toSorted()).toEqual([

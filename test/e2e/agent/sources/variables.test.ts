@@ -19,7 +19,10 @@ const SUBSTITUTE_CONFIG = [
 ];
 
 async function applyConfigMap({ namespace }: TestStack, name: string, data: JsonObject) {
-  await admin().apply(configMapManifest(name, data, { namespace }), { as: "person", force: true });
+  await admin().apply(configMapManifest(name, data, { namespace }), {
+    fieldManager: "person",
+    force: true,
+  });
 }
 
 async function urlOf({ namespace }: TestStack) {
@@ -148,7 +151,7 @@ describeReal("variables", () => {
     const labels = { "kustomize.toolkit.fluxcd.io/name": "app" };
     await admin().apply(
       configMapManifest("address", { url: "https://shop.example.org/" }, { namespace, labels }),
-      { as: "kustomize-controller" },
+      { fieldManager: "kustomize-controller" },
     );
     const script = configMapManifest("script", { run: "echo ${HOME}" });
     await stack.commit(manifestFiles(ADDRESS, script));

@@ -106,7 +106,7 @@ describeReal("targets outside the cluster", () => {
         kibanaBlockers(stack).includes(expectedBlocker),
       );
       // Only drift causes a report, which then also lists the held objects.
-      const patchOptions = { as: "kubectl-edit" };
+      const patchOptions = { fieldManager: "kubectl-edit" };
       await admin().patch(
         settingsTarget(stack),
         { merge: { data: { x: "edited-by-hand" } } },
