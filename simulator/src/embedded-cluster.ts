@@ -8,8 +8,8 @@ import { startControllers } from "./controllers/controller-manager.ts";
 import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { systemTimers } from "./controllers/runtime/timers.ts";
 import { executeWrite } from "./controllers/runtime/write-executor.ts";
-import { openCatalogue } from "./kinds/catalogue.ts";
 import type { ClusterContext } from "./kinds/model/resource.ts";
+import { watchServedResources } from "./kinds/served-resources.ts";
 import { handleCall } from "./requests/dispatch.ts";
 import { openStore } from "./store/memory-store.ts";
 import type { ObjectStore } from "./store/object-store.ts";
@@ -78,7 +78,7 @@ async function startWithStore(
   const { folder, listen, kubeconfig, onInternalError = throwUncaught } = options;
   const context: ClusterContext = {
     store,
-    catalogue: openCatalogue(store),
+    servedResources: watchServedResources(store),
     now: () => Date.now(),
     randomString,
     newUid: () => randomUUID(),

@@ -78,7 +78,7 @@ async function routeRequest(
   if (!context.isAuthorized(message.headers.authorization ?? "")) throw httpErrors.unauthorized();
   if (!context.memoryBudget.evictToFit()) throw httpErrors.tooManyRequests();
   if (request === undefined) return textReply(400, "400 Bad Request");
-  const target = parsePath(request.path, context.cluster.catalogue);
+  const target = parsePath(request.path, context.cluster.servedResources);
   return target.kind === "objects"
     ? handleObjectsTarget(message, client, { context, request, target })
     : handleDocument(target, request, context);
@@ -89,7 +89,7 @@ function handleDocument(
   request: ApiRequest,
   { cluster, openApi, address }: RequestContext,
 ): Reply {
-  const resources = cluster.catalogue.resources();
+  const resources = cluster.servedResources.resources();
   switch (target.kind) {
     case "not-found":
       if (target.format === "text") return textReply(404, NOT_FOUND_BODY);

@@ -19,12 +19,12 @@ interface GroupVersionPath {
  *
  * @see https://kubernetes.io/docs/reference/using-api/api-concepts/#resource-uris
  */
-export function parsePath(path: string, catalogue: ServedResources): RequestTarget {
+export function parsePath(path: string, servedResources: ServedResources): RequestTarget {
   const parts = path.replace(/^\//, "").replace(/\/$/, "").split("/");
   const [first = "", ...segments] = parts;
   if (path === "/") return { kind: "server-info", document: { kind: "paths" } };
-  if (first === "api") return parseCore(segments, catalogue);
-  if (first === "apis") return parseGroup(segments, catalogue);
+  if (first === "api") return parseCore(segments, servedResources);
+  if (first === "apis") return parseGroup(segments, servedResources);
   if (first === "openapi") return parseOpenApi(segments);
   if (first === "version") return segments.length === 0 ? VERSION_TARGET : NOT_FOUND_STATUS;
   return parseHealth(path);
@@ -49,32 +49,32 @@ function parseOpenApi([version, ...segments]: readonly string[]): RequestTarget 
 
 function parseCore(
   [version, ...segments]: readonly string[],
-  catalogue: ServedResources,
+  servedResources: ServedResources,
 ): RequestTarget {
   if (version === undefined) return discoveryTarget({ kind: "core-versions" });
   if (version !== "v1") return NOT_FOUND_STATUS;
-  return parseGroupVersion({ group: "", version, segments }, catalogue);
+  return parseGroupVersion({ group: "", version, segments }, servedResources);
 }
 
 function parseGroup(
   [group, version, ...segments]: readonly string[],
-  catalogue: ServedResources,
+  servedResources: ServedResources,
 ): RequestTarget {
   if (group === undefined) return discoveryTarget({ kind: "groups" });
-  const groupResources = catalogue.resources().filter((each) => each.group === group);
+  const groupResources = servedResources.resources().filter((each) => each.group === group);
   if (group === "" || groupResources.length === 0) return NOT_FOUND_TEXT;
   if (version === undefined) return discoveryTarget({ kind: "group", group });
   if (!groupResources.some((each) => each.version === version)) {
     return notFoundTarget(groupResources);
   }
-  return parseGroupVersion({ group, version, segments }, catalogue);
+  return parseGroupVersion({ group, version, segments }, servedResources);
 }
 
 function parseGroupVersion(
   { group, version, segments }: GroupVersionPath,
-  catalogue: ServedResources,
+  servedResources: ServedResources,
 ): RequestTarget {
-  const versionResources = catalogue
+  const versionResources = servedResources
     .resources()
     .filter((each) => each.group === group && each.version === version);
   const isCustom = versionResources.every((each) => each.isCustom);
@@ -83,7 +83,7 @@ function parseGroupVersion(
   }
   const isWatch = segments[0] === "watch" && segments.length > 1;
   const parsed = parseObjects(isWatch ? segments.slice(1) : segments, (plural) =>
-    catalogue.find({ group, version, plural }),
+    servedResources.find({ group, version, plural }),
   );
   if (parsed === undefined) return notFoundTarget(versionResources);
   return { ...parsed, isWatch };

@@ -1,6 +1,6 @@
 import { type Json } from "../../../src/core/model/object/json.ts";
-import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
+import type { RecordingClient } from "./harness/recording-client.ts";
 import { scenario } from "./harness/scenario.ts";
 import { configMap, container, deployment, deploymentWithContainer } from "./objects/objects.ts";
 
@@ -10,117 +10,121 @@ import { configMap, container, deployment, deploymentWithContainer } from "./obj
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 const DEPLOYMENTS = "/apis/apps/v1/namespaces/$ns/deployments";
 
-async function post(actor: Actor, text: string, contentType?: string): Promise<void> {
-  await actor.send({ method: "POST", path: CONFIG_MAPS_PATH, text, contentType });
+async function post(client: RecordingClient, text: string, contentType?: string): Promise<void> {
+  await client.send({ method: "POST", path: CONFIG_MAPS_PATH, text, contentType });
 }
 
 compareScenarios("bad bodies", [
-  scenario("a body that is not a JSON object", async (actor) => {
-    await post(actor, "{");
-    await post(actor, "nonsense");
-    await post(actor, "");
-    await post(actor, "[]");
-    await post(actor, "null");
-    await post(actor, '"text"');
-    await post(actor, '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}} trailing');
+  scenario("a body that is not a JSON object", async (client) => {
+    await post(client, "{");
+    await post(client, "nonsense");
+    await post(client, "");
+    await post(client, "[]");
+    await post(client, "null");
+    await post(client, '"text"');
+    await post(client, '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}} trailing');
   }),
-  scenario("no kind or version", async (actor) => {
-    await post(actor, "{}");
-    await post(actor, '{"kind":"ConfigMap"}');
-    await post(actor, '{"apiVersion":"v1"}');
-    await post(actor, '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x"}}');
-    await post(actor, '{"apiVersion":"v2","kind":"ConfigMap","metadata":{"name":"x"}}');
-    await post(actor, '{"apiVersion":"nonsense/v1","kind":"Thing","metadata":{"name":"x"}}');
-    await post(actor, '{"apiVersion":"a/b/c","kind":"ConfigMap","metadata":{"name":"x"}}');
+  scenario("no kind or version", async (client) => {
+    await post(client, "{}");
+    await post(client, '{"kind":"ConfigMap"}');
+    await post(client, '{"apiVersion":"v1"}');
+    await post(client, '{"apiVersion":"v1","kind":"Secret","metadata":{"name":"x"}}');
+    await post(client, '{"apiVersion":"v2","kind":"ConfigMap","metadata":{"name":"x"}}');
+    await post(client, '{"apiVersion":"nonsense/v1","kind":"Thing","metadata":{"name":"x"}}');
+    await post(client, '{"apiVersion":"a/b/c","kind":"ConfigMap","metadata":{"name":"x"}}');
   }),
-  scenario("content types", async (actor) => {
+  scenario("content types", async (client) => {
     const text = '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"}}';
-    await post(actor, text, "text/plain");
-    await post(actor, text, "application/x-www-form-urlencoded");
-    await post(actor, "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n", "application/yaml");
-    await post(actor, "a: [", "application/yaml");
-    await actor.send({
+    await post(client, text, "text/plain");
+    await post(client, text, "application/x-www-form-urlencoded");
+    await post(
+      client,
+      "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n",
+      "application/yaml",
+    );
+    await post(client, "a: [", "application/yaml");
+    await client.send({
       method: "PATCH",
       path: `${CONFIG_MAPS_PATH}/x`,
       body: {},
       contentType: "application/json",
     });
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path: `${CONFIG_MAPS_PATH}/x`,
       body: {},
       contentType: "text/plain",
     });
   }),
-  scenario("YAML for an apply", async (actor) => {
+  scenario("YAML for an apply", async (client) => {
     const contentType = "application/apply-patch+yaml";
     const path = `${CONFIG_MAPS_PATH}/x?fieldManager=alice`;
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: x\ndata:\n  a: 'yes'\n",
     });
-    await actor.send({ method: "PATCH", path, contentType, text: "a: [" });
-    await actor.send({ method: "PATCH", path, contentType, text: "" });
-    await actor.send({ method: "PATCH", path, contentType, text: "text" });
-    await actor.send({ method: "PATCH", path, contentType, text: "{}" });
-    await actor.send({
+    await client.send({ method: "PATCH", path, contentType, text: "a: [" });
+    await client.send({ method: "PATCH", path, contentType, text: "" });
+    await client.send({ method: "PATCH", path, contentType, text: "text" });
+    await client.send({ method: "PATCH", path, contentType, text: "{}" });
+    await client.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: Secret\nmetadata: {name: x}\n",
     });
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: y}\n",
     });
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path,
       contentType,
       text: "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: x, namespace: other}\n",
     });
   }),
-  scenario("unknown fields", async (actor) => {
+  scenario("unknown fields", async (client) => {
     const withUnknownFields = {
       ...configMap({}),
       surprise: 1,
       metadata: { name: "x", notAField: 2 },
     };
-    await actor.create(withUnknownFields, { fieldValidation: "Strict" });
-    await actor.create(withUnknownFields, { fieldValidation: "Bogus" });
-    await actor.create(withUnknownFields, { fieldValidation: "Warn" });
-    await actor.create(
+    await client.create(withUnknownFields, { fieldValidation: "Strict" });
+    await client.create(withUnknownFields, { fieldValidation: "Bogus" });
+    await client.create(withUnknownFields, { fieldValidation: "Warn" });
+    await client.create(
       deployment([container("web", { imag: "x", ports: [{ containerPort: 1, notAField: true }] })]),
       { fieldValidation: "Strict" },
     );
   }),
-  scenario("duplicate fields", async (actor) => {
+  scenario("duplicate fields", async (client) => {
     const text =
       '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"data":{"a":"1","a":"2"},"immutable":false,"immutable":true}';
-    await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Strict`, text });
-    await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Warn`, text });
+    await client.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Strict`, text });
+    await client.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?fieldValidation=Warn`, text });
   }),
-  scenario("wrong types", async (actor) => {
+  scenario("wrong types", async (client) => {
     const invalidValues: readonly Json[] = ["many", 1.5, true, [], {}, 99999999999];
     for (const replicas of invalidValues) {
-      await actor.create(deployment([container("web")], { spec: { replicas } }));
+      await client.create(deployment([container("web")], { spec: { replicas } }));
     }
-    await actor.create(configMap({ a: 1 }));
-    await actor.create(configMap({ a: { b: 1 } }));
-    await actor.create({ ...configMap({}), data: "x" });
-    await actor.create({ ...configMap({}), metadata: [] });
-    await actor.create(deploymentWithContainer({ command: "sh" }));
-    await actor.create(deploymentWithContainer({ env: { A: "1" } }));
-    await actor.create(deploymentWithContainer({ env: [{ name: "A", value: 1 }] }));
-    await actor.create(deploymentWithContainer({ tty: "yes" }));
-    await actor.create(deploymentWithContainer({ ports: [{ containerPort: "80" }] }));
-    await actor.create(deployment(["web"]));
+    await client.create(configMap({ a: 1 }));
+    await client.create(configMap({ a: { b: 1 } }));
+    await client.create({ ...configMap({}), data: "x" });
+    await client.create({ ...configMap({}), metadata: [] });
+    await client.create(deploymentWithContainer({ command: "sh" }));
+    await client.create(deploymentWithContainer({ env: { A: "1" } }));
+    await client.create(deploymentWithContainer({ env: [{ name: "A", value: 1 }] }));
+    await client.create(deploymentWithContainer({ tty: "yes" }));
+    await client.create(deploymentWithContainer({ ports: [{ containerPort: "80" }] }));
+    await client.create(deployment(["web"]));
   }),
-  scenario("invalid query parameters", async (actor) => {
+  scenario("invalid query parameters", async (client) => {
     const body = configMap({});
     for (const query of [
       "dryRun=Some",
@@ -130,30 +134,30 @@ compareScenarios("bad bodies", [
       "pretty=x",
       "unknown=1",
     ]) {
-      await actor.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?${query}`, body });
+      await client.send({ method: "POST", path: `${CONFIG_MAPS_PATH}?${query}`, body });
     }
-    await actor.patch(configMap({}), { merge: {} }, { force: "true" });
-    await actor.patch(configMap({}), { merge: {} }, { force: "perhaps" });
+    await client.patch(configMap({}), { merge: {} }, { force: "true" });
+    await client.patch(configMap({}), { merge: {} }, { force: "perhaps" });
   }),
-  scenario("a body that is a list", async (actor) => {
-    await actor.send({
+  scenario("a body that is a list", async (client) => {
+    await client.send({
       method: "POST",
       path: CONFIG_MAPS_PATH,
       body: { apiVersion: "v1", kind: "List", items: [configMap({})] },
     });
-    await actor.send({
+    await client.send({
       method: "POST",
       path: CONFIG_MAPS_PATH,
       body: { apiVersion: "v1", kind: "ConfigMapList", items: [] },
     });
   }),
-  scenario("a body that is too large", async (actor) => {
-    await actor.send({
+  scenario("a body that is too large", async (client) => {
+    await client.send({
       method: "POST",
       path: CONFIG_MAPS_PATH,
       body: configMap({ a: "x".repeat(1_100_000) }),
     });
-    await actor.send({
+    await client.send({
       method: "POST",
       path: DEPLOYMENTS,
       body: configMap({ a: "x".repeat(3_200_000) }),

@@ -1,6 +1,6 @@
 import { objectAt } from "../../../src/core/model/object/json.ts";
-import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
+import type { RecordingClient } from "./harness/recording-client.ts";
 import { scenario } from "./harness/scenario.ts";
 import {
   configMap,
@@ -17,16 +17,16 @@ import {
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/$ns/configmaps";
 
-async function createNamed(actor: Actor, ...names: readonly string[]): Promise<void> {
+async function createNamed(client: RecordingClient, ...names: readonly string[]): Promise<void> {
   for (const name of names) {
-    await actor.create(configMap({}, { name }));
+    await client.create(configMap({}, { name }));
   }
 }
 
 compareScenarios("objects that are not valid", [
-  scenario("names", async (actor) => {
+  scenario("names", async (client) => {
     await createNamed(
-      actor,
+      client,
       "",
       "Upper",
       "under_score",
@@ -37,40 +37,40 @@ compareScenarios("objects that are not valid", [
       "with/slash",
       "x".repeat(254),
     );
-    await actor.create({ apiVersion: "v1", kind: "ConfigMap", metadata: {} });
-    await actor.create(service([{ port: 80 }], {}), {});
-    await actor.create({ ...service([{ port: 80 }]), metadata: { name: "1st" } });
-    await actor.create({ ...service([{ port: 80 }]), metadata: { name: "with.dot" } });
+    await client.create({ apiVersion: "v1", kind: "ConfigMap", metadata: {} });
+    await client.create(service([{ port: 80 }], {}), {});
+    await client.create({ ...service([{ port: 80 }]), metadata: { name: "1st" } });
+    await client.create({ ...service([{ port: 80 }]), metadata: { name: "with.dot" } });
   }),
-  scenario("the namespace of a body", async (actor) => {
-    await actor.create(configMap({}, { namespace: "other" }));
-    await actor.send({
+  scenario("the namespace of a body", async (client) => {
+    await client.create(configMap({}, { namespace: "other" }));
+    await client.send({
       method: "POST",
       path: "/api/v1/namespaces/nowhere/configmaps",
       body: configMap({}),
     });
-    await actor.send({
+    await client.send({
       method: "POST",
       path: "/api/v1/namespaces",
       body: { apiVersion: "v1", kind: "Namespace", metadata: { name: "Bad_Name" } },
     });
   }),
-  scenario("labels and annotations", async (actor) => {
-    await actor.create(configMap({}, { labels: { "bad key": "1" } }));
-    await actor.create(configMap({}, { labels: { a: "bad value!" } }));
-    await actor.create(configMap({}, { labels: { a: "x".repeat(64) } }));
-    await actor.create(configMap({}, { labels: { "a/b/c": "1", "/x": "2" } }));
-    await actor.create(configMap({}, { annotations: { "bad key": "1" } }));
-    await actor.create(configMap({}, { labels: { a: 1 } }));
-    await actor.create(configMap({}, { labels: { a: null } }));
-    await actor.create(configMap({}, { finalizers: ["nonsense", "bad key!"] }));
-    await actor.create(
+  scenario("labels and annotations", async (client) => {
+    await client.create(configMap({}, { labels: { "bad key": "1" } }));
+    await client.create(configMap({}, { labels: { a: "bad value!" } }));
+    await client.create(configMap({}, { labels: { a: "x".repeat(64) } }));
+    await client.create(configMap({}, { labels: { "a/b/c": "1", "/x": "2" } }));
+    await client.create(configMap({}, { annotations: { "bad key": "1" } }));
+    await client.create(configMap({}, { labels: { a: 1 } }));
+    await client.create(configMap({}, { labels: { a: null } }));
+    await client.create(configMap({}, { finalizers: ["nonsense", "bad key!"] }));
+    await client.create(
       configMap({}, { ownerReferences: [{ apiVersion: "v1", kind: "", name: "", uid: "" }] }),
     );
   }),
-  scenario("a create with server-set metadata", async (actor) => {
-    await actor.create(configMap({}, { resourceVersion: "1" }));
-    await actor.create(
+  scenario("a create with server-set metadata", async (client) => {
+    await client.create(configMap({}, { resourceVersion: "1" }));
+    await client.create(
       configMap(
         {},
         {
@@ -82,88 +82,88 @@ compareScenarios("objects that are not valid", [
       ),
     );
   }),
-  scenario("quantities and base64", async (actor) => {
-    await actor.create(deploymentWithContainer({ resources: { requests: { cpu: "lots" } } }));
-    await actor.create(deploymentWithContainer({ resources: { requests: { cpu: -1 } } }));
-    await actor.create(
+  scenario("quantities and base64", async (client) => {
+    await client.create(deploymentWithContainer({ resources: { requests: { cpu: "lots" } } }));
+    await client.create(deploymentWithContainer({ resources: { requests: { cpu: -1 } } }));
+    await client.create(
       deploymentWithContainer({ resources: { requests: { cpu: "2" }, limits: { cpu: "1" } } }),
     );
-    await actor.create(secret({ a: "not base64!" }));
+    await client.create(secret({ a: "not base64!" }));
   }),
-  scenario("a Deployment that is not valid", async (actor) => {
-    await actor.create({
+  scenario("a Deployment that is not valid", async (client) => {
+    await client.create({
       apiVersion: "apps/v1",
       kind: "Deployment",
       metadata: { name: "x" },
       spec: {},
     });
-    await actor.create({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "x" } });
-    await actor.create(deployment([]));
-    await actor.create(deployment([{ name: "web" }]));
-    await actor.create(deployment([{ name: "Web_1", image: "x" }]));
-    await actor.create(deployment([container("web"), container("web")]));
-    await actor.create(
+    await client.create({ apiVersion: "apps/v1", kind: "Deployment", metadata: { name: "x" } });
+    await client.create(deployment([]));
+    await client.create(deployment([{ name: "web" }]));
+    await client.create(deployment([{ name: "Web_1", image: "x" }]));
+    await client.create(deployment([container("web"), container("web")]));
+    await client.create(
       deployment([container("web")], { spec: { selector: { matchLabels: { app: "y" } } } }),
     );
-    await actor.create(
+    await client.create(
       deployment([container("web")], { spec: { replicas: -1, minReadySeconds: -1 } }),
     );
-    await actor.create(deployment([container("web")], { spec: { strategy: { type: "Bogus" } } }));
-    await actor.create(
+    await client.create(deployment([container("web")], { spec: { strategy: { type: "Bogus" } } }));
+    await client.create(
       deployment([container("web")], {
         spec: { strategy: { type: "Recreate", rollingUpdate: {} } },
       }),
     );
-    await actor.create(deployment([container("web")], { pod: { restartPolicy: "Never" } }));
+    await client.create(deployment([container("web")], { pod: { restartPolicy: "Never" } }));
   }),
-  scenario("containers that are not valid", async (actor) => {
-    await actor.create(deploymentWithContainer({ ports: [{ containerPort: 0 }] }));
-    await actor.create(
+  scenario("containers that are not valid", async (client) => {
+    await client.create(deploymentWithContainer({ ports: [{ containerPort: 0 }] }));
+    await client.create(
       deploymentWithContainer({ ports: [{ containerPort: 80, protocol: "BOGUS" }] }),
     );
-    await actor.create(
+    await client.create(
       deploymentWithContainer({ ports: [{ containerPort: 80, name: "Bad Name" }] }),
     );
-    await actor.create(
+    await client.create(
       deploymentWithContainer({ volumeMounts: [{ name: "none", mountPath: "/x" }] }),
     );
-    await actor.create(deploymentWithContainer({ env: [{ name: "" }] }));
-    await actor.create(deploymentWithContainer({ imagePullPolicy: "Bogus" }));
-    await actor.create(deploymentWithContainer({ livenessProbe: {} }));
-    await actor.create(deploymentWithContainer({ readinessProbe: { httpGet: { port: 0 } } }));
-    await actor.create(pod([container("a")], { volumes: [{ name: "v" }] }));
-    await actor.create(pod([container("a")], { restartPolicy: "Bogus", dnsPolicy: "Bogus" }));
+    await client.create(deploymentWithContainer({ env: [{ name: "" }] }));
+    await client.create(deploymentWithContainer({ imagePullPolicy: "Bogus" }));
+    await client.create(deploymentWithContainer({ livenessProbe: {} }));
+    await client.create(deploymentWithContainer({ readinessProbe: { httpGet: { port: 0 } } }));
+    await client.create(pod([container("a")], { volumes: [{ name: "v" }] }));
+    await client.create(pod([container("a")], { restartPolicy: "Bogus", dnsPolicy: "Bogus" }));
   }),
-  scenario("a Service that is not valid", async (actor) => {
-    await actor.create(service([]));
-    await actor.create(service([{ port: 0 }]));
-    await actor.create(service([{ port: 80 }, { port: 81 }]));
-    await actor.create(
+  scenario("a Service that is not valid", async (client) => {
+    await client.create(service([]));
+    await client.create(service([{ port: 0 }]));
+    await client.create(service([{ port: 80 }, { port: 81 }]));
+    await client.create(
       service([
         { port: 80, name: "a" },
         { port: 80, name: "b" },
       ]),
     );
-    await actor.create(service([{ port: 80, protocol: "BOGUS" }]));
-    await actor.create(service([{ port: 80 }], { type: "Bogus" }));
-    await actor.create(service([{ port: 80 }], { clusterIP: "nonsense" }));
-    await actor.create(service([{ port: 80 }], { type: "ExternalName" }));
+    await client.create(service([{ port: 80, protocol: "BOGUS" }]));
+    await client.create(service([{ port: 80 }], { type: "Bogus" }));
+    await client.create(service([{ port: 80 }], { clusterIP: "nonsense" }));
+    await client.create(service([{ port: 80 }], { type: "ExternalName" }));
   }),
-  scenario("keys of a ConfigMap and a Secret", async (actor) => {
-    await actor.create(configMap({ "bad key!": "1" }));
-    await actor.create(configMap({ "..": "1" }));
-    await actor.create(secret({ "bad key!": "YQ==" }));
-    await actor.create(secret({}, { type: "kubernetes.io/tls" }));
-    await actor.create(
+  scenario("keys of a ConfigMap and a Secret", async (client) => {
+    await client.create(configMap({ "bad key!": "1" }));
+    await client.create(configMap({ "..": "1" }));
+    await client.create(secret({ "bad key!": "YQ==" }));
+    await client.create(secret({}, { type: "kubernetes.io/tls" }));
+    await client.create(
       secret({}, { type: "kubernetes.io/dockerconfigjson", data: { ".dockerconfigjson": "e30=" } }),
     );
   }),
-  scenario("immutable fields", async (actor) => {
-    await actor.create({ ...configMap({ a: "1" }), immutable: true });
-    await actor.patch(configMap({}), { merge: { data: { a: "2" } } });
-    await actor.patch(configMap({}), { merge: { immutable: false } });
-    await actor.create(deployment());
-    await actor.patch(deployment(), {
+  scenario("immutable fields", async (client) => {
+    await client.create({ ...configMap({ a: "1" }), immutable: true });
+    await client.patch(configMap({}), { merge: { data: { a: "2" } } });
+    await client.patch(configMap({}), { merge: { immutable: false } });
+    await client.create(deployment());
+    await client.patch(deployment(), {
       merge: {
         spec: {
           selector: { matchLabels: { app: "y" } },
@@ -172,8 +172,8 @@ compareScenarios("objects that are not valid", [
       },
     });
   }),
-  scenario("a generated name", async (actor) => {
-    const created = await actor.send({
+  scenario("a generated name", async (client) => {
+    const created = await client.send({
       method: "POST",
       path: `${CONFIG_MAPS_PATH}?dryRun=All`,
       body: {
@@ -183,7 +183,7 @@ compareScenarios("objects that are not valid", [
       },
     });
     if (objectAt(created, "metadata") === undefined) throw new Error("no answer");
-    await actor.send({
+    await client.send({
       method: "POST",
       path: CONFIG_MAPS_PATH,
       body: { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName: "Generated_" } },

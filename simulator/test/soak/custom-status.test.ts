@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../src/core/model/object/live-object.ts";
-import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
+import type { RecordingClient } from "./harness/recording-client.ts";
 import { scenario } from "./harness/scenario.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
 import { widget, widgetCrd } from "./objects/objects.ts";
@@ -23,9 +23,9 @@ const STATUS = objectOf({
   selector: STRING,
 });
 
-async function serveWithStatus(actor: Actor): Promise<void> {
+async function serveWithStatus(client: RecordingClient): Promise<void> {
   await serveWidgets(
-    actor,
+    client,
     widgetCrd(objectOf({ a: STRING, replicas: { type: "integer" } }), {
       status: STATUS,
       version: {
@@ -47,29 +47,29 @@ function withCondition(type: string, status: string): JsonObject {
 }
 
 compareScenarios("status and scale of custom objects", [
-  scenario("a PUT of the status", async (actor) => {
-    await serveWithStatus(actor);
-    const created = await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
-    await actor.update(
+  scenario("a PUT of the status", async (client) => {
+    await serveWithStatus(client);
+    const created = await client.create(widget({ a: "1" }), { fieldManager: "alice" });
+    await client.update(
       { ...created, status: { phase: "Ready" } },
       { fieldManager: "operator" },
       "status",
     );
-    await actor.update(
+    await client.update(
       { ...created, status: { phase: "Failed" } },
       { fieldManager: "operator" },
       "status",
     );
-    await actor.update(
+    await client.update(
       widget({}, { status: { phase: "Failed" } }),
       { fieldManager: "operator" },
       "status",
     );
-    await actor.get(widget({}), {}, "status");
+    await client.get(widget({}), {}, "status");
   }),
-  scenario("the spec and the metadata of a status write are ignored", async (actor) => {
-    await serveWithStatus(actor);
-    const created = await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
+  scenario("the spec and the metadata of a status write are ignored", async (client) => {
+    await serveWithStatus(client);
+    const created = await client.create(widget({ a: "1" }), { fieldManager: "alice" });
     const metadata = {
       name: "x",
       resourceVersion: resourceVersionOf(created),
@@ -77,66 +77,66 @@ compareScenarios("status and scale of custom objects", [
       annotations: { a: "1" },
       finalizers: ["example.com/a"],
     };
-    await actor.update(
+    await client.update(
       widget({ a: "9" }, { metadata, status: { phase: "Ready" } }),
       { fieldManager: "operator" },
       "status",
     );
-    await actor.get(widget({}));
+    await client.get(widget({}));
   }),
-  scenario("a status that the schema forbids", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.create(widget({ a: "1" }));
-    await actor.patch(
+  scenario("a status that the schema forbids", async (client) => {
+    await serveWithStatus(client);
+    await client.create(widget({ a: "1" }));
+    await client.patch(
       widget({}),
       { merge: { status: { phase: "Bogus" } } },
       { subresource: "status" },
     );
-    await actor.patch(
+    await client.patch(
       widget({}),
       { merge: { status: { conditions: [{ type: "A" }] } } },
       { subresource: "status" },
     );
   }),
-  scenario("conditions of two operators", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.create(widget({ a: "1" }));
-    await actor.apply(withCondition("A", "True"), { fieldManager: "operator-a" }, "status");
-    await actor.apply(withCondition("B", "True"), { fieldManager: "operator-b" }, "status");
-    await actor.apply(withCondition("A", "False"), { fieldManager: "operator-b" }, "status");
-    await actor.apply(
+  scenario("conditions of two operators", async (client) => {
+    await serveWithStatus(client);
+    await client.create(widget({ a: "1" }));
+    await client.apply(withCondition("A", "True"), { fieldManager: "operator-a" }, "status");
+    await client.apply(withCondition("B", "True"), { fieldManager: "operator-b" }, "status");
+    await client.apply(withCondition("A", "False"), { fieldManager: "operator-b" }, "status");
+    await client.apply(
       withCondition("A", "False"),
       { fieldManager: "operator-b", force: "true" },
       "status",
     );
-    await actor.apply(widget({}, { status: {} }), { fieldManager: "operator-a" }, "status");
+    await client.apply(widget({}, { status: {} }), { fieldManager: "operator-a" }, "status");
   }),
-  scenario("a status apply to a missing object", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.apply(
+  scenario("a status apply to a missing object", async (client) => {
+    await serveWithStatus(client);
+    await client.apply(
       widget({}, { status: { phase: "Ready" } }),
       { fieldManager: "operator-a" },
       "status",
     );
   }),
-  scenario("a strategic patch of the status", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.create(widget({ a: "1" }));
-    await actor.patch(
+  scenario("a strategic patch of the status", async (client) => {
+    await serveWithStatus(client);
+    await client.create(widget({ a: "1" }));
+    await client.patch(
       widget({}),
       { strategic: { status: { phase: "Ready" } } },
       { subresource: "status" },
     );
-    await actor.patch(
+    await client.patch(
       widget({}),
       { json: [{ op: "add", path: "/status", value: { phase: "Ready" } }] },
       { subresource: "status", fieldManager: "operator" },
     );
   }),
-  scenario("a scale by PUT", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.create(widget({ replicas: 1 }), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("a scale by PUT", async (client) => {
+    await serveWithStatus(client);
+    await client.create(widget({ replicas: 1 }), { fieldManager: "alice" });
+    await client.patch(
       widget({}),
       { merge: { status: { replicas: 1, selector: "app=x" } } },
       { subresource: "status" },
@@ -147,24 +147,24 @@ compareScenarios("status and scale of custom objects", [
       metadata: { name: "x", namespace: "$ns" },
       spec: { replicas: 4 },
     };
-    await actor.send({ method: "GET", path: `${WIDGETS}/x/scale` });
-    await actor.send({
+    await client.send({ method: "GET", path: `${WIDGETS}/x/scale` });
+    await client.send({
       method: "PUT",
       path: `${WIDGETS}/x/scale?fieldManager=scaler`,
       body: scale,
     });
-    await actor.send({
+    await client.send({
       method: "PUT",
       path: `${WIDGETS}/x/scale`,
       body: { ...scale, spec: { replicas: -1 } },
     });
-    await actor.get(widget({}));
+    await client.get(widget({}));
   }),
-  scenario("a scale of an object without replicas", async (actor) => {
-    await serveWithStatus(actor);
-    await actor.create(widget({ a: "1" }));
-    await actor.send({ method: "GET", path: `${WIDGETS}/x/scale` });
-    await actor.patch(
+  scenario("a scale of an object without replicas", async (client) => {
+    await serveWithStatus(client);
+    await client.create(widget({ a: "1" }));
+    await client.send({ method: "GET", path: `${WIDGETS}/x/scale` });
+    await client.patch(
       widget({}),
       { merge: { spec: { replicas: 2 } } },
       { subresource: "scale", fieldManager: "scaler" },

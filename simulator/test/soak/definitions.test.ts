@@ -30,21 +30,21 @@ function withNames(names: JsonObject): JsonObject {
 }
 
 compareScenarios("custom resource definitions", [
-  scenario("by server-side apply", async (actor) => {
-    await actor.apply(SIMPLE_CRD, { fieldManager: "alice" });
-    await actor.untilServed(WIDGETS);
-    await actor.apply(SIMPLE_CRD, { fieldManager: "alice" });
-    await actor.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { fieldManager: "alice" });
-    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { fieldManager: "bob" });
-    await actor.apply(widgetCrd(objectOf({ b: { type: "integer" } })), {
+  scenario("by server-side apply", async (client) => {
+    await client.apply(SIMPLE_CRD, { fieldManager: "alice" });
+    await client.untilServed(WIDGETS);
+    await client.apply(SIMPLE_CRD, { fieldManager: "alice" });
+    await client.apply(widgetCrd(objectOf({ a: STRING, b: STRING })), { fieldManager: "alice" });
+    await client.apply(widgetCrd(objectOf({ b: { type: "integer" } })), { fieldManager: "bob" });
+    await client.apply(widgetCrd(objectOf({ b: { type: "integer" } })), {
       fieldManager: "bob",
       force: "true",
     });
   }),
-  scenario("a field is added to the schema", async (actor) => {
-    await serveWidgets(actor, SIMPLE_CRD);
-    await actor.create(widget({ a: "1", b: "1" }));
-    await actor.patch(SIMPLE_CRD, {
+  scenario("a field is added to the schema", async (client) => {
+    await serveWidgets(client, SIMPLE_CRD);
+    await client.create(widget({ a: "1", b: "1" }));
+    await client.patch(SIMPLE_CRD, {
       json: [
         {
           op: "add",
@@ -53,20 +53,20 @@ compareScenarios("custom resource definitions", [
         },
       ],
     });
-    await actor.untilBodyContains(`${WIDGETS}/x`, '"b":"new"');
-    await actor.get(widget({}));
-    await actor.patch(widget({}), { merge: { spec: { a: "2" } } }, { fieldManager: "bob" });
+    await client.untilBodyContains(`${WIDGETS}/x`, '"b":"new"');
+    await client.get(widget({}));
+    await client.patch(widget({}), { merge: { spec: { a: "2" } } }, { fieldManager: "bob" });
   }),
-  scenario("an update without a resourceVersion", async (actor) => {
-    const created = await actor.create(SIMPLE_CRD, { fieldManager: "alice" });
-    await actor.update(SIMPLE_CRD, { fieldManager: "bob" });
-    await actor.untilServed(WIDGETS);
+  scenario("an update without a resourceVersion", async (client) => {
+    const created = await client.create(SIMPLE_CRD, { fieldManager: "alice" });
+    await client.update(SIMPLE_CRD, { fieldManager: "bob" });
+    await client.untilServed(WIDGETS);
     const metadata = { name: "widgets.$ns.example.com", resourceVersion: "1" };
-    await actor.update({ ...SIMPLE_CRD, metadata }, { fieldManager: "bob" });
+    await client.update({ ...SIMPLE_CRD, metadata }, { fieldManager: "bob" });
     if (resourceVersionOf(created) === "") throw new Error("no version");
   }),
-  scenario("immutable fields of a CRD", async (actor) => {
-    await serveWidgets(actor, SIMPLE_CRD);
+  scenario("immutable fields of a CRD", async (client) => {
+    await serveWidgets(client, SIMPLE_CRD);
     await forEachInOrder(
       [
         { scope: "Cluster" },
@@ -75,24 +75,24 @@ compareScenarios("custom resource definitions", [
         { names: { kind: "Other" } },
         { preserveUnknownFields: true },
       ],
-      async (spec) => actor.patch(SIMPLE_CRD, { merge: { spec } }),
+      async (spec) => client.patch(SIMPLE_CRD, { merge: { spec } }),
     );
   }),
-  scenario("deleting a CRD deletes its objects", async (actor) => {
-    await serveWidgets(actor, SIMPLE_CRD);
-    await actor.create(widget({ a: "1" }));
-    await actor.delete(SIMPLE_CRD);
-    await actor.untilGone(CRD_PATH);
+  scenario("deleting a CRD deletes its objects", async (client) => {
+    await serveWidgets(client, SIMPLE_CRD);
+    await client.create(widget({ a: "1" }));
+    await client.delete(SIMPLE_CRD);
+    await client.untilGone(CRD_PATH);
     // The real server stops serving the kind a moment after the CRD is deleted.
-    await actor.untilGone(WIDGETS);
-    await actor.send({ method: "GET", path: WIDGETS });
-    await actor.create(SIMPLE_CRD);
-    await actor.untilServed(WIDGETS);
-    await actor.send({ method: "GET", path: WIDGETS });
+    await client.untilGone(WIDGETS);
+    await client.send({ method: "GET", path: WIDGETS });
+    await client.create(SIMPLE_CRD);
+    await client.untilServed(WIDGETS);
+    await client.send({ method: "GET", path: WIDGETS });
   }),
-  scenario("three versions, one not served, one deprecated", async (actor) => {
+  scenario("three versions, one not served, one deprecated", async (client) => {
     await serveWidgets(
-      actor,
+      client,
       withVersions(
         { name: "v1" },
         { name: "v1beta1", storage: false, deprecated: true },
@@ -100,21 +100,21 @@ compareScenarios("custom resource definitions", [
         { name: "v2", storage: false, deprecated: true, deprecationWarning: "go to v1" },
       ),
     );
-    await actor.create(widget({ a: "1" }), { fieldManager: "alice" });
+    await client.create(widget({ a: "1" }), { fieldManager: "alice" });
     await forEachInOrder(["v1", "v1beta1", "v1alpha1", "v2"], async (version) =>
-      actor.send({
+      client.send({
         method: "GET",
         path: `/apis/$ns.example.com/${version}/namespaces/$ns/widgets/x`,
       }),
     );
-    await actor.send({ method: "GET", path: "/apis/$ns.example.com" });
-    await actor.apply(
+    await client.send({ method: "GET", path: "/apis/$ns.example.com" });
+    await client.apply(
       { ...widget({ a: "2" }), apiVersion: "$ns.example.com/v1beta1" },
       { fieldManager: "alice", force: "true" },
     );
-    await actor.get(widget({}));
+    await client.get(widget({}));
   }),
-  scenario("invalid versions", async (actor) => {
+  scenario("invalid versions", async (client) => {
     await forEachInOrder(
       [
         withVersions({ name: "v1" }, { name: "v1", storage: false }),
@@ -123,10 +123,10 @@ compareScenarios("custom resource definitions", [
         withVersions({ name: "v1", served: false, storage: false }),
         withVersions({ name: "v1", deprecationWarning: "no" }),
       ],
-      async (crd) => actor.create(crd),
+      async (crd) => client.create(crd),
     );
   }),
-  scenario("invalid names", async (actor) => {
+  scenario("invalid names", async (client) => {
     await forEachInOrder(
       [
         withNames({ kind: "" }),
@@ -140,24 +140,24 @@ compareScenarios("custom resource definitions", [
         { ...SIMPLE_CRD, spec: { ...objectAt(SIMPLE_CRD, "spec"), group: "x" } },
         { ...SIMPLE_CRD, spec: { versions: [] } },
       ],
-      async (crd) => actor.create(crd, { dryRun: "All" }),
+      async (crd) => client.create(crd, { dryRun: "All" }),
     );
   }),
-  scenario("names that another CRD has", async (actor) => {
-    await serveWidgets(actor, withNames({ shortNames: ["wi"], categories: ["all"] }));
+  scenario("names that another CRD has", async (client) => {
+    await serveWidgets(client, withNames({ shortNames: ["wi"], categories: ["all"] }));
     const other = {
       ...withNames({ plural: "gadgets", kind: "Gadget", shortNames: ["wi"] }),
       metadata: { name: "gadgets.$ns.example.com" },
     };
-    await actor.create(other);
-    await actor.untilBodyContains(
+    await client.create(other);
+    await client.untilBodyContains(
       "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/gadgets.$ns.example.com",
       "NotAccepted",
     );
-    await actor.get(other);
-    await actor.send({ method: "GET", path: "/apis/$ns.example.com/v1" });
+    await client.get(other);
+    await client.send({ method: "GET", path: "/apis/$ns.example.com/v1" });
   }),
-  scenario("columns and selectable fields", async (actor) => {
+  scenario("columns and selectable fields", async (client) => {
     const version = {
       additionalPrinterColumns: [
         { name: "A", type: "string", jsonPath: ".spec.a" },
@@ -167,20 +167,20 @@ compareScenarios("custom resource definitions", [
       selectableFields: [{ jsonPath: ".spec.a" }],
     };
     await serveWidgets(
-      actor,
+      client,
       widgetCrd(objectOf({ a: STRING, n: { type: "integer" } }), { version }),
     );
-    await actor.create(widget({ a: "1", n: 5 }));
-    await actor.create({ ...widget({ a: "2" }), metadata: { name: "y" } });
-    await actor.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.a%3D2` });
-    await actor.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.n%3D5` });
-    await actor.send({
+    await client.create(widget({ a: "1", n: 5 }));
+    await client.create({ ...widget({ a: "2" }), metadata: { name: "y" } });
+    await client.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.a%3D2` });
+    await client.send({ method: "GET", path: `${WIDGETS}?fieldSelector=spec.n%3D5` });
+    await client.send({
       method: "GET",
       path: `${WIDGETS}?includeObject=None&fieldSelector=metadata.name%3Dy`,
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("invalid columns", async (actor) => {
+  scenario("invalid columns", async (client) => {
     await forEachInOrder(
       [
         { name: "A", type: "text", jsonPath: ".spec.a" },
@@ -190,12 +190,12 @@ compareScenarios("custom resource definitions", [
         { name: "A", type: "string", format: "bogus", jsonPath: ".a" },
       ],
       async (column) =>
-        actor.create(
+        client.create(
           widgetCrd(objectOf({ a: STRING }), { version: { additionalPrinterColumns: [column] } }),
         ),
     );
   }),
-  scenario("schemas that are not structural", async (actor) => {
+  scenario("schemas that are not structural", async (client) => {
     await forEachInOrder<JsonObject>(
       [
         { type: "object", properties: { a: {} } },
@@ -211,10 +211,10 @@ compareScenarios("custom resource definitions", [
         { type: "object", oneOf: [{ properties: { b: { minLength: 1 } } }] },
         { type: "object", properties: { a: { type: "array", items: STRING, uniqueItems: true } } },
       ],
-      async (spec) => actor.create(widgetCrd(spec), { dryRun: "All" }),
+      async (spec) => client.create(widgetCrd(spec), { dryRun: "All" }),
     );
   }),
-  scenario("invalid list types", async (actor) => {
+  scenario("invalid list types", async (client) => {
     const items = objectOf({ k: STRING });
     await forEachInOrder<JsonObject>(
       [
@@ -237,7 +237,7 @@ compareScenarios("custom resource definitions", [
         { type: "string", "x-kubernetes-list-type": "set" },
         { type: "object", "x-kubernetes-map-type": "bogus" },
       ],
-      async (a) => actor.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
+      async (a) => client.create(widgetCrd(objectOf({ a })), { dryRun: "All" }),
     );
   }),
 ]);

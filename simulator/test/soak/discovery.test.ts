@@ -85,24 +85,24 @@ function sortStringLists(value: Json): Json {
 }
 
 compareScenarios("discovery", [
-  scenario("the versions of the core group", async (actor) => {
+  scenario("the versions of the core group", async (client) => {
     const { serverAddressByClientCIDRs: _, ...comparedFields } =
-      objectAt(await actor.getUnrecorded("/api")) ?? {};
-    actor.record("/api", comparedFields);
+      objectAt(await client.getUnrecorded("/api")) ?? {};
+    client.record("/api", comparedFields);
   }),
-  scenario("the groups", async (actor) => {
-    const { groups = [], ...comparedFields } = objectAt(await actor.getUnrecorded("/apis")) ?? {};
-    actor.record("/apis", comparedFields);
-    actor.record("groups", selectSorted(listAt(groups), "name", GROUPS));
+  scenario("the groups", async (client) => {
+    const { groups = [], ...comparedFields } = objectAt(await client.getUnrecorded("/apis")) ?? {};
+    client.record("/apis", comparedFields);
+    client.record("groups", selectSorted(listAt(groups), "name", GROUPS));
   }),
-  scenario("each group by itself", async (actor) => {
+  scenario("each group by itself", async (client) => {
     await forEachInOrder(GROUPS, async (group) =>
-      actor.send({ method: "GET", path: `/apis/${group}` }),
+      client.send({ method: "GET", path: `/apis/${group}` }),
     );
   }),
-  scenario("the resources of each group", async (actor) => {
+  scenario("the resources of each group", async (client) => {
     await forEachInOrder([...GROUPS.map((group) => `/apis/${group}/v1`), "/api/v1"], async (path) =>
-      actor.record(path, comparableResources(await actor.getUnrecorded(path))),
+      client.record(path, comparableResources(await client.getUnrecorded(path))),
     );
     await forEachInOrder(
       [
@@ -116,51 +116,51 @@ compareScenarios("discovery", [
         "/apis/authentication.k8s.io/v1",
       ],
       async (path) => {
-        const resources = listAt(comparableResources(await actor.getUnrecorded(path)));
-        actor.record(
+        const resources = listAt(comparableResources(await client.getUnrecorded(path)));
+        client.record(
           path,
           resources.map((each) => textAt(each, "name") ?? ""),
         );
       },
     );
   }),
-  scenario("aggregated discovery", async (actor) => {
-    const document = await actor.getUnrecorded("/apis", ACCEPT_AGGREGATED);
-    actor.record("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
+  scenario("aggregated discovery", async (client) => {
+    const document = await client.getUnrecorded("/apis", ACCEPT_AGGREGATED);
+    client.record("kind", [textAt(document, "kind") ?? "", textAt(document, "apiVersion") ?? ""]);
     await forEachInOrder(selectSorted(listAt(document, "items"), "name", GROUPS), async (group) => {
       const versions = listAt(group, "versions").map((version) => ({
         version: textAt(version, "version") ?? "",
         freshness: textAt(version, "freshness") ?? "",
         resources: servedResources(version),
       }));
-      actor.record(nameOf(group, "name"), versions);
+      client.record(nameOf(group, "name"), versions);
     });
   }),
-  scenario("aggregated discovery of the core group", async (actor) => {
-    const document = await actor.getUnrecorded("/api", ACCEPT_AGGREGATED);
+  scenario("aggregated discovery of the core group", async (client) => {
+    const document = await client.getUnrecorded("/api", ACCEPT_AGGREGATED);
     await forEachInOrder(listAt(document, "items"), async (group) => {
       const [version] = listAt(group, "versions");
-      actor.record("v1", servedResources(version));
+      client.record("v1", servedResources(version));
     });
   }),
-  scenario("the server's version", async (actor) => {
-    const version = objectAt(await actor.getUnrecorded("/version")) ?? {};
-    actor.record("/version", keysOf(version));
-    actor.record("major and minor", [version["major"] ?? "", version["minor"] ?? ""]);
+  scenario("the server's version", async (client) => {
+    const version = objectAt(await client.getUnrecorded("/version")) ?? {};
+    client.record("/version", keysOf(version));
+    client.record("major and minor", [version["major"] ?? "", version["minor"] ?? ""]);
   }),
-  scenario("health", async (actor) => {
+  scenario("health", async (client) => {
     await forEachInOrder(["/healthz", "/livez", "/readyz", "/livez/ping"], async (path) =>
-      actor.send({ method: "GET", path }),
+      client.send({ method: "GET", path }),
     );
   }),
-  scenario("the types of built-in kinds", async (actor) => {
+  scenario("the types of built-in kinds", async (client) => {
     await forEachInOrder(["/openapi/v3/apis/apps/v1", "/openapi/v3/api/v1"], async (path) =>
-      actor.record(path, typesOf(await actor.getUnrecorded(path))),
+      client.record(path, typesOf(await client.getUnrecorded(path))),
     );
   }),
-  scenario("the paths of apps/v1", async (actor) => {
-    const document = await actor.getUnrecorded("/openapi/v3/apis/apps/v1");
-    actor.record(
+  scenario("the paths of apps/v1", async (client) => {
+    const document = await client.getUnrecorded("/openapi/v3/apis/apps/v1");
+    client.record(
       "paths",
       Object.keys(objectAt(document, "paths") ?? {})
         .filter(isDocumentedPath)

@@ -1,6 +1,6 @@
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
-import type { Actor } from "./harness/actor.ts";
 import { compareScenarios } from "./harness/compare-servers.ts";
+import type { RecordingClient } from "./harness/recording-client.ts";
 import { scenario } from "./harness/scenario.ts";
 import { forEachInOrder } from "./harness/sequential.ts";
 import { serveWidgets, WIDGETS } from "./harness/serve-widgets.ts";
@@ -27,8 +27,12 @@ async function forEachValidationMode(
   await forEachInOrder(VALIDATION_MODES, action);
 }
 
-async function postWidget(actor: Actor, text: string, mode: string): Promise<void> {
-  await actor.send({ method: "POST", path: `${WIDGETS}?fieldValidation=${mode}&dryRun=All`, text });
+async function postWidget(client: RecordingClient, text: string, mode: string): Promise<void> {
+  await client.send({
+    method: "POST",
+    path: `${WIDGETS}?fieldValidation=${mode}&dryRun=All`,
+    text,
+  });
 }
 
 function widgetJson(spec: string): string {
@@ -36,23 +40,23 @@ function widgetJson(spec: string): string {
 }
 
 compareScenarios("field validation", [
-  scenario("a PUT", async (actor) => {
-    await actor.create(configMap({}));
+  scenario("a PUT", async (client) => {
+    await client.create(configMap({}));
     await forEachValidationMode(async (fieldValidation) =>
-      actor.update(WITH_UNKNOWN_FIELD, { fieldValidation }),
+      client.update(WITH_UNKNOWN_FIELD, { fieldValidation }),
     );
   }),
-  scenario("merge patches of metadata", async (actor) => {
-    await actor.create(configMap({}));
+  scenario("merge patches of metadata", async (client) => {
+    await client.create(configMap({}));
     await forEachValidationMode(async (fieldValidation) =>
-      actor.patch(
+      client.patch(
         configMap({}),
         { merge: { metadata: { notAField: 1 }, more: {} } },
         { fieldValidation },
       ),
     );
   }),
-  scenario("unknown fields at many depths", async (actor) => {
+  scenario("unknown fields at many depths", async (client) => {
     const deep: JsonObject = deployment([
       container("web", {
         one: 1,
@@ -62,33 +66,33 @@ compareScenarios("field validation", [
       }),
     ]);
     await forEachValidationMode(async (fieldValidation) =>
-      actor.create(deep, { fieldValidation, dryRun: "All" }),
+      client.create(deep, { fieldValidation, dryRun: "All" }),
     );
   }),
-  scenario("more than a hundred unknown fields", async (actor) => {
+  scenario("more than a hundred unknown fields", async (client) => {
     const unknownFields = Object.fromEntries(
       Array.from({ length: 120 }, (_, index) => [`notAField${index}`, 1]),
     );
-    await actor.create({ ...configMap({}), ...unknownFields }, { fieldValidation: "Strict" });
+    await client.create({ ...configMap({}), ...unknownFields }, { fieldValidation: "Strict" });
   }),
-  scenario("field names with the wrong capitalization", async (actor) => {
+  scenario("field names with the wrong capitalization", async (client) => {
     const miscasedFields: readonly JsonObject[] = [
       { Data: { a: "1" } },
       { metadata: { name: "x", Labels: { a: "1" } } },
       { metaData: { name: "y" } },
     ];
     await forEachInOrder(miscasedFields, async (extraFields) =>
-      actor.create({ ...configMap({}), ...extraFields }, { dryRun: "All" }),
+      client.create({ ...configMap({}), ...extraFields }, { dryRun: "All" }),
     );
-    await actor.create(deploymentWithContainer({ imagepullpolicy: "Always" }), {
+    await client.create(deploymentWithContainer({ imagepullpolicy: "Always" }), {
       fieldValidation: "Strict",
     });
   }),
-  scenario("duplicate fields of a patch", async (actor) => {
-    await actor.create(configMap({}));
+  scenario("duplicate fields of a patch", async (client) => {
+    await client.create(configMap({}));
     await forEachInOrder(["merge-patch+json", "strategic-merge-patch+json"], async (type) =>
       forEachValidationMode(async (mode) =>
-        actor.send({
+        client.send({
           method: "PATCH",
           path: `${CONFIG_MAPS_PATH}/x?fieldValidation=${mode}`,
           contentType: `application/${type}`,
@@ -97,9 +101,9 @@ compareScenarios("field validation", [
       ),
     );
   }),
-  scenario("duplicate fields of an apply", async (actor) => {
+  scenario("duplicate fields of an apply", async (client) => {
     await forEachValidationMode(async (mode) =>
-      actor.send({
+      client.send({
         method: "PATCH",
         path: `${CONFIG_MAPS_PATH}/x?fieldValidation=${mode}&fieldManager=alice`,
         contentType: "application/apply-patch+yaml",
@@ -107,37 +111,37 @@ compareScenarios("field validation", [
       }),
     );
   }),
-  scenario("custom objects", async (actor) => {
-    await serveWidgets(actor, widgetCrd(RICH_SPEC));
+  scenario("custom objects", async (client) => {
+    await serveWidgets(client, widgetCrd(RICH_SPEC));
     await forEachValidationMode(async (mode) => {
-      await postWidget(actor, widgetJson('{"size":1,"size":2}'), mode);
+      await postWidget(client, widgetJson('{"size":1,"size":2}'), mode);
       await postWidget(
-        actor,
+        client,
         widgetJson('{"notAField":1,"keyed":[{"name":"a","notAField":1}]}'),
         mode,
       );
       await postWidget(
-        actor,
+        client,
         widgetJson('{"template":{"apiVersion":"v1","kind":"Pod","metadata":{"notAField":1}}}'),
         mode,
       );
     });
   }),
-  scenario("patches of custom objects", async (actor) => {
-    await serveWidgets(actor, widgetCrd(RICH_SPEC));
-    await actor.create(widget({}));
+  scenario("patches of custom objects", async (client) => {
+    await serveWidgets(client, widgetCrd(RICH_SPEC));
+    await client.create(widget({}));
     await forEachValidationMode(async (fieldValidation) => {
-      await actor.patch(
+      await client.patch(
         widget({}),
         { merge: { spec: { notAField: 1 }, notAField: 2 } },
         { fieldValidation },
       );
-      await actor.patch(
+      await client.patch(
         widget({}),
         { json: [{ op: "add", path: "/spec/notAField", value: 1 }] },
         { fieldValidation },
       );
-      await actor.apply(widget({ notAField: 1 }), { fieldManager: "alice", fieldValidation });
+      await client.apply(widget({ notAField: 1 }), { fieldManager: "alice", fieldValidation });
     });
   }),
 ]);

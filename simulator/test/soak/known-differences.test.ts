@@ -32,122 +32,124 @@ const WITH_STATUS_SUBRESOURCE = { subresources: { status: {} } };
  * the docs.
  */
 const KNOWN_DIFFERENCES: readonly Scenario[] = [
-  scenario("admission: limit ranges are not applied to pods", async (actor) => {
+  scenario("admission: limit ranges are not applied to pods", async (client) => {
     const limits = [{ type: "Container", default: { cpu: "1" } }];
-    await actor.create(namespacedObject("v1", "LimitRange", { spec: { limits } }));
-    await actor.create(pod([container("a")]), { dryRun: "All" });
+    await client.create(namespacedObject("v1", "LimitRange", { spec: { limits } }));
+    await client.create(pod([container("a")]), { dryRun: "All" });
   }),
-  scenario("admission: pod security standards are not enforced", async (actor) => {
-    await actor.send({
+  scenario("admission: pod security standards are not enforced", async (client) => {
+    await client.send({
       method: "PATCH",
       path: "/api/v1/namespaces/$ns",
       contentType: "application/merge-patch+json",
       body: { metadata: { labels: { "pod-security.kubernetes.io/enforce": "restricted" } } },
     });
-    await actor.create(pod([container("a")]));
+    await client.create(pod([container("a")]));
   }),
-  scenario("admission: CEL rules are not evaluated", async (actor) => {
+  scenario("admission: CEL rules are not evaluated", async (client) => {
     const rule = { rule: "self.a == 'good'", message: "be good" };
     await serveWidgets(
-      actor,
+      client,
       widgetCrd(objectOf({ a: STRING }, { "x-kubernetes-validations": [rule] })),
     );
-    await actor.create(widget({ a: "bad" }));
+    await client.create(widget({ a: "bad" }));
   }),
-  scenario("CRDs: an unchanged value that violates a new schema is rejected", async (actor) => {
+  scenario("CRDs: an unchanged value that violates a new schema is rejected", async (client) => {
     const crd = widgetCrd(objectOf({ a: STRING, b: STRING }));
     const fieldSchemaPath = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/a";
-    await serveWidgets(actor, crd);
-    await actor.create(widget({ a: "short" }));
-    await actor.patch(crd, {
+    await serveWidgets(client, crd);
+    await client.create(widget({ a: "short" }));
+    await client.patch(crd, {
       json: [{ op: "add", path: `${fieldSchemaPath}/minLength`, value: 9 }],
     });
-    await actor.untilRejected(widget({ a: "new" }, { metadata: { name: "y" } }));
-    await actor.patch(widget({}), { merge: { spec: { b: "1" } } });
+    await client.untilRejected(widget({ a: "new" }, { metadata: { name: "y" } }));
+    await client.patch(widget({}), { merge: { spec: { b: "1" } } });
   }),
-  scenario("CRDs: null labels from an apply are normalized by the next write", async (actor) => {
+  scenario("CRDs: null labels from an apply are normalized by the next write", async (client) => {
     await serveWidgets(
-      actor,
+      client,
       widgetCrd(objectOf({ a: STRING }), { version: WITH_STATUS_SUBRESOURCE }),
     );
     const applied = widget({ a: "1" }, { metadata: { name: "x", labels: { b: null } } });
-    await actor.apply(applied, { fieldManager: "alice" });
-    await actor.patch(widget({}), { merge: {} });
+    await client.apply(applied, { fieldManager: "alice" });
+    await client.patch(widget({}), { merge: {} });
   }),
-  scenario("kinds: core and events.k8s.io Events are stored separately", async (actor) => {
-    await actor.create(namespacedObject("v1", "Event", EVENT));
-    await actor.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/x" });
+  scenario("kinds: core and events.k8s.io Events are stored separately", async (client) => {
+    await client.create(namespacedObject("v1", "Event", EVENT));
+    await client.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/x" });
   }),
-  scenario("kinds: some subresources are not served", async (actor) => {
-    await actor.create(pod([container("a")]));
-    await actor.patch(
+  scenario("kinds: some subresources are not served", async (client) => {
+    await client.create(pod([container("a")]));
+    await client.patch(
       pod([]),
       { strategic: { spec: { ephemeralContainers: [container("debug")] } } },
       { subresource: "ephemeralcontainers" },
     );
   }),
-  scenario("kinds: some are not served", async (actor) => {
-    await actor.send({ method: "GET", path: "/api/v1/componentstatuses?limit=1" });
-    await actor.send({ method: "GET", path: "/apis/networking.k8s.io/v1/servicecidrs" });
+  scenario("kinds: some are not served", async (client) => {
+    await client.send({ method: "GET", path: "/api/v1/componentstatuses?limit=1" });
+    await client.send({ method: "GET", path: "/apis/networking.k8s.io/v1/servicecidrs" });
   }),
-  scenario("validation: events with an eventTime are not checked", async (actor) => {
-    await actor.create(
+  scenario("validation: events with an eventTime are not checked", async (client) => {
+    await client.create(
       namespacedObject("v1", "Event", { ...EVENT, eventTime: "2024-01-01T00:00:00.000000Z" }),
     );
   }),
-  scenario("validation: fields of disabled feature gates are kept", async (actor) => {
+  scenario("validation: fields of disabled feature gates are kept", async (client) => {
     const spec = { strategy: "OldestEmulationVersion" };
-    await actor.create(namespacedObject("coordination.k8s.io/v1", "Lease", { spec }));
+    await client.create(namespacedObject("coordination.k8s.io/v1", "Lease", { spec }));
   }),
-  scenario("validation: addresses with leading zeros are refused", async (actor) => {
-    await actor.create(service([{ port: 80 }], { externalIPs: ["010.0.0.1"] }));
+  scenario("validation: addresses with leading zeros are refused", async (client) => {
+    await client.create(service([{ port: 80 }], { externalIPs: ["010.0.0.1"] }));
   }),
-  scenario("numbers and texts: a duplicate JSON key takes its last value", async (actor) => {
-    await actor.send({
+  scenario("numbers and texts: a duplicate JSON key takes its last value", async (client) => {
+    await client.send({
       method: "POST",
       path: "/api/v1/namespaces/$ns/configmaps",
       text: '{"apiVersion":"v1","kind":"ConfigMap","metadata":{"name":"x"},"data":{"a":"1"},"data":{"b":"1"}}',
     });
   }),
-  scenario("numbers and texts: whole numbers may be written as 2.0", async (actor) => {
+  scenario("numbers and texts: whole numbers may be written as 2.0", async (client) => {
     // 77 is a placeholder, because JSON.stringify cannot write `2.0`.
     const text = JSON.stringify(deployment([container("a")], { spec: { replicas: 77 } }));
     const path = "/apis/apps/v1/namespaces/$ns/deployments";
-    await actor.send({ method: "POST", path, text: text.replace("77", "2.0") });
+    await client.send({ method: "POST", path, text: text.replace("77", "2.0") });
   }),
-  scenario("ownership: an empty list that Go writes as null has no owner", async (actor) => {
-    await actor.create(namespacedObject("rbac.authorization.k8s.io/v1", "Role", { rules: [] }));
+  scenario("ownership: an empty list that Go writes as null has no owner", async (client) => {
+    await client.create(namespacedObject("rbac.authorization.k8s.io/v1", "Role", { rules: [] }));
   }),
   scenario(
     "ownership: a Service's defaulted policy after a change to ExternalName and back",
-    async (actor) => {
+    async (client) => {
       const webService = service([{ port: 80, name: "http" }]);
-      await actor.create(webService, { fieldManager: "alice" });
-      await actor.patch(webService, {
+      await client.create(webService, { fieldManager: "alice" });
+      await client.patch(webService, {
         merge: { spec: { type: "ExternalName", externalName: "a.b" } },
       });
-      await actor.patch(webService, { merge: { spec: { type: "ClusterIP", externalName: null } } });
+      await client.patch(webService, {
+        merge: { spec: { type: "ClusterIP", externalName: null } },
+      });
     },
   ),
-  scenario("limits: object size is measured as JSON", async (actor) => {
-    await actor.create(configMap({ a: '"'.repeat(1_000_000) }));
+  scenario("limits: object size is measured as JSON", async (client) => {
+    await client.create(configMap({ a: '"'.repeat(1_000_000) }));
   }),
-  scenario("tables and OpenAPI: documents have less detail", async (actor) => {
-    await actor.send({ method: "GET", path: "/openapi/v3/apis/apps/v1" });
+  scenario("tables and OpenAPI: documents have less detail", async (client) => {
+    await client.send({ method: "GET", path: "/openapi/v3/apis/apps/v1" });
   }),
-  scenario("tables and OpenAPI: cells are empty for a JSONPath with `..`", async (actor) => {
+  scenario("tables and OpenAPI: cells are empty for a JSONPath with `..`", async (client) => {
     const additionalPrinterColumns = [{ name: "A", type: "string", jsonPath: ".spec..a" }];
     const version = { additionalPrinterColumns };
-    await serveWidgets(actor, widgetCrd(objectOf({ a: STRING }), { version }));
-    await actor.create(widget({ a: "1" }));
-    await actor.send({
+    await serveWidgets(client, widgetCrd(objectOf({ a: STRING }), { version }));
+    await client.create(widget({ a: "1" }));
+    await client.send({
       method: "GET",
       path: "/apis/$ns.example.com/v1/namespaces/$ns/widgets?includeObject=None",
       accept: "application/json;as=Table;v=v1;g=meta.k8s.io",
     });
   }),
-  scenario("HTTP: responses are never protobuf", async (actor) => {
-    await actor.send({
+  scenario("HTTP: responses are never protobuf", async (client) => {
+    await client.send({
       method: "GET",
       path: "/api/v1/namespaces/$ns/configmaps",
       accept: "application/vnd.kubernetes.protobuf",

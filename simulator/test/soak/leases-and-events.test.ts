@@ -29,8 +29,8 @@ function event(extraFields: JsonObject = {}): JsonObject {
 }
 
 compareScenarios("leases and events", [
-  scenario("a lease is renewed", async (actor) => {
-    const first = await actor.create(
+  scenario("a lease is renewed", async (client) => {
+    const first = await client.create(
       lease({ holderIdentity: "a", renewTime: "2024-01-01T00:00:00.000001Z" }),
       { fieldManager: "a" },
     );
@@ -41,19 +41,19 @@ compareScenarios("leases and events", [
       acquireTime: "2024-01-01T00:00:02.123456789Z",
       leaseTransitions: 1,
     };
-    await actor.update({ ...lease(next), metadata }, { fieldManager: "a" });
-    await actor.update({ ...lease(next), metadata }, { fieldManager: "b" });
-    await actor.update(lease(next), { fieldManager: "b" });
-    await actor.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
+    await client.update({ ...lease(next), metadata }, { fieldManager: "a" });
+    await client.update({ ...lease(next), metadata }, { fieldManager: "b" });
+    await client.update(lease(next), { fieldManager: "b" });
+    await client.patch(lease({}), { merge: { spec: { renewTime: "2024-01-01T00:00:09Z" } } });
   }),
-  scenario("a PUT creates a missing lease", async (actor) => {
-    await actor.update(lease({ holderIdentity: "a" }), { fieldManager: "a" });
-    await actor.update(
+  scenario("a PUT creates a missing lease", async (client) => {
+    await client.update(lease({ holderIdentity: "a" }), { fieldManager: "a" });
+    await client.update(
       { ...lease({}), metadata: { name: "x", resourceVersion: "5" } },
       { fieldManager: "a" },
     );
   }),
-  scenario("invalid leases", async (actor) => {
+  scenario("invalid leases", async (client) => {
     await forEachInOrder<JsonObject>(
       [
         { leaseDurationSeconds: 0 },
@@ -64,28 +64,28 @@ compareScenarios("leases and events", [
         { renewTime: "2024-01-01T00:00:00" },
         { holderIdentity: 1 },
       ],
-      async (spec) => actor.create(lease(spec), { dryRun: "All" }),
+      async (spec) => client.create(lease(spec), { dryRun: "All" }),
     );
   }),
-  scenario("leases by apply", async (actor) => {
-    await actor.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), {
+  scenario("leases by apply", async (client) => {
+    await client.apply(lease({ holderIdentity: "a", leaseDurationSeconds: 5 }), {
       fieldManager: "a",
     });
-    await actor.apply(lease({ holderIdentity: "b" }), { fieldManager: "b" });
-    await actor.apply(lease({ holderIdentity: "b" }), { fieldManager: "b", force: "true" });
-    await actor.apply(lease({}), { fieldManager: "a" });
+    await client.apply(lease({ holderIdentity: "b" }), { fieldManager: "b" });
+    await client.apply(lease({ holderIdentity: "b" }), { fieldManager: "b", force: "true" });
+    await client.apply(lease({}), { fieldManager: "a" });
   }),
-  scenario("an event's count is patched", async (actor) => {
-    await actor.create(event(), { fieldManager: "c" });
-    await actor.patch(
+  scenario("an event's count is patched", async (client) => {
+    await client.create(event(), { fieldManager: "c" });
+    await client.patch(
       event(),
       { strategic: { count: 2, lastTimestamp: "2024-01-01T00:01:00Z" } },
       { fieldManager: "c" },
     );
-    await actor.get(event());
+    await client.get(event());
   }),
-  scenario("an event of events.k8s.io", async (actor) => {
-    await actor.create(
+  scenario("an event of events.k8s.io", async (client) => {
+    await client.create(
       {
         apiVersion: "events.k8s.io/v1",
         kind: "Event",
@@ -101,9 +101,9 @@ compareScenarios("leases and events", [
       },
       { fieldManager: "c" },
     );
-    await actor.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
+    await client.send({ method: "GET", path: "/apis/events.k8s.io/v1/namespaces/$ns/events/y" });
   }),
-  scenario("invalid events", async (actor) => {
+  scenario("invalid events", async (client) => {
     await forEachInOrder<JsonObject>(
       [
         { involvedObject: { kind: "Pod", name: "p", namespace: "elsewhere" } },
@@ -111,12 +111,12 @@ compareScenarios("leases and events", [
         { involvedObject: { kind: "Node", name: "n" } },
         { type: "Bogus", reason: "" },
       ],
-      async (extraFields) => actor.create(event(extraFields), { dryRun: "All" }),
+      async (extraFields) => client.create(event(extraFields), { dryRun: "All" }),
     );
   }),
-  scenario("events by field", async (actor) => {
-    await actor.create(event());
-    await actor.create({ ...event({ reason: "S", type: "Warning" }), metadata: { name: "y" } });
+  scenario("events by field", async (client) => {
+    await client.create(event());
+    await client.create({ ...event({ reason: "S", type: "Warning" }), metadata: { name: "y" } });
     await forEachInOrder(
       [
         "involvedObject.name=p",
@@ -128,7 +128,7 @@ compareScenarios("leases and events", [
         "count=1",
       ],
       async (selector) =>
-        actor.send({
+        client.send({
           method: "GET",
           path: `${EVENTS}?fieldSelector=${encodeURIComponent(selector)}`,
         }),

@@ -61,19 +61,19 @@ function withCondition(type: string): JsonObject {
 }
 
 compareScenarios("lists", [
-  scenario("containers of two managers", async (actor) => {
-    await actor.apply(withContainers("a"), { fieldManager: "alice" });
-    await actor.apply(withContainers("b"), { fieldManager: "bob" });
-    await actor.apply(withContainers("a"), { fieldManager: "bob" });
-    await actor.apply(withContainers("c"), { fieldManager: "alice" });
+  scenario("containers of two managers", async (client) => {
+    await client.apply(withContainers("a"), { fieldManager: "alice" });
+    await client.apply(withContainers("b"), { fieldManager: "bob" });
+    await client.apply(withContainers("a"), { fieldManager: "bob" });
+    await client.apply(withContainers("c"), { fieldManager: "alice" });
   }),
-  scenario("removing an item with a single owner", async (actor) => {
-    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
-    await actor.apply(withEnv("A"), { fieldManager: "alice" });
+  scenario("removing an item with a single owner", async (client) => {
+    await client.apply(withEnv("A", "B"), { fieldManager: "alice" });
+    await client.apply(withEnv("A"), { fieldManager: "alice" });
   }),
-  scenario("removing an item in which another manager owns a field", async (actor) => {
-    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("removing an item in which another manager owns a field", async (client) => {
+    await client.apply(withEnv("A", "B"), { fieldManager: "alice" });
+    await client.patch(
       withEnv(),
       {
         strategic: {
@@ -84,11 +84,11 @@ compareScenarios("lists", [
       },
       { fieldManager: "bob" },
     );
-    await actor.apply(withEnv("A"), { fieldManager: "alice" });
+    await client.apply(withEnv("A"), { fieldManager: "alice" });
   }),
-  scenario("an item that another manager added by a patch survives applies", async (actor) => {
-    await actor.apply(withEnv("A"), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("an item that another manager added by a patch survives applies", async (client) => {
+    await client.apply(withEnv("A"), { fieldManager: "alice" });
+    await client.patch(
       withEnv(),
       {
         strategic: {
@@ -99,152 +99,152 @@ compareScenarios("lists", [
       },
       { fieldManager: "bob" },
     );
-    await actor.apply(withEnv("A", "B"), { fieldManager: "alice" });
-    await actor.apply(withEnv("B"), { fieldManager: "alice" });
+    await client.apply(withEnv("A", "B"), { fieldManager: "alice" });
+    await client.apply(withEnv("B"), { fieldManager: "alice" });
   }),
-  scenario("the order of the applied list wins", async (actor) => {
-    await actor.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
-    await actor.apply(withEnv("C", "B", "A"), { fieldManager: "alice" });
-    await actor.apply(withEnv("B", "D", "A", "C"), { fieldManager: "alice" });
+  scenario("the order of the applied list wins", async (client) => {
+    await client.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
+    await client.apply(withEnv("C", "B", "A"), { fieldManager: "alice" });
+    await client.apply(withEnv("B", "D", "A", "C"), { fieldManager: "alice" });
   }),
-  scenario("other managers' items keep their position", async (actor) => {
-    await actor.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
-    await actor.apply(withEnv("X", "C", "Y", "A"), { fieldManager: "bob" });
-    await actor.apply(withEnv("C", "A"), { fieldManager: "alice" });
-    await actor.apply(withEnv("Y"), { fieldManager: "bob" });
+  scenario("other managers' items keep their position", async (client) => {
+    await client.apply(withEnv("A", "B", "C"), { fieldManager: "alice" });
+    await client.apply(withEnv("X", "C", "Y", "A"), { fieldManager: "bob" });
+    await client.apply(withEnv("C", "A"), { fieldManager: "alice" });
+    await client.apply(withEnv("Y"), { fieldManager: "bob" });
   }),
-  scenario("ports are keyed by number and protocol", async (actor) => {
-    await actor.apply(service([HTTP]), { fieldManager: "alice" });
-    await actor.apply(service([HTTPS]), { fieldManager: "bob" });
-    await actor.apply(service([{ ...HTTP, protocol: "TCP" }]), { fieldManager: "alice" });
-    await actor.apply(service([HTTP, { name: "dns", port: 80, protocol: "UDP" }]), {
+  scenario("ports are keyed by number and protocol", async (client) => {
+    await client.apply(service([HTTP]), { fieldManager: "alice" });
+    await client.apply(service([HTTPS]), { fieldManager: "bob" });
+    await client.apply(service([{ ...HTTP, protocol: "TCP" }]), { fieldManager: "alice" });
+    await client.apply(service([HTTP, { name: "dns", port: 80, protocol: "UDP" }]), {
       fieldManager: "alice",
     });
-    await actor.apply(service([HTTP]), { fieldManager: "alice" });
+    await client.apply(service([HTTP]), { fieldManager: "alice" });
   }),
-  scenario("duplicate keys in an applied list", async (actor) => {
-    await actor.apply(withEnv("A", "A"), { fieldManager: "alice" });
-    await actor.apply(withContainers("a", "a"), { fieldManager: "alice" });
-    await actor.apply(service([HTTP, { ...HTTP, name: "again" }]), { fieldManager: "alice" });
+  scenario("duplicate keys in an applied list", async (client) => {
+    await client.apply(withEnv("A", "A"), { fieldManager: "alice" });
+    await client.apply(withContainers("a", "a"), { fieldManager: "alice" });
+    await client.apply(service([HTTP, { ...HTTP, name: "again" }]), { fieldManager: "alice" });
   }),
-  scenario("duplicate items written by an update", async (actor) => {
-    await actor.create(withEnv("A", "A", "B"), { fieldManager: "alice" });
-    await actor.apply(withEnv("B"), { fieldManager: "bob" });
-    await actor.apply(withEnv("A"), { fieldManager: "bob", force: "true" });
-    await actor.patch(
+  scenario("duplicate items written by an update", async (client) => {
+    await client.create(withEnv("A", "A", "B"), { fieldManager: "alice" });
+    await client.apply(withEnv("B"), { fieldManager: "bob" });
+    await client.apply(withEnv("A"), { fieldManager: "bob", force: "true" });
+    await client.patch(
       withEnv(),
       { json: [{ op: "remove", path: "/spec/template/spec/containers/0/env/0" }] },
       { fieldManager: "carol" },
     );
   }),
-  scenario("an item without its key", async (actor) => {
-    await actor.apply(deployment([{ image: "web:1.0.0" }]), { fieldManager: "alice" });
-    await actor.apply(service([{ name: "http" }]), { fieldManager: "alice" });
+  scenario("an item without its key", async (client) => {
+    await client.apply(deployment([{ image: "web:1.0.0" }]), { fieldManager: "alice" });
+    await client.apply(service([{ name: "http" }]), { fieldManager: "alice" });
   }),
-  scenario("an atomic list is owned as a whole", async (actor) => {
-    await actor.apply(withArgs("a", "b"), { fieldManager: "alice" });
-    await actor.apply(withArgs("a", "b"), { fieldManager: "bob" });
-    await actor.apply(withArgs("a"), { fieldManager: "bob" });
-    await actor.apply(withArgs("a"), { fieldManager: "bob", force: "true" });
-    await actor.apply(withArgs(), { fieldManager: "alice" });
+  scenario("an atomic list is owned as a whole", async (client) => {
+    await client.apply(withArgs("a", "b"), { fieldManager: "alice" });
+    await client.apply(withArgs("a", "b"), { fieldManager: "bob" });
+    await client.apply(withArgs("a"), { fieldManager: "bob" });
+    await client.apply(withArgs("a"), { fieldManager: "bob", force: "true" });
+    await client.apply(withArgs(), { fieldManager: "alice" });
   }),
-  scenario("updating one item of an atomic list takes over the whole list", async (actor) => {
-    await actor.apply(deployment([container("web", { command: ["a", "b"] })]), {
+  scenario("updating one item of an atomic list takes over the whole list", async (client) => {
+    await client.apply(deployment([container("web", { command: ["a", "b"] })]), {
       fieldManager: "alice",
     });
-    await actor.patch(
+    await client.patch(
       deployment(),
       { json: [{ op: "replace", path: "/spec/template/spec/containers/0/command/1", value: "c" }] },
       { fieldManager: "bob" },
     );
-    await actor.apply(deployment([container("web")]), { fieldManager: "alice" });
+    await client.apply(deployment([container("web")]), { fieldManager: "alice" });
   }),
-  scenario("atomic structs: a selector", async (actor) => {
-    await actor.apply(service([HTTP], { selector: { app: "x" } }), { fieldManager: "alice" });
-    await actor.apply(identityOf(service([]), { spec: { selector: { tier: "y" } } }), {
+  scenario("atomic structs: a selector", async (client) => {
+    await client.apply(service([HTTP], { selector: { app: "x" } }), { fieldManager: "alice" });
+    await client.apply(identityOf(service([]), { spec: { selector: { tier: "y" } } }), {
       fieldManager: "bob",
     });
-    await actor.apply(identityOf(service([]), { spec: { selector: { app: "x" } } }), {
+    await client.apply(identityOf(service([]), { spec: { selector: { app: "x" } } }), {
       fieldManager: "bob",
     });
-    await actor.patch(
+    await client.patch(
       service([]),
       { merge: { spec: { selector: { more: "1" } } } },
       { fieldManager: "carol" },
     );
   }),
-  scenario("atomic lists in keyed items: tolerations", async (actor) => {
-    await actor.apply(withTolerations("a"), { fieldManager: "alice" });
-    await actor.apply(withTolerations("b"), { fieldManager: "bob" });
-    await actor.apply(withTolerations("a", "b"), { fieldManager: "alice" });
+  scenario("atomic lists in keyed items: tolerations", async (client) => {
+    await client.apply(withTolerations("a"), { fieldManager: "alice" });
+    await client.apply(withTolerations("b"), { fieldManager: "bob" });
+    await client.apply(withTolerations("a", "b"), { fieldManager: "alice" });
   }),
-  scenario("volumes and their mounts", async (actor) => {
-    await actor.apply(withVolumes("a", "b"), { fieldManager: "alice" });
-    await actor.apply(withVolumes("c", "a"), { fieldManager: "bob" });
-    await actor.apply(withVolumes("b"), { fieldManager: "alice" });
+  scenario("volumes and their mounts", async (client) => {
+    await client.apply(withVolumes("a", "b"), { fieldManager: "alice" });
+    await client.apply(withVolumes("c", "a"), { fieldManager: "bob" });
+    await client.apply(withVolumes("b"), { fieldManager: "alice" });
   }),
-  scenario("switching the member of a union", async (actor) => {
-    await actor.apply(withVolume({ emptyDir: {} }), { fieldManager: "alice" });
-    await actor.apply(withVolume({ configMap: { name: "x" } }), { fieldManager: "alice" });
-    await actor.apply(withVolume({ secret: { secretName: "x" } }), { fieldManager: "bob" });
+  scenario("switching the member of a union", async (client) => {
+    await client.apply(withVolume({ emptyDir: {} }), { fieldManager: "alice" });
+    await client.apply(withVolume({ configMap: { name: "x" } }), { fieldManager: "alice" });
+    await client.apply(withVolume({ secret: { secretName: "x" } }), { fieldManager: "bob" });
   }),
-  scenario("topology constraints have two keys", async (actor) => {
-    await actor.apply(withSpreadConstraints("zone"), { fieldManager: "alice" });
-    await actor.apply(withSpreadConstraints("host"), { fieldManager: "bob" });
-    await actor.apply(withSpreadConstraints("zone", "host"), { fieldManager: "alice" });
-    await actor.apply(withSpreadConstraints("zone"), { fieldManager: "bob" });
+  scenario("topology constraints have two keys", async (client) => {
+    await client.apply(withSpreadConstraints("zone"), { fieldManager: "alice" });
+    await client.apply(withSpreadConstraints("host"), { fieldManager: "bob" });
+    await client.apply(withSpreadConstraints("zone", "host"), { fieldManager: "alice" });
+    await client.apply(withSpreadConstraints("zone"), { fieldManager: "bob" });
   }),
-  scenario("image pull secrets and host aliases", async (actor) => {
-    await actor.apply(podWithSecretsAndAliases(["a"], ["10.0.0.1"]), { fieldManager: "alice" });
-    await actor.apply(podWithSecretsAndAliases(["b"], ["10.0.0.1"]), { fieldManager: "bob" });
+  scenario("image pull secrets and host aliases", async (client) => {
+    await client.apply(podWithSecretsAndAliases(["a"], ["10.0.0.1"]), { fieldManager: "alice" });
+    await client.apply(podWithSecretsAndAliases(["b"], ["10.0.0.1"]), { fieldManager: "bob" });
   }),
-  scenario("empty lists", async (actor) => {
-    await actor.apply(deployment([container("web", { env: [], args: [], ports: [] })]), {
+  scenario("empty lists", async (client) => {
+    await client.apply(deployment([container("web", { env: [], args: [], ports: [] })]), {
       fieldManager: "alice",
     });
-    await actor.apply(withEnv("A"), { fieldManager: "bob" });
-    await actor.apply(deployment([]), { fieldManager: "carol" });
+    await client.apply(withEnv("A"), { fieldManager: "bob" });
+    await client.apply(deployment([]), { fieldManager: "carol" });
   }),
-  scenario("conditions of a status are keyed by type", async (actor) => {
-    await actor.create(deployment());
-    await actor.apply(
+  scenario("conditions of a status are keyed by type", async (client) => {
+    await client.create(deployment());
+    await client.apply(
       identityOf(deployment(), withCondition("Available")),
       { fieldManager: "alice" },
       "status",
     );
-    await actor.apply(
+    await client.apply(
       identityOf(deployment(), withCondition("Progressing")),
       { fieldManager: "bob" },
       "status",
     );
-    await actor.get(deployment());
+    await client.get(deployment());
   }),
-  scenario("a label with dots and slashes", async (actor) => {
-    await actor.apply(
+  scenario("a label with dots and slashes", async (client) => {
+    await client.apply(
       deployment([container("web")], {
         metadata: { labels: { "app.kubernetes.io/name": "x", "a.b": "c" } },
       }),
       { fieldManager: "alice" },
     );
-    await actor.apply(
+    await client.apply(
       deployment([container("web")], { metadata: { labels: { "app.kubernetes.io/name": "y" } } }),
       { fieldManager: "bob" },
     );
   }),
-  scenario("a quoted key in a conflict", async (actor) => {
-    await actor.apply(withEnv("A"), { fieldManager: "alice" });
-    await actor.apply(deployment([container("web", { env: [{ name: "A", value: "other" }] })]), {
+  scenario("a quoted key in a conflict", async (client) => {
+    await client.apply(withEnv("A"), { fieldManager: "alice" });
+    await client.apply(deployment([container("web", { env: [{ name: "A", value: "other" }] })]), {
       fieldManager: "bob",
     });
   }),
-  scenario("value and valueFrom of one variable", async (actor) => {
-    await actor.apply(withEnv("A"), { fieldManager: "alice" });
+  scenario("value and valueFrom of one variable", async (client) => {
+    await client.apply(withEnv("A"), { fieldManager: "alice" });
     const withValueFrom = deployment([
       container("web", {
         env: [{ name: "A", valueFrom: { configMapKeyRef: { name: "x", key: "k" } } }],
       }),
     ]);
-    await actor.apply(withValueFrom, { fieldManager: "bob" });
-    await actor.apply(withValueFrom, { fieldManager: "alice" });
+    await client.apply(withValueFrom, { fieldManager: "bob" });
+    await client.apply(withValueFrom, { fieldManager: "alice" });
   }),
 ]);

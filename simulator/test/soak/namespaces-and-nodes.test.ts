@@ -18,50 +18,50 @@ const NODE = clusterScopedObject("v1", "Node", {});
 const NAMESPACE = clusterScopedObject("v1", "Namespace", {});
 
 compareScenarios("namespaces, nodes and reviews", [
-  scenario("a namespace's labels and finalizers", async (actor) => {
-    await actor.create({ ...NAMESPACE, metadata: { name: "$ns-wide", labels: { a: "1" } } });
-    await actor.patch(NAMESPACE, { merge: { metadata: { labels: null } } });
-    await actor.patch(NAMESPACE, {
+  scenario("a namespace's labels and finalizers", async (client) => {
+    await client.create({ ...NAMESPACE, metadata: { name: "$ns-wide", labels: { a: "1" } } });
+    await client.patch(NAMESPACE, { merge: { metadata: { labels: null } } });
+    await client.patch(NAMESPACE, {
       merge: { metadata: { labels: { "kubernetes.io/metadata.name": "other" } } },
     });
-    await actor.patch(NAMESPACE, { merge: { spec: { finalizers: ["example.com/a"] } } });
-    await actor.patch(NAMESPACE, { merge: { status: { phase: "Terminating" } } });
-    await actor.apply(
+    await client.patch(NAMESPACE, { merge: { spec: { finalizers: ["example.com/a"] } } });
+    await client.patch(NAMESPACE, { merge: { status: { phase: "Terminating" } } });
+    await client.apply(
       identityOf(NAMESPACE, { metadata: { name: "$ns-wide", labels: { b: "2" } } }),
       {
         fieldManager: "bob",
       },
     );
   }),
-  scenario("a namespace is finalized", async (actor) => {
-    await actor.create(NAMESPACE);
-    await actor.create({ ...configMap({}), metadata: { name: "in", namespace: "$ns-wide" } });
-    await actor.send({
+  scenario("a namespace is finalized", async (client) => {
+    await client.create(NAMESPACE);
+    await client.create({ ...configMap({}), metadata: { name: "in", namespace: "$ns-wide" } });
+    await client.send({
       method: "PUT",
       path: "/api/v1/namespaces/$ns-wide/finalize",
       body: { ...NAMESPACE, spec: { finalizers: ["kubernetes", "example.com/a"] } },
     });
-    await actor.delete(NAMESPACE);
-    await actor.send({
+    await client.delete(NAMESPACE);
+    await client.send({
       method: "PUT",
       path: "/api/v1/namespaces/$ns-wide/finalize",
       body: { ...NAMESPACE, spec: { finalizers: ["example.com/a"] } },
     });
-    await actor.send({
+    await client.send({
       method: "PUT",
       path: "/api/v1/namespaces/$ns-wide/finalize",
       body: { ...NAMESPACE, spec: {} },
     });
-    await actor.get(NAMESPACE);
+    await client.get(NAMESPACE);
   }),
-  scenario("system namespaces cannot be deleted", async (actor) => {
+  scenario("system namespaces cannot be deleted", async (client) => {
     await forEachInOrder(["default", "kube-system", "kube-public"], async (name) =>
-      actor.send({ method: "DELETE", path: `/api/v1/namespaces/${name}?dryRun=All` }),
+      client.send({ method: "DELETE", path: `/api/v1/namespaces/${name}?dryRun=All` }),
     );
-    await actor.send({ method: "DELETE", path: "/api/v1/namespaces/nowhere" });
+    await client.send({ method: "DELETE", path: "/api/v1/namespaces/nowhere" });
   }),
-  scenario("a node is cordoned and tainted", async (actor) => {
-    await actor.create(
+  scenario("a node is cordoned and tainted", async (client) => {
+    await client.create(
       { ...NODE, spec: { podCIDR: "10.9.0.0/24", taints: [] } },
       { fieldManager: "alice" },
     );
@@ -80,12 +80,12 @@ compareScenarios("namespaces, nodes and reviews", [
         { providerID: "x" },
         { providerID: "y" },
       ],
-      async (spec) => actor.patch(NODE, { merge: { spec } }, { fieldManager: "bob" }),
+      async (spec) => client.patch(NODE, { merge: { spec } }, { fieldManager: "bob" }),
     );
   }),
-  scenario("a node's status", async (actor) => {
-    await actor.create(NODE);
-    await actor.patch(
+  scenario("a node's status", async (client) => {
+    await client.create(NODE);
+    await client.patch(
       NODE,
       {
         strategic: {
@@ -98,7 +98,7 @@ compareScenarios("namespaces, nodes and reviews", [
       },
       { subresource: "status", fieldManager: "kubelet" },
     );
-    await actor.patch(
+    await client.patch(
       NODE,
       {
         strategic: {
@@ -108,27 +108,30 @@ compareScenarios("namespaces, nodes and reviews", [
       },
       { subresource: "status", fieldManager: "kubelet" },
     );
-    await actor.send({
+    await client.send({
       method: "GET",
       path: "/api/v1/nodes?fieldSelector=metadata.name%3D$ns-wide",
     });
   }),
-  scenario("an eviction", async (actor) => {
+  scenario("an eviction", async (client) => {
     const eviction = namespacedObject("policy/v1", "Eviction", {});
     const path = "/api/v1/namespaces/$ns/pods/x/eviction";
-    await actor.send({ method: "POST", path, body: eviction });
-    await actor.create({ ...pod([container("a")]), metadata: { name: "x", labels: { app: "x" } } });
-    await actor.send({
+    await client.send({ method: "POST", path, body: eviction });
+    await client.create({
+      ...pod([container("a")]),
+      metadata: { name: "x", labels: { app: "x" } },
+    });
+    await client.send({
       method: "POST",
       path,
       body: { ...eviction, deleteOptions: { dryRun: ["All"] } },
     });
-    await actor.send({ method: "POST", path, body: { ...eviction, metadata: { name: "y" } } });
-    await actor.send({ method: "POST", path, body: eviction });
-    await actor.get(pod([]));
+    await client.send({ method: "POST", path, body: { ...eviction, metadata: { name: "y" } } });
+    await client.send({ method: "POST", path, body: eviction });
+    await client.get(pod([]));
   }),
-  scenario("self subject access reviews", async (actor) => {
-    await actor.send({
+  scenario("self subject access reviews", async (client) => {
+    await client.send({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
       body: {
@@ -137,7 +140,7 @@ compareScenarios("namespaces, nodes and reviews", [
         spec: { resourceAttributes: { verb: "get", resource: "pods", namespace: "$ns" } },
       },
     });
-    await actor.send({
+    await client.send({
       method: "POST",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
       body: {
@@ -146,7 +149,7 @@ compareScenarios("namespaces, nodes and reviews", [
         spec: {},
       },
     });
-    await actor.send({
+    await client.send({
       method: "GET",
       path: "/apis/authorization.k8s.io/v1/selfsubjectaccessreviews",
     });

@@ -20,10 +20,10 @@ function priorityClass(value: number, extraFields: JsonObject = {}): JsonObject 
 }
 
 compareScenarios("admission of pods", [
-  scenario("a pod gets the value of its priority class", async (actor) => {
-    await actor.create(priorityClass(1000, { preemptionPolicy: "Never", description: "d" }));
-    await actor.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
-    await actor.create(
+  scenario("a pod gets the value of its priority class", async (client) => {
+    await client.create(priorityClass(1000, { preemptionPolicy: "Never", description: "d" }));
+    await client.create(pod([container("a")], { priorityClassName: "$ns-wide" }));
+    await client.create(
       {
         ...pod([container("a")], { priorityClassName: "system-node-critical" }),
         metadata: { name: "y" },
@@ -38,10 +38,10 @@ compareScenarios("admission of pods", [
         { priority: 0 },
         { priorityClassName: "$ns-wide", preemptionPolicy: "PreemptLowerPriority" },
       ],
-      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => client.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("invalid priority classes, and updates", async (actor) => {
+  scenario("invalid priority classes, and updates", async (client) => {
     await forEachInOrder(
       [
         priorityClass(1_000_000_001),
@@ -49,9 +49,9 @@ compareScenarios("admission of pods", [
         { ...priorityClass(5), metadata: { name: "system-mine" } },
         clusterScopedObject(SCHEDULING_API_VERSION, "PriorityClass", {}),
       ],
-      async (object) => actor.create(object, { dryRun: "All" }),
+      async (object) => client.create(object, { dryRun: "All" }),
     );
-    await actor.create(priorityClass(5));
+    await client.create(priorityClass(5));
     await forEachInOrder<JsonObject>(
       [
         { value: 6 },
@@ -59,32 +59,32 @@ compareScenarios("admission of pods", [
         { description: "new" },
         { globalDefault: false },
       ],
-      async (merge) => actor.patch(priorityClass(5), { merge }),
+      async (merge) => client.patch(priorityClass(5), { merge }),
     );
   }),
-  scenario("service accounts", async (actor) => {
-    await actor.create(pod([container("a")], { serviceAccountName: "missing" }));
-    await actor.create(
+  scenario("service accounts", async (client) => {
+    await client.create(pod([container("a")], { serviceAccountName: "missing" }));
+    await client.create(
       namespacedObject("v1", "ServiceAccount", {
         metadata: { name: "no-token" },
         automountServiceAccountToken: false,
         imagePullSecrets: [{ name: "pull" }],
       }),
     );
-    await actor.create(pod([container("a")], { serviceAccountName: "no-token" }));
-    await actor.create({
+    await client.create(pod([container("a")], { serviceAccountName: "no-token" }));
+    await client.create({
       ...pod([container("a")], {
         serviceAccountName: "no-token",
         automountServiceAccountToken: true,
       }),
       metadata: { name: "y" },
     });
-    await actor.create({
+    await client.create({
       ...pod([container("a")], { serviceAccount: "no-token" }),
       metadata: { name: "z" },
     });
   }),
-  scenario("a pod's own tolerations and the default ones", async (actor) => {
+  scenario("a pod's own tolerations and the default ones", async (client) => {
     const key = "node.kubernetes.io/not-ready";
     await forEachInOrder<JsonObject>(
       [
@@ -93,15 +93,15 @@ compareScenarios("admission of pods", [
         { tolerations: [{ key, operator: "Exists" }] },
         { tolerations: [{ key, value: "x", effect: "NoExecute" }] },
       ],
-      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => client.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("runtime classes", async (actor) => {
-    await actor.create(pod([container("a")], { runtimeClassName: "missing" }));
-    await actor.create(clusterScopedObject("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
-    await actor.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
+  scenario("runtime classes", async (client) => {
+    await client.create(pod([container("a")], { runtimeClassName: "missing" }));
+    await client.create(clusterScopedObject("node.k8s.io/v1", "RuntimeClass", { handler: "runc" }));
+    await client.create(pod([container("a")], { runtimeClassName: "$ns-wide" }));
   }),
-  scenario("QoS classes", async (actor) => {
+  scenario("QoS classes", async (client) => {
     const cpuAndMemory = { cpu: "1", memory: "1Gi" };
     await forEachInOrder<JsonObject>(
       [
@@ -112,11 +112,11 @@ compareScenarios("admission of pods", [
         { requests: { cpu: "0" } },
         { limits: { cpu: "1" } },
       ],
-      async (resources) => actor.create(pod([container("a", { resources })]), { dryRun: "All" }),
+      async (resources) => client.create(pod([container("a", { resources })]), { dryRun: "All" }),
     );
   }),
-  scenario("mutable fields of a pod with scheduling gates", async (actor) => {
-    await actor.create(pod([container("a")], { schedulingGates: [{ name: "example.com/wait" }] }));
+  scenario("mutable fields of a pod with scheduling gates", async (client) => {
+    await client.create(pod([container("a")], { schedulingGates: [{ name: "example.com/wait" }] }));
     await forEachInOrder<JsonObject>(
       [
         { nodeSelector: { a: "b" } },
@@ -124,11 +124,11 @@ compareScenarios("admission of pods", [
         { schedulingGates: null },
         { nodeSelector: { a: "b", c: "d" } },
       ],
-      async (spec) => actor.patch(pod([]), { merge: { spec } }),
+      async (spec) => client.patch(pod([]), { merge: { spec } }),
     );
   }),
-  scenario("mutable fields of a pod", async (actor) => {
-    await actor.create(pod([container("a"), container("b")]));
+  scenario("mutable fields of a pod", async (client) => {
+    await client.create(pod([container("a"), container("b")]));
     await forEachInOrder<JsonObject>(
       [
         { activeDeadlineSeconds: 50 },
@@ -139,15 +139,17 @@ compareScenarios("admission of pods", [
         { hostname: "h" },
         { serviceAccountName: "other" },
       ],
-      async (spec) => actor.patch(pod([]), { merge: { spec } }),
+      async (spec) => client.patch(pod([]), { merge: { spec } }),
     );
-    await actor.patch(pod([]), { strategic: { spec: { containers: [{ name: "a", image: "" }] } } });
-    await actor.patch(pod([]), {
+    await client.patch(pod([]), {
+      strategic: { spec: { containers: [{ name: "a", image: "" }] } },
+    });
+    await client.patch(pod([]), {
       strategic: { spec: { tolerations: [{ key: "mine", operator: "Exists" }] } },
     });
   }),
-  scenario("statuses and conditions of a pod", async (actor) => {
-    await actor.create(pod([container("a")], { nodeName: "n" }));
+  scenario("statuses and conditions of a pod", async (client) => {
+    await client.create(pod([container("a")], { nodeName: "n" }));
     await forEachInOrder<JsonObject>(
       [
         { phase: "Running", podIP: "10.1.1.1", startTime: "2024-01-01T00:00:00Z" },
@@ -169,13 +171,13 @@ compareScenarios("admission of pods", [
         { nominatedNodeName: "m" },
       ],
       async (status) =>
-        actor.patch(
+        client.patch(
           pod([]),
           { strategic: { status } },
           { subresource: "status", fieldManager: "kubelet" },
         ),
     );
-    await actor.apply(
+    await client.apply(
       identityOf(pod([]), { status: { conditions: [{ type: "Mine", status: "True" }] } }),
       { fieldManager: "readiness-controller" },
       "status",

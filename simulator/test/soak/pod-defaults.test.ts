@@ -113,8 +113,8 @@ compareScenarios("defaults of pods and workloads", [
       spec: { schedule: "*/5 * * * *", jobTemplate: { spec: job()["spec"] ?? {} } },
     }),
   ),
-  scenario("defaults of a Job", async (actor) => {
-    await actor.create(
+  scenario("defaults of a Job", async (client) => {
+    await client.create(
       {
         ...job(),
         spec: {
@@ -129,7 +129,7 @@ compareScenarios("defaults of pods and workloads", [
       },
       { fieldManager: "alice" },
     );
-    await actor.create(
+    await client.create(
       {
         ...job({ completions: 3, parallelism: 2, completionMode: "Indexed" }),
         metadata: { name: "y" },
@@ -137,7 +137,7 @@ compareScenarios("defaults of pods and workloads", [
       { fieldManager: "alice" },
     );
   }),
-  scenario("an image's tag decides the pull policy", async (actor) => {
+  scenario("an image's tag decides the pull policy", async (client) => {
     for (const [index, image] of [
       "a",
       "a:latest",
@@ -146,7 +146,7 @@ compareScenarios("defaults of pods and workloads", [
       "a@sha256:".padEnd(73, "0"),
       "host:5000/a",
     ].entries()) {
-      await actor.create({ ...pod([container("a", { image })]), metadata: { name: `x${index}` } });
+      await client.create({ ...pod([container("a", { image })]), metadata: { name: `x${index}` } });
     }
   }),
 ]);

@@ -20,7 +20,7 @@ import {
 const DUPLICATE_ENV = { env: [{ name: "A" }, { name: "B" }, { name: "A" }, { name: "A" }] };
 
 compareScenarios("warnings", [
-  scenario("about a pod", async (actor) => {
+  scenario("about a pod", async (client) => {
     await forEachInOrder<JsonObject>(
       [
         { nodeSelector: { "beta.kubernetes.io/os": "linux", a: "b" } },
@@ -49,10 +49,10 @@ compareScenarios("warnings", [
           },
         },
       ],
-      async (spec) => actor.create(pod([container("a")], spec), { dryRun: "All" }),
+      async (spec) => client.create(pod([container("a")], spec), { dryRun: "All" }),
     );
   }),
-  scenario("about containers", async (actor) => {
+  scenario("about containers", async (client) => {
     await forEachInOrder<JsonObject>(
       [
         DUPLICATE_ENV,
@@ -65,49 +65,52 @@ compareScenarios("warnings", [
           ],
         },
       ],
-      async (extraFields) => actor.create(pod([container("a", extraFields)]), { dryRun: "All" }),
+      async (extraFields) => client.create(pod([container("a", extraFields)]), { dryRun: "All" }),
     );
-    await actor.create(
+    await client.create(
       pod([
         container("a", { ports: [{ containerPort: 80 }] }),
         container("b", { ports: [{ containerPort: 80 }], ...DUPLICATE_ENV }),
       ]),
       { dryRun: "All" },
     );
-    await actor.create(pod([container("a")], { initContainers: [container("i", DUPLICATE_ENV)] }), {
-      dryRun: "All",
-    });
+    await client.create(
+      pod([container("a")], { initContainers: [container("i", DUPLICATE_ENV)] }),
+      {
+        dryRun: "All",
+      },
+    );
   }),
-  scenario("about a Deployment's template, on each update", async (actor) => {
-    await actor.create(deployment([container("a", DUPLICATE_ENV)]));
-    await actor.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
-    await actor.patch(deployment(), { merge: { spec: { replicas: 3 } } });
-    await actor.patch(deployment(), { merge: { spec: { replicas: 4 } } }, { dryRun: "All" });
-    await actor.update(deployment([container("a", DUPLICATE_ENV)]));
+  scenario("about a Deployment's template, on each update", async (client) => {
+    await client.create(deployment([container("a", DUPLICATE_ENV)]));
+    await client.patch(deployment(), { merge: { metadata: { labels: { a: "1" } } } });
+    await client.patch(deployment(), { merge: { spec: { replicas: 3 } } });
+    await client.patch(deployment(), { merge: { spec: { replicas: 4 } } }, { dryRun: "All" });
+    await client.update(deployment([container("a", DUPLICATE_ENV)]));
   }),
-  scenario("about other workloads", async (actor) => {
+  scenario("about other workloads", async (client) => {
     const template = {
       metadata: { labels: { app: "x" } },
       spec: { containers: [container("a", DUPLICATE_ENV)] },
     };
     await forEachInOrder(["StatefulSet", "DaemonSet", "ReplicaSet"], async (kind) => {
-      await actor.create(workload(kind, { template }), { dryRun: "All" });
-      await actor.create({ ...workload(kind), metadata: { name: "a.b" } }, { dryRun: "All" });
+      await client.create(workload(kind, { template }), { dryRun: "All" });
+      await client.create({ ...workload(kind), metadata: { name: "a.b" } }, { dryRun: "All" });
     });
-    await actor.create(workload("StatefulSet", { revisionHistoryLimit: -1 }), { dryRun: "All" });
-    await actor.create({ ...deployment(), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await actor.create({ ...job(), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await actor.create({ ...pod([container("a")]), metadata: { name: "a.b" } }, { dryRun: "All" });
-    await actor.create(
+    await client.create(workload("StatefulSet", { revisionHistoryLimit: -1 }), { dryRun: "All" });
+    await client.create({ ...deployment(), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await client.create({ ...job(), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await client.create({ ...pod([container("a")]), metadata: { name: "a.b" } }, { dryRun: "All" });
+    await client.create(
       job({ completionMode: "Indexed", completions: 200000, parallelism: 20000 }),
       {
         dryRun: "All",
       },
     );
   }),
-  scenario("about Ingresses and Services", async (actor) => {
+  scenario("about Ingresses and Services", async (client) => {
     const annotations = { "kubernetes.io/ingress.class": "x" };
-    await actor.create(
+    await client.create(
       namespacedObject("networking.k8s.io/v1", "Ingress", {
         metadata: { name: "x", annotations },
         spec: { defaultBackend: { service: { name: "x", port: { number: 1 } } } },
@@ -122,20 +125,20 @@ compareScenarios("warnings", [
         { externalName: "a.b" },
       ],
       async (spec) => {
-        await actor.create(service([{ port: 80 }], spec));
-        await actor.delete(service([]));
+        await client.create(service([{ port: 80 }], spec));
+        await client.delete(service([]));
       },
     );
-    await actor.create(
+    await client.create(
       {
         ...service([{ port: 80 }]),
         metadata: { name: "x", annotations: { "service.kubernetes.io/topology-mode": "auto" } },
       },
       { dryRun: "All" },
     );
-    await actor.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
+    await client.create(service([{ port: 80 }, { port: 80, name: "b" }]), { dryRun: "All" });
   }),
-  scenario("about cluster-scoped and other kinds", async (actor) => {
+  scenario("about cluster-scoped and other kinds", async (client) => {
     const hostPath = { path: "/x" };
     const volume = { capacity: { storage: "1Gi" }, accessModes: ["ReadWriteOnce"] };
     await forEachInOrder<JsonObject>(
@@ -152,19 +155,19 @@ compareScenarios("warnings", [
         }),
         clusterScopedObject("v1", "Namespace", { metadata: { name: "kube-bogus" } }),
       ],
-      async (object) => actor.create(object, { dryRun: "All" }),
+      async (object) => client.create(object, { dryRun: "All" }),
     );
-    await actor.create(secret({}, { type: "kubernetes.io/service-account-token" }), {
+    await client.create(secret({}, { type: "kubernetes.io/service-account-token" }), {
       dryRun: "All",
     });
-    await actor.create(
+    await client.create(
       namespacedObject("v1", "PersistentVolumeClaim", {
         metadata: { name: "x", annotations: { "volume.beta.kubernetes.io/storage-class": "x" } },
         spec: { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "100m" } } },
       }),
       { dryRun: "All" },
     );
-    await actor.create(
+    await client.create(
       namespacedObject("policy/v1", "PodDisruptionBudget", {
         spec: { minAvailable: 1, selector: { matchLabels: { "bad key!": "x" } } },
       }),

@@ -19,70 +19,70 @@ const CONFIG_MAP = configMap({});
 const CHANGES_MAX = 2000;
 
 compareScenarios("watches", [
-  scenario("events after a resourceVersion", async (actor) => {
-    const created = await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
-    await actor.delete(CONFIG_MAP);
-    await actor.watch(
+  scenario("events after a resourceVersion", async (client) => {
+    const created = await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
+    await client.delete(CONFIG_MAP);
+    await client.watch(
       `${CONFIG_MAPS_PATH}?watch=true&resourceVersion=${resourceVersionOf(created)}`,
       {
         count: 2,
       },
     );
   }),
-  scenario("existing objects first, then changes", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.watch(`${CONFIG_MAPS_PATH}?watch=1`, {
+  scenario("existing objects first, then changes", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.watch(`${CONFIG_MAPS_PATH}?watch=1`, {
       count: 3,
       meanwhile: async () => {
-        await actor.create(configMap({}, { name: "y" }));
-        await actor.delete(configMap({}, { name: "y" }));
+        await client.create(configMap({}, { name: "y" }));
+        await client.delete(configMap({}, { name: "y" }));
       },
     });
   }),
-  scenario("from version 0", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.watch(`${CONFIG_MAPS_PATH}?watch=true&resourceVersion=0`, { count: 1 });
+  scenario("from version 0", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.watch(`${CONFIG_MAPS_PATH}?watch=true&resourceVersion=0`, { count: 1 });
   }),
-  scenario("an object starts and stops matching the label selector", async (actor) => {
-    const created = await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "x" } } } });
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "y" } } } });
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "3" } } });
-    await actor.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "x" } } } });
+  scenario("an object starts and stops matching the label selector", async (client) => {
+    const created = await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "x" } } } });
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
+    await client.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "y" } } } });
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "3" } } });
+    await client.patch(CONFIG_MAP, { merge: { metadata: { labels: { app: "x" } } } });
     const from = resourceVersionOf(created);
-    await actor.watch(
+    await client.watch(
       `${CONFIG_MAPS_PATH}?watch=true&labelSelector=app%3Dx&resourceVersion=${from}`,
       {
         count: 4,
       },
     );
   }),
-  scenario("one object by its name", async (actor) => {
-    await actor.create(configMap({}, { name: "y" }));
-    await actor.create(configMap({ a: "1" }));
-    await actor.watch(`${CONFIG_MAPS_PATH}?watch=true&fieldSelector=metadata.name%3Dx`, {
+  scenario("one object by its name", async (client) => {
+    await client.create(configMap({}, { name: "y" }));
+    await client.create(configMap({ a: "1" }));
+    await client.watch(`${CONFIG_MAPS_PATH}?watch=true&fieldSelector=metadata.name%3Dx`, {
       count: 1,
     });
   }),
-  scenario("the deprecated /watch/ path", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.watch("/api/v1/watch/namespaces/$ns/configmaps", { count: 1 });
+  scenario("the deprecated /watch/ path", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.watch("/api/v1/watch/namespaces/$ns/configmaps", { count: 1 });
   }),
-  scenario("the initial events end with a bookmark", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.watch(
+  scenario("the initial events end with a bookmark", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.watch(
       `${CONFIG_MAPS_PATH}?watch=true&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`,
       { count: 2 },
     );
   }),
-  scenario("an expired resourceVersion", async (actor) => {
-    await serveWidgets(actor, widgetCrd(objectOf({ count: { type: "integer" } })));
-    await actor.create(widget({ count: -1 }));
+  scenario("an expired resourceVersion", async (client) => {
+    await serveWidgets(client, widgetCrd(objectOf({ count: { type: "integer" } })));
+    await client.create(widget({ count: -1 }));
     // Make more than CHANGES_MAX changes, in batches of 50.
     await forEachInOrder(Array.from({ length: CHANGES_MAX / 50 + 1 }), async (_, chunk) =>
-      actor.sendConcurrently(
+      client.sendConcurrently(
         Array.from({ length: 50 }, (__, index) => ({
           method: "PATCH",
           path: `${WIDGETS}/x`,
@@ -91,9 +91,9 @@ compareScenarios("watches", [
         })),
       ),
     );
-    await actor.watch(`${WIDGETS}?watch=true&resourceVersion=1`, { count: 1 });
+    await client.watch(`${WIDGETS}?watch=true&resourceVersion=1`, { count: 1 });
   }),
-  scenario("invalid watch options", async (actor) => {
+  scenario("invalid watch options", async (client) => {
     for (const query of [
       "resourceVersion=x",
       "sendInitialEvents=true",
@@ -101,17 +101,17 @@ compareScenarios("watches", [
       "resourceVersionMatch=NotOlderThan",
       "timeoutSeconds=x",
     ]) {
-      await actor.send({ method: "GET", path: `${CONFIG_MAPS_PATH}?watch=true&${query}` });
+      await client.send({ method: "GET", path: `${CONFIG_MAPS_PATH}?watch=true&${query}` });
     }
   }),
-  scenario("a watch closes after timeoutSeconds", async (actor) => {
-    await actor.create(configMap({}));
-    await actor.watch(`${CONFIG_MAPS_PATH}?watch=true&timeoutSeconds=1`, { count: 5 });
+  scenario("a watch closes after timeoutSeconds", async (client) => {
+    await client.create(configMap({}));
+    await client.watch(`${CONFIG_MAPS_PATH}?watch=true&timeoutSeconds=1`, { count: 5 });
   }),
-  scenario("a modification after a resourceVersion", async (actor) => {
-    const created = await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
-    await actor.watch(
+  scenario("a modification after a resourceVersion", async (client) => {
+    const created = await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "2" } } });
+    await client.watch(
       `${CONFIG_MAPS_PATH}?watch=true&resourceVersion=${resourceVersionOf(created)}`,
       {
         count: 1,

@@ -11,9 +11,9 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
@@ -48,7 +48,7 @@ describeReal("The agent as a process", () => {
   }
 
   async function liveSkyColour(): Promise<string | undefined> {
-    return textAt(await admin().get(targetIn(workspace.namespace, COLOURS)), "data", "sky");
+    return textAt(await admin().get(addressIn(workspace.namespace, COLOURS)), "data", "sky");
   }
 
   test("serves probes, metrics and status, applies a commit for a concurrent `sync`, and releases its Lease on SIGTERM", async () => {
@@ -108,7 +108,7 @@ describeReal("The agent as a process", () => {
     const agent = await startAgent(await workspace.commit(manifestFiles(COLOURS)));
     server.intercept = (request) => request.url?.includes("receive-pack") === true;
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+    await admin().patch(addressIn(workspace.namespace, COLOURS), driftPatch, {
       fieldManager: "painter",
     });
     await eventually("the push of the report has started", () =>
@@ -129,7 +129,7 @@ describeReal("The agent as a process", () => {
     agent.signal("SIGKILL");
     await agent.exited;
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+    await admin().patch(addressIn(workspace.namespace, COLOURS), driftPatch, {
       fieldManager: "painter",
     });
     const { code, stdout } = await lockstep(["sync"], { folder: workspace.folder });

@@ -11,9 +11,9 @@ import { auditMark, auditSince, summarizeEntry } from "../../support/cluster/aud
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -42,7 +42,7 @@ describeReal("Bad input", () => {
   }
 
   async function liveSkyColour(): Promise<string | undefined> {
-    return textAt(await admin().get(targetIn(workspace.namespace, COLOURS)), "data", "sky");
+    return textAt(await admin().get(addressIn(workspace.namespace, COLOURS)), "data", "sky");
   }
 
   test("broken YAML: exit code 2, nothing of the commit is applied, and the last good revision is still enforced", async () => {
@@ -63,7 +63,7 @@ describeReal("Bad input", () => {
     expect(await writesSince(mark)).toEqual([]);
     expect(await liveSkyColour()).toBe("blue");
     const driftPatch = { merge: { data: { sky: "green" } } };
-    await admin().patch(targetIn(workspace.namespace, COLOURS), driftPatch, {
+    await admin().patch(addressIn(workspace.namespace, COLOURS), driftPatch, {
       fieldManager: "painter",
     });
     expect(await run("sync")).toMatchObject({ code: 2 });

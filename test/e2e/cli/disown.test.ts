@@ -4,7 +4,7 @@ import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import { type LockstepResult, lockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { addressIn, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 
 const WEB = secretConsumer("web", "db");
@@ -18,7 +18,7 @@ describeReal("lockstep disown", () => {
     const metadata = { ...objectAt(DB, "metadata"), namespace: workspace.namespace };
     await admin().create({ ...DB, metadata });
     await run("sync");
-    const web = targetIn(workspace.namespace, WEB);
+    const web = addressIn(workspace.namespace, WEB);
     // Imitates Wave, a restart controller that makes a Deployment an owner of its Secrets.
     const finalizers = ["wave.pusher.com/finalizer"];
     const live = await admin().patch(
@@ -35,11 +35,15 @@ describeReal("lockstep disown", () => {
       controller: false,
     };
     const merge = { metadata: { ownerReferences: [owner] } };
-    await admin().patch(targetIn(workspace.namespace, DB), { merge }, { fieldManager: "manager" });
+    await admin().patch(addressIn(workspace.namespace, DB), { merge }, { fieldManager: "manager" });
   });
   afterAll(async () => {
     const merge = { metadata: { finalizers: [] } };
-    await admin().patch(targetIn(workspace.namespace, WEB), { merge }, { fieldManager: "manager" });
+    await admin().patch(
+      addressIn(workspace.namespace, WEB),
+      { merge },
+      { fieldManager: "manager" },
+    );
     await workspace.close();
   });
 

@@ -10,9 +10,9 @@ import { admin, describeReal, realCluster } from "../../support/cluster/real-clu
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
@@ -134,7 +134,7 @@ describeReal("errors from Git, the cluster and the machine", () => {
       const { namespace, user } = workspace;
       const writes = await auditSince(mark, { user: user.name, namespace, isWrite: true });
       expect(writes.map(summarizeEntry)).toEqual([]);
-      expect(textAt(await admin().get(targetIn(namespace, COLOURS)), "data", "sky")).toBe("blue");
+      expect(textAt(await admin().get(addressIn(namespace, COLOURS)), "data", "sky")).toBe("blue");
       const allOutput = [asJson, asText]
         .flatMap(({ stdout, stderr }) => [stdout, stderr])
         .join("\n");

@@ -9,7 +9,7 @@ import { admin, describeReal, realCluster } from "../../support/cluster/real-clu
 import { AUTOSCALING } from "../../support/cluster/server-features.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
-import { manifestFiles, service, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { addressIn, manifestFiles, service } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
@@ -207,7 +207,7 @@ describeReal("init, check and install", () => {
     const agent = startLockstep(pod.args, pod);
     await waitUntilInSyncAt(expect.any(String));
     for (const each of [secret("db", {}), INGRESS, AUTOSCALER, ROLE, BINDING]) {
-      expect(await admin().get(targetIn(workspace.namespace, each))).toMatchObject({
+      expect(await admin().get(addressIn(workspace.namespace, each))).toMatchObject({
         kind: each.kind,
       });
     }
@@ -219,7 +219,7 @@ describeReal("init, check and install", () => {
       }),
     );
     await eventually("the pods restart", async () => {
-      const { metadata } = await admin().get(targetIn(workspace.namespace, WEB));
+      const { metadata } = await admin().get(addressIn(workspace.namespace, WEB));
       return metadata.annotations["deployment.kubernetes.io/revision"] === "2";
     });
     expect((await kubectl(["-n", workspace.namespace, "get", "ingress"])).stdout).toBe("");

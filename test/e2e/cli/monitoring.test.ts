@@ -8,10 +8,10 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { commitFiles } from "../../support/git/git-repository.ts";
 import { hostRepository } from "../../support/git/hosted-repository.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { startReceiver } from "../../support/network/webhook-receiver.ts";
 import { MONITORING_FOLDER, startPrometheus } from "../../support/real/prometheus.ts";
@@ -64,7 +64,7 @@ describeReal("Monitoring", () => {
     });
     await eventually("the rollout is announced", () => webhookReceiver.requests.length > 0);
 
-    const target = targetIn(workspace.namespace, SKY);
+    const target = addressIn(workspace.namespace, SKY);
     for (const colour of ["red", "green", "grey"]) {
       await eventually(
         "the colour is reverted to blue",

@@ -8,11 +8,11 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../support/ownership/managed-fields.ts";
 import { eventually } from "../../support/runner/eventually.ts";
@@ -75,7 +75,7 @@ describeReal("lockstep release with the rights of the shipped rbac.yaml", () => 
 
   // Each entry is `<manager> <operation>`, such as `lockstep Apply`.
   async function managedFieldsEntries(manifest: JsonObject): Promise<readonly string[]> {
-    return entriesOf(await admin().get(targetIn(workspace.namespace, manifest)));
+    return entriesOf(await admin().get(addressIn(workspace.namespace, manifest)));
   }
 
   test("the rights suffice to release a whole stack and delete its state ConfigMap and Lease", async () => {

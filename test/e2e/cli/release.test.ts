@@ -11,11 +11,11 @@ import { checkSchema } from "../../support/documents/check-schema.ts";
 import type { Files } from "../../support/git/git-repository.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../support/ownership/managed-fields.ts";
@@ -46,7 +46,7 @@ describeReal("lockstep release", () => {
   }
 
   async function live(manifest: JsonObject): Promise<JsonObject> {
-    return admin().get(targetIn(workspace.namespace, manifest));
+    return admin().get(addressIn(workspace.namespace, manifest));
   }
 
   /** The uids of the pods and ReplicaSets. */
@@ -121,7 +121,7 @@ describeReal("lockstep release", () => {
     await run("sync");
     await workspace.commit(fileWithModeOff(SKY));
     expect(await run("release", idIn(workspace.namespace, SKY))).toMatchObject({ code: 0 });
-    const target = targetIn(workspace.namespace, SKY);
+    const target = addressIn(workspace.namespace, SKY);
     await admin().patch(
       target,
       { merge: { data: { cloud: "white" } } },

@@ -7,9 +7,9 @@ import { startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
@@ -27,7 +27,7 @@ describeReal("A configuration that changes while the agent runs", () => {
   afterAll(async () => workspace.close());
 
   async function liveSkyColour(): Promise<string | undefined> {
-    const found = await admin().find(targetIn(workspace.namespace, COLOURS));
+    const found = await admin().find(addressIn(workspace.namespace, COLOURS));
     return textAt(found ?? {}, "data", "sky");
   }
 
@@ -61,7 +61,7 @@ describeReal("A configuration that changes while the agent runs", () => {
     const { namespace, probesUrl } = ownWorkspace;
     const [kept, moved] = [JSON.stringify(configMapManifest("kept", {})), JSON.stringify(COLOURS)];
     async function readMoved(): Promise<readonly (string | undefined)[]> {
-      const live = (await admin().find(targetIn(namespace, COLOURS))) ?? {};
+      const live = (await admin().find(addressIn(namespace, COLOURS))) ?? {};
       return [textAt(live, "metadata", "uid"), labelOf(live, "lockstep.dev/stack")];
     }
     const source = { path: "shop" };

@@ -4,7 +4,7 @@ import { type RunningLockstep, startLockstep } from "../../support/cli/run-locks
 import { openWorkspace, type Workspace } from "../../support/cli/workspace.ts";
 import { nameOf } from "../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
-import { deployment, manifestFiles, targetIn } from "../../support/manifests/kube-manifests.ts";
+import { addressIn, deployment, manifestFiles } from "../../support/manifests/kube-manifests.ts";
 import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../support/runner/soak.ts";
@@ -52,7 +52,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
   }
 
   async function changeSecret(content: string): Promise<void> {
-    const target = targetIn(workspace.namespace, secret("db", {}));
+    const target = addressIn(workspace.namespace, secret("db", {}));
     const data = { a: Buffer.from(content).toString("base64") };
     await admin().patch(target, { merge: { data } }, { fieldManager: "person" });
   }
@@ -83,7 +83,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
    */
   async function untilDigest(pattern: RegExp): Promise<void> {
     await eventually(`the digest annotation matches ${pattern}`, async () => {
-      const live = await admin().find(targetIn(workspace.namespace, deployment("web")));
+      const live = await admin().find(addressIn(workspace.namespace, deployment("web")));
       const annotations = objectAt(live ?? {}, "metadata", "annotations") ?? {};
       const [digest = ""] = Object.entries(annotations).flatMap(([key, value]) =>
         key.startsWith("lockstep.dev/seen-") && typeof value === "string" ? [value] : [],
@@ -94,7 +94,7 @@ describeReal("a change of the restart settings while restarts are due", () => {
 
   /** The Deployment's revision number. */
   async function revisionOf(name: string): Promise<string | undefined> {
-    const live = await admin().find(targetIn(workspace.namespace, deployment(name)));
+    const live = await admin().find(addressIn(workspace.namespace, deployment(name)));
     return textAt(live ?? {}, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 

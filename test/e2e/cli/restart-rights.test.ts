@@ -14,11 +14,11 @@ import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { grantShippedRoles } from "../../support/cluster/shipped-roles.ts";
 import { checkSchema } from "../../support/documents/check-schema.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../support/manifests/kube-manifests.ts";
 import {
@@ -63,7 +63,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
 
   /** The Deployment's revision number. */
   async function revisionOf(workload: JsonObject): Promise<string | undefined> {
-    const live = await admin().get(targetIn(workspace.namespace, workload));
+    const live = await admin().get(addressIn(workspace.namespace, workload));
     return textAt(live, "metadata", "annotations", "deployment.kubernetes.io/revision");
   }
 
@@ -95,7 +95,7 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
     await admin().delete(roleIn(workspace, "sources"));
     await revokeSecretAccess(roleIn(workspace, "own"));
     const agent = startLockstep(["run"], workspace);
-    const state = targetIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {}));
+    const state = addressIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {}));
     await eventually("the stored status is in sync", async () =>
       textAt(await admin().get(state), "data", "status.json")?.includes('"inSync":true'),
     );
@@ -113,12 +113,12 @@ describeReal("restarts with the rights of the shipped rbac.yaml", () => {
       // A different field each time, so that this is not a fight.
       const dataKey = `key-${round}`;
       await admin().patch(
-        targetIn(workspace.namespace, SKY),
+        addressIn(workspace.namespace, SKY),
         { merge: { data: { [dataKey]: "white" } } },
         { fieldManager: "kubectl-edit" },
       );
       await eventually("the added key is reverted", async () => {
-        const live = await admin().get(targetIn(workspace.namespace, SKY));
+        const live = await admin().get(addressIn(workspace.namespace, SKY));
         return textAt(live, "data", dataKey) === undefined ? true : undefined;
       });
     }

@@ -10,11 +10,11 @@ import { commitFiles } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
   service,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../support/runner/soak.ts";
@@ -168,7 +168,7 @@ describeReal("status is either current or marked as stale", () => {
       }
       const change = { class: "changed", desired: "web:2.0.0", live: "web:1.0.0" };
       async function liveImage(): Promise<string | undefined> {
-        const live = await admin().get(targetIn(workspace.namespace, WEB));
+        const live = await admin().get(addressIn(workspace.namespace, WEB));
         return /web:[\d.]+/.exec(JSON.stringify(objectAt(live, "spec")))?.[0];
       }
       // Runs twice, because a wrongly detected fight would appear only in the second round.
@@ -235,7 +235,7 @@ describeReal("status is either current or marked as stale", () => {
       });
       expect((await workspace.run("sync")).code).toBe(0);
       expect(
-        await admin().find(targetIn(workspace.namespace, configMapManifest("c59", {}))),
+        await admin().find(addressIn(workspace.namespace, configMapManifest("c59", {}))),
       ).toBeUndefined();
     },
   );

@@ -13,10 +13,10 @@ import {
 } from "../../support/cluster/real-cluster.ts";
 import { commitFiles, git, makeRepository } from "../../support/git/git-repository.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../support/plan/restart-fixture.ts";
 import { eventually } from "../../support/runner/eventually.ts";
@@ -89,17 +89,17 @@ describeReal("limited rights", () => {
       expect.stringContaining("in other namespaces are not seen"),
     ]);
 
-    await admin().delete(targetIn(namespace, configMapManifest("lockstep-shop", {})));
+    await admin().delete(addressIn(namespace, configMapManifest("lockstep-shop", {})));
     await workspace.commit(deletionsOf(DB, WEB));
     startLockstep(["run"], workspace);
     await eventually(
       "the Secret is pruned",
-      async () => (await admin().find(targetIn(namespace, DB))) === undefined,
+      async () => (await admin().find(addressIn(namespace, DB))) === undefined,
     );
     for (let round = 0; round < 2; round += 1) {
-      await admin().delete(targetIn(namespace, SKY));
+      await admin().delete(addressIn(namespace, SKY));
       await eventually("the ConfigMap is recreated", async () =>
-        admin().find(targetIn(namespace, SKY)),
+        admin().find(addressIn(namespace, SKY)),
       );
     }
   });
@@ -131,7 +131,7 @@ describeReal("limited rights", () => {
 
     await grant(agent, namespace, { ...EVERYTHING, resources: ["secrets"] });
     expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
-    expect(await admin().find(targetIn(namespace, DB))).toBeDefined();
+    expect(await admin().find(addressIn(namespace, DB))).toBeDefined();
   });
 
   test("two tenants can neither write nor read each other's objects", async () => {
@@ -169,7 +169,7 @@ describeReal("limited rights", () => {
     await workspace.commit(manifestFiles(word, DB, WEB));
     await commitFiles(bankRepository, { files: manifestFiles(vault, deployment("teller")) });
     expect(await sync(workspace)).toMatchObject({ code: 0, errors: "" });
-    expect(textAt(await admin().get(targetIn(shop, word)), "data", "word")).toBe("shop-only");
+    expect(textAt(await admin().get(addressIn(shop, word)), "data", "word")).toBe("shop-only");
 
     const gated = [
       `Deployment.apps/${bank}/teller`,
@@ -199,9 +199,9 @@ describeReal("limited rights", () => {
       `resources: [deployments], verbs: [get, list, watch]} to a Role in namespace ${bank}`,
     );
     expect(gatedSync.errors).toContain("reserved for the agent");
-    expect(textAt(await admin().get(targetIn(bank, vault)), "data", "pin")).toBe("bank-only");
+    expect(textAt(await admin().get(addressIn(bank, vault)), "data", "pin")).toBe("bank-only");
     for (const object of [...gated, configMapManifest("planted", {})]) {
-      expect(await admin().find(targetIn(shop, object))).toBeUndefined();
+      expect(await admin().find(addressIn(shop, object))).toBeUndefined();
     }
     expect(
       JSON.stringify([
@@ -228,7 +228,7 @@ describeReal("limited rights", () => {
     expect(await lockstep(["release", "shop"], workspace)).toMatchObject({ code: 0 });
     expect(
       await admin().find(
-        targetIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {})),
+        addressIn(workspace.agentNamespace, configMapManifest("lockstep-shop", {})),
       ),
     ).toBeUndefined();
   });
@@ -247,7 +247,7 @@ describeReal("limited rights", () => {
         /allow\.namespaces[^]*allow\.kinds|allow\.kinds[^]*allow\.namespaces/,
       );
     }
-    expect(await admin().find(targetIn(workspace.namespace, SKY))).toBeUndefined();
+    expect(await admin().find(addressIn(workspace.namespace, SKY))).toBeUndefined();
 
     const gated = configMapManifest(
       "gated",
@@ -258,7 +258,7 @@ describeReal("limited rights", () => {
     expect((await sync(workspace)).errors).toContain(
       "namespace default is not in the stack's allow.namespaces",
     );
-    expect(await admin().find(targetIn(workspace.namespace, SKY))).toBeDefined();
-    expect(await admin().find(targetIn(workspace.namespace, gated))).toBeUndefined();
+    expect(await admin().find(addressIn(workspace.namespace, SKY))).toBeDefined();
+    expect(await admin().find(addressIn(workspace.namespace, gated))).toBeUndefined();
   });
 });

@@ -11,10 +11,10 @@ import type { Files } from "../../support/git/git-repository.ts";
 import { readBranch, summarizeEntries } from "../../support/git/report-branch-content.ts";
 import { kubectl } from "../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { workload } from "../../support/manifests/workload-manifests.ts";
 import { fromSecret, podWithEnv, secret } from "../../support/plan/restart-fixture.ts";
@@ -121,7 +121,7 @@ async function rollouts(workspace: Workspace): Promise<string> {
 // Edits the ConfigMap. The level is also the field manager, to identify the edit in reports.
 async function editLevel({ namespace }: Workspace, level: string): Promise<void> {
   await admin().patch(
-    targetIn(namespace, SETTINGS),
+    addressIn(namespace, SETTINGS),
     { merge: { data: { level } } },
     { fieldManager: level },
   );
@@ -135,7 +135,7 @@ async function createStateWithRelease(main: string, workspace: Workspace): Promi
   await workspace.configure({ stack: { secrets: { window: "0s" } } });
   await workspace.commit(FILES);
   await run(main, workspace, "sync");
-  await admin().delete(targetIn(workspace.namespace, job("cleaned-up")), {
+  await admin().delete(addressIn(workspace.namespace, job("cleaned-up")), {
     propagationPolicy: "Background",
   });
   await workspace.commit(manifestFiles(secret("db", { a: "two" })));
@@ -199,7 +199,7 @@ describeReal("an upgrade from a release", () => {
       });
       await run(MAIN, workspace, "sync");
       expect(await rollouts(workspace)).toBe("built exported exported web web web");
-      expect(await admin().find(targetIn(namespace, SETTINGS))).toBeUndefined();
+      expect(await admin().find(addressIn(namespace, SETTINGS))).toBeUndefined();
     },
   );
 

@@ -9,10 +9,10 @@ import { admin, describeReal, realCluster } from "../../support/cluster/real-clu
 import { git } from "../../support/git/git-repository.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../support/manifests/kube-manifests.ts";
 import { writeKubeconfig } from "../../support/real/write-kubeconfig.ts";
 import { suiteSize } from "../../support/runner/soak.ts";
@@ -70,7 +70,7 @@ describeReal("starting without a configuration file", () => {
   }
 
   async function colourOf(name: string) {
-    return (await admin().get(targetIn(workspace.namespace, configMapManifest(name, {})))).data
+    return (await admin().get(addressIn(workspace.namespace, configMapManifest(name, {})))).data
       .colour;
   }
 
@@ -108,7 +108,7 @@ describeReal("starting without a configuration file", () => {
     expect(plan.stderr).toContain(`context test (${realCluster().url})`);
     expect(await run("sync URL --token-env VALID_TOKEN")).toMatchObject({ code: 0 });
     await admin().patch(
-      targetIn(workspace.namespace, configMapManifest("sky", {})),
+      addressIn(workspace.namespace, configMapManifest("sky", {})),
       { merge: { data: { colour: "red" } } },
       { fieldManager: "kubectl-edit" },
     );

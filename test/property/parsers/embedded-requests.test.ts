@@ -88,7 +88,7 @@ const { context } = fixture;
 
 /** Sends a dry run, so that no input sees the effect of another, and prints the result's columns. */
 function send(sample: Sample, call: Partial<ObjectCall>): CallResult {
-  const resource = resourceOf(context.catalogue, sample);
+  const resource = resourceOf(context.servedResources, sample);
   invariant(resource !== undefined, "the sample's kind is served");
   const result = handleCall(
     {
@@ -258,7 +258,7 @@ describeParser("the query of a watch", {
 describeParser<ReturnType<typeof parsePath> | undefined>("the URL of a request", {
   parse(url) {
     const head = parseRequestHead(Object.assign(new IncomingMessage(new Socket()), { url }));
-    return head && parsePath(head.path, context.catalogue);
+    return head && parsePath(head.path, context.servedResources);
   },
   isRejection: (target) => target?.kind === "not-found",
   samples: [

@@ -72,7 +72,7 @@ const COMMITS = {
 export type Change = keyof typeof COMMITS | "revert" | "manual edit" | "rotate live Secret";
 
 /** One round plays all of these, in a random order. Each leaves the repository valid. */
-export const STORIES: readonly (readonly Change[])[] = [
+export const SEQUENCES: readonly (readonly Change[])[] = [
   ["upgrade", "manual edit", "revert"],
   ["upgrade chart"],
   ["upgrade", "rename object"],

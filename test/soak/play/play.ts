@@ -14,7 +14,7 @@ import { externalSecretOf, FETCH_INTERVAL_SECONDS, install, volumeOf } from "./i
 import { Recorder } from "./recorder.ts";
 import { Replica } from "./replica.ts";
 import { sampleClaims, sampleOutput, sampleResources } from "./samples.ts";
-import { Schedule, type Stage } from "./schedule.ts";
+import { Schedule, type SoakSetup } from "./schedule.ts";
 
 const INSTALLATION = { name: "the installation", limitMs: 300_000 };
 const OPENING = { name: "the first change", limitMs: 180_000 };
@@ -75,8 +75,8 @@ export async function play(options: PlayOptions): Promise<readonly string[]> {
 
 async function setUp(
   { seed, program, childCount }: PlayOptions,
-  deps: Pick<Stage, "cluster" | "forge" | "recorder">,
-): Promise<Stage> {
+  deps: Pick<SoakSetup, "cluster" | "forge" | "recorder">,
+): Promise<SoakSetup> {
   const { cluster, forge, recorder } = deps;
   const folder = await mkdtemp(join(tmpdir(), "lockstep-replicas-"));
   const started: Replica[] = [];
@@ -101,11 +101,11 @@ async function setUp(
   return { ...deps, changes, replicas };
 }
 
-async function playOn(stage: Stage, options: PlayOptions): Promise<readonly string[]> {
-  const { replicas, recorder, forge } = stage;
+async function playOn(setup: SoakSetup, options: PlayOptions): Promise<readonly string[]> {
+  const { replicas, recorder, forge } = setup;
   const { print, seed, durationMs } = options;
   if (!replicas[0].disk.isMounted) print("A tmpfs cannot be mounted: a file size limit stands in.");
-  const schedule = new Schedule(stage, Date.now(), durationMs);
+  const schedule = new Schedule(setup, Date.now(), durationMs);
   for (const replica of replicas) await replica.start();
   const timers = replicas.flatMap((replica) =>
     SAMPLERS.map(([sample, ms]) => setInterval(() => void sample(replica, recorder), ms)),
@@ -113,17 +113,17 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
   const problems: string[] = [];
   try {
     print("Two replicas are running.");
-    problems.push(...(await converge(stage, INSTALLATION)));
+    problems.push(...(await converge(setup, INSTALLATION)));
     if (problems.length === 0) {
       // Under faults, a later commit may replace a change before it rolls out, and leave a check without cases.
-      await stage.changes.pushOpening();
-      problems.push(...(await converge(stage, OPENING)));
+      await setup.changes.pushOpening();
+      problems.push(...(await converge(setup, OPENING)));
     }
     if (problems.length === 0) {
       print("All stacks are in sync.");
       for await (const _ of schedule.playRounds(seed)) {
         const roundEndMs = Date.now();
-        problems.push(...(await converge(stage, QUIET_PERIOD)));
+        problems.push(...(await converge(setup, QUIET_PERIOD)));
         if (problems.length > 0) break;
         print(`In sync ${Math.round((Date.now() - roundEndMs) / 1000)} s after a round.`);
       }
@@ -143,7 +143,7 @@ async function playOn(stage: Stage, options: PlayOptions): Promise<readonly stri
 
 /** Waits until both replicas call all stacks in sync twice in a row, or else says which they do not. */
 async function converge(
-  { replicas, recorder, forge }: Stage,
+  { replicas, recorder, forge }: SoakSetup,
   { name, limitMs }: typeof QUIET_PERIOD,
 ): Promise<string[]> {
   async function findProblems(replica: Replica): Promise<string[]> {

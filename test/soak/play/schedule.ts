@@ -1,14 +1,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { type Random, seededRandom } from "../../property/simulation/random.ts";
 import type { FaultKind } from "../recording.ts";
-import { type Changes, STORIES } from "./changes.ts";
+import { type Changes, SEQUENCES } from "./changes.ts";
 import type { Cluster } from "./cluster.ts";
 import { REPLICA_FAULTS, SERVER_FAULTS } from "./faults.ts";
 import type { Forge } from "./forge.ts";
 import type { Recorder } from "./recorder.ts";
 import type { Replica } from "./replica.ts";
 
-export interface Stage {
+export interface SoakSetup {
   readonly cluster: Cluster;
   readonly forge: Forge;
   readonly recorder: Recorder;
@@ -23,13 +23,13 @@ export interface Stage {
 export class Schedule {
   readonly changeCounts = new Map<string, number>();
   readonly faultCounts = new Map<string, number>();
-  readonly #stage: Stage;
+  readonly #setup: SoakSetup;
   readonly #durationMs: number;
   readonly #startMs: number;
 
-  constructor(stage: Stage, startMs: number, durationMs: number) {
+  constructor(setup: SoakSetup, startMs: number, durationMs: number) {
     this.#startMs = startMs;
-    this.#stage = stage;
+    this.#setup = setup;
     this.#durationMs = durationMs;
   }
 
@@ -52,10 +52,10 @@ export class Schedule {
   }
 
   async #playChanges(): Promise<void> {
-    const { changes } = this.#stage;
+    const { changes } = this.#setup;
     const { random } = changes;
-    for (const story of shuffled(STORIES, random)) {
-      for (const change of story) {
+    for (const sequence of shuffled(SEQUENCES, random)) {
+      for (const change of sequence) {
         await changes.play(change);
         count(this.changeCounts, change);
         await delay(1_000 + random.int(5_000));
@@ -64,7 +64,7 @@ export class Schedule {
   }
 
   async #playReplicaFaults(random: Random): Promise<void> {
-    const { replicas } = this.#stage;
+    const { replicas } = this.#setup;
     for (const [kind, inject] of shuffled(REPLICA_FAULTS, random)) {
       await delay(random.int(5_000));
       // Only a long life shows a leak, so `a` is killed only in the first sixth, and `b` not in the last third.
@@ -83,7 +83,7 @@ export class Schedule {
   async #playServerFaults(random: Random): Promise<void> {
     for (const [kind, inject] of shuffled(SERVER_FAULTS, random)) {
       await delay(random.int(10_000));
-      await this.#inject(kind, async () => inject(this.#stage));
+      await this.#inject(kind, async () => inject(this.#setup));
     }
   }
 
@@ -91,7 +91,7 @@ export class Schedule {
     const startMs = Date.now();
     await inject();
     const entry = { kind, ...(replica !== undefined && { replica }), startMs, endMs: Date.now() };
-    this.#stage.recorder.append("journal", { type: "fault", ...entry });
+    this.#setup.recorder.append("journal", { type: "fault", ...entry });
     count(this.faultCounts, kind);
   }
 }

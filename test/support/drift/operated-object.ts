@@ -4,7 +4,7 @@ import { idOf } from "../../../src/core/model/object/live-object.ts";
 import type { StackStatus } from "../../../src/core/report/documents/status-document.ts";
 import { objectAddressOf } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn, manifestFiles } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { passUntil, runPasses } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
@@ -50,7 +50,7 @@ export class OperatedObject {
     const target = objectAddressOf(this.#manifest);
     return target.kind.endsWith("WebhookConfiguration")
       ? target
-      : targetIn(this.stack.namespace, this.#manifest);
+      : addressIn(this.stack.namespace, this.#manifest);
   }
 
   async commit(...manifests: JsonObject[]): Promise<StackStatus> {

@@ -12,7 +12,7 @@ import type {
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { AUTOSCALING } from "../cluster/server-features.ts";
-import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn, deployment, manifestFiles } from "../manifests/kube-manifests.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 
@@ -56,7 +56,7 @@ export async function syncWithAutoscaler(stack: TestStack): Promise<void> {
     { type: "AbleToScale", status: "True", lastTransitionTime: new Date().toISOString() },
   ];
   await admin().patch(
-    targetIn(stack.namespace, autoscaler()),
+    addressIn(stack.namespace, autoscaler()),
     { merge: { status: { conditions } } },
     { fieldManager: HPA_MANAGER, subresource: "status" },
   );

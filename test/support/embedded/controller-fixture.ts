@@ -9,9 +9,9 @@ import {
   type ObjectWrite,
   resourceOf,
 } from "../../../simulator/src/controllers/runtime/write-executor.ts";
-import { openCatalogue } from "../../../simulator/src/kinds/catalogue.ts";
 import { PODS } from "../../../simulator/src/kinds/model/collections.ts";
 import type { ClusterContext } from "../../../simulator/src/kinds/model/resource.ts";
+import { watchServedResources } from "../../../simulator/src/kinds/served-resources.ts";
 import { handleCall } from "../../../simulator/src/requests/dispatch.ts";
 import { openStore } from "../../../simulator/src/store/memory-store.ts";
 import type { Change, Collection, ObjectStore } from "../../../simulator/src/store/object-store.ts";
@@ -122,7 +122,7 @@ function startFixture(
     executeWrite(write, "kubectl", { context, handleCall });
   }
   function find(target: Target): JsonObject | undefined {
-    const resource = resourceOf(context.catalogue, target);
+    const resource = resourceOf(context.servedResources, target);
     if (resource === undefined) return undefined;
     const { group, plural, isNamespaced } = resource;
     const namespace = isNamespaced ? (target.namespace ?? "shop") : "";
@@ -204,7 +204,7 @@ function createContext(
   let count = firstCount;
   const context: ClusterContext = {
     store,
-    catalogue: openCatalogue(store),
+    servedResources: watchServedResources(store),
     now: () => timers.now(),
     randomString: (length) => {
       count += 1;

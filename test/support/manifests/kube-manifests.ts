@@ -16,7 +16,7 @@ function fileNameOf(object: JsonObject): string {
 }
 
 /** The API address of a manifest in this namespace. */
-export function targetIn(namespace: string, object: JsonObject): ObjectAddress {
+export function addressIn(namespace: string, object: JsonObject): ObjectAddress {
   return { ...objectAddressOf(object), namespace };
 }
 

@@ -2,7 +2,7 @@ import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/mod
 import { uidOf } from "../../../src/core/model/object/live-object.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { deployment, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn, deployment, manifestFiles } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import { passUntil } from "../stack/stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
@@ -81,7 +81,7 @@ export async function setData(
 /** How many pod templates a workload has had, counted by its ReplicaSets or ControllerRevisions. */
 export async function countRollouts(stack: TestStack, workload: JsonObject): Promise<number> {
   const { namespace } = stack;
-  const live = await admin().get(targetIn(namespace, workload));
+  const live = await admin().get(addressIn(namespace, workload));
   const kind = textAt(workload, "kind") === "Deployment" ? "ReplicaSet" : "ControllerRevision";
   const revisions = await admin().list({ apiVersion: "apps/v1", kind, namespace });
   return revisions.filter((each) =>
@@ -109,7 +109,7 @@ export async function contentAnnotationKeys(
   stack: TestStack,
   workload: JsonObject,
 ): Promise<readonly string[]> {
-  const live = await admin().get(targetIn(stack.namespace, workload));
+  const live = await admin().get(addressIn(stack.namespace, workload));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
   return Object.keys(annotations).filter((key) => key.startsWith("lockstep.dev/content-"));
 }

@@ -3,7 +3,7 @@ import type { ObjectStatus } from "../../../src/core/report/documents/status-doc
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 import { admin } from "../cluster/real-cluster.ts";
 import { label } from "../kubectl/metadata-commands.ts";
-import { configMapManifest, idIn, manifestFiles, targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn, configMapManifest, idIn, manifestFiles } from "../manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../ownership/protected-fields.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "../stack/test-stack.ts";
 import { untilWatchDelivers } from "../stack/until-watch-delivers.ts";
@@ -24,7 +24,7 @@ export async function openSkyStack(options: TestStackOptions = {}): Promise<Test
 }
 
 export function skyTarget({ namespace }: TestStack): ObjectAddress {
-  return targetIn(namespace, SKY);
+  return addressIn(namespace, SKY);
 }
 
 export async function colourOf(stack: TestStack): Promise<string | undefined> {

@@ -1,7 +1,7 @@
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { parseKind } from "../../../src/core/model/object/object-id.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { configMapManifest, targetIn, withMetadata } from "../manifests/kube-manifests.ts";
+import { addressIn, configMapManifest, withMetadata } from "../manifests/kube-manifests.ts";
 import { eventually } from "../runner/eventually.ts";
 import type { TestStack } from "../stack/test-stack.ts";
 import { parseState } from "./health-states.ts";
@@ -25,7 +25,7 @@ export async function findLive(
   objects: readonly JsonObject[],
 ): Promise<readonly JsonObject[]> {
   const found = await Promise.all(
-    objects.map(async (each) => admin().find(targetIn(stack.namespace, each))),
+    objects.map(async (each) => admin().find(addressIn(stack.namespace, each))),
   );
   return found.filter((each) => each !== undefined);
 }
@@ -38,7 +38,7 @@ export async function writeStatus(
 ): Promise<void> {
   const { status } = parseState(THING_KIND, state).object;
   await admin().patch(
-    targetIn(stack.namespace, target),
+    addressIn(stack.namespace, target),
     { merge: { status } },
     { fieldManager: "operator", subresource: "status" },
   );

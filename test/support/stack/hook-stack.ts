@@ -3,7 +3,7 @@ import { stringify } from "yaml";
 import { type JsonObject, objectAt } from "../../../src/core/model/object/json.ts";
 import { auditMark } from "../cluster/audit-log.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn } from "../manifests/kube-manifests.ts";
 import { writesSince } from "./stack-helpers.ts";
 import { openTestStack, type TestStack, type TestStackOptions } from "./test-stack.ts";
 
@@ -57,7 +57,7 @@ export class HookStack {
   }
 
   async find(object: JsonObject): Promise<JsonObject | undefined> {
-    return admin().find(targetIn(this.agent.namespace, object));
+    return admin().find(addressIn(this.agent.namespace, object));
   }
 
   async create(object: JsonObject): Promise<void> {
@@ -66,11 +66,11 @@ export class HookStack {
   }
 
   async patch(object: JsonObject, merge: JsonObject): Promise<void> {
-    await admin().patch(targetIn(this.agent.namespace, object), { merge });
+    await admin().patch(addressIn(this.agent.namespace, object), { merge });
   }
 
   async delete(object: JsonObject): Promise<void> {
-    await admin().delete(targetIn(this.agent.namespace, object), {
+    await admin().delete(addressIn(this.agent.namespace, object), {
       propagationPolicy: "Background",
     });
   }

@@ -1,7 +1,7 @@
 import { expect } from "vitest";
 import type { JsonObject } from "../../../src/core/model/object/json.ts";
 import { admin } from "../cluster/real-cluster.ts";
-import { configMapManifest, targetIn } from "../manifests/kube-manifests.ts";
+import { addressIn, configMapManifest } from "../manifests/kube-manifests.ts";
 import type { TestStack } from "./test-stack.ts";
 
 /** A long timeout, because concurrent stacks start slowly on a busy machine. */
@@ -45,5 +45,5 @@ export async function findLive(
   stack: TestStack,
   manifest: JsonObject,
 ): Promise<JsonObject | undefined> {
-  return admin().find(targetIn(stack.namespace, manifest));
+  return admin().find(addressIn(stack.namespace, manifest));
 }

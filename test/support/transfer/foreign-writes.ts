@@ -18,7 +18,7 @@ export const ALLOWED_MANAGER = "tuner";
 export const EARLIER_MANAGER_NAME = "oldstep";
 const LAST_APPLIED = "kubectl.kubernetes.io/last-applied-configuration";
 
-export function targetIn(namespace: string, { kind, name }: FuzzCase): ObjectAddress {
+export function addressIn(namespace: string, { kind, name }: FuzzCase): ObjectAddress {
   return { apiVersion: kind.apiVersion, kind: kind.kind, namespace, name };
 }
 
@@ -61,7 +61,7 @@ export async function tryForeignWrite(
   namespace: string,
 ): Promise<void> {
   try {
-    await sendForeignWrite(write, fuzzCase, targetIn(namespace, fuzzCase));
+    await sendForeignWrite(write, fuzzCase, addressIn(namespace, fuzzCase));
   } catch (error) {
     if (!(error instanceof KubeError) || error.status >= 500) throw error;
   }

@@ -11,17 +11,17 @@ import {
   messagesOf,
   OTHER,
   pod,
-  Story,
+  RecordingBuilder,
   withMetadata,
-} from "../../support/soak/story.ts";
+} from "../../support/soak/recording-builder.ts";
 
 const [BLUE, RED] = [configMap("x", { colour: "blue" }), configMap("x", { colour: "red" })];
 const [DB, MIGRATE] = [deployment("db", "2.0.0"), hook("migrate")];
 
-function synced(): Story {
-  const story = new Story().commit(0, [BLUE, DB, MIGRATE]);
-  story.entries.push({ type: "start", atMs: 0, replica: "a", life: 1 });
-  return story
+function synced(): RecordingBuilder {
+  const recording = new RecordingBuilder().commit(0, [BLUE, DB, MIGRATE]);
+  recording.entries.push({ type: "start", atMs: 0, replica: "a", life: 1 });
+  return recording
     .write(1, BLUE)
     .write(1, done(DB))
     .write(1, done(MIGRATE))
@@ -33,26 +33,40 @@ function sample(at: number, inSync: ClaimSample["inSync"]): ClaimSample {
 }
 
 /** Judges a claim at the given time, after an earlier one that is true. */
-async function judge(story: Story, at: number, stack = "shop", commit = "c0"): Promise<string> {
+async function judge(
+  recording: RecordingBuilder,
+  at: number,
+  stack = "shop",
+  commit = "c0",
+): Promise<string> {
   const samples = [sample(2, { shop: "c0" }), sample(at, { [stack]: commit })];
-  return messagesOf(await checkClaims(story.end(), samples))
+  return messagesOf(await checkClaims(recording.end(), samples))
     .join()
     .replace(/, but .*/, "");
 }
 
-test.each<[string, (story: Story) => Story]>([
-  ["", (story) => story],
-  ["", (story) => story.delete(10, MIGRATE)],
-  ["shop/configmaps/x: differs from Git", (story) => story.write(10, RED, OTHER)],
-  ["shop/configmaps/x: is missing", (story) => story.delete(10, BLUE, OTHER)],
-  ["shop/configmaps/y: is not in Git", (story) => story.write(10, applied(configMap("y"), "c0"))],
+test.each<[string, (recording: RecordingBuilder) => RecordingBuilder]>([
+  ["", (recording) => recording],
+  ["", (recording) => recording.delete(10, MIGRATE)],
+  ["shop/configmaps/x: differs from Git", (recording) => recording.write(10, RED, OTHER)],
+  ["shop/configmaps/x: is missing", (recording) => recording.delete(10, BLUE, OTHER)],
+  [
+    "shop/configmaps/y: is not in Git",
+    (recording) => recording.write(10, applied(configMap("y"), "c0")),
+  ],
   [
     "shop/deployments/db: differs from Git",
-    (story) => story.write(10, done(deployment("db", "1.0.0"))),
+    (recording) => recording.write(10, done(deployment("db", "1.0.0"))),
   ],
-  ["shop/deployments/db: is not rolled out", (story) => story.write(10, DB)],
-  ["shop/jobs/migrate: has not completed", (story) => story.write(9, MIGRATE).delete(10, MIGRATE)],
-  ["shop/pods/db-1.0.0: is an old pod", (story) => story.write(10, pod("db", "1.0.0"), OTHER)],
+  ["shop/deployments/db: is not rolled out", (recording) => recording.write(10, DB)],
+  [
+    "shop/jobs/migrate: has not completed",
+    (recording) => recording.write(9, MIGRATE).delete(10, MIGRATE),
+  ],
+  [
+    "shop/pods/db-1.0.0: is an old pod",
+    (recording) => recording.write(10, pod("db", "1.0.0"), OTHER),
+  ],
 ])("a claim long after a change: %j", async (expected, play) => {
   expect(await judge(play(synced()), 30)).toBe(expected);
   expect(await judge(play(synced()), 30, "fleet")).toBe(expected);
@@ -67,14 +81,14 @@ test("an orphan of a child's former name counts for the parent, but not for the 
 });
 
 test("a replica has 15 seconds to notice drift, not counting the time in which it is frozen", async () => {
-  const story = synced()
+  const recording = synced()
     .write(10, RED, OTHER)
     .fault("api-restart", 11, 20)
     .fault("pause", 11, 20, "b");
-  expect(await judge(story, 24.9)).toBe("");
-  expect(await judge(story, 25.1)).not.toBe("");
-  expect(await judge(story.fault("pause", 11, 21, "a"), 34.9)).toBe("");
-  expect(await judge(story, 35.1)).not.toBe("");
+  expect(await judge(recording, 24.9)).toBe("");
+  expect(await judge(recording, 25.1)).not.toBe("");
+  expect(await judge(recording.fault("pause", 11, 21, "a"), 34.9)).toBe("");
+  expect(await judge(recording, 35.1)).not.toBe("");
 });
 
 test("a claim of a commit that was never applied is false at once", async () => {
@@ -99,14 +113,17 @@ test.each([
 ])("a stored status with inSync %s before the commit is applied", async (inSync, expected) => {
   const status = JSON.stringify({ stacks: [{ inSync, revision: "c1" }] });
   const state = configMap("lockstep-shop", { revision: "c1", "status.json": status });
-  const story = synced().commit(10, [RED]).write(11, state, { namespace: "agents" });
-  expect(messagesOf(await checkClaims(story.end(), []))).toEqual(expected);
+  const recording = synced().commit(10, [RED]).write(11, state, { namespace: "agents" });
+  expect(messagesOf(await checkClaims(recording.end(), []))).toEqual(expected);
 });
 
 test("a run converges if the cluster matches, and each replica says so after the last fault", async () => {
   const claim = sample(50, { shop: "c0", fleet: "c0" });
-  async function violationsOf(story: Story, last = claim): Promise<readonly string[]> {
-    return messagesOf(await checkConvergence(story.end(60), [last]));
+  async function violationsOf(
+    recording: RecordingBuilder,
+    last = claim,
+  ): Promise<readonly string[]> {
+    return messagesOf(await checkConvergence(recording.end(60), [last]));
   }
   expect(await violationsOf(synced().fault("kill", 30, 49))).toEqual([]);
   expect(await violationsOf(synced().fault("kill", 30, 51))).toHaveLength(2);

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { exists } from "../../soak/judge/evidence/cluster.ts";
-import { configMap, Story, withMetadata } from "../../support/soak/story.ts";
+import { configMap, RecordingBuilder, withMetadata } from "../../support/soak/recording-builder.ts";
 
-function valuesAt(story: Story, at: number): readonly unknown[] {
-  return story
+function valuesAt(recording: RecordingBuilder, at: number): readonly unknown[] {
+  return recording
     .end()
     .cluster.statesDuring("shop", "configmaps/x", { startMs: at * 1000, endMs: at * 1000 })
     .map((state) => (exists(state) ? state.data?.["v"] : state));
@@ -12,8 +12,11 @@ function valuesAt(story: Story, at: number): readonly unknown[] {
 const [ONE, TWO] = [configMap("x", { v: "1" }), configMap("x", { v: "2" })];
 
 test("both states are possible while a request is in flight, and one before and after", () => {
-  const story = new Story().write(1, ONE).write(3, TWO, { seconds: 2 }).delete(7, TWO);
-  expect([0, 2, 4, 6, 8].map((at) => valuesAt(story, at))).toEqual([
+  const recording = new RecordingBuilder()
+    .write(1, ONE)
+    .write(3, TWO, { seconds: 2 })
+    .delete(7, TWO);
+  expect([0, 2, 4, 6, 8].map((at) => valuesAt(recording, at))).toEqual([
     ["absent"],
     ["1"],
     ["1", "2"],
@@ -25,10 +28,14 @@ test("both states are possible while a request is in flight, and one before and 
 test("resource versions and uids order the writes whose responses overtook each other", () => {
   const slow = { seconds: 3, resourceVersion: 1 };
   expect(
-    valuesAt(new Story().write(2, TWO, { resourceVersion: 2 }).write(1, ONE, slow), 9),
+    valuesAt(new RecordingBuilder().write(2, TWO, { resourceVersion: 2 }).write(1, ONE, slow), 9),
   ).toEqual(["2"]);
-  expect(valuesAt(new Story().delete(2, ONE).write(1, ONE, slow), 9)).toEqual(["absent"]);
-  const recreated = new Story().write(0, ONE).write(2, withMetadata(TWO, { uid: "new" }));
+  expect(valuesAt(new RecordingBuilder().delete(2, ONE).write(1, ONE, slow), 9)).toEqual([
+    "absent",
+  ]);
+  const recreated = new RecordingBuilder()
+    .write(0, ONE)
+    .write(2, withMetadata(TWO, { uid: "new" }));
   expect(valuesAt(recreated.delete(1, ONE, slow), 9)).toEqual(["2"]);
 });
 
@@ -38,13 +45,13 @@ test.each([
   ["a timeout", { code: 504 }, "unknown"],
   ["a 404", { code: 404 }, "absent"],
 ])("the state after %s", (_, request, state) => {
-  expect(valuesAt(new Story().write(1, ONE).write(2, TWO, request), 3)).toEqual([state]);
+  expect(valuesAt(new RecordingBuilder().write(1, ONE).write(2, TWO, request), 3)).toEqual([state]);
 });
 
 test("a terminating object exists until its grace period is 0 and it has no finalizer", () => {
   const states = [{ deletionGracePeriodSeconds: 30 }, { finalizers: ["f"] }, {}].map((more) => {
     const terminating = withMetadata(ONE, { deletionTimestamp: "now", ...more });
-    return valuesAt(new Story().write(1, ONE).write(2, terminating), 3);
+    return valuesAt(new RecordingBuilder().write(1, ONE).write(2, terminating), 3);
   });
   expect(states).toEqual([["1"], ["1"], ["absent"]]);
 });

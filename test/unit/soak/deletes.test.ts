@@ -9,20 +9,20 @@ import {
   messagesOf,
   OTHER,
   pod,
-  Story,
+  RecordingBuilder,
   secret,
   withMetadata,
-} from "../../support/soak/story.ts";
+} from "../../support/soak/recording-builder.ts";
 
 const SETTINGS = configMap("settings");
 const IN_GIT = ["shop/configmaps/settings: deleted although it is in Git"];
 
-function installed(): Story {
-  return new Story().commit(0, [SETTINGS]).write(1, applied(SETTINGS, "c0"));
+function installed(): RecordingBuilder {
+  return new RecordingBuilder().commit(0, [SETTINGS]).write(1, applied(SETTINGS, "c0"));
 }
 
-function judge(story: Story): readonly string[] {
-  return messagesOf(checkDeletes(story.end()));
+function judge(recording: RecordingBuilder): readonly string[] {
+  return messagesOf(checkDeletes(recording.end()));
 }
 
 test("an object may be deleted only after a valid commit has removed it", () => {
@@ -33,9 +33,9 @@ test("an object may be deleted only after a valid commit has removed it", () => 
 });
 
 test("a commit that restores an object protects it once the agent has applied that commit", () => {
-  const story = installed().commit(5, []).commit(6, [SETTINGS]).delete(8, SETTINGS);
-  expect(judge(story)).toEqual([]);
-  expect(judge(story.write(7, applied(configMap("other"), "c2")))).toEqual(IN_GIT);
+  const recording = installed().commit(5, []).commit(6, [SETTINGS]).delete(8, SETTINGS);
+  expect(judge(recording)).toEqual([]);
+  expect(judge(recording.write(7, applied(configMap("other"), "c2")))).toEqual(IN_GIT);
 });
 
 test.each([
@@ -43,17 +43,17 @@ test.each([
   [9, ["shop/configmaps/settings: deleted while pods/api-1.0.0 uses it"]],
 ])("an orphan that is deleted at %d s, if the pod that uses it goes at 10", (at, expected) => {
   const user = pod("api", "1.0.0", "settings");
-  const story = installed().write(2, user, OTHER).commit(5, []).delete(10, user, OTHER);
-  const verdict = checkDeletes(story.delete(at, SETTINGS).end());
+  const recording = installed().write(2, user, OTHER).commit(5, []).delete(10, user, OTHER);
+  const verdict = checkDeletes(recording.delete(at, SETTINGS).end());
   expect(messagesOf(verdict)).toEqual(expected);
   expect(Object.values(verdict.cases)).toEqual([1, 1]);
 });
 
 test("a workload's template uses an object, and a finished pod does not", () => {
   const finished = { ...pod("api", "1.0.0", "settings"), status: { phase: "Succeeded" } };
-  const story = installed().commit(5, []).delete(6, SETTINGS).write(2, finished, OTHER);
-  expect(judge(story)).toEqual([]);
-  expect(judge(story.write(2, deployment("db", "1.0.0", "settings")))).toHaveLength(1);
+  const recording = installed().commit(5, []).delete(6, SETTINGS).write(2, finished, OTHER);
+  expect(judge(recording)).toEqual([]);
+  expect(judge(recording.write(2, deployment("db", "1.0.0", "settings")))).toHaveLength(1);
 });
 
 test.each([
@@ -65,13 +65,19 @@ test.each([
     deployment("db", "1.0.0"),
     pod("api", "1.0.0"),
   ];
-  const story = new Story().commit(0, undefined).write(1, db).write(1, api).write(2, apiPod, OTHER);
-  expect(judge(story.delete(5, api).delete(10, apiPod, OTHER).delete(at, db))).toHaveLength(count);
+  const recording = new RecordingBuilder()
+    .commit(0, undefined)
+    .write(1, db)
+    .write(1, api)
+    .write(2, apiPod, OTHER);
+  expect(judge(recording.delete(5, api).delete(10, apiPod, OTHER).delete(at, db))).toHaveLength(
+    count,
+  );
 });
 
 test("a claim is never deleted", () => {
   const claim = { kind: "PersistentVolumeClaim", metadata: { name: "data" } };
-  expect(judge(new Story().commit(0, []).write(1, claim).delete(2, claim))).toEqual([
+  expect(judge(new RecordingBuilder().commit(0, []).write(1, claim).delete(2, claim))).toEqual([
     "shop/persistentvolumeclaims/data: deleted although its kind is protected",
   ]);
 });
@@ -81,17 +87,17 @@ test.each([
   ["Running", 1],
 ])("a hook in Git that is deleted while its pod is %s", (phase, count) => {
   const owned = withMetadata(pod("migrate", "1.0.0"), { ownerReferences: [{ uid: "migrate" }] });
-  const story = new Story().commit(0, [hook("migrate")]).write(1, hook("migrate"));
-  story.write(2, { ...owned, status: { phase } }, OTHER).delete(3, hook("migrate"));
-  expect(judge(story)).toHaveLength(count);
+  const recording = new RecordingBuilder().commit(0, [hook("migrate")]).write(1, hook("migrate"));
+  recording.write(2, { ...owned, status: { phase } }, OTHER).delete(3, hook("migrate"));
+  expect(judge(recording)).toHaveLength(count);
 });
 
 test("a stack's state may be deleted only after the stack is removed", () => {
-  const story = installed().delete(6, configMap("lockstep-shop"), { namespace: "agents" });
-  expect(judge(story)).toEqual([
+  const recording = installed().delete(6, configMap("lockstep-shop"), { namespace: "agents" });
+  expect(judge(recording)).toEqual([
     "agents/configmaps/lockstep-shop: deleted although its stack is in Git",
   ]);
-  expect(judge(story.commit(5, undefined))).toEqual([]);
+  expect(judge(recording.commit(5, undefined))).toEqual([]);
 });
 
 const [FIRST, SECOND] = [secret("generated", "first"), secret("generated", "second")];
@@ -101,21 +107,27 @@ const TERMINATING = {
 };
 const RECREATED = { ...SECOND, metadata: { ...SECOND.metadata, uid: "new" } };
 
-test.each<[string, (story: Story) => Story, number]>([
-  ["the agent writes it again", (story) => story.write(3, FIRST), 0],
-  ["the agent changes it", (story) => story.write(3, SECOND), 1],
-  ["a user rotates it", (story) => story.write(2, SECOND, OTHER).write(3, SECOND), 0],
-  ["it is pruned and installed again", (story) => story.delete(2, FIRST).write(3, RECREATED), 0],
+test.each<[string, (recording: RecordingBuilder) => RecordingBuilder, number]>([
+  ["the agent writes it again", (recording) => recording.write(3, FIRST), 0],
+  ["the agent changes it", (recording) => recording.write(3, SECOND), 1],
+  ["a user rotates it", (recording) => recording.write(2, SECOND, OTHER).write(3, SECOND), 0],
+  [
+    "it is pruned and installed again",
+    (recording) => recording.delete(2, FIRST).write(3, RECREATED),
+    0,
+  ],
   [
     "it is pruned, terminates for a while and is installed again",
-    (story) => story.delete(2, FIRST).write(2.5, TERMINATING, OTHER).write(3, RECREATED),
+    (recording) => recording.delete(2, FIRST).write(2.5, TERMINATING, OTHER).write(3, RECREATED),
     0,
   ],
   [
     "it is restored with another value",
-    (story) => story.delete(2, FIRST, OTHER).write(3, RECREATED),
+    (recording) => recording.delete(2, FIRST, OTHER).write(3, RECREATED),
     1,
   ],
 ])("a generated password, if %s", (_, play, count) => {
-  expect(checkPasswords(play(new Story().write(1, FIRST)).end()).violations).toHaveLength(count);
+  expect(
+    checkPasswords(play(new RecordingBuilder().write(1, FIRST)).end()).violations,
+  ).toHaveLength(count);
 });

@@ -7,9 +7,9 @@ import {
   done,
   hook,
   OTHER,
-  Story,
+  RecordingBuilder,
   withMetadata,
-} from "../../support/soak/story.ts";
+} from "../../support/soak/recording-builder.ts";
 
 const [MIGRATE, VERIFY, SETTINGS] = [hook("migrate"), hook("verify"), configMap("settings")];
 const FIRST = [MIGRATE, VERIFY, SETTINGS];
@@ -19,12 +19,12 @@ type Objects = readonly KubeObject[] | "invalid" | undefined;
 /** Runs `migrate` at the first commit and again at the last one. */
 function violationsOf(commits: readonly Objects[], isComplete = true): number {
   const first = applied(MIGRATE, "c0");
-  const story = new Story().commit(0, FIRST).write(1, first);
-  if (isComplete) story.write(2, done(first), OTHER);
-  for (const objects of commits) story.commit(3, objects);
+  const recording = new RecordingBuilder().commit(0, FIRST).write(1, first);
+  if (isComplete) recording.write(2, done(first), OTHER);
+  for (const objects of commits) recording.commit(3, objects);
   const second = withMetadata(applied(MIGRATE, `c${commits.length}`), { uid: "second" });
   const verdict = checkHooks(
-    story.delete(4, first).write(5, second).write(6, done(second), OTHER).end(),
+    recording.delete(4, first).write(5, second).write(6, done(second), OTHER).end(),
   );
   expect(Object.values(verdict.cases)).toEqual([2, 1]);
   return verdict.violations.length;

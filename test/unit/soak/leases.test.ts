@@ -1,62 +1,74 @@
 import { expect, test } from "vitest";
 import { checkLeases } from "../../soak/judge/checks/leases.ts";
-import { configMap, messagesOf, Story } from "../../support/soak/story.ts";
+import { configMap, messagesOf, RecordingBuilder } from "../../support/soak/recording-builder.ts";
 
 const GROUP = "lockstep.children.fleet.0";
 
 function hold(
-  story: Story,
+  recording: RecordingBuilder,
   at: number,
   by: string,
   { name = GROUP, holderIdentity = by } = {},
-): Story {
+): RecordingBuilder {
   const lease = { kind: "Lease", metadata: { name }, spec: { holderIdentity } };
-  return story.write(at, lease, { by, namespace: "agents" });
+  return recording.write(at, lease, { by, namespace: "agents" });
 }
 
-function mayWrite(story: Story, at: number, by: string, code = 200): boolean {
-  const { violations } = checkLeases(story.write(at, configMap("x"), { by, code }).end());
-  story.events.pop();
+function mayWrite(recording: RecordingBuilder, at: number, by: string, code = 200): boolean {
+  const { violations } = checkLeases(recording.write(at, configMap("x"), { by, code }).end());
+  recording.events.pop();
   return violations.length === 0;
 }
 
 test("only the holder writes, and not its next life, even if the write is rejected", () => {
-  const story = hold(new Story(), 1, "a-1");
-  expect(["a-1", "b-1", "a-2"].map((by) => mayWrite(story, 2, by))).toEqual([true, false, false]);
-  expect(mayWrite(story, 2, "b-1", 409)).toBe(false);
+  const recording = hold(new RecordingBuilder(), 1, "a-1");
+  expect(["a-1", "b-1", "a-2"].map((by) => mayWrite(recording, 2, by))).toEqual([
+    true,
+    false,
+    false,
+  ]);
+  expect(mayWrite(recording, 2, "b-1", 409)).toBe(false);
 });
 
 test("a renewal allows writes for 13 seconds", () => {
-  const story = hold(new Story(), 1, "a-1");
-  expect([0, 13.9, 14.1].map((at) => mayWrite(story, at, "a-1"))).toEqual([false, true, false]);
+  const recording = hold(new RecordingBuilder(), 1, "a-1");
+  expect([0, 13.9, 14.1].map((at) => mayWrite(recording, at, "a-1"))).toEqual([false, true, false]);
 });
 
 test("a renewal that times out neither extends nor ends the right to write", () => {
   const lease = { kind: "Lease", metadata: { name: GROUP } };
-  const story = hold(new Story(), 1, "a-1").write(5, lease, { namespace: "agents", code: 504 });
-  expect([6, 15].map((at) => mayWrite(story, at, "a-1"))).toEqual([true, false]);
+  const recording = hold(new RecordingBuilder(), 1, "a-1").write(5, lease, {
+    namespace: "agents",
+    code: 504,
+  });
+  expect([6, 15].map((at) => mayWrite(recording, at, "a-1"))).toEqual([true, false]);
 });
 
 test("a release or a take-over ends the right to write", () => {
-  const released = hold(hold(new Story(), 1, "a-1"), 3, "a-1", { holderIdentity: "" });
+  const released = hold(hold(new RecordingBuilder(), 1, "a-1"), 3, "a-1", { holderIdentity: "" });
   expect([2, 4].map((at) => mayWrite(released, at, "a-1"))).toEqual([true, false]);
-  const taken = hold(hold(new Story(), 1, "a-1"), 3, "b-1");
+  const taken = hold(hold(new RecordingBuilder(), 1, "a-1"), 3, "b-1");
   expect(["a-1", "b-1"].map((by) => mayWrite(taken, 4, by))).toEqual([false, true]);
   expect(checkLeases(taken.end()).cases["changes of leader"]).toBe(1);
 });
 
 test("a request of a leader that froze may arrive just after it continues", () => {
-  const story = hold(hold(new Story(), 1, "a-1"), 20, "b-1").fault("pause", 2, 30, "a");
-  expect([31.9, 32.1].map((at) => mayWrite(story, at, "a-1"))).toEqual([true, false]);
-  const standby = hold(new Story(), 1, "a-1").fault("pause", 2, 5, "b");
+  const recording = hold(hold(new RecordingBuilder(), 1, "a-1"), 20, "b-1").fault(
+    "pause",
+    2,
+    30,
+    "a",
+  );
+  expect([31.9, 32.1].map((at) => mayWrite(recording, at, "a-1"))).toEqual([true, false]);
+  const standby = hold(new RecordingBuilder(), 1, "a-1").fault("pause", 2, 5, "b");
   expect(mayWrite(standby, 6, "b-1")).toBe(false);
 });
 
 test("the parent's Lease covers its own state, and not that of a child", () => {
-  const story = hold(new Story(), 1, "a-1", { name: "lockstep-fleet" })
+  const recording = hold(new RecordingBuilder(), 1, "a-1", { name: "lockstep-fleet" })
     .write(2, configMap("lockstep-fleet"), { namespace: "agents" })
     .write(2, configMap("lockstep-shop"), { namespace: "agents" });
-  expect(messagesOf(checkLeases(story.end()))).toEqual([
+  expect(messagesOf(checkLeases(recording.end()))).toEqual([
     `agents/configmaps/lockstep-shop: patch without holding ${GROUP}`,
   ]);
 });

@@ -6,17 +6,17 @@ import {
   configMap,
   messagesOf,
   OTHER,
-  Story,
+  RecordingBuilder,
   secret,
   withMetadata,
-} from "../../support/soak/story.ts";
+} from "../../support/soak/recording-builder.ts";
 
 const PASSWORD = "Xq7/vT2 mK9+wZ4bN";
 const LOGIN = secret("login", PASSWORD);
 
-async function judgeLog(text: string, story = new Story().write(1, LOGIN)) {
+async function judgeLog(text: string, recording = new RecordingBuilder().write(1, LOGIN)) {
   const source = { object: "log", atMs: 0, agent: undefined, auditId: undefined };
-  return checkSecrets(story.end(), [{ ...source, kind: "log lines", text }]);
+  return checkSecrets(recording.end(), [{ ...source, kind: "log lines", text }]);
 }
 
 test.each([
@@ -31,9 +31,11 @@ test.each([
 });
 
 test("a planted secret is found, although no Secret has it", async () => {
-  const story = new Story();
-  story.entries.push({ type: "secret", name: "the token", value: PASSWORD });
-  expect(messagesOf(await judgeLog(PASSWORD, story))).toEqual(["log: contains the token as text"]);
+  const recording = new RecordingBuilder();
+  recording.entries.push({ type: "secret", name: "the token", value: PASSWORD });
+  expect(messagesOf(await judgeLog(PASSWORD, recording))).toEqual([
+    "log: contains the token as text",
+  ]);
 });
 
 test("a similar text is no leak, but a run that lacks a kind of output fails", async () => {
@@ -48,8 +50,8 @@ test.each([
   ["a state ConfigMap", configMap("lockstep-shop", { PASSWORD }), { namespace: "agents" }, 1],
   ["an Event", { kind: "Event", metadata: { name: "e" }, note: PASSWORD }, {}, 1],
 ])("a secret in %s", async (_, object, request, count) => {
-  const story = new Story().write(1, LOGIN).write(2, object, request);
-  const evidence = story.end();
-  const outputs = story.events.flatMap((each) => outputOfRequest(each, evidence.journal) ?? []);
+  const recording = new RecordingBuilder().write(1, LOGIN).write(2, object, request);
+  const evidence = recording.end();
+  const outputs = recording.events.flatMap((each) => outputOfRequest(each, evidence.journal) ?? []);
   expect((await checkSecrets(evidence, outputs)).violations).toHaveLength(count);
 });

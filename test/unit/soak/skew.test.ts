@@ -1,12 +1,18 @@
 import { expect, test } from "vitest";
 import { checkSkew } from "../../soak/judge/checks/skew.ts";
 import { formatVerdict, hasFailed } from "../../soak/judge/verdict.ts";
-import { deployment, messagesOf, OTHER, pod, Story } from "../../support/soak/story.ts";
+import {
+  deployment,
+  messagesOf,
+  OTHER,
+  pod,
+  RecordingBuilder,
+} from "../../support/soak/recording-builder.ts";
 
 const [OLD, NEW] = ["1.9.0", "1.10.0"];
 
-function running(version: string): Story {
-  return new Story()
+function running(version: string): RecordingBuilder {
+  return new RecordingBuilder()
     .write(1, deployment("db", version))
     .write(2, pod("db", version), OTHER)
     .write(3, deployment("api", version))
@@ -14,8 +20,13 @@ function running(version: string): Story {
 }
 
 /** Replaces the pod of the app between the seconds 10 and 20. */
-function roll(story: Story, app: string, from: string, to: string): Story {
-  return story
+function roll(
+  recording: RecordingBuilder,
+  app: string,
+  from: string,
+  to: string,
+): RecordingBuilder {
+  return recording
     .write(10, deployment(app, to))
     .write(11, pod(app, to), OTHER)
     .delete(20, pod(app, from), OTHER);
@@ -25,8 +36,8 @@ test.each([
   [21, []],
   [19, ["shop/deployments/api: raised to 1.10.0 while pods/db-1.9.0 is at 1.9.0"]],
 ])("an upgrade of the dependent at %d s, if the target's old pod goes at 20", (at, expected) => {
-  const story = roll(running(OLD), "db", OLD, NEW).write(at, deployment("api", NEW));
-  expect(messagesOf(checkSkew(story.end()))).toEqual(expected);
+  const recording = roll(running(OLD), "db", OLD, NEW).write(at, deployment("api", NEW));
+  expect(messagesOf(checkSkew(recording.end()))).toEqual(expected);
 });
 
 test.each([
@@ -41,9 +52,9 @@ test.each([
 });
 
 test("a dependent may not be created before its target", () => {
-  expect(messagesOf(checkSkew(new Story().write(1, deployment("api", OLD)).end()))).toEqual([
-    "shop/deployments/api: raised to 1.9.0 without deployments/db",
-  ]);
+  expect(
+    messagesOf(checkSkew(new RecordingBuilder().write(1, deployment("api", OLD)).end())),
+  ).toEqual(["shop/deployments/api: raised to 1.9.0 without deployments/db"]);
 });
 
 test("a late pod of an earlier template is skew", () => {
@@ -57,8 +68,8 @@ test("a run without a downgrade fails", () => {
 });
 
 test("a violation names the time, object, replica and audit id", () => {
-  const story = running(OLD).write(5, deployment("api", NEW), { by: "b-2" });
-  expect(formatVerdict(checkSkew(story.end())).split(/\n */)).toEqual([
+  const recording = running(OLD).write(5, deployment("api", NEW), { by: "b-2" });
+  expect(formatVerdict(checkSkew(recording.end())).split(/\n */)).toEqual([
     "FAILED  no version skew: 2 upgrades of a dependent, 0 downgrades of a target, 1 pod starts",
     "The run has no downgrades of a target.",
     "1970-01-01T00:00:05.000Z shop/deployments/api: raised to 1.10.0 while deployments/db is at 1.9.0 (replica b-2, audit id id-5)",

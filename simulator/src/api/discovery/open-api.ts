@@ -48,7 +48,7 @@ export class OpenApiCache {
 
   /** `/openapi/v2`, as JSON and as Protocol Buffers. */
   v2Document(): { readonly document: SerializedDocument; readonly bytes: Buffer } {
-    const resources = this.#context.catalogue.resources();
+    const resources = this.#context.servedResources.resources();
     if (this.#v2Cache?.resources !== resources) {
       const document = buildV2Document(resources, this.#context);
       const bytes = encodeOpenApi(document);
@@ -59,7 +59,7 @@ export class OpenApiCache {
 
   /** `/openapi/v3`. */
   v3Index(): string {
-    const servedPaths = groupVersionPaths(this.#context.catalogue.resources());
+    const servedPaths = groupVersionPaths(this.#context.servedResources.resources());
     for (const path of this.#v3CacheByPath.keys()) {
       if (!servedPaths.includes(path)) this.#v3CacheByPath.delete(path);
     }
@@ -73,7 +73,7 @@ export class OpenApiCache {
 
   /** The document of `api/v1` or `apis/GROUP/VERSION`; `undefined` when nothing is served there. */
   v3Document(path: string): SerializedDocument | undefined {
-    const versionResources = this.#context.catalogue
+    const versionResources = this.#context.servedResources
       .resources()
       .filter((each) => groupVersionPath(each) === path);
     if (versionResources.length === 0) return undefined;

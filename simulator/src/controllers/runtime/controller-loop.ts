@@ -66,8 +66,8 @@ export function runControllers(options: LoopOptions): { stop(): void } {
 }
 
 function enqueueAll(loop: LoopContext): void {
-  const { store, catalogue } = loop.api.context;
-  const existingObjects = objectsOf(store, catalogue.resources());
+  const { store, servedResources } = loop.api.context;
+  const existingObjects = objectsOf(store, servedResources.resources());
   for (const { object } of existingObjects) loop.ownerIndex.add(object);
   for (const { collection, object } of existingObjects) {
     const location = locationIn(collection, object);
@@ -144,15 +144,15 @@ function executeWrites(
 }
 
 function viewOf({ api, ownerIndex, timers }: LoopContext): ClusterView {
-  const { store, catalogue, randomString } = api.context;
+  const { store, servedResources, randomString } = api.context;
   return {
     now: timers.now(),
     get: (location) => store.get(location),
     list: (collection, namespace) => store.list(collection, namespace).items,
     ownedBy: (uid) => ownerIndex.ownedBy(uid),
     withoutController: (kind, namespace) => ownerIndex.withoutController(kind, namespace),
-    resourceOf: (typeMeta) => resourceOf(catalogue, typeMeta),
-    resources: () => catalogue.resources(),
+    resourceOf: (typeMeta) => resourceOf(servedResources, typeMeta),
+    resources: () => servedResources.resources(),
     randomString,
   };
 }

@@ -34,7 +34,7 @@ type Request = Pick<ObjectCall, "verb" | "name" | "subresource" | "contentType" 
 export function executeWrite(write: ObjectWrite, userAgent: string, api: Api): JsonObject {
   const target = targetOf(write);
   const { namespace } = idOf(target);
-  const resource = resourceOf(api.context.catalogue, typeMetaOf(target));
+  const resource = resourceOf(api.context.servedResources, typeMetaOf(target));
   if (resource === undefined) {
     throw noSuchResource();
   }
@@ -118,13 +118,13 @@ function bindingOf(pod: JsonObject, node: string): JsonObject {
  * served version is used, because an object may be stored in a version that its CRD no longer serves.
  */
 export function resourceOf(
-  catalogue: ServedResources,
+  servedResources: ServedResources,
   { apiVersion, kind }: { readonly apiVersion: string; readonly kind: string },
 ): Resource | undefined {
   const group = groupOf(apiVersion);
   const version = group === "" ? apiVersion : apiVersion.slice(group.length + 1);
   return (
-    catalogue.ofKind({ group, version, kind }) ??
-    catalogue.resources().find((each) => each.group === group && each.kind === kind)
+    servedResources.ofKind({ group, version, kind }) ??
+    servedResources.resources().find((each) => each.group === group && each.kind === kind)
   );
 }

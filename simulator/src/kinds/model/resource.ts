@@ -7,7 +7,7 @@ import type { Column } from "../../tables/cells/column.ts";
 /** The cluster state, clock and randomness that request handlers use. */
 export interface ClusterContext {
   readonly store: ObjectStore;
-  readonly catalogue: ServedResources;
+  readonly servedResources: ServedResources;
   /** Epoch milliseconds. */
   readonly now: () => number;
   /** Returns random lower-case letters and digits, as in generated names. */
@@ -119,12 +119,11 @@ export interface Resource extends ApiResource {
   /** The warning that each request gets, if this version is deprecated. */
   readonly deprecation?: string;
   /** Handles a create for kinds that are never stored, such as `SelfSubjectAccessReview`. */
-  readonly handleReview?: (object: JsonObject, context: ClusterContext) => JsonObject;
+  readonly handleVirtualCreate?: (object: JsonObject, context: ClusterContext) => JsonObject;
 }
 
 /**
  * The API resources that the cluster currently serves: built-in ones, and those of established CRDs.
- * This is unrelated to Lockstep's catalogue of rules for operators.
  */
 export interface ServedResources {
   /** In the order of discovery: groups by priority, versions newest first. */

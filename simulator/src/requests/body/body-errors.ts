@@ -45,14 +45,14 @@ export function typeMetaError(reason: string): string {
 /** The error if an object declares another type than the expected built-in one, or `undefined`. */
 export function typeMismatchError(
   sentValue: JsonObject,
-  { type, catalogue }: { type: BodyType; catalogue: ServedResources },
+  { type, servedResources }: { type: BodyType; servedResources: ServedResources },
 ): string | undefined {
   const { kind, apiVersion } = typeMetaOf(sentValue);
   if (kind === type.kind && apiVersion === apiVersionOf(type)) return undefined;
   const [version = "", group = ""] = apiVersion.split("/").toReversed();
   const unknownConversionMessage = `converting (${version}.${kind}) to (${internalName(type)}): unknown conversion`;
-  if (isListKind({ group, version, kind }, catalogue)) return unknownConversionMessage;
-  const resource = catalogue.ofKind({ group, version, kind });
+  if (isListKind({ group, version, kind }, servedResources)) return unknownConversionMessage;
+  const resource = servedResources.ofKind({ group, version, kind });
   if (resource === undefined || resource.isCustom) {
     return `no kind "${kind}" is registered for version "${apiVersion}" in scheme "pkg/runtime/scheme.go:110"`;
   }
@@ -65,10 +65,10 @@ export function typeMismatchError(
 /** Whether the kind is `List`, or the list kind of a built-in kind, such as `PodList`. */
 function isListKind(
   { group, version, kind }: { group: string; version: string; kind: string },
-  catalogue: ServedResources,
+  servedResources: ServedResources,
 ): boolean {
   if (kind === "List" && group === "" && version === "v1") return true;
-  return catalogue
+  return servedResources
     .resources()
     .some(
       (each) =>

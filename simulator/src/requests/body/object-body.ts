@@ -37,7 +37,7 @@ import {
 interface DecodeOptions {
   readonly type: BodyType;
   readonly validation: WriteOptions["fieldValidation"];
-  readonly catalogue: ServedResources;
+  readonly servedResources: ServedResources;
 }
 
 /** A decoded object, with apiVersion and kind, and without unknown fields. */
@@ -142,12 +142,12 @@ function excerpt(body: string): string {
 }
 
 /** A missing apiVersion or kind defaults to that of the request's path. */
-function builtInObject(value: Json, { type, catalogue }: DecodeOptions): JsonObject {
+function builtInObject(value: Json, { type, servedResources }: DecodeOptions): JsonObject {
   const { kind: _kind, apiVersion: _version, ...otherFields } = objectOrEmpty(value);
   const kind = nonEmptyStringAt(value, "kind") ?? type.kind;
   const apiVersion = nonEmptyStringAt(value, "apiVersion") ?? apiVersionOf(type);
   const sentObject = { kind, apiVersion, ...otherFields };
-  const reason = typeMismatchError(sentObject, { type, catalogue });
+  const reason = typeMismatchError(sentObject, { type, servedResources });
   if (reason !== undefined) throw cannotBeHandledError(type, { sentObject, reason });
   return sentObject;
 }
@@ -245,6 +245,10 @@ export function decodeWriteRequest(
     call,
     call.verb === "create" ? "CreateOptions" : "UpdateOptions",
   );
-  const decodeOptions = { type, validation: options.fieldValidation, catalogue: context.catalogue };
+  const decodeOptions = {
+    type,
+    validation: options.fieldValidation,
+    servedResources: context.servedResources,
+  };
   return { ...decodeObjectBody(call, decodeOptions), options };
 }

@@ -77,7 +77,7 @@ export function runPatch(
   const object = type.isCustom ? patched : withTypeMeta(patched, type);
   const typeError = type.isCustom
     ? missingKindError(object, live)
-    : typeMismatchError(object, { type, catalogue: context.catalogue });
+    : typeMismatchError(object, { type, servedResources: context.servedResources });
   const decoded = decodeFields(object, type.schema);
   const reason =
     typeError ??

@@ -35,10 +35,10 @@ function createDecoded(object: JsonObject, request: WriteRequest): CallResult {
   const objectWithManagedFields = trackWithinLimits(next, () =>
     trackUpdate({ ...writerOf(request), live: undefined, next }),
   );
-  if (resource.handleReview !== undefined) {
+  if (resource.handleVirtualCreate !== undefined) {
     return {
       code: 201,
-      body: resource.handleReview(objectWithManagedFields, context),
+      body: resource.handleVirtualCreate(objectWithManagedFields, context),
       warnings: [],
     };
   }

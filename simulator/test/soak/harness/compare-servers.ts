@@ -1,8 +1,8 @@
 import { createHash } from "node:crypto";
 import { describe, expect, inject, test } from "vitest";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
-import { Actor, type Exchange } from "./actor.ts";
 import { normalizeTranscript } from "./normalize-transcript.ts";
+import { type Exchange, RecordingClient } from "./recording-client.ts";
 import type { Scenario } from "./scenario.ts";
 
 /**
@@ -62,20 +62,20 @@ async function runScenario(
 ): Promise<readonly Exchange[]> {
   const name = `d-${createHash("sha256").update(title).digest("hex").slice(0, 12)}`;
   await prepareNamespace(address, name);
-  const actor = new Actor(address, name);
-  await run(actor);
-  const transcript = normalizeTranscript(actor.exchanges);
+  const client = new RecordingClient(address, name);
+  await run(client);
+  const transcript = normalizeTranscript(client.exchanges);
   // Delete the scenario's Services to free their cluster IPs, because all scenarios share about two
   // hundred addresses.
-  await actor.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
+  await client.send({ method: "DELETE", path: "/api/v1/namespaces/$ns/services" });
   return transcript;
 }
 
 /** Creates the namespace, and the service account that a controller would add. */
 async function prepareNamespace(address: KubeAddress, name: string): Promise<void> {
-  const actor = new Actor(address, name);
-  await actor.create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
-  await actor.create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
-  const failed = actor.exchanges.find((each) => each.status !== 201);
+  const client = new RecordingClient(address, name);
+  await client.create({ apiVersion: "v1", kind: "Namespace", metadata: { name } });
+  await client.create({ apiVersion: "v1", kind: "ServiceAccount", metadata: { name: "default" } });
+  const failed = client.exchanges.find((each) => each.status !== 201);
   if (failed !== undefined) throw new Error(`${failed.request}: ${JSON.stringify(failed.body)}`);
 }

@@ -1,7 +1,7 @@
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf } from "../../../../src/core/model/object/live-object.ts";
 import { identityOf } from "../objects/objects.ts";
-import type { Actor } from "./actor.ts";
+import type { RecordingClient } from "./recording-client.ts";
 
 /**
  * One write in a history, which is a random sequence of writes to one object named `x`. It has the input
@@ -36,52 +36,52 @@ export type Verb =
   | "delete";
 
 /** Sends the writes in order, and records each with its response. */
-export async function runHistory(actor: Actor, writes: readonly Write[]): Promise<void> {
+export async function runHistory(client: RecordingClient, writes: readonly Write[]): Promise<void> {
   for (const write of writes) {
-    await send(actor, write);
+    await send(client, write);
   }
 }
 
 // oxlint-disable-next-line complexity -- one line per verb
-async function send(actor: Actor, write: Write): Promise<unknown> {
+async function send(client: RecordingClient, write: Write): Promise<unknown> {
   const { manager: fieldManager, content, status } = write;
   switch (write.verb) {
     case "apply":
-      return actor.apply(content, { fieldManager });
+      return client.apply(content, { fieldManager });
     case "force-apply":
-      return actor.apply(content, { fieldManager, force: "true" });
+      return client.apply(content, { fieldManager, force: "true" });
     case "dry-run-apply":
-      return actor.apply(content, { fieldManager, force: "true", dryRun: "All" });
+      return client.apply(content, { fieldManager, force: "true", dryRun: "All" });
     case "create":
-      return actor.create(content, { fieldManager });
+      return client.create(content, { fieldManager });
     case "merge":
-      return actor.patch(content, { merge: content }, { fieldManager });
+      return client.patch(content, { merge: content }, { fieldManager });
     case "strategic":
-      return actor.patch(content, { strategic: content }, { fieldManager });
+      return client.patch(content, { strategic: content }, { fieldManager });
     case "update":
-      return update(actor, content, fieldManager);
+      return update(client, content, fieldManager);
     case "json":
-      return actor.patch(content, { json: write.operations }, { fieldManager });
+      return client.patch(content, { json: write.operations }, { fieldManager });
     case "apply-status":
-      return actor.apply(status, { fieldManager }, "status");
+      return client.apply(status, { fieldManager }, "status");
     case "force-status":
-      return actor.apply(status, { fieldManager, force: "true" }, "status");
+      return client.apply(status, { fieldManager, force: "true" }, "status");
     case "merge-status":
-      return actor.patch(status, { merge: status }, { fieldManager, subresource: "status" });
+      return client.patch(status, { merge: status }, { fieldManager, subresource: "status" });
     case "scale":
-      return actor.patch(
+      return client.patch(
         content,
         { merge: { spec: { replicas: write.replicas } } },
         { fieldManager, subresource: "scale" },
       );
     case "reset-managed-fields":
-      return actor.patch(
+      return client.patch(
         content,
         { merge: { metadata: { managedFields: [{}] } } },
         { fieldManager },
       );
     case "delete":
-      return actor.delete(identityOf(content));
+      return client.delete(identityOf(content));
   }
 }
 
@@ -89,8 +89,12 @@ async function send(actor: Actor, write: Write): Promise<unknown> {
  * Sends a PUT of `content` with the object's current resourceVersion, as a client's read-modify-write
  * does.
  */
-async function update(actor: Actor, content: JsonObject, fieldManager: string): Promise<unknown> {
-  const resourceVersion = resourceVersionOf(await actor.get(content));
+async function update(
+  client: RecordingClient,
+  content: JsonObject,
+  fieldManager: string,
+): Promise<unknown> {
+  const resourceVersion = resourceVersionOf(await client.get(content));
   const metadata = { ...objectAt(content, "metadata"), resourceVersion };
-  return actor.update({ ...content, metadata }, { fieldManager });
+  return client.update({ ...content, metadata }, { fieldManager });
 }

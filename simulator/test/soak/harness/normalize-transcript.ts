@@ -7,8 +7,8 @@ import {
   type JsonObject,
   textAt,
 } from "../../../../src/core/model/object/json.ts";
-import type { Exchange } from "./actor.ts";
 import { Placeholders } from "./placeholders.ts";
+import type { Exchange } from "./recording-client.ts";
 import { compareJson, sortCauses } from "./sort-causes.ts";
 
 /** Patterns of values that a server chooses at random, with the prefix of their placeholder. */

@@ -1,4 +1,4 @@
-import type { Actor } from "./actor.ts";
+import type { RecordingClient } from "./recording-client.ts";
 
 /**
  * A test case: requests that are sent to both the real API server and the embedded one. Each scenario
@@ -6,7 +6,7 @@ import type { Actor } from "./actor.ts";
  */
 export interface Scenario {
   readonly title: string;
-  readonly run: (actor: Actor) => Promise<void>;
+  readonly run: (client: RecordingClient) => Promise<void>;
 }
 
 export function scenario(title: string, run: Scenario["run"]): Scenario {

@@ -6,9 +6,9 @@ import { type Scenario, scenario } from "../harness/scenario.ts";
  * ownership.
  */
 export function defaultsScenario(title: string, object: JsonObject): Scenario {
-  return scenario(`defaults of ${title}`, async (actor) => {
-    await actor.create(object, { fieldManager: "alice" });
-    await actor.apply(object, { fieldManager: "bob" });
-    await actor.apply(object, { fieldManager: "bob" });
+  return scenario(`defaults of ${title}`, async (client) => {
+    await client.create(object, { fieldManager: "alice" });
+    await client.apply(object, { fieldManager: "bob" });
+    await client.apply(object, { fieldManager: "bob" });
   });
 }

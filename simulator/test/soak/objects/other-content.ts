@@ -3,21 +3,21 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import {
   listOf,
   mapOf,
-  metadataParts,
+  metadataArbitrary,
   omitUndefined,
   optional,
   orNull,
   plainMetadata,
   rarely,
   VALUE,
-} from "./content-parts.ts";
+} from "./field-arbitraries.ts";
 import type { KindContent } from "./kind-content.ts";
 import { configMap, identityOf, service, widget } from "./objects.ts";
 
 export const CONFIG_MAPS: KindContent = {
   title: "ConfigMaps",
   content: fc
-    .record({ data: orNull(mapOf("a", "b", "c")), metadata: metadataParts() })
+    .record({ data: orNull(mapOf("a", "b", "c")), metadata: metadataArbitrary() })
     .map(({ data, metadata }) => ({ ...configMap({}, metadata), data })),
   status: undefined,
   pointers: ["/data", "/data/a", "/data/b", "/metadata/labels", "/metadata/annotations/n"],
@@ -40,7 +40,7 @@ export const SERVICES: KindContent = {
     .record({
       ports: listOf([...PORTS.keys()], port),
       selector: orNull(mapOf("app", "tier")),
-      metadata: metadataParts(),
+      metadata: metadataArbitrary(),
       type: rarely(fc.constantFrom("NodePort", "LoadBalancer", "ClusterIP")),
       sessionAffinity: rarely(fc.constantFrom("ClientIP", "None", null)),
     })

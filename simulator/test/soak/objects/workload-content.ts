@@ -3,13 +3,13 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 import {
   listOf,
   mapOf,
-  metadataParts,
+  metadataArbitrary,
   omitUndefined,
   optional,
   orNull,
   rarely,
   VALUE,
-} from "./content-parts.ts";
+} from "./field-arbitraries.ts";
 import type { KindContent } from "./kind-content.ts";
 import { deployment, identityOf, pod, workload } from "./objects.ts";
 
@@ -55,7 +55,7 @@ export const PODS: KindContent = {
   title: "Pods",
   content: fc
     .record({
-      metadata: metadataParts(),
+      metadata: metadataArbitrary(),
       containers: listOf(["a"], container),
       activeDeadlineSeconds: rarely(fc.constantFrom(10, 20)),
     })
@@ -86,7 +86,7 @@ interface WorkloadParts {
 function workloads(build: (parts: WorkloadParts) => JsonObject): fc.Arbitrary<JsonObject> {
   return fc
     .record({
-      metadata: metadataParts(),
+      metadata: metadataArbitrary(),
       containers: listOf(["a", "b", "c"], container),
       pod: fc
         .record({

@@ -21,235 +21,239 @@ function withRequests(cpu: string, memory: string): JsonObject {
 }
 
 compareScenarios("server-side apply", [
-  scenario("creates a ConfigMap", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.get(configMap({}));
+  scenario("creates a ConfigMap", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.get(configMap({}));
   }),
-  scenario("creates a Deployment with its defaults", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
+  scenario("creates a Deployment with its defaults", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
   }),
-  scenario("applying a ConfigMap again changes nothing", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+  scenario("applying a ConfigMap again changes nothing", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
   }),
-  scenario("applying a Deployment again changes nothing", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
-    await actor.apply(WEB, { fieldManager: "alice" });
+  scenario("applying a Deployment again changes nothing", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
+    await client.apply(WEB, { fieldManager: "alice" });
   }),
-  scenario("a new value", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
-    await actor.apply(
+  scenario("a new value", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
+    await client.apply(
       deployment([container("web", { image: "web:2.0.0" })], { spec: { replicas: 3 } }),
       { fieldManager: "alice" },
     );
   }),
-  scenario("leaving a field out removes it", async (actor) => {
-    await actor.apply(configMap({ a: "1", b: "2" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+  scenario("leaving a field out removes it", async (client) => {
+    await client.apply(configMap({ a: "1", b: "2" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
   }),
-  scenario("omitting a field restores its default", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
-    await actor.apply(deployment(), { fieldManager: "alice" });
+  scenario("omitting a field restores its default", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
+    await client.apply(deployment(), { fieldManager: "alice" });
   }),
-  scenario("a second manager with the same value shares it", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "bob" });
-    await actor.apply(configMap({}), { fieldManager: "alice" });
-    await actor.apply(configMap({}), { fieldManager: "bob" });
+  scenario("a second manager with the same value shares it", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "bob" });
+    await client.apply(configMap({}), { fieldManager: "alice" });
+    await client.apply(configMap({}), { fieldManager: "bob" });
   }),
-  scenario("a different value from a second manager is a conflict", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob" });
-    await actor.get(configMap({}));
+  scenario("a different value from a second manager is a conflict", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob" });
+    await client.get(configMap({}));
   }),
-  scenario("two conflicts with one manager", async (actor) => {
-    await actor.apply(configMap({ a: "1", b: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2", b: "2" }), { fieldManager: "bob" });
+  scenario("two conflicts with one manager", async (client) => {
+    await client.apply(configMap({ a: "1", b: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2", b: "2" }), { fieldManager: "bob" });
   }),
-  scenario("conflicts with two managers", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ b: "1" }), { fieldManager: "bob" });
-    await actor.apply(configMap({ a: "2", b: "2" }), { fieldManager: "carol" });
+  scenario("conflicts with two managers", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ b: "1" }), { fieldManager: "bob" });
+    await client.apply(configMap({ a: "2", b: "2" }), { fieldManager: "carol" });
   }),
-  scenario("a conflict with an Update manager names its apiVersion", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.apply(identityOf(WEB, { spec: { replicas: 5 } }), { fieldManager: "bob" });
+  scenario("a conflict with an Update manager names its apiVersion", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.apply(identityOf(WEB, { spec: { replicas: 5 } }), { fieldManager: "bob" });
   }),
-  scenario("force takes the field", async (actor) => {
-    await actor.apply(configMap({ a: "1", b: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
-    await actor.apply(configMap({ b: "1" }), { fieldManager: "alice" });
+  scenario("force takes the field", async (client) => {
+    await client.apply(configMap({ a: "1", b: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
+    await client.apply(configMap({ b: "1" }), { fieldManager: "alice" });
   }),
-  scenario("forcing another manager's last field leaves no empty entry", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
+  scenario("forcing another manager's last field leaves no empty entry", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
   }),
-  scenario("the former owner leaves a forced field out", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
-    await actor.apply(configMap({}), { fieldManager: "alice" });
+  scenario("the former owner leaves a forced field out", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob", force: "true" });
+    await client.apply(configMap({}), { fieldManager: "alice" });
   }),
-  scenario("after an update by another manager", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.patch(configMap({}), { merge: { data: { a: "2" } } }, { fieldManager: "bob" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice", force: "true" });
+  scenario("after an update by another manager", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.patch(configMap({}), { merge: { data: { a: "2" } } }, { fieldManager: "bob" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice", force: "true" });
   }),
-  scenario("over an object that was created by another manager", async (actor) => {
-    await actor.create(configMap({ a: "1", b: "1" }), { fieldManager: "bob" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({}), { fieldManager: "alice" });
+  scenario("over an object that was created by another manager", async (client) => {
+    await client.create(configMap({ a: "1", b: "1" }), { fieldManager: "bob" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({}), { fieldManager: "alice" });
   }),
-  scenario("the same manager name by update and by apply", async (actor) => {
-    await actor.create(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "alice", force: "true" });
+  scenario("the same manager name by update and by apply", async (client) => {
+    await client.create(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "alice", force: "true" });
   }),
-  scenario("labels and annotations of two managers", async (actor) => {
-    await actor.apply(configMap({}, { labels: { a: "1" }, annotations: { x: "1" } }), {
+  scenario("labels and annotations of two managers", async (client) => {
+    await client.apply(configMap({}, { labels: { a: "1" }, annotations: { x: "1" } }), {
       fieldManager: "alice",
     });
-    await actor.apply(configMap({}, { labels: { b: "1" }, annotations: { y: "1" } }), {
+    await client.apply(configMap({}, { labels: { b: "1" }, annotations: { y: "1" } }), {
       fieldManager: "bob",
     });
-    await actor.apply(configMap({}, {}), { fieldManager: "alice" });
+    await client.apply(configMap({}, {}), { fieldManager: "alice" });
   }),
-  scenario("finalizers are a set", async (actor) => {
-    await actor.apply(configMap({}, { finalizers: ["example.com/a"] }), { fieldManager: "alice" });
-    await actor.apply(configMap({}, { finalizers: ["example.com/b"] }), { fieldManager: "bob" });
-    await actor.apply(configMap({}, {}), { fieldManager: "alice" });
+  scenario("finalizers are a set", async (client) => {
+    await client.apply(configMap({}, { finalizers: ["example.com/a"] }), { fieldManager: "alice" });
+    await client.apply(configMap({}, { finalizers: ["example.com/b"] }), { fieldManager: "bob" });
+    await client.apply(configMap({}, {}), { fieldManager: "alice" });
   }),
-  scenario("owner references are keyed by uid", async (actor) => {
-    const owner = await actor.create({ ...configMap({}), metadata: { name: "owner" } });
+  scenario("owner references are keyed by uid", async (client) => {
+    const owner = await client.create({ ...configMap({}), metadata: { name: "owner" } });
     const uid = uidOf(owner);
     const reference = { apiVersion: "v1", kind: "ConfigMap", name: "owner", uid };
-    await actor.apply(configMap({}, { ownerReferences: [reference] }), { fieldManager: "alice" });
-    await actor.apply(configMap({}, { ownerReferences: [{ ...reference, controller: true }] }), {
+    await client.apply(configMap({}, { ownerReferences: [reference] }), { fieldManager: "alice" });
+    await client.apply(configMap({}, { ownerReferences: [{ ...reference, controller: true }] }), {
       fieldManager: "bob",
     });
-    await actor.apply(configMap({}, {}), { fieldManager: "alice" });
+    await client.apply(configMap({}, {}), { fieldManager: "alice" });
   }),
-  scenario("an object with only a name", async (actor) => {
-    await actor.apply(
+  scenario("an object with only a name", async (client) => {
+    await client.apply(
       { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x" } },
       { fieldManager: "alice" },
     );
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(
       { apiVersion: "v1", kind: "ConfigMap", metadata: { name: "x" } },
       { fieldManager: "alice" },
     );
   }),
-  scenario("empty values", async (actor) => {
-    await actor.apply(configMap({ a: "" }, { labels: {}, annotations: {} }), {
+  scenario("empty values", async (client) => {
+    await client.apply(configMap({ a: "" }, { labels: {}, annotations: {} }), {
       fieldManager: "alice",
     });
-    await actor.apply({ ...configMap({}), binaryData: {} }, { fieldManager: "bob" });
+    await client.apply({ ...configMap({}), binaryData: {} }, { fieldManager: "bob" });
   }),
-  scenario("nulls", async (actor) => {
-    await actor.apply(configMap({ a: null }), { fieldManager: "alice" });
-    await actor.apply({ ...configMap({ a: "1" }), data: null }, { fieldManager: "alice" });
-    await actor.apply(
+  scenario("nulls", async (client) => {
+    await client.apply(configMap({ a: null }), { fieldManager: "alice" });
+    await client.apply({ ...configMap({ a: "1" }), data: null }, { fieldManager: "alice" });
+    await client.apply(
       deployment([container("web", { resources: null, ports: null })], {
         spec: { replicas: null },
       }),
       { fieldManager: "alice" },
     );
   }),
-  scenario("a dry run writes nothing", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice", dryRun: "All" });
-    await actor.get(configMap({}));
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "alice", dryRun: "All" });
-    await actor.get(configMap({}));
+  scenario("a dry run writes nothing", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice", dryRun: "All" });
+    await client.get(configMap({}));
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "alice", dryRun: "All" });
+    await client.get(configMap({}));
   }),
-  scenario("a dry run that changes nothing", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
-    await actor.apply(WEB, { fieldManager: "alice", dryRun: "All" });
+  scenario("a dry run that changes nothing", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
+    await client.apply(WEB, { fieldManager: "alice", dryRun: "All" });
   }),
-  scenario("a dry run with a conflict", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob", dryRun: "All" });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob", dryRun: "All", force: "true" });
+  scenario("a dry run with a conflict", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob", dryRun: "All" });
+    await client.apply(configMap({ a: "2" }), {
+      fieldManager: "bob",
+      dryRun: "All",
+      force: "true",
+    });
   }),
-  scenario("without a field manager", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), {});
+  scenario("without a field manager", async (client) => {
+    await client.apply(configMap({ a: "1" }), {});
   }),
-  scenario("with managedFields in the body", async (actor) => {
-    await actor.apply(configMap({ a: "1" }, { managedFields: [{ manager: "x" }] }), {
+  scenario("with managedFields in the body", async (client) => {
+    await client.apply(configMap({ a: "1" }, { managedFields: [{ manager: "x" }] }), {
       fieldManager: "alice",
     });
-    await actor.apply(configMap({ a: "1" }, { managedFields: [] }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "1" }, { managedFields: null }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }, { managedFields: [] }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "1" }, { managedFields: null }), { fieldManager: "alice" });
   }),
-  scenario("with a resourceVersion", async (actor) => {
-    const first = await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+  scenario("with a resourceVersion", async (client) => {
+    const first = await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
     const resourceVersion = resourceVersionOf(first);
-    await actor.apply(configMap({ a: "2" }, { resourceVersion }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: "3" }, { resourceVersion }), { fieldManager: "alice" });
-    await actor.apply(
+    await client.apply(configMap({ a: "2" }, { resourceVersion }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "3" }, { resourceVersion }), { fieldManager: "alice" });
+    await client.apply(
       { ...configMap({ a: "3" }), metadata: { name: "y", resourceVersion } },
       { fieldManager: "alice" },
     );
   }),
-  scenario("with a uid", async (actor) => {
-    const first = await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+  scenario("with a uid", async (client) => {
+    const first = await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
     const uid = uidOf(first);
-    await actor.apply(configMap({ a: "2" }, { uid }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: "2" }, { uid }), { fieldManager: "alice" });
     const otherUid = "01234567-89ab-cdef-0123-456789abcdef";
-    await actor.apply(configMap({ a: "3" }, { uid: otherUid }), { fieldManager: "alice" });
-    await actor.apply(
+    await client.apply(configMap({ a: "3" }, { uid: otherUid }), { fieldManager: "alice" });
+    await client.apply(
       { ...configMap({ a: "3" }), metadata: { name: "y", uid: otherUid } },
       { fieldManager: "alice" },
     );
   }),
-  scenario("unknown fields in each fieldValidation mode", async (actor) => {
+  scenario("unknown fields in each fieldValidation mode", async (client) => {
     const withUnknownField = deployment([container("web")], { spec: { surprise: 1 } });
-    await actor.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Strict" });
-    await actor.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Warn" });
-    await actor.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Ignore" });
-    await actor.apply(withUnknownField, { fieldManager: "alice" });
+    await client.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Strict" });
+    await client.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Warn" });
+    await client.apply(withUnknownField, { fieldManager: "alice", fieldValidation: "Ignore" });
+    await client.apply(withUnknownField, { fieldManager: "alice" });
   }),
-  scenario("a wrong type", async (actor) => {
-    await actor.apply(deployment([container("web")], { spec: { replicas: "many" } }), {
+  scenario("a wrong type", async (client) => {
+    await client.apply(deployment([container("web")], { spec: { replicas: "many" } }), {
       fieldManager: "alice",
     });
-    await actor.apply(configMap({ a: 1 }), { fieldManager: "alice" });
-    await actor.apply(configMap({ a: { b: "c" } }), { fieldManager: "alice" });
-    await actor.apply({ ...configMap({}), data: ["a"] }, { fieldManager: "alice" });
+    await client.apply(configMap({ a: 1 }), { fieldManager: "alice" });
+    await client.apply(configMap({ a: { b: "c" } }), { fieldManager: "alice" });
+    await client.apply({ ...configMap({}), data: ["a"] }, { fieldManager: "alice" });
   }),
-  scenario("an invalid object", async (actor) => {
-    await actor.apply(identityOf(WEB, { spec: { replicas: 1 } }), { fieldManager: "alice" });
-    await actor.apply(service([]), { fieldManager: "alice" });
+  scenario("an invalid object", async (client) => {
+    await client.apply(identityOf(WEB, { spec: { replicas: 1 } }), { fieldManager: "alice" });
+    await client.apply(service([]), { fieldManager: "alice" });
   }),
-  scenario("the data of a Secret", async (actor) => {
-    await actor.apply(secret({ a: "YQ==" }), { fieldManager: "alice" });
-    await actor.apply(secret({ b: "Yg==" }), { fieldManager: "bob" });
-    await actor.apply(identityOf(secret({}), { stringData: { c: "c" } }), {
+  scenario("the data of a Secret", async (client) => {
+    await client.apply(secret({ a: "YQ==" }), { fieldManager: "alice" });
+    await client.apply(secret({ b: "Yg==" }), { fieldManager: "bob" });
+    await client.apply(identityOf(secret({}), { stringData: { c: "c" } }), {
       fieldManager: "carol",
     });
-    await actor.apply(identityOf(secret({})), { fieldManager: "carol" });
+    await client.apply(identityOf(secret({})), { fieldManager: "carol" });
   }),
-  scenario("manager names that are not allowed", async (actor) => {
-    await actor.apply(configMap({}), { fieldManager: "a".repeat(129) });
-    await actor.apply(configMap({}), { fieldManager: "tab\tbed" });
-    await actor.apply(configMap({}), { fieldManager: "" });
-    await actor.apply(configMap({}), { fieldManager: "with space and ünïcode" });
+  scenario("manager names that are not allowed", async (client) => {
+    await client.apply(configMap({}), { fieldManager: "a".repeat(129) });
+    await client.apply(configMap({}), { fieldManager: "tab\tbed" });
+    await client.apply(configMap({}), { fieldManager: "" });
+    await client.apply(configMap({}), { fieldManager: "with space and ünïcode" });
   }),
-  scenario("an equal quantity in another notation is no change", async (actor) => {
-    await actor.apply(withRequests("1000m", "1024Mi"), { fieldManager: "alice" });
-    await actor.apply(withRequests("1", "1Gi"), { fieldManager: "alice" });
-    await actor.apply(withRequests("1", "1Gi"), { fieldManager: "bob" });
-    await actor.apply(withRequests("1.0", "1073741824"), { fieldManager: "carol" });
+  scenario("an equal quantity in another notation is no change", async (client) => {
+    await client.apply(withRequests("1000m", "1024Mi"), { fieldManager: "alice" });
+    await client.apply(withRequests("1", "1Gi"), { fieldManager: "alice" });
+    await client.apply(withRequests("1", "1Gi"), { fieldManager: "bob" });
+    await client.apply(withRequests("1.0", "1073741824"), { fieldManager: "carol" });
   }),
-  scenario("moving from update to apply with force and back", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.apply(WEB, { fieldManager: "bob", force: "true" });
-    await actor.patch(WEB, { merge: { spec: { replicas: 7 } } }, { fieldManager: "alice" });
-    await actor.apply(deployment(), { fieldManager: "bob", force: "true" });
-    await actor.get(WEB);
+  scenario("moving from update to apply with force and back", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.apply(WEB, { fieldManager: "bob", force: "true" });
+    await client.patch(WEB, { merge: { spec: { replicas: 7 } } }, { fieldManager: "alice" });
+    await client.apply(deployment(), { fieldManager: "bob", force: "true" });
+    await client.get(WEB);
   }),
-  scenario("applied by kubectl after a client-side apply", async (actor) => {
+  scenario("applied by kubectl after a client-side apply", async (client) => {
     const lastApplied = JSON.stringify({
       apiVersion: "v1",
       kind: "ConfigMap",
@@ -257,10 +261,10 @@ compareScenarios("server-side apply", [
       data: { a: "1" },
     });
     const annotations = { "kubectl.kubernetes.io/last-applied-configuration": lastApplied };
-    await actor.create(configMap({ a: "1" }, { annotations }), {
+    await client.create(configMap({ a: "1" }, { annotations }), {
       fieldManager: "kubectl-client-side-apply",
     });
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "kubectl" });
-    await actor.apply(configMap({}), { fieldManager: "kubectl" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "kubectl" });
+    await client.apply(configMap({}), { fieldManager: "kubectl" });
   }),
 ]);

@@ -17,10 +17,10 @@ import {
 
 /** Tests which fields are immutable, with one merge patch of the spec per change. */
 function specChangeScenario(object: JsonObject, specs: readonly JsonObject[]): Scenario {
-  return scenario(`changes to a ${textAt(object, "kind") ?? ""}`, async (actor) => {
-    await actor.create(object, { fieldManager: "alice" });
+  return scenario(`changes to a ${textAt(object, "kind") ?? ""}`, async (client) => {
+    await client.create(object, { fieldManager: "alice" });
     await forEachInOrder(specs, async (spec) =>
-      actor.patch(object, { merge: { spec } }, { fieldManager: "bob" }),
+      client.patch(object, { merge: { spec } }, { fieldManager: "bob" }),
     );
   });
 }
@@ -149,28 +149,28 @@ compareScenarios("changes", [
       { behavior: { scaleDown: { stabilizationWindowSeconds: 5000 } } },
     ],
   ),
-  scenario("changes to a role binding", async (actor) => {
+  scenario("changes to a role binding", async (client) => {
     const binding = namespacedObject(`${RBAC}/v1`, "RoleBinding", {
       roleRef: { kind: "Role", name: "x", apiGroup: RBAC },
       subjects: [{ kind: "User", name: "a" }],
     });
-    await actor.create(binding);
-    await actor.patch(binding, { merge: { roleRef: { name: "y" } } });
-    await actor.patch(binding, { merge: { subjects: [{ kind: "Bogus", name: "a" }] } });
-    await actor.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
-    await actor.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
-    await actor.create(namespacedObject(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
-    await actor.create(
+    await client.create(binding);
+    await client.patch(binding, { merge: { roleRef: { name: "y" } } });
+    await client.patch(binding, { merge: { subjects: [{ kind: "Bogus", name: "a" }] } });
+    await client.patch(binding, { merge: { subjects: [{ kind: "ServiceAccount", name: "a" }] } });
+    await client.create({ ...binding, metadata: { name: "y" }, roleRef: {} });
+    await client.create(namespacedObject(`${RBAC}/v1`, "Role", { rules: [{ verbs: [] }] }));
+    await client.create(
       namespacedObject(`${RBAC}/v1`, "Role", {
         rules: [{ nonResourceURLs: ["/"], verbs: ["get"] }],
       }),
     );
   }),
-  scenario("changes to a StorageClass and an IngressClass", async (actor) => {
+  scenario("changes to a StorageClass and an IngressClass", async (client) => {
     const storageClass = clusterScopedObject("storage.k8s.io/v1", "StorageClass", {
       provisioner: "a.b/c",
     });
-    await actor.create(storageClass);
+    await client.create(storageClass);
     await forEachInOrder<JsonObject>(
       [
         { provisioner: "d.e/f" },
@@ -179,12 +179,12 @@ compareScenarios("changes", [
         { allowVolumeExpansion: true },
         { parameters: { a: "b" } },
       ],
-      async (merge) => actor.patch(storageClass, { merge }),
+      async (merge) => client.patch(storageClass, { merge }),
     );
     const ingressClass = clusterScopedObject("networking.k8s.io/v1", "IngressClass", {
       spec: { controller: "example.com/c" },
     });
-    await actor.create(ingressClass);
-    await actor.patch(ingressClass, { merge: { spec: { controller: "example.com/d" } } });
+    await client.create(ingressClass);
+    await client.patch(ingressClass, { merge: { spec: { controller: "example.com/d" } } });
   }),
 ]);

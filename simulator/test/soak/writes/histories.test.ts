@@ -2,10 +2,10 @@ import * as fc from "fast-check";
 import { beforeAll, expect, test } from "vitest";
 import type { KubeAddress } from "../../../../test/support/cluster/kube-client.ts";
 import { suiteSize } from "../../../../test/support/runner/soak.ts";
-import { Actor, type Exchange } from "../harness/actor.ts";
 import { describeBoth, runOnBoth } from "../harness/compare-servers.ts";
 import { runHistory } from "../harness/history.ts";
 import { historyOf } from "../harness/random-history.ts";
+import { type Exchange, RecordingClient } from "../harness/recording-client.ts";
 import { scenario } from "../harness/scenario.ts";
 import type { KindContent } from "../objects/kind-content.ts";
 import { widgetCrd } from "../objects/objects.ts";
@@ -31,7 +31,7 @@ describeBoth("random histories of 20 writes by four managers", (servers) => {
     ...historiesOf(STATEFUL_SETS, 60),
     ...historiesOf(PODS, 40),
   ])("responds like the real server: $title", async ({ title, writes }) => {
-    const history = scenario(title, async (actor) => runHistory(actor, writes));
+    const history = scenario(title, async (client) => runHistory(client, writes));
     const { real, embedded } = await runOnBoth(history, servers());
     const end = lengthToFirstDifference(real, embedded);
     expect(embedded.slice(0, end).map(withoutWarnings)).toEqual(
@@ -84,8 +84,8 @@ function withoutWarnings(exchange: Exchange): Exchange {
 
 /** Creates the CRD that the random writes use. */
 async function defineWidgets(address: KubeAddress): Promise<void> {
-  const actor = new Actor(address, "histories");
+  const client = new RecordingClient(address, "histories");
   const status = objectOf({ a: STRING, b: STRING });
-  await actor.create(widgetCrd(RICH_SPEC, { status, version: { subresources: { status: {} } } }));
-  await actor.untilServed("/apis/histories.example.com/v1/widgets");
+  await client.create(widgetCrd(RICH_SPEC, { status, version: { subresources: { status: {} } } }));
+  await client.untilServed("/apis/histories.example.com/v1/widgets");
 }

@@ -11,95 +11,103 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
 });
 
 compareScenarios("JSON patches", [
-  scenario("JSON patch: all operations", async (actor) => {
-    await actor.create(configMap({ a: "1", b: "2" }), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("JSON patch: all operations", async (client) => {
+    await client.create(configMap({ a: "1", b: "2" }), { fieldManager: "alice" });
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "add", path: "/data/c", value: "3" }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "replace", path: "/data/a", value: "9" }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "remove", path: "/data/b" }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "move", from: "/data/a", path: "/data/m" }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "copy", from: "/data/m", path: "/data/n" }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "test", path: "/data/n", value: "9" }] },
       { fieldManager: "bob" },
     );
   }),
-  scenario("JSON patch: lists", async (actor) => {
-    await actor.create(WEB);
+  scenario("JSON patch: lists", async (client) => {
+    await client.create(WEB);
     const env = "/spec/template/spec/containers/0/env";
-    await actor.patch(
+    await client.patch(
       WEB,
       { json: [{ op: "add", path: `${env}/-`, value: { name: "B", value: "2" } }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       WEB,
       { json: [{ op: "add", path: `${env}/0`, value: { name: "C", value: "3" } }] },
       { fieldManager: "bob" },
     );
-    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/1` }] }, { fieldManager: "bob" });
-    await actor.patch(WEB, { json: [{ op: "remove", path: `${env}/7` }] }, { fieldManager: "bob" });
-    await actor.patch(
+    await client.patch(
+      WEB,
+      { json: [{ op: "remove", path: `${env}/1` }] },
+      { fieldManager: "bob" },
+    );
+    await client.patch(
+      WEB,
+      { json: [{ op: "remove", path: `${env}/7` }] },
+      { fieldManager: "bob" },
+    );
+    await client.patch(
       WEB,
       { json: [{ op: "add", path: `${env}/9`, value: {} }] },
       { fieldManager: "bob" },
     );
   }),
-  scenario("JSON patch: failures", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { json: [{ op: "test", path: "/data/a", value: "2" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "remove", path: "/data/zz" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "replace", path: "/data/zz", value: "1" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "add", path: "/none/zz", value: "1" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "test", path: "/none", value: "1" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "bogus", path: "/data/a" }] });
-    await actor.patch(CONFIG_MAP, { json: [{ op: "move", from: "/zz", path: "/data/a" }] });
+  scenario("JSON patch: failures", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { json: [{ op: "test", path: "/data/a", value: "2" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "remove", path: "/data/zz" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "replace", path: "/data/zz", value: "1" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "add", path: "/none/zz", value: "1" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "test", path: "/none", value: "1" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "bogus", path: "/data/a" }] });
+    await client.patch(CONFIG_MAP, { json: [{ op: "move", from: "/zz", path: "/data/a" }] });
   }),
-  scenario("JSON patch: bad bodies", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { json: {} });
-    await actor.patch(CONFIG_MAP, { json: [] });
-    await actor.patch(CONFIG_MAP, { json: [1] });
-    await actor.send({
+  scenario("JSON patch: bad bodies", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { json: {} });
+    await client.patch(CONFIG_MAP, { json: [] });
+    await client.patch(CONFIG_MAP, { json: [1] });
+    await client.send({
       method: "PATCH",
       path: "/api/v1/namespaces/$ns/configmaps/x",
       text: "[",
       contentType: "application/json-patch+json",
     });
   }),
-  scenario("JSON patch: nothing is written when one operation fails", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, {
+  scenario("JSON patch: nothing is written when one operation fails", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, {
       json: [
         { op: "replace", path: "/data/a", value: "2" },
         { op: "remove", path: "/data/zz" },
       ],
     });
-    await actor.get(CONFIG_MAP);
+    await client.get(CONFIG_MAP);
   }),
-  scenario("JSON patch: escaped keys", async (actor) => {
-    await actor.create(configMap({}, { annotations: { "a/b": "1", "c~d": "2" } }));
-    await actor.patch(CONFIG_MAP, {
+  scenario("JSON patch: escaped keys", async (client) => {
+    await client.create(configMap({}, { annotations: { "a/b": "1", "c~d": "2" } }));
+    await client.patch(CONFIG_MAP, {
       json: [
         { op: "replace", path: "/metadata/annotations/a~1b", value: "3" },
         { op: "remove", path: "/metadata/annotations/c~0d" },

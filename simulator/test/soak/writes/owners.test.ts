@@ -16,7 +16,7 @@ function configMapOwnedBy(...ownerReferences: readonly JsonObject[]): JsonObject
 }
 
 compareScenarios("owner references, finalizers and generated names", [
-  scenario("invalid references", async (actor) => {
+  scenario("invalid references", async (client) => {
     const { uid: _uid, ...withoutUid } = OWNER;
     await forEachInOrder(
       [
@@ -34,69 +34,69 @@ compareScenarios("owner references, finalizers and generated names", [
         configMapOwnedBy({ ...OWNER, controller: "yes" }),
         configMapOwnedBy({ ...OWNER, notAField: 1 }),
       ],
-      async (object) => actor.create(object, { dryRun: "All" }),
+      async (object) => client.create(object, { dryRun: "All" }),
     );
   }),
-  scenario("the same reference twice", async (actor) => {
-    await actor.create(configMapOwnedBy(OWNER, OWNER));
-    await actor.update(configMapOwnedBy(OWNER, { ...OWNER, controller: true }), {
+  scenario("the same reference twice", async (client) => {
+    await client.create(configMapOwnedBy(OWNER, OWNER));
+    await client.update(configMapOwnedBy(OWNER, { ...OWNER, controller: true }), {
       fieldManager: "bob",
     });
-    await actor.apply(configMapOwnedBy(OWNER, OWNER), { fieldManager: "carol" });
+    await client.apply(configMapOwnedBy(OWNER, OWNER), { fieldManager: "carol" });
   }),
-  scenario("references by merge and strategic patch", async (actor) => {
-    const owner = await actor.create(configMap({}, { name: "owner" }));
+  scenario("references by merge and strategic patch", async (client) => {
+    const owner = await client.create(configMap({}, { name: "owner" }));
     const reference = { ...OWNER, uid: uidOf(owner) };
-    await actor.create(configMapOwnedBy(reference));
+    await client.create(configMapOwnedBy(reference));
     const other = { ...OWNER, uid: UID };
-    await actor.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
-    await actor.patch(configMap({}), {
+    await client.patch(configMap({}), { strategic: { metadata: { ownerReferences: [other] } } });
+    await client.patch(configMap({}), {
       strategic: { metadata: { ownerReferences: [{ $patch: "delete", uid: UID }] } },
     });
-    await actor.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
-    await actor.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
+    await client.patch(configMap({}), { merge: { metadata: { ownerReferences: [other] } } });
+    await client.patch(configMap({}), { merge: { metadata: { ownerReferences: null } } });
   }),
-  scenario("a reference with blockOwnerDeletion", async (actor) => {
-    await actor.create(configMapOwnedBy({ ...OWNER, blockOwnerDeletion: true, controller: true }));
-    await actor.get(configMap({}));
+  scenario("a reference with blockOwnerDeletion", async (client) => {
+    await client.create(configMapOwnedBy({ ...OWNER, blockOwnerDeletion: true, controller: true }));
+    await client.get(configMap({}));
   }),
-  scenario("finalizers", async (actor) => {
+  scenario("finalizers", async (client) => {
     await forEachInOrder(
       [["a"], ["example.com/a", "example.com/a"], ["foregroundDeletion"], ["kubernetes"], [""]],
-      async (finalizers) => actor.create(configMap({}, { finalizers }), { dryRun: "All" }),
+      async (finalizers) => client.create(configMap({}, { finalizers }), { dryRun: "All" }),
     );
-    await actor.create(configMap({}, { finalizers: ["orphan", "foregroundDeletion"] }));
-    await actor.delete(configMap({}));
-    await actor.get(configMap({}));
+    await client.create(configMap({}, { finalizers: ["orphan", "foregroundDeletion"] }));
+    await client.delete(configMap({}));
+    await client.get(configMap({}));
   }),
-  scenario("names that are generated", async (actor) => {
+  scenario("names that are generated", async (client) => {
     await forEachInOrder(
       // The second prefix is longer than 58 characters, so the server truncates it.
       ["generated-", `${"x".repeat(48)}generated-cut`, "Generated-", "generated_"],
       async (generateName) =>
-        actor.send({
+        client.send({
           method: "POST",
           path: "/api/v1/namespaces/$ns/configmaps",
           body: { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName } },
         }),
     );
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path: "/api/v1/namespaces/$ns/configmaps/x?fieldManager=alice",
       contentType: "application/apply-patch+yaml",
       body: { apiVersion: "v1", kind: "ConfigMap", metadata: { generateName: "y-" } },
     });
   }),
-  scenario("metadata of an apply that only the server sets", async (actor) => {
-    await actor.apply(
+  scenario("metadata of an apply that only the server sets", async (client) => {
+    await client.apply(
       configMap({}, { creationTimestamp: "2001-01-01T00:00:00Z", generation: 7, selfLink: "/x" }),
       { fieldManager: "alice" },
     );
-    await actor.apply(configMap({}, { creationTimestamp: null }), { fieldManager: "alice" });
-    await actor.apply(configMap({}, { deletionTimestamp: "2001-01-01T00:00:00Z" }), {
+    await client.apply(configMap({}, { creationTimestamp: null }), { fieldManager: "alice" });
+    await client.apply(configMap({}, { deletionTimestamp: "2001-01-01T00:00:00Z" }), {
       fieldManager: "alice",
     });
-    await actor.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { fieldManager: "alice" });
-    await actor.apply(configMap({}, { namespace: "other" }), { fieldManager: "alice" });
+    await client.apply(configMap({}, { deletionGracePeriodSeconds: 5 }), { fieldManager: "alice" });
+    await client.apply(configMap({}, { namespace: "other" }), { fieldManager: "alice" });
   }),
 ]);

@@ -11,54 +11,62 @@ const WEB = deployment([container("web", { env: [{ name: "A", value: "1" }] })],
 });
 
 compareScenarios("patches of all kinds", [
-  scenario("patches of a missing object", async (actor) => {
-    await actor.patch(CONFIG_MAP, { merge: {} });
-    await actor.patch(CONFIG_MAP, { json: [] });
-    await actor.patch(CONFIG_MAP, { strategic: {} });
+  scenario("patches of a missing object", async (client) => {
+    await client.patch(CONFIG_MAP, { merge: {} });
+    await client.patch(CONFIG_MAP, { json: [] });
+    await client.patch(CONFIG_MAP, { strategic: {} });
   }),
-  scenario("patches with unknown fields", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(WEB, { merge: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
-    await actor.patch(WEB, { merge: { spec: { surprise: 1 } } });
-    await actor.patch(
+  scenario("patches with unknown fields", async (client) => {
+    await client.create(WEB);
+    await client.patch(WEB, { merge: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
+    await client.patch(WEB, { merge: { spec: { surprise: 1 } } });
+    await client.patch(
       WEB,
       { json: [{ op: "add", path: "/spec/surprise", value: 1 }] },
       { fieldValidation: "Strict" },
     );
-    await actor.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Strict" });
-    await actor.patch(WEB, { strategic: { spec: { surprise: 1 } } }, { fieldValidation: "Ignore" });
+    await client.patch(
+      WEB,
+      { strategic: { spec: { surprise: 1 } } },
+      { fieldValidation: "Strict" },
+    );
+    await client.patch(
+      WEB,
+      { strategic: { spec: { surprise: 1 } } },
+      { fieldValidation: "Ignore" },
+    );
   }),
-  scenario("patches with wrong types", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(WEB, { merge: { spec: { replicas: "x" } } });
-    await actor.patch(WEB, { strategic: { spec: { replicas: "x" } } });
-    await actor.patch(WEB, { json: [{ op: "replace", path: "/spec/replicas", value: "x" }] });
+  scenario("patches with wrong types", async (client) => {
+    await client.create(WEB);
+    await client.patch(WEB, { merge: { spec: { replicas: "x" } } });
+    await client.patch(WEB, { strategic: { spec: { replicas: "x" } } });
+    await client.patch(WEB, { json: [{ op: "replace", path: "/spec/replicas", value: "x" }] });
   }),
-  scenario("patches that make the object invalid", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(WEB, { merge: { spec: { replicas: -1 } } });
-    await actor.patch(WEB, { merge: { spec: { selector: { matchLabels: { app: "y" } } } } });
-    await actor.patch(WEB, {
+  scenario("patches that make the object invalid", async (client) => {
+    await client.create(WEB);
+    await client.patch(WEB, { merge: { spec: { replicas: -1 } } });
+    await client.patch(WEB, { merge: { spec: { selector: { matchLabels: { app: "y" } } } } });
+    await client.patch(WEB, {
       merge: { spec: { template: { metadata: { labels: { app: "y" } } } } },
     });
   }),
-  scenario("dry runs of patches", async (actor) => {
-    await actor.create(configMap({ a: "1" }));
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "2" } } }, { dryRun: "All" });
-    await actor.patch(CONFIG_MAP, { merge: { data: { a: "1" } } }, { dryRun: "All" });
-    await actor.get(CONFIG_MAP);
+  scenario("dry runs of patches", async (client) => {
+    await client.create(configMap({ a: "1" }));
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "2" } } }, { dryRun: "All" });
+    await client.patch(CONFIG_MAP, { merge: { data: { a: "1" } } }, { dryRun: "All" });
+    await client.get(CONFIG_MAP);
   }),
-  scenario("the data of a Secret by patches", async (actor) => {
-    await actor.create(secret({ a: "YQ==" }));
-    await actor.patch(secret({}), { merge: { stringData: { b: "b" } } }, { fieldManager: "bob" });
-    await actor.patch(secret({}), { merge: { data: { a: "not base64!" } } });
-    await actor.patch(secret({}), { merge: { type: "other" } });
+  scenario("the data of a Secret by patches", async (client) => {
+    await client.create(secret({ a: "YQ==" }));
+    await client.patch(secret({}), { merge: { stringData: { b: "b" } } }, { fieldManager: "bob" });
+    await client.patch(secret({}), { merge: { data: { a: "not base64!" } } });
+    await client.patch(secret({}), { merge: { type: "other" } });
   }),
-  scenario("a pod's image may change, but not its restartPolicy", async (actor) => {
-    await actor.create(pod([container("web")]));
-    await actor.patch(pod([]), {
+  scenario("a pod's image may change, but not its restartPolicy", async (client) => {
+    await client.create(pod([container("web")]));
+    await client.patch(pod([]), {
       strategic: { spec: { containers: [{ name: "web", image: "web:2.0.0" }] } },
     });
-    await actor.patch(pod([]), { merge: { spec: { restartPolicy: "Never" } } });
+    await client.patch(pod([]), { merge: { spec: { restartPolicy: "Never" } } });
   }),
 ]);

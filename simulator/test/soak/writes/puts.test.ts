@@ -46,17 +46,17 @@ const OBJECTS: readonly JsonObject[] = [
  * A scenario that sends PUTs to a missing object, and to an existing one without a resourceVersion.
  */
 function putScenario(object: JsonObject): Scenario {
-  return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (actor) => {
+  return scenario(`a PUT of a ${textAt(object, "kind") ?? ""}`, async (client) => {
     const withStaleVersion = { ...object, metadata: { name: "x", resourceVersion: "7" } };
-    await actor.update(withStaleVersion, { fieldManager: "alice" });
-    await actor.update(
+    await client.update(withStaleVersion, { fieldManager: "alice" });
+    await client.update(
       { ...object, metadata: { name: "x", uid: OTHER_UID } },
       { fieldManager: "alice" },
     );
-    await actor.update(object, { fieldManager: "alice", dryRun: "All" });
-    await actor.update(object, { fieldManager: "alice" });
-    await actor.create(object, { fieldManager: "bob" });
-    await actor.update(
+    await client.update(object, { fieldManager: "alice", dryRun: "All" });
+    await client.update(object, { fieldManager: "alice" });
+    await client.create(object, { fieldManager: "bob" });
+    await client.update(
       { ...object, metadata: { name: "x", labels: { a: "1" } } },
       { fieldManager: "bob" },
     );
@@ -65,12 +65,12 @@ function putScenario(object: JsonObject): Scenario {
 
 compareScenarios("puts", [
   ...OBJECTS.map(putScenario),
-  scenario("a PUT with a missing or different name", async (actor) => {
+  scenario("a PUT with a missing or different name", async (client) => {
     const path = "/api/v1/namespaces/$ns/endpoints/x";
     await forEachInOrder<JsonObject>(
       [{}, { name: "y" }, { name: "x", namespace: "y" }, { generateName: "x" }],
       async (metadata) =>
-        actor.send({
+        client.send({
           method: "PUT",
           path,
           body: { apiVersion: "v1", kind: "Endpoints", metadata },

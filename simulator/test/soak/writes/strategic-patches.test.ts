@@ -16,35 +16,35 @@ function containersPatch(...containers: readonly JsonObject[]): { readonly strat
 }
 
 compareScenarios("strategic merge patches", [
-  scenario("a strategic patch merges containers by name", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.patch(WEB, containersPatch({ name: "web", image: "web:2.0.0" }), {
+  scenario("a strategic patch merges containers by name", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.patch(WEB, containersPatch({ name: "web", image: "web:2.0.0" }), {
       fieldManager: "bob",
     });
-    await actor.patch(WEB, containersPatch(container("side")), { fieldManager: "bob" });
-    await actor.patch(WEB, containersPatch({ name: "side", $patch: "delete" }), {
+    await client.patch(WEB, containersPatch(container("side")), { fieldManager: "bob" });
+    await client.patch(WEB, containersPatch({ name: "side", $patch: "delete" }), {
       fieldManager: "bob",
     });
   }),
-  scenario("a strategic patch replaces with $patch", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.patch(WEB, containersPatch({ $patch: "replace" }, container("new")), {
+  scenario("a strategic patch replaces with $patch", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.patch(WEB, containersPatch({ $patch: "replace" }, container("new")), {
       fieldManager: "bob",
     });
-    await actor.patch(
+    await client.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "replace", a: "1" } } } },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       WEB,
       { strategic: { metadata: { labels: { $patch: "delete" } } } },
       { fieldManager: "bob" },
     );
   }),
-  scenario("a strategic patch follows $setElementOrder", async (actor) => {
-    await actor.create(deployment([container("a"), container("b"), container("c")]));
-    await actor.patch(
+  scenario("a strategic patch follows $setElementOrder", async (client) => {
+    await client.create(deployment([container("a"), container("b"), container("c")]));
+    await client.patch(
       WEB,
       {
         strategic: {
@@ -61,30 +61,30 @@ compareScenarios("strategic merge patches", [
       { fieldManager: "bob" },
     );
   }),
-  scenario("a strategic patch of a set of values", async (actor) => {
-    await actor.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
-    await actor.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: ["example.com/c"] } } });
-    await actor.patch(CONFIG_MAP, {
+  scenario("a strategic patch of a set of values", async (client) => {
+    await client.create(configMap({}, { finalizers: ["example.com/a", "example.com/b"] }));
+    await client.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: ["example.com/c"] } } });
+    await client.patch(CONFIG_MAP, {
       strategic: { metadata: { "$deleteFromPrimitiveList/finalizers": ["example.com/a"] } },
     });
-    await actor.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: null } } });
+    await client.patch(CONFIG_MAP, { strategic: { metadata: { finalizers: null } } });
   }),
-  scenario("a strategic patch with retainKeys", async (actor) => {
-    await actor.create(
+  scenario("a strategic patch with retainKeys", async (client) => {
+    await client.create(
       deployment([container("web")], {
         spec: { strategy: { type: "RollingUpdate", rollingUpdate: { maxSurge: 1 } } },
       }),
     );
-    await actor.patch(WEB, { strategic: { spec: { strategy: { type: "Recreate" } } } });
-    await actor.patch(WEB, {
+    await client.patch(WEB, { strategic: { spec: { strategy: { type: "Recreate" } } } });
+    await client.patch(WEB, {
       strategic: { spec: { strategy: { $retainKeys: ["type"], type: "Recreate" } } },
     });
   }),
-  scenario("a strategic patch of volumes keeps one source", async (actor) => {
-    await actor.create(
+  scenario("a strategic patch of volumes keeps one source", async (client) => {
+    await client.create(
       deployment([container("web")], { pod: { volumes: [{ name: "v", emptyDir: {} }] } }),
     );
-    await actor.patch(
+    await client.patch(
       WEB,
       {
         strategic: {
@@ -102,9 +102,9 @@ compareScenarios("strategic merge patches", [
       { fieldManager: "bob" },
     );
   }),
-  scenario("a strategic patch removes with null", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(
+  scenario("a strategic patch removes with null", async (client) => {
+    await client.create(WEB);
+    await client.patch(
       WEB,
       {
         strategic: {
@@ -113,18 +113,18 @@ compareScenarios("strategic merge patches", [
       },
       { fieldManager: "bob" },
     );
-    await actor.patch(WEB, containersPatch({ name: "web", env: null }), { fieldManager: "bob" });
+    await client.patch(WEB, containersPatch({ name: "web", env: null }), { fieldManager: "bob" });
   }),
-  scenario("a strategic patch without a merge key", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(WEB, containersPatch({ image: "web:2.0.0" }));
-    await actor.patch(WEB, containersPatch({ $patch: "bogus", name: "web" }));
-    await actor.patch(WEB, { strategic: [] });
-    await actor.patch(WEB, { strategic: "x" });
+  scenario("a strategic patch without a merge key", async (client) => {
+    await client.create(WEB);
+    await client.patch(WEB, containersPatch({ image: "web:2.0.0" }));
+    await client.patch(WEB, containersPatch({ $patch: "bogus", name: "web" }));
+    await client.patch(WEB, { strategic: [] });
+    await client.patch(WEB, { strategic: "x" });
   }),
-  scenario("a strategic patch of service ports", async (actor) => {
-    await actor.create(service([{ name: "http", port: 80 }]));
-    await actor.patch(
+  scenario("a strategic patch of service ports", async (client) => {
+    await client.create(service([{ name: "http", port: 80 }]));
+    await client.patch(
       service([]),
       {
         strategic: {

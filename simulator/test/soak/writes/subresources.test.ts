@@ -39,38 +39,38 @@ function scaleOf(replicas: number): JsonObject {
 const SCALE_PATH = "/apis/apps/v1/namespaces/$ns/deployments/x/scale";
 
 compareScenarios("subresources and generation", [
-  scenario("a status is ignored on create", async (actor) => {
-    await actor.create({ ...WEB, status: { replicas: 7 } }, { fieldManager: "alice" });
-    await actor.create(
+  scenario("a status is ignored on create", async (client) => {
+    await client.create({ ...WEB, status: { replicas: 7 } }, { fieldManager: "alice" });
+    await client.create(
       { ...pod([container("a")]), status: { phase: "Running" } },
       { fieldManager: "alice" },
     );
   }),
-  scenario("a status is ignored on update", async (actor) => {
-    const created = await actor.create(WEB, { fieldManager: "alice" });
-    await actor.update({ ...created, status: { replicas: 7 } }, { fieldManager: "bob" });
-    await actor.patch(WEB, { merge: { status: { replicas: 7 } } }, { fieldManager: "bob" });
-    await actor.apply(identityOf(WEB, { status: { replicas: 7 } }), { fieldManager: "carol" });
+  scenario("a status is ignored on update", async (client) => {
+    const created = await client.create(WEB, { fieldManager: "alice" });
+    await client.update({ ...created, status: { replicas: 7 } }, { fieldManager: "bob" });
+    await client.patch(WEB, { merge: { status: { replicas: 7 } } }, { fieldManager: "bob" });
+    await client.apply(identityOf(WEB, { status: { replicas: 7 } }), { fieldManager: "carol" });
   }),
-  scenario("a status is written through its subresource", async (actor) => {
-    const created = await actor.create(WEB, { fieldManager: "alice" });
+  scenario("a status is written through its subresource", async (client) => {
+    const created = await client.create(WEB, { fieldManager: "alice" });
     const status = { replicas: 2, observedGeneration: 1, conditions: [CONDITION] };
-    await actor.update({ ...created, status }, { fieldManager: "controller" }, "status");
-    await actor.get(WEB, {}, "status");
-    await actor.patch(
+    await client.update({ ...created, status }, { fieldManager: "controller" }, "status");
+    await client.get(WEB, {}, "status");
+    await client.patch(
       WEB,
       { merge: { status: { replicas: 3 } } },
       { fieldManager: "other", subresource: "status" },
     );
   }),
-  scenario("the status subresource ignores other fields", async (actor) => {
-    const created = await actor.create(WEB, { fieldManager: "alice" });
-    await actor.update(
+  scenario("the status subresource ignores other fields", async (client) => {
+    const created = await client.create(WEB, { fieldManager: "alice" });
+    await client.update(
       { ...created, spec: deployment([container("other")])["spec"] ?? {}, status: { replicas: 2 } },
       { fieldManager: "controller" },
       "status",
     );
-    await actor.patch(
+    await client.patch(
       WEB,
       {
         merge: {
@@ -81,23 +81,23 @@ compareScenarios("subresources and generation", [
       },
       { fieldManager: "controller", subresource: "status" },
     );
-    await actor.get(WEB);
+    await client.get(WEB);
   }),
-  scenario("the first apply is to the status of a terminating pod", async (actor) => {
+  scenario("the first apply is to the status of a terminating pod", async (client) => {
     const metadata = { name: "x", finalizers: ["example.com/a"] };
-    await actor.create({ ...pod([container("a")]), metadata }, { fieldManager: "alice" });
-    await actor.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
-    await actor.delete(pod([]));
+    await client.create({ ...pod([container("a")]), metadata }, { fieldManager: "alice" });
+    await client.patch(pod([]), { merge: { metadata: { managedFields: [{}] } } });
+    await client.delete(pod([]));
     const conditions = [{ type: "Ready", status: "True" }];
-    await actor.apply(
+    await client.apply(
       identityOf(pod([]), { status: { conditions } }),
       { fieldManager: "bob" },
       "status",
     );
   }),
-  scenario("invalid statuses", async (actor) => {
+  scenario("invalid statuses", async (client) => {
     const kinds = ["Deployment", "StatefulSet", "ReplicaSet"];
-    await forEachInOrder(kinds, async (kind) => actor.create(workload(kind)));
+    await forEachInOrder(kinds, async (kind) => client.create(workload(kind)));
     await forEachInOrder<JsonObject>(
       [
         { replicas: -1 },
@@ -108,142 +108,142 @@ compareScenarios("subresources and generation", [
       ],
       async (status) =>
         forEachInOrder(kinds, async (kind) =>
-          actor.patch(workload(kind), { merge: { status } }, { subresource: "status" }),
+          client.patch(workload(kind), { merge: { status } }, { subresource: "status" }),
         ),
     );
   }),
-  scenario("a status update with a stale resourceVersion", async (actor) => {
-    const created = await actor.create(WEB, { fieldManager: "alice" });
-    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await actor.update(
+  scenario("a status update with a stale resourceVersion", async (client) => {
+    const created = await client.create(WEB, { fieldManager: "alice" });
+    await client.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await client.update(
       { ...created, status: { replicas: 2 } },
       { fieldManager: "controller" },
       "status",
     );
   }),
-  scenario("apply to the status", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.apply(
+  scenario("apply to the status", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.apply(
       identityOf(WEB, { status: { replicas: 2 } }),
       { fieldManager: "controller" },
       "status",
     );
-    await actor.apply(
+    await client.apply(
       identityOf(WEB, { status: { replicas: 3 } }),
       { fieldManager: "other" },
       "status",
     );
-    await actor.apply(
+    await client.apply(
       identityOf(WEB, { spec: { replicas: 5 }, status: { readyReplicas: 3 } }),
       { fieldManager: "other" },
       "status",
     );
-    await actor.apply(identityOf(WEB, {}), { fieldManager: "other" }, "status");
+    await client.apply(identityOf(WEB, {}), { fieldManager: "other" }, "status");
   }),
-  scenario("apply to the status of a missing object", async (actor) => {
-    await actor.apply(
+  scenario("apply to the status of a missing object", async (client) => {
+    await client.apply(
       identityOf(WEB, { status: { replicas: 2 } }),
       { fieldManager: "controller" },
       "status",
     );
   }),
-  scenario("a kind without a status subresource", async (actor) => {
-    await actor.create(configMap({}));
-    await actor.get(configMap({}), {}, "status");
-    await actor.patch(configMap({}), { merge: {} }, { subresource: "status" });
+  scenario("a kind without a status subresource", async (client) => {
+    await client.create(configMap({}));
+    await client.get(configMap({}), {}, "status");
+    await client.patch(configMap({}), { merge: {} }, { subresource: "status" });
   }),
-  scenario("the scale of a Deployment", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.send({ method: "GET", path: SCALE_PATH });
-    await actor.send({
+  scenario("the scale of a Deployment", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.send({ method: "GET", path: SCALE_PATH });
+    await client.send({
       method: "PUT",
       path: `${SCALE_PATH}?fieldManager=scaler`,
       body: scaleOf(5),
     });
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path: `${SCALE_PATH}?fieldManager=scaler`,
       body: { spec: { replicas: 6 } },
       contentType: "application/merge-patch+json",
     });
-    await actor.get(WEB);
+    await client.get(WEB);
   }),
-  scenario("the scale with a stale resourceVersion", async (actor) => {
-    const created = await actor.create(WEB, { fieldManager: "alice" });
-    await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
+  scenario("the scale with a stale resourceVersion", async (client) => {
+    const created = await client.create(WEB, { fieldManager: "alice" });
+    await client.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
     const body = {
       ...scaleOf(5),
       metadata: { name: "x", namespace: "$ns", resourceVersion: resourceVersionOf(created) },
     };
-    await actor.send({ method: "PUT", path: SCALE_PATH, body });
+    await client.send({ method: "PUT", path: SCALE_PATH, body });
   }),
-  scenario("a negative scale", async (actor) => {
-    await actor.create(WEB, { fieldManager: "alice" });
-    await actor.send({ method: "PUT", path: SCALE_PATH, body: scaleOf(-1) });
+  scenario("a negative scale", async (client) => {
+    await client.create(WEB, { fieldManager: "alice" });
+    await client.send({ method: "PUT", path: SCALE_PATH, body: scaleOf(-1) });
   }),
-  scenario("scale by apply", async (actor) => {
-    await actor.apply(WEB, { fieldManager: "alice" });
-    await actor.send({
+  scenario("scale by apply", async (client) => {
+    await client.apply(WEB, { fieldManager: "alice" });
+    await client.send({
       method: "PATCH",
       path: `${SCALE_PATH}?fieldManager=scaler`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
-    await actor.send({
+    await client.send({
       method: "PATCH",
       path: `${SCALE_PATH}?fieldManager=scaler&force=true`,
       body: scaleOf(5),
       contentType: "application/apply-patch+yaml",
     });
-    await actor.apply(deployment(), { fieldManager: "alice" });
-    await actor.apply(WEB, { fieldManager: "alice" });
+    await client.apply(deployment(), { fieldManager: "alice" });
+    await client.apply(WEB, { fieldManager: "alice" });
   }),
-  scenario("the scale of a StatefulSet and a ReplicaSet", async (actor) => {
-    await actor.create(workload("StatefulSet", { serviceName: "x", replicas: 1 }));
-    await actor.create(workload("ReplicaSet", { replicas: 1 }));
-    await actor.send({
+  scenario("the scale of a StatefulSet and a ReplicaSet", async (client) => {
+    await client.create(workload("StatefulSet", { serviceName: "x", replicas: 1 }));
+    await client.create(workload("ReplicaSet", { replicas: 1 }));
+    await client.send({
       method: "PUT",
       path: "/apis/apps/v1/namespaces/$ns/statefulsets/x/scale",
       body: scaleOf(2),
     });
-    await actor.send({
+    await client.send({
       method: "PUT",
       path: "/apis/apps/v1/namespaces/$ns/replicasets/x/scale",
       body: scaleOf(2),
     });
   }),
-  scenario("a kind without a scale subresource", async (actor) => {
-    await actor.create(workload("DaemonSet"));
-    await actor.send({ method: "GET", path: "/apis/apps/v1/namespaces/$ns/daemonsets/x/scale" });
+  scenario("a kind without a scale subresource", async (client) => {
+    await client.create(workload("DaemonSet"));
+    await client.send({ method: "GET", path: "/apis/apps/v1/namespaces/$ns/daemonsets/x/scale" });
   }),
-  scenario("generation of a Deployment", async (actor) => {
-    await actor.create(WEB);
-    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await actor.patch(WEB, { merge: { spec: { replicas: 3 } } });
-    await actor.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
-    await actor.patch(WEB, { merge: { metadata: { annotations: { a: "1" } } } });
-    await actor.patch(WEB, { merge: { status: { replicas: 3 } } }, { subresource: "status" });
-    await actor.patch(WEB, { merge: { metadata: { generation: 99 } } });
+  scenario("generation of a Deployment", async (client) => {
+    await client.create(WEB);
+    await client.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await client.patch(WEB, { merge: { spec: { replicas: 3 } } });
+    await client.patch(WEB, { merge: { metadata: { labels: { a: "1" } } } });
+    await client.patch(WEB, { merge: { metadata: { annotations: { a: "1" } } } });
+    await client.patch(WEB, { merge: { status: { replicas: 3 } } }, { subresource: "status" });
+    await client.patch(WEB, { merge: { metadata: { generation: 99 } } });
   }),
-  scenario("generation of other workloads", async (actor) => {
+  scenario("generation of other workloads", async (client) => {
     for (const kind of ["StatefulSet", "DaemonSet", "ReplicaSet"]) {
       const object = workload(kind, kind === "StatefulSet" ? { serviceName: "x" } : {});
-      await actor.create(object);
-      await actor.patch(object, { merge: { metadata: { annotations: { a: "1" } } } });
-      await actor.patch(object, { merge: { spec: { minReadySeconds: 1 } } });
+      await client.create(object);
+      await client.patch(object, { merge: { metadata: { annotations: { a: "1" } } } });
+      await client.patch(object, { merge: { spec: { minReadySeconds: 1 } } });
     }
   }),
-  scenario("generation of Jobs and Services", async (actor) => {
-    await actor.create(job());
-    await actor.patch(job(), { merge: { spec: { suspend: true } } });
-    await actor.create(service([{ port: 80 }]));
-    await actor.patch(service([]), { merge: { spec: { sessionAffinity: "ClientIP" } } });
-    await actor.create(configMap({}));
-    await actor.patch(configMap({}), { merge: { data: { a: "1" } } });
+  scenario("generation of Jobs and Services", async (client) => {
+    await client.create(job());
+    await client.patch(job(), { merge: { spec: { suspend: true } } });
+    await client.create(service([{ port: 80 }]));
+    await client.patch(service([]), { merge: { spec: { sessionAffinity: "ClientIP" } } });
+    await client.create(configMap({}));
+    await client.patch(configMap({}), { merge: { data: { a: "1" } } });
   }),
-  scenario("a pod's generation and status", async (actor) => {
-    await actor.create(pod([container("a")]), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("a pod's generation and status", async (client) => {
+    await client.create(pod([container("a")]), { fieldManager: "alice" });
+    await client.patch(
       pod([]),
       {
         strategic: {
@@ -252,28 +252,28 @@ compareScenarios("subresources and generation", [
       },
       { fieldManager: "kubelet", subresource: "status" },
     );
-    await actor.patch(pod([]), { merge: { metadata: { labels: { a: "1" } } } });
+    await client.patch(pod([]), { merge: { metadata: { labels: { a: "1" } } } });
   }),
-  scenario("a subresource that does not exist", async (actor) => {
-    await actor.create(WEB);
-    await actor.get(WEB, {}, "nonsense");
-    await actor.patch(WEB, { merge: {} }, { subresource: "nonsense" });
+  scenario("a subresource that does not exist", async (client) => {
+    await client.create(WEB);
+    await client.get(WEB, {}, "nonsense");
+    await client.patch(WEB, { merge: {} }, { subresource: "nonsense" });
   }),
-  scenario("binding a pod to a node", async (actor) => {
-    await actor.create(pod([container("a")]), { fieldManager: "alice" });
+  scenario("binding a pod to a node", async (client) => {
+    await client.create(pod([container("a")]), { fieldManager: "alice" });
     const binding = {
       apiVersion: "v1",
       kind: "Binding",
       metadata: { name: "x" },
       target: { kind: "Node", name: "n" },
     };
-    await actor.send({
+    await client.send({
       method: "POST",
       path: "/api/v1/namespaces/$ns/pods/x/binding",
       body: binding,
     });
-    await actor.get(pod([]));
-    await actor.send({
+    await client.get(pod([]));
+    await client.send({
       method: "POST",
       path: "/api/v1/namespaces/$ns/pods/x/binding",
       body: binding,

@@ -13,8 +13,8 @@ function managedFieldsPatch(entry: JsonObject): { readonly merge: JsonObject } {
 }
 
 compareScenarios("managedFields that a client writes", [
-  scenario("JSON patch of managedFields moves ownership", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+  scenario("JSON patch of managedFields moves ownership", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
     const entry = {
       manager: "bob",
       operation: "Apply",
@@ -23,41 +23,41 @@ compareScenarios("managedFields that a client writes", [
       fieldsType: "FieldsV1",
       fieldsV1: { "f:data": { "f:a": {} } },
     };
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { json: [{ op: "replace", path: "/metadata/managedFields", value: [entry] }] },
       { fieldManager: "carol" },
     );
-    await actor.apply(configMap({}), { fieldManager: "bob" });
+    await client.apply(configMap({}), { fieldManager: "bob" });
   }),
-  scenario("managedFields are reset by an empty list, not by null", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("managedFields are reset by an empty list, not by null", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.patch(
       CONFIG_MAP,
       { merge: { metadata: { managedFields: null } } },
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       { merge: { metadata: { managedFields: [] } } },
       { fieldManager: "bob" },
     );
-    await actor.patch(CONFIG_MAP, { merge: { data: { b: "1" } } }, { fieldManager: "bob" });
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.apply(configMap({}), { fieldManager: "alice" });
+    await client.patch(CONFIG_MAP, { merge: { data: { b: "1" } } }, { fieldManager: "bob" });
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.apply(configMap({}), { fieldManager: "alice" });
   }),
-  scenario("managedFields are reset by a list of one empty entry", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("managedFields are reset by a list of one empty entry", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.patch(
       CONFIG_MAP,
       { merge: { metadata: { managedFields: [{}] } } },
       { fieldManager: "bob" },
     );
-    await actor.apply(configMap({ a: "2" }), { fieldManager: "bob" });
+    await client.apply(configMap({ a: "2" }), { fieldManager: "bob" });
   }),
-  scenario("managedFields that cannot be read", async (actor) => {
-    await actor.apply(configMap({ a: "1" }), { fieldManager: "alice" });
-    await actor.patch(
+  scenario("managedFields that cannot be read", async (client) => {
+    await client.apply(configMap({ a: "1" }), { fieldManager: "alice" });
+    await client.patch(
       CONFIG_MAP,
       managedFieldsPatch({
         manager: "x",
@@ -68,7 +68,7 @@ compareScenarios("managedFields that a client writes", [
       }),
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       managedFieldsPatch({
         manager: "x",
@@ -79,7 +79,7 @@ compareScenarios("managedFields that a client writes", [
       }),
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       managedFieldsPatch({
         manager: "x",
@@ -90,7 +90,7 @@ compareScenarios("managedFields that a client writes", [
       }),
       { fieldManager: "bob" },
     );
-    await actor.patch(
+    await client.patch(
       CONFIG_MAP,
       managedFieldsPatch({
         manager: "x",

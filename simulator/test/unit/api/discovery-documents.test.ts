@@ -7,13 +7,13 @@ import {
   renderGroups,
   renderResources,
 } from "../../../src/api/discovery/discovery-documents.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };
 store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
-const resources = openCatalogue(store).resources();
+const resources = watchServedResources(store).resources();
 
 test("lists a group with its versions, and omits the core group from /apis", () => {
   expect(canonicalText(renderGroup("apps", resources))).toBe(

@@ -25,7 +25,7 @@ function crdChange(kind: Change["kind"], object: JsonObject, name: string): Chan
 }
 
 function widgetResource(isCustom: boolean): Resource {
-  const configMaps = openClusterContext().catalogue.find({
+  const configMaps = openClusterContext().servedResources.find({
     group: "",
     version: "v1",
     plural: "configmaps",

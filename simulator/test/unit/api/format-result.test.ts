@@ -12,7 +12,7 @@ const LIST: JsonObject = {
 };
 
 function formatOptionsOf(version: "v1" | "v1beta1", shape: "table" | "metadata-list") {
-  const resource = openClusterContext().catalogue.find({
+  const resource = openClusterContext().servedResources.find({
     group: "",
     version: "v1",
     plural: "namespaces",

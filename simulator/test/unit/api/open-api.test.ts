@@ -9,14 +9,14 @@ import {
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
 import { OpenApiCache } from "../../../src/api/discovery/open-api.ts";
 import { encodeOpenApi } from "../../../src/api/discovery/open-api-protobuf.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const context: ClusterContext = {
   store,
-  catalogue: openCatalogue(store),
+  servedResources: watchServedResources(store),
   now: () => 0,
   randomString: () => "",
   newUid: () => "",

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { widgetDefinition } from "../../../../test/support/manifests/widget-definition.ts";
 import type { RequestTarget } from "../../../src/api/http/target.ts";
 import { parsePath } from "../../../src/api/request-path.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
@@ -15,7 +15,7 @@ store.put(
   },
   widgetDefinition(),
 );
-const catalogue = openCatalogue(store);
+const servedResources = watchServedResources(store);
 
 // Expected: the document's kind and parameters.
 test.each([
@@ -36,7 +36,7 @@ test.each([
   ["/openapi/v3", "index"],
   ["/openapi/v3/apis/apps/v1", "group apis/apps/v1"],
 ])("%s refers to the document: %s", (path, expected) => {
-  expect(summarize(parsePath(path, catalogue))).toBe(expected);
+  expect(summarize(parsePath(path, servedResources))).toBe(expected);
 });
 
 test.each([
@@ -57,7 +57,7 @@ test.each([
   ["/apis/example.com/v1/widgets", "widgets ns= name= sub="],
   ["/apis/example.com/v1/namespaces/shop/widgets/a/x/y", "widgets ns=shop name=a sub=x/y"],
 ])("%s refers to objects: %s", (path, expected) => {
-  expect(summarize(parsePath(path, catalogue))).toBe(expected);
+  expect(summarize(parsePath(path, servedResources))).toBe(expected);
 });
 
 test.each([
@@ -87,7 +87,7 @@ test.each([
   ["/api/v1/watch", "status"],
   ["/api/v1/__proto__", "status"],
 ])("%s is a 404 with a %s body", (path, form) => {
-  expect(summarize(parsePath(path, catalogue))).toBe(`not-found ${form}`);
+  expect(summarize(parsePath(path, servedResources))).toBe(`not-found ${form}`);
 });
 
 function summarize(target: RequestTarget): string {

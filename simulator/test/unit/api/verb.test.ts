@@ -3,13 +3,13 @@ import { widgetDefinition } from "../../../../test/support/manifests/widget-defi
 import { chooseVerb } from "../../../src/api/http/verb.ts";
 import { parsePath } from "../../../src/api/request-path.ts";
 import { StatusError } from "../../../src/base/status-error.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const store = openStore({ folder: undefined, historyMax: 10 });
 const definitions = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions" };
 store.put({ ...definitions, namespace: "", name: "widgets.example.com" }, widgetDefinition());
-const catalogue = openCatalogue(store);
+const servedResources = watchServedResources(store);
 
 const CONFIG_MAPS_PATH = "/api/v1/namespaces/shop/configmaps";
 const WIDGETS = "/apis/example.com/v1/namespaces/shop/widgets";
@@ -55,7 +55,7 @@ test.each([
 
 function outcome(method: string, url: string): string {
   const [path = "", query = ""] = url.split("?");
-  const target = parsePath(path, catalogue);
+  const target = parsePath(path, servedResources);
   if (target.kind !== "objects") return target.kind;
   try {
     return chooseVerb(method, target, new URLSearchParams(query)) ?? "a plain-text 404";

@@ -6,8 +6,8 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { type FieldError, formatFieldError } from "../../../src/base/field-error.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext, Resource } from "../../../src/kinds/model/resource.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { checkMetadata } from "../../../src/requests/metadata/metadata-checks.ts";
 import { decodeObject } from "../../../src/schema/decoding/object-decoder.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
@@ -18,7 +18,7 @@ export function openClusterContext(): ClusterContext {
   let count = 0;
   return {
     store,
-    catalogue: openCatalogue(store),
+    servedResources: watchServedResources(store),
     now: () => Date.parse("2026-01-02T03:04:05.678Z"),
     randomString: (length) => {
       count += 1;
@@ -113,7 +113,7 @@ function formatError(fieldError: FieldError): string {
 function resourceOf(object: JsonObject, context: ClusterContext): Resource {
   const [group, version] = splitApiVersion(textAt(object, "apiVersion") ?? "");
   const kind = textAt(object, "kind") ?? "";
-  const resource = context.catalogue.ofKind({ group, version, kind });
+  const resource = context.servedResources.ofKind({ group, version, kind });
   if (resource === undefined) throw new Error(`${kind} is not served`);
   return resource;
 }

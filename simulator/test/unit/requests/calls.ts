@@ -14,7 +14,7 @@ type CallInput = Pick<ObjectCall, "verb"> &
 /** Sends a request to a cluster context. @throws {StatusError} */
 export function sendCall(context: ClusterContext, input: CallInput): CallResult {
   const { verb, plural, name = "", subresource = "", query = "", body } = input;
-  const resource = context.catalogue.find({ group: "", version: "v1", plural });
+  const resource = context.servedResources.find({ group: "", version: "v1", plural });
   if (resource === undefined) throw new Error(`no resource ${plural}`);
   return handleCall(
     {

@@ -1,7 +1,7 @@
 import { readFileSync } from "node:fs";
 import { isJsonObject, textAt } from "../../../../src/core/model/object/json.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { ClusterContext } from "../../../src/kinds/model/resource.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const CRDS = new URL("transcript-crds.json", import.meta.url);
@@ -20,7 +20,7 @@ export function openClusterContext(): ClusterContext {
   }
   const context: ClusterContext = {
     store,
-    catalogue: openCatalogue(store),
+    servedResources: watchServedResources(store),
     now: () => START,
     randomString: (length) => String(nextCount()).padStart(length, "0"),
     newUid: () => `00000000-0000-4000-8000-${String(nextCount()).padStart(12, "0")}`,

@@ -150,13 +150,13 @@ function responseTo(call: ObjectCall, context: ClusterContext): RecordedResponse
   }
 }
 
-function parseTarget(url: URL, { catalogue }: ClusterContext): RequestTarget {
+function parseTarget(url: URL, { servedResources }: ClusterContext): RequestTarget {
   const [root, ...parts] = url.pathname.split("/").filter((part) => part !== "");
   const [group = "", version = "", ...rest] = root === "api" ? ["", ...parts] : parts;
   const isNamespaced = rest[0] === "namespaces" && rest.length > 2 && rest[2] !== "finalize";
   const namespace = isNamespaced ? rest[1] : undefined;
   const [plural = "", name, subresource] = isNamespaced ? rest.slice(2) : rest;
-  const resource = catalogue.find({ group, version, plural });
+  const resource = servedResources.find({ group, version, plural });
   if (resource === undefined) throw new Error(`no resource ${url.pathname}`);
   const empty = { namespace: "", name: "", subresource: "" };
   const named = Object.entries({ namespace, name, subresource }).filter(

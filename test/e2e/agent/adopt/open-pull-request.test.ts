@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 import { type MovableClock, movableClock } from "../../../support/time/movable-clock.ts";
@@ -97,6 +97,6 @@ async function edit(giteaStack: GiteaStack, sky: string): Promise<void> {
   const { stack } = giteaStack;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data: { sky } })}`];
   await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
-  await untilWatchDelivers(stack, targetIn(stack.namespace, COLOURS));
+  await untilWatchDelivers(stack, addressIn(stack.namespace, COLOURS));
   await giteaStack.pass();
 }

@@ -4,7 +4,7 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack, settle } from "../../../support/stack/gitea-stack.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -106,7 +106,7 @@ describeReal("A stack's pull request on Gitea", () => {
 
   test("a controller's reverted value is not proposed", async () => {
     const giteaStack = await open();
-    const target = targetIn(giteaStack.stack.namespace, COLOURS);
+    const target = addressIn(giteaStack.stack.namespace, COLOURS);
     await admin().patch(
       target,
       { merge: { data: { sky: "grey" } } },
@@ -140,7 +140,7 @@ async function edit(giteaStack: GiteaStack, data: JsonObject): Promise<void> {
   const { stack } = giteaStack;
   const patch = ["--type=merge", `--patch=${JSON.stringify({ data })}`];
   await kubectl(["patch", "configmap", "colours", `--namespace=${stack.namespace}`, ...patch]);
-  await untilWatchDelivers(stack, targetIn(stack.namespace, COLOURS));
+  await untilWatchDelivers(stack, addressIn(stack.namespace, COLOURS));
   await giteaStack.pass();
 }
 
@@ -156,5 +156,5 @@ async function advanceAndSync(
 }
 
 async function liveSkyColour({ stack }: GiteaStack): Promise<string | undefined> {
-  return textAt(await admin().get(targetIn(stack.namespace, COLOURS)), "data", "sky");
+  return textAt(await admin().get(addressIn(stack.namespace, COLOURS)), "data", "sky");
 }

@@ -4,7 +4,7 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { openGiteaClone } from "../../../support/forge/gitea-clone.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { secret, secretConsumer } from "../../../support/plan/restart-fixture.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
@@ -62,7 +62,7 @@ describeReal("Values withheld from reports and pull requests", () => {
       "deploy/blog",
       `DB_PASSWORD=${values.inCommand}`,
     ]);
-    await untilWatchDelivers(giteaStack.stack, targetIn(namespace, blog));
+    await untilWatchDelivers(giteaStack.stack, addressIn(namespace, blog));
     await editNotes(giteaStack, {
       motd: "thawed",
       a: values.inGit,
@@ -127,5 +127,5 @@ describeReal("Values withheld from reports and pull requests", () => {
 async function editNotes({ stack }: GiteaStack, data: object): Promise<void> {
   const patch = JSON.stringify({ data });
   await runKubectl(["-n", stack.namespace, "patch", "configmap/notes", "-p", patch]);
-  await untilWatchDelivers(stack, targetIn(stack.namespace, NOTES));
+  await untilWatchDelivers(stack, addressIn(stack.namespace, NOTES));
 }

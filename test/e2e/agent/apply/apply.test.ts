@@ -5,11 +5,11 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownedPaths, ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -50,7 +50,7 @@ describeReal("Applying", () => {
   test("every write is a forced server-side apply by one manager, guarded by uid and resourceVersion", async () => {
     const stack = await openTestStack();
     const { namespace } = stack;
-    const web = targetIn(namespace, WEB);
+    const web = addressIn(namespace, WEB);
     const config = configMapManifest("web", { mode: "fast" });
     await stack.commit(manifestFiles(WEB, config));
     const mark = await auditMark();
@@ -91,7 +91,7 @@ describeReal("Applying", () => {
     expect(ownedPaths(changed, "lockstep Apply")).toEqual(
       [...LOCKSTEP_METADATA_PATHS, ...WEB_PATHS, "metadata.annotations.note"].toSorted(),
     );
-    expect(ownedPaths(await admin().get(targetIn(namespace, config)), "lockstep Apply")).toEqual(
+    expect(ownedPaths(await admin().get(addressIn(namespace, config)), "lockstep Apply")).toEqual(
       [...LOCKSTEP_METADATA_PATHS, "data.mode"].toSorted(),
     );
   });
@@ -103,7 +103,7 @@ describeReal("Applying", () => {
       { name: "side", image: "side:1.0.0" },
     ];
     const withSidecar = deployment("web", { pod: { containers } });
-    const web = targetIn(stack.namespace, withSidecar);
+    const web = addressIn(stack.namespace, withSidecar);
     await stack.commit(manifestFiles(withSidecar));
     await stack.sync();
     const containerArgs = [`--namespace=${stack.namespace}`, "deployment/web", "--containers=side"];
@@ -126,7 +126,7 @@ describeReal("Applying", () => {
   test("a dropped field stays if an allowed manager co-owns it, and the status names that manager", async () => {
     const stack = await openTestStack({ config: ["ownership: { allow: [{ manager: tuner }] }"] });
     const config = configMapManifest("web", { mode: "fast", colour: "red" });
-    const target = targetIn(stack.namespace, config);
+    const target = addressIn(stack.namespace, config);
     await stack.commit(manifestFiles(config));
     await stack.sync();
     await admin().apply(

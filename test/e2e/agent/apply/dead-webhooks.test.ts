@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import type { StackStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, deployment, service } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import {
   openTestStack,
@@ -64,7 +64,7 @@ async function openWithDeadWebhook(
 }
 
 async function imageOf(stack: TestStack): Promise<string | undefined> {
-  const live = await admin().get(targetIn(stack.namespace, backend("")));
+  const live = await admin().get(addressIn(stack.namespace, backend("")));
   return textAt(live, "spec", "template", "spec", "containers", 0, "image");
 }
 

@@ -3,11 +3,11 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-policies.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticObject } from "../../../support/rollout/elastic-objects.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
@@ -125,7 +125,7 @@ function healthyObjects(version: string): readonly JsonObject[] {
  * Adds a key to each ConfigMap as another manager, and waits for the watch to deliver the changes.
  */
 async function edit(stack: TestStack, names: readonly string[]): Promise<void> {
-  const targets = names.map((name) => targetIn(stack.namespace, configMapManifest(name, {})));
+  const targets = names.map((name) => addressIn(stack.namespace, configMapManifest(name, {})));
   await Promise.all(
     targets.map(async (target) =>
       admin().patch(target, { merge: { data: { extra: "x" } } }, { fieldManager: "kubectl-edit" }),

@@ -9,11 +9,11 @@ import { type ObjectDiff } from "../../../../src/core/report/documents/status-do
 import { type Random, seededRandom } from "../../../property/simulation/random.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { manifestText } from "../../../support/manifests/manifest-text.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
@@ -119,7 +119,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
       ];
       async function readLiveObjects() {
         return Promise.all(
-          allManifests.map(async (each) => admin().find(targetIn(namespace, each))),
+          allManifests.map(async (each) => admin().find(addressIn(namespace, each))),
         );
       }
       for (let round = 0; round <= ROUNDS; round += 1) {
@@ -128,7 +128,7 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
             spec: { minReadySeconds: 1, template: { spec: { nodeSelector: { by: "hand" } } } },
           };
           await admin().patch(
-            targetIn(namespace, deployment(random.pick(["db", "web"]))),
+            addressIn(namespace, deployment(random.pick(["db", "web"]))),
             { merge: edit },
             { fieldManager: "kubectl-edit" },
           );

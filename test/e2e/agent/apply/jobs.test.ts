@@ -6,10 +6,10 @@ import { denyNewJobs } from "../../../support/cluster/admission-policies.ts";
 import { type AuditEntry, auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -64,7 +64,7 @@ function phaseOf(stack: TestStack, object: JsonObject): string | undefined {
 }
 
 async function untilGone(stack: TestStack, job: JsonObject): Promise<void> {
-  const target = targetIn(stack.namespace, job);
+  const target = addressIn(stack.namespace, job);
   await eventually("the Job is gone", async () => (await admin().find(target)) === undefined);
 }
 
@@ -79,9 +79,9 @@ describeReal("Jobs", () => {
     const mark = await auditMark();
     await stack.commit(manifestFiles(job, DEPENDENT));
     await passUntil(stack, "the Job runs", () => phaseOf(stack, job) === "ApplyingChanges");
-    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, DEPENDENT))).toBeUndefined();
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, DEPENDENT))).toBeDefined();
 
     await untilGone(stack, job);
     await passUntil(stack, "the Job is Done", () => phaseOf(stack, job) === "Done");
@@ -125,7 +125,7 @@ describeReal("Jobs", () => {
     await runPasses(stack, 3);
     expect([phaseOf(stack, job), stack.reconciler.status.drift]).toEqual(["Done", []]);
     expect(await writesOfJob(stack, mark)).toEqual(["patch 201"]);
-    expect(await admin().find(targetIn(stack.namespace, DEPENDENT))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, DEPENDENT))).toBeDefined();
   });
 
   test("a failed Job holds its dependents, and does not run again after its deletion", async () => {
@@ -140,11 +140,11 @@ describeReal("Jobs", () => {
       "DelayingChanges",
     ]);
     await eventually("the Job has failed", async () => {
-      const live = await admin().get(targetIn(stack.namespace, job));
+      const live = await admin().get(addressIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });
     await passUntil(stack, "the failure is recorded", () => hasRecordedJobEnd(stack));
-    await admin().delete(targetIn(stack.namespace, job));
+    await admin().delete(addressIn(stack.namespace, job));
     await untilGone(stack, job);
     await stack.sync();
     expect([phaseOf(stack, job), phaseOf(stack, DEPENDENT)]).toEqual([
@@ -159,7 +159,7 @@ describeReal("Jobs", () => {
     const old = withMetadata(migrationJob("1"), ALLOW_RECREATE);
     await stack.commit(manifestFiles(old));
     await stack.sync();
-    const before = await admin().get(targetIn(stack.namespace, old));
+    const before = await admin().get(addressIn(stack.namespace, old));
     const denied = withMetadata(migrationJob("denied"), ALLOW_RECREATE);
     await denyNewJobs(stack.namespace, { ...denied, metadata: { name: "trial" } });
     const mark = await auditMark();
@@ -171,7 +171,7 @@ describeReal("Jobs", () => {
       expect.stringContaining("it was not recreated, because the replacement would be rejected"),
     ]);
     expect(await writesOfJob(stack, mark)).toEqual([]);
-    expect(uidOf(await admin().get(targetIn(stack.namespace, old)))).toBe(uidOf(before));
+    expect(uidOf(await admin().get(addressIn(stack.namespace, old)))).toBe(uidOf(before));
   });
 
   test("a change to a Job is rejected with advice; once recreation is allowed, the Job is recreated and its old pods are deleted", async () => {

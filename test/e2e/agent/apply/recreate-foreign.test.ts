@@ -8,8 +8,8 @@ import {
   twoPodDeployment,
 } from "../../../support/manifests/immutable-objects.ts";
 import {
+  addressIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -45,7 +45,7 @@ describeReal("Immutable objects with foreign changes", () => {
     const after = withMetadata(twoPodDeployment("web", "1.0.0", { labels }), row.metadataOverrides);
     await stack.commit(manifestFiles(before));
     await stack.sync();
-    const target = targetIn(stack.namespace, before);
+    const target = addressIn(stack.namespace, before);
     await admin().patch(target, { merge: { metadata: FOREIGN_LABELS } }, { fieldManager: "evil" });
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));
@@ -64,7 +64,7 @@ describeReal("Immutable objects with foreign changes", () => {
       twoPodDeployment("web", "1.0.0", { labels: { app: "web", part: "front" } }),
       RECREATE_ALLOWED,
     );
-    const target = targetIn(stack.namespace, existingManifest);
+    const target = addressIn(stack.namespace, existingManifest);
     const metadata = { name: "web", namespace: stack.namespace };
     const existing = await admin().create(
       { ...existingManifest, metadata },

@@ -10,9 +10,9 @@ import {
   twoPodDeployment,
 } from "../../../support/manifests/immutable-objects.ts";
 import {
+  addressIn,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -42,7 +42,7 @@ describeReal("The order of recreation", () => {
       twoPodDeployment("web", "1.0.0", { podAnnotations, labels }),
       RECREATE_ALLOWED,
     );
-    const target = targetIn(stack.namespace, before);
+    const target = addressIn(stack.namespace, before);
     await stack.commit(manifestFiles(before));
     const first = await startAgent(stack);
     await eventually(
@@ -119,6 +119,6 @@ describeReal("The order of recreation", () => {
     const status = stack.object(idIn(stack.namespace, api));
     expect([status?.phase, status?.action]).toEqual(["DelayingChanges", "hold"]);
     expect(await listAgentWrites(stack, mark, api)).toEqual([]);
-    expect(await admin().get(targetIn(stack.namespace, api))).toBeDefined();
+    expect(await admin().get(addressIn(stack.namespace, api))).toBeDefined();
   });
 });

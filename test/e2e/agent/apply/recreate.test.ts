@@ -19,11 +19,11 @@ import {
   twoPodDeployment,
 } from "../../../support/manifests/immutable-objects.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -116,7 +116,7 @@ describeReal("Immutable fields", () => {
     "$what stalls with an error that names $field, and is recreated once that is allowed",
     async ({ field, before, after }) => {
       const stack = await openTestStack();
-      const target = targetIn(stack.namespace, before);
+      const target = addressIn(stack.namespace, before);
       await stack.commit(manifestFiles(before));
       expect(await stack.sync()).toMatchObject({ inSync: true });
       const old = await admin().get(target);
@@ -177,7 +177,7 @@ describeReal("Immutable fields", () => {
     );
     await stack.commit(manifestFiles(before));
     await stack.sync();
-    const old = await admin().get(targetIn(stack.namespace, before));
+    const old = await admin().get(addressIn(stack.namespace, before));
 
     const mark = await auditMark();
     await stack.commit(manifestFiles(after));

@@ -4,11 +4,11 @@ import { denyForbiddenConfigMaps } from "../../../support/cluster/admission-poli
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -103,7 +103,7 @@ describeReal("Refused manifests", () => {
       expect(rejectionIndex).toBeGreaterThanOrEqual(0);
       expect(sent[firstWriteIndex]).toBe("patch configmaps/beside 201");
       expect(rejectionIndex).toBeLessThan(firstWriteIndex);
-      expect(await admin().find(targetIn(namespace, dependent))).toBeUndefined();
+      expect(await admin().find(addressIn(namespace, dependent))).toBeUndefined();
     },
   );
 
@@ -132,7 +132,7 @@ describeReal("Refused manifests", () => {
       await stack.commit(manifestFiles(before));
       await stack.sync();
       await denyForbiddenConfigMaps(namespace);
-      const steady = targetIn(namespace, before);
+      const steady = addressIn(namespace, before);
       await admin().patch(
         steady,
         { merge: { data: { extra: "x" } } },

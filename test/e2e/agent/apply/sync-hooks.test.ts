@@ -9,9 +9,9 @@ import {
   runnerAccount,
 } from "../../../support/manifests/hook-manifests.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -93,7 +93,7 @@ describeReal("hook order", () => {
     await runPasses(stack.agent, 2);
     expect(await stack.writes()).toEqual(["+pods/check"]);
     await admin().patch(
-      targetIn(stack.agent.namespace, pod),
+      addressIn(stack.agent.namespace, pod),
       { merge: { status: { phase: "Succeeded" } } },
       { subresource: "status" },
     );

@@ -7,12 +7,12 @@ import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import { requireFeature } from "../../../support/cluster/server-features.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
@@ -54,7 +54,7 @@ describeReal("the generated roles", () => {
     await sync(stack, taggedDeployment("web", "1.0.0"), ...configMaps);
     await sync(stack, taggedDeployment("web", "2.0.0"));
     await sync(stack, taggedDeployment("web", "1.0.0"));
-    const live = await admin().get(targetIn(stack.namespace, deployment("web")));
+    const live = await admin().get(addressIn(stack.namespace, deployment("web")));
     expect(JSON.stringify(live["spec"])).toContain("web:1.0.0");
     expect(stack.user.name).toMatch(/^system:serviceaccount:/);
   });
@@ -114,7 +114,7 @@ describeReal("the generated roles", () => {
     await admin().patch(stateConfigMapOf(stack), { merge: { data: { "status.json": null } } });
     await remove(stack, service("web"));
     expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
-    expect(await admin().find(targetIn(stack.namespace, service("web")))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, service("web")))).toBeUndefined();
   });
 
   test("an admission policy with parameters is applied", async () => {

@@ -6,9 +6,9 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { clearDeadAgent } from "../../../support/cluster/dead-agent.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -33,7 +33,7 @@ describeReal("An agent with an outdated commit", () => {
     await stack.commit({ ...files, [shapesFile]: null });
     await untilSky(stack, "grey", () => otherAgent.output());
     await eventually("the dropped object is pruned", async () => {
-      return (await admin().find(targetIn(stack.namespace, SHAPES))) === undefined;
+      return (await admin().find(addressIn(stack.namespace, SHAPES))) === undefined;
     });
     await otherAgent.kill();
     await clearDeadAgent(stack);
@@ -57,7 +57,7 @@ async function untilSky(stack: TestStack, sky: string, readOutput: () => string)
   await eventually(
     `the sky is ${sky}; agent output: ${readOutput()}`,
     async () => {
-      const live = await admin().find(targetIn(stack.namespace, COLOURS));
+      const live = await admin().find(addressIn(stack.namespace, COLOURS));
       return textAt(live, "data", "sky") === sky;
     },
     LEASE_WAIT,

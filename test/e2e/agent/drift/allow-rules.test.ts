@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
@@ -26,7 +26,7 @@ describeReal("Allow rules", () => {
   test("rules match by name, prefix, expression, operation, kind and path, and all other additions are reverted", async () => {
     const stack = await openTestStack({ config: [`ownership: { allow: [${RULES.join(", ")}] }`] });
     const objects = [configMapManifest("a", { one: "1" }), service("a")];
-    const [config, web] = objects.map((each) => targetIn(stack.namespace, each));
+    const [config, web] = objects.map((each) => addressIn(stack.namespace, each));
     if (config === undefined || web === undefined) throw new Error("expected two targets");
     await stack.commit(manifestFiles(...objects));
     await stack.pass();
@@ -59,7 +59,7 @@ describeReal("Allow rules", () => {
 });
 
 async function foreignAnnotationKeys(
-  target: ReturnType<typeof targetIn>,
+  target: ReturnType<typeof addressIn>,
 ): Promise<readonly string[]> {
   const annotations = objectAt(await admin().get(target), "metadata", "annotations") ?? {};
   return Object.keys(annotations)

@@ -8,10 +8,10 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { checkSchema } from "../../../support/documents/check-schema.ts";
 import { passUntilInSync } from "../../../support/drift/unmanaged-path-fixture.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -28,7 +28,7 @@ describeReal("Ignored and allowed differences", () => {
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(sea));
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, sea);
+    const target = addressIn(stack.namespace, sea);
     await admin().patch(target, { merge: { data: { sky: "red" } } }, { fieldManager: "painter-1" });
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { fieldManager: "tuner" });
     await untilWatchDelivers(stack, target);
@@ -68,7 +68,7 @@ describeReal("Ignored and allowed differences", () => {
     const stack = await openTestStack({ config: RULES });
     await stack.commit(manifestFiles(configMapManifest("sea", { depth: "9", waves: "1" })));
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, configMapManifest("sea", {}));
+    const target = addressIn(stack.namespace, configMapManifest("sea", {}));
     await admin().patch(target, { merge: { data: { depth: "11" } } }, { fieldManager: "tuner" });
     await admin().patch(target, { merge: { data: { waves: "2" } } }, { fieldManager: "anna" });
     await untilWatchDelivers(stack, target);

@@ -6,10 +6,10 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entryOf } from "../../../support/ownership/managed-fields.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -44,7 +44,7 @@ async function driftOf(stack: TestStack): Promise<readonly string[]> {
 describeReal("Attribution of removals", () => {
   test("a removal is attributed only if the same edit adds a field, and not after a restart", async () => {
     const stack = await openObserving();
-    const target = targetIn(stack.namespace, COLOURS);
+    const target = addressIn(stack.namespace, COLOURS);
     await edit(stack, "sed -i '/^  sky: /d; s/^data:$/data:\\n  moon: white/'");
     await edit(stack, "sed -i '/^  sea: /d'");
     await untilWatchDelivers(stack, target);
@@ -65,7 +65,7 @@ describeReal("Attribution of removals", () => {
 
   test("forged manager names are reported unchanged, an Update operation under the manager name lockstep is foreign, and the drift and blame commands write nothing", async () => {
     const stack = await openObserving();
-    const target = targetIn(stack.namespace, COLOURS);
+    const target = addressIn(stack.namespace, COLOURS);
     await admin().patch(target, { merge: { data: { sky: "dark" } } }, { fieldManager: "lockstep" });
     await admin().patch(
       target,

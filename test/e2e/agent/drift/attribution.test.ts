@@ -4,7 +4,7 @@ import type {
   StackStatus,
 } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { checkAttribution, type FieldRecord } from "../../../support/ownership/field-record.ts";
 import { runHistory } from "../../../support/ownership/history-runner.ts";
 import { generateHistory } from "../../../support/ownership/random-history.ts";
@@ -38,7 +38,7 @@ describeReal("Attribution", () => {
     const records = new Map(
       await Promise.all(
         HISTORIES.map(async (history): Promise<[string, FieldRecord]> => {
-          const target = targetIn(synced.namespace, history.manifest);
+          const target = addressIn(synced.namespace, history.manifest);
           return [
             idIn(synced.namespace, history.manifest),
             await runHistory(history, target, admin()),
@@ -48,7 +48,7 @@ describeReal("Attribution", () => {
     );
     await untilWatchDelivers(
       watchingAgent,
-      ...HISTORIES.map(({ manifest }) => targetIn(synced.namespace, manifest)),
+      ...HISTORIES.map(({ manifest }) => addressIn(synced.namespace, manifest)),
     );
     const lateAgent = await openTestStack({ reuseFrom: synced, config: ["mode: observe"] });
 

@@ -14,16 +14,16 @@ import {
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.ts";
 
 /** The lines that `blame` prints for an object, without ages. */
 async function blameLines(stack: TestStack, manifest: JsonObject): Promise<readonly string[]> {
-  const { name } = targetIn(stack.namespace, manifest);
+  const { name } = addressIn(stack.namespace, manifest);
   const id = { ...idParts(manifest), namespace: stack.namespace, name };
   const result = await blameObject(stack.reconciler, id);
   if (result.kind !== "found") throw new Error(`blame answers ${result.kind}`);
@@ -51,7 +51,7 @@ describeReal("Blame", () => {
     const stack = await openTestStack({ config: ['ignore: [{ path: "/metadata/labels/tier" }]'] });
     await syncWithAutoscaler(stack);
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await scale(target, 5);
     await admin().patch(
       target,
@@ -75,7 +75,7 @@ describeReal("Blame", () => {
       manifestFiles(configMapManifest("sea", { sky: "blue", deep: "9" })),
     );
     await passUntilInSync(stack);
-    const target = targetIn(stack.namespace, configMapManifest("sea", {}));
+    const target = addressIn(stack.namespace, configMapManifest("sea", {}));
     await edit(stack, target, { deep: "11" });
     await stack.commit(
       manifestFiles(configMapManifest("sea", { sky: "red", deep: "10" })),
@@ -103,7 +103,7 @@ describeReal("Blame", () => {
     const unknownRevisionPatch = {
       metadata: { annotations: { "lockstep.dev/revision": "f".repeat(40) } },
     };
-    await admin().patch(targetIn(stack.namespace, configMapManifest("sea", {})), {
+    await admin().patch(addressIn(stack.namespace, configMapManifest("sea", {})), {
       merge: unknownRevisionPatch,
     });
     const [heading, ...lines] = await blameLines(stack, configMapManifest("sea", {}));

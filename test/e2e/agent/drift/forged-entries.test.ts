@@ -4,11 +4,11 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -127,7 +127,7 @@ describeReal("Forged entries of managedFields", () => {
     const stack = await openTestStack();
     const rows = FORGERIES.map((forgery, index) => {
       const manifests = manifestsOf(forgery, `forged-${index}`);
-      return { forgery, ...manifests, target: targetIn(stack.namespace, manifests.first) };
+      return { forgery, ...manifests, target: addressIn(stack.namespace, manifests.first) };
     });
     const targets = rows.map(({ target }) => target);
     await stack.commit(manifestFiles(...rows.map(({ first }) => first)));

@@ -11,10 +11,10 @@ import {
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { mutatingWebhook } from "../../../support/manifests/webhook-manifests.ts";
@@ -34,7 +34,7 @@ describeReal("Ignored paths", () => {
       config: [`ignore: [{ kinds: [Deployment.apps], names: [web], path: "${path}" }]`],
     });
     await stack.commit(manifestFiles(web({ image: "web:1.0.0" })));
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await passUntilInSync(stack);
     const imagePath = 'spec.template.spec.containers[{"name":"web"}].image';
     await passUntilInSync(stack);
@@ -69,7 +69,7 @@ describeReal("Ignored paths", () => {
       config: ['ignore: [{ path: "/metadata/annotations/*", manager: "tuner*" }]'],
     });
     await stack.commit(manifestFiles(web()));
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await passUntilInSync(stack);
     await admin().patch(target, { merge: annotationPatch("tuned") }, { fieldManager: "tuner-1" });
     await admin().patch(target, { merge: annotationPatch("noted") }, { fieldManager: "somebody" });
@@ -93,7 +93,7 @@ describeReal("Ignored paths", () => {
       pod: { containers: [{ name: "web", image: "web:1.0.0", args: ["a", "b"] }] },
     });
     await stack.commit(manifestFiles(manifest));
-    const target = targetIn(stack.namespace, manifest);
+    const target = addressIn(stack.namespace, manifest);
     await passUntilInSync(stack);
     const argsPath = "/spec/template/spec/containers/0/args";
     const json = [{ op: "replace", path: argsPath, value: ["x", "b"] }];

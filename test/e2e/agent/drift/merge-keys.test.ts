@@ -3,7 +3,7 @@ import { listAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { manifestFiles, service, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, manifestFiles, service } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf } from "../../../support/ownership/managed-fields.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -13,7 +13,7 @@ describeReal("Merge keys", () => {
   test("a changed merge key is reverted without leaving a duplicate port", async () => {
     const stack = await openTestStack();
     const web = service("web");
-    const target = targetIn(stack.namespace, web);
+    const target = addressIn(stack.namespace, web);
     await stack.commit(manifestFiles(web));
     await stack.pass();
     const before = await admin().get(target);

@@ -6,11 +6,11 @@ import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
@@ -34,16 +34,16 @@ async function openObserved(options: TestStackOptions = {}): Promise<TestStack> 
 }
 
 async function skyOf({ namespace }: TestStack): Promise<JsonObject> {
-  return admin().get(targetIn(namespace, SKY));
+  return admin().get(addressIn(namespace, SKY));
 }
 
 async function editSky(stack: TestStack, fieldManager: string, data: JsonObject): Promise<void> {
-  await admin().patch(targetIn(stack.namespace, SKY), { merge: { data } }, { fieldManager });
+  await admin().patch(addressIn(stack.namespace, SKY), { merge: { data } }, { fieldManager });
 }
 
 /** Requests a revert by annotation, and waits for the watch to deliver the change. */
 async function requestRevert(stack: TestStack, managerOrAll: string): Promise<void> {
-  const target = targetIn(stack.namespace, SKY);
+  const target = addressIn(stack.namespace, SKY);
   await annotate(target, `${REVERT}=${managerOrAll}`);
   await untilWatchDelivers(stack, target);
 }
@@ -86,7 +86,7 @@ describeReal("A revert on demand", () => {
 
     const laterMark = await auditMark();
     await editSky(stack, "anna", { day: "red" });
-    await untilWatchDelivers(stack, targetIn(stack.namespace, SKY));
+    await untilWatchDelivers(stack, addressIn(stack.namespace, SKY));
     await runPasses(stack, 3);
     expect((await writesSince(stack, laterMark)).map(summarizeEntry)).toEqual([]);
     expect(textAt(await skyOf(stack), "data", "day")).toBe("red");
@@ -97,7 +97,7 @@ describeReal("A revert on demand", () => {
     const web = deployment("web", { spec: { replicas: 1, minReadySeconds: 1 } });
     await stack.commit(manifestFiles(web));
     await stack.sync();
-    const target = targetIn(stack.namespace, web);
+    const target = addressIn(stack.namespace, web);
     await admin().patch(
       target,
       { merge: { spec: { minReadySeconds: 9 }, metadata: { labels: { by: "anna" } } } },

@@ -5,7 +5,7 @@ import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { passUntil, runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -22,7 +22,7 @@ async function openRestarted(config: readonly string[]): Promise<{
   const stack = await openTestStack({ config });
   await stack.commit(manifestFiles(WEB));
   await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
-  const target = targetIn(stack.namespace, WEB);
+  const target = addressIn(stack.namespace, WEB);
   await runKubectl(["rollout", "restart", "deployment/web", `--namespace=${stack.namespace}`]);
   // Let the rollout finish, so that the controller's status updates do not conflict with a revert.
   await runKubectl(["rollout", "status", "deployment/web", `--namespace=${stack.namespace}`]);

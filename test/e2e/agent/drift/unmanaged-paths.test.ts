@@ -19,7 +19,7 @@ import {
   web,
 } from "../../../support/drift/unmanaged-path-fixture.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
-import { idIn, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, idIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   installThirdPartyCrd,
   thirdPartyObject,
@@ -32,7 +32,7 @@ import { untilWatchDelivers } from "../../../support/stack/until-watch-delivers.
 describeReal("Unmanaged paths", () => {
   test("with an autoscaler in Git, replicas are sent only at creation and scaling survives later commits", async () => {
     const stack = await openTestStack();
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await syncWithAutoscaler(stack);
     expect(await replicasOf(target)).toBe(2);
     await passUntilInSync(stack);
@@ -70,7 +70,7 @@ describeReal("Unmanaged paths", () => {
   test("an autoscaler outside Git takes over replicas without a reset or restart, until it is deleted", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await passUntilInSync(stack);
     const before = await admin().get(target);
     expect(ownersOf(before, "spec.replicas")).toEqual(["lockstep Apply"]);
@@ -121,7 +121,7 @@ describeReal("Unmanaged paths", () => {
   test("without an autoscaler, kubectl scale is reported, reverted and counted as a write", async () => {
     const stack = await openTestStack();
     await stack.commit(manifestFiles(web()));
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await passUntilInSync(stack);
     await runKubectl(["scale", "deployment/web", "--replicas=5", `--namespace=${stack.namespace}`]);
     await untilWatchDelivers(stack, target);
@@ -140,7 +140,7 @@ describeReal("Unmanaged paths", () => {
       scaleTargetRef: { name: "web" },
     });
     await stack.commit(manifestFiles(web(), scaledObject));
-    const target = targetIn(stack.namespace, web());
+    const target = addressIn(stack.namespace, web());
     await passUntil(
       stack,
       "the path is unmanaged",
@@ -168,7 +168,7 @@ describeReal("Unmanaged paths", () => {
     await grantAllButAutoscalers(user.name);
     const stack = await openTestStack({ namespace, user });
     await stack.commit(manifestFiles(web()));
-    const target = targetIn(namespace, web());
+    const target = addressIn(namespace, web());
     const status = await passUntilInSync(stack);
     expect(status.lints.map(({ where }) => where)).toEqual([
       `HorizontalPodAutoscaler.autoscaling/${namespace}`,

@@ -11,10 +11,10 @@ import {
   openFightFixture,
 } from "../../../support/drift/fight-fixture.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
@@ -55,7 +55,7 @@ async function writeAllowedAnnotations(fixture: FightFixture, manifest: JsonObje
   const id = idIn(namespace, manifest);
   for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
     const patch = { metadata: { annotations: { tuned: String(round) } } };
-    const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, manifest), {
+    const { status, writes } = await changeAndReconcile(fixture, addressIn(namespace, manifest), {
       fieldManager: TUNER,
       patch,
     });
@@ -74,7 +74,7 @@ describeReal("Repeated changes that are not a fight", () => {
       await installRewritingWebhook(namespace, stored);
       const manifest = configMapManifest("web", data);
       const fixture = await openFightFixture([manifest], { namespace, config: CONFIG });
-      const { data: live } = await admin().get(targetIn(namespace, manifest));
+      const { data: live } = await admin().get(addressIn(namespace, manifest));
       expect(live).toEqual(stored);
 
       await writeAllowedAnnotations(fixture, manifest);
@@ -92,7 +92,7 @@ describeReal("Repeated changes that are not a fight", () => {
       const { namespace } = fixture.stack;
       await installRewritingWebhook(namespace, stored);
       await writeAllowedAnnotations(fixture, manifest);
-      expect((await admin().get(targetIn(namespace, manifest)))["data"]).toEqual(stored);
+      expect((await admin().get(addressIn(namespace, manifest)))["data"]).toEqual(stored);
     },
   );
 
@@ -101,7 +101,7 @@ describeReal("Repeated changes that are not a fight", () => {
     await installRewritingWebhook(namespace, { interval: "1m" });
     const manifest = configMapManifest("web", { interval: "60s", mode: "fast" });
     const fixture = await openFightFixture([manifest], { namespace, config: CONFIG });
-    const target = targetIn(namespace, manifest);
+    const target = addressIn(namespace, manifest);
     for (let round = 0; round < 3; round += 1) {
       const patch = { data: { mode: `slow-${round}` } };
       await changeAndReconcile(fixture, target, { fieldManager: "rival", patch });
@@ -115,7 +115,7 @@ describeReal("Repeated changes that are not a fight", () => {
   test("writes that change no value are not a fight", async () => {
     const manifest = configMapManifest("web", { mode: "fast" });
     const fixture = await openFightFixture([manifest], { config: CONFIG });
-    const target = targetIn(fixture.stack.namespace, manifest);
+    const target = addressIn(fixture.stack.namespace, manifest);
     for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
       const change = { fieldManager: `peer-${round % 3}`, patch: { data: { mode: "fast" } } };
       const { writes, status } = await changeAndReconcile(fixture, target, change);
@@ -127,7 +127,7 @@ describeReal("Repeated changes that are not a fight", () => {
     const web = deployment("web");
     const fixture = await openFightFixture([web], { config: CONFIG });
     const { namespace } = fixture.stack;
-    const target = targetIn(namespace, web);
+    const target = addressIn(namespace, web);
     for (let round = 0; round < FOREIGN_WRITE_COUNT; round += 1) {
       const conditions = [{ type: "Busy", status: "True", reason: `round-${round}` }];
       const { status, writes } = await changeAndReconcile(fixture, target, {

@@ -18,7 +18,7 @@ import {
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
-import { configMapManifest, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 
 const COLOURS = configMapManifest("colours", { sky: "blue" });
@@ -32,7 +32,7 @@ interface SkyFixture extends FightFixture {
 async function openSky(config: readonly string[] = []): Promise<SkyFixture> {
   const fixture = await openFightFixture([COLOURS], { config });
   const { namespace } = fixture.stack;
-  return { ...fixture, target: targetIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
+  return { ...fixture, target: addressIn(namespace, COLOURS), id: idIn(namespace, COLOURS) };
 }
 
 /** Changes the colour as another manager. */
@@ -172,7 +172,7 @@ describeReal("Fights", () => {
       [role, rivalPatches.Role],
       [nightly, rivalPatches.CronJob],
     ] as const) {
-      const target = targetIn(namespace, manifest);
+      const target = addressIn(namespace, manifest);
       const writeCounts: number[] = [];
       for (let round = 0; round < 3; round += 1) {
         const { writes } = await changeAndReconcile(fixture, target, {

@@ -11,10 +11,10 @@ import {
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 
@@ -84,7 +84,7 @@ describeReal("Fights over any kind", () => {
     "$what: reverts use up the budget, are then rate-limited and reported, and the fight expires",
     async (row) => {
       const fixture = await openFightFixture([row.manifest], { config: BUDGET });
-      const target = targetIn(fixture.stack.namespace, row.manifest);
+      const target = addressIn(fixture.stack.namespace, row.manifest);
       const id = idIn(fixture.stack.namespace, row.manifest);
       const writeCounts: number[] = [];
       for (let round = 0; round < 5; round += 1) {
@@ -131,7 +131,7 @@ describeReal("Fights over any kind", () => {
     const [coreId, otherId] = [idIn(namespace, core), idIn(namespace, other)];
     const patch = { metadata: { labels: { team: "red" } } };
     for (let round = 0; round < 4; round += 1) {
-      await changeAndReconcile(fixture, targetIn(namespace, core), {
+      await changeAndReconcile(fixture, addressIn(namespace, core), {
         fieldManager: "rival",
         patch,
       });
@@ -139,7 +139,7 @@ describeReal("Fights over any kind", () => {
     expect(contestedMessage(reconciler.status, coreId)).toMatch(/^rival changed /);
     expect(contestedMessage(reconciler.status, otherId)).toBeUndefined();
 
-    const { status, writes } = await changeAndReconcile(fixture, targetIn(namespace, other), {
+    const { status, writes } = await changeAndReconcile(fixture, addressIn(namespace, other), {
       fieldManager: "visitor",
       patch,
     });

@@ -13,7 +13,7 @@ import {
   openFightFixture,
   reconcile,
 } from "../../../support/drift/fight-fixture.ts";
-import { configMapManifest, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -63,7 +63,7 @@ async function restart(fixture: FightFixture): Promise<FightFixture> {
 describeReal("Fights and restarts", () => {
   test("a restart during a fight writes nothing, and keeps the count, managers, rate limit and Event series", async () => {
     const firstAgent = await openFightFixture([COLOURS, UNTOUCHED]);
-    const target = targetIn(firstAgent.stack.namespace, COLOURS);
+    const target = addressIn(firstAgent.stack.namespace, COLOURS);
     const id = idIn(firstAgent.stack.namespace, COLOURS);
     for (let round = 1; round <= 6; round += 1) {
       await changeColour(firstAgent, target, `grey-${round}`);

@@ -10,11 +10,11 @@ import type { ObjectStatus } from "../../../../src/core/report/documents/status-
 import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import { admin, describeReal, reserveUser } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { rollOut } from "../../../support/rollout/elastic-operator.ts";
@@ -55,7 +55,7 @@ function dependent(target: string, step: string): JsonObject {
 }
 
 async function getLive(stack: TestStack, object: JsonObject): Promise<JsonObject> {
-  return admin().get(targetIn(stack.namespace, object));
+  return admin().get(addressIn(stack.namespace, object));
 }
 
 async function dependentStep(stack: TestStack): Promise<string | undefined> {
@@ -70,7 +70,7 @@ async function writeOperatorStatus(
 ): Promise<void> {
   const observedGeneration = numberAt(await getLive(stack, object), "metadata", "generation") ?? 0;
   await admin().patch(
-    targetIn(stack.namespace, object),
+    addressIn(stack.namespace, object),
     { merge: { status: { observedGeneration, ...status } } },
     { fieldManager: "operator", subresource: "status" },
   );
@@ -161,7 +161,7 @@ describeReal("a custom resource that runs pods", () => {
       await getLive(stack, before),
       kibanaDeployment("extra-1", "kibana:9.4.0"),
     );
-    await rollOut(targetIn(stack.namespace, before));
+    await rollOut(addressIn(stack.namespace, before));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);
 
     const files = manifestFiles(
@@ -171,7 +171,7 @@ describeReal("a custom resource that runs pods", () => {
     );
     const revision = await stack.commit({ ...files, "configmap-extra-1.yaml": null });
     await untilStatusMatches(stack, after, new RegExp(revision));
-    await rollOut(targetIn(stack.namespace, after));
+    await rollOut(addressIn(stack.namespace, after));
     await untilStatusMatches(stack, after, /its operator has not updated its workloads yet/);
     expect(await dependentStep(stack)).toBe("one");
 
@@ -189,12 +189,12 @@ describeReal("a custom resource that runs pods", () => {
     expect(cause?.message).toContain("Unhealthy: cannot reach https://(credentials)@es\\nagain");
     expect((await stack.pass()).inSync).toBe(false);
     expect(await dependentStep(stack)).toBe("one");
-    expect(await admin().find(targetIn(stack.namespace, oldConfigMap))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, oldConfigMap))).toBeDefined();
 
     // Old pods that still crash after the fix is applied must not stall the fix.
     const fixed = kibana("extra-2", "kibana:9.4.0");
     await commitAndApply(stack, [fixed]);
-    await rollOut(targetIn(stack.namespace, fixed));
+    await rollOut(addressIn(stack.namespace, fixed));
     await untilStatusMatches(
       stack,
       fixed,
@@ -235,7 +235,7 @@ describeReal("a custom resource that runs pods", () => {
       /"Deployment [^"]*pod apicast-gate-\S+ Unschedulable/,
     );
     expect(pending.phase).toBe("ApplyingChanges");
-    expect(await admin().find(targetIn(stack.namespace, dependent("", "")))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, dependent("", "")))).toBeUndefined();
 
     await writeOperatorStatus(stack, gateway, error);
     await untilStatusMatches(stack, gateway, /ReconcilliationError/);
@@ -258,7 +258,7 @@ describeReal("a custom resource that runs pods", () => {
     await untilStatusMatches(stack, parent, /ImagePullBackOff/);
     const { cause } = await untilStalled(stack, parent, clock);
     expect(cause?.pod).toMatch(/^web-/);
-    expect(await admin().find(targetIn(stack.namespace, dependent("", "")))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, dependent("", "")))).toBeUndefined();
 
     await applyOwnedWorkload(await getLive(stack, child), deployment("web"));
     await passUntil(stack, "in sync", ({ inSync }) => inSync);

@@ -5,10 +5,10 @@ import type { ClockPort } from "../../../../src/ports/clock-port.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -51,7 +51,7 @@ describeReal("health rules of the config", () => {
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([
       `Database/db Stalled wants ready has the health rule reports a failure: status.phase is "Broken"`,
     ]);
-    expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, app))).toBeUndefined();
 
     await writeStatus(database, { phase: "Ready" });
     await passUntil(stack, "the app exists", ({ writes }) => writes === 2);
@@ -76,7 +76,7 @@ describeReal("health rules of the config", () => {
     expect(stack.object(id)?.phase).toBe("Ready");
     expect(stack.object(id)?.conditions.map(({ type }) => type)).toEqual(["HealthUnknown"]);
     expect(blockersOf(stack, idIn(stack.namespace, app))).toEqual([expectedBlocker]);
-    expect(await admin().find(targetIn(stack.namespace, app))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, app))).toBeUndefined();
 
     await writeStatus(database, { conditions: [{ type: "Ready", status: "True" }] });
     await passUntil(stack, "the app exists", ({ writes }) => writes === 2);
@@ -109,7 +109,7 @@ describeReal("health rules of the config", () => {
     expect(blockersOf(stack, idIn(stack.namespace, app("1.5.0")))).toEqual([
       "Database/db VersionBehind wants 1.5.0 has 1.4.0",
     ]);
-    const target = targetIn(stack.namespace, app("1.5.0"));
+    const target = addressIn(stack.namespace, app("1.5.0"));
     expect(textAt(await admin().get(target), "data", "version")).toBe("1.4.0");
     await writeStatus(database, { phase: "Ready", image: "1.5.0" });
     await eventually("the app is updated to 1.5.0", async () => {

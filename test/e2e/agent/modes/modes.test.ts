@@ -5,11 +5,11 @@ import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -25,12 +25,12 @@ function withMode(object: JsonObject, mode: string): JsonObject {
 }
 
 async function colourOf(stack: TestStack, object: JsonObject): Promise<string | undefined> {
-  return textAt(await admin().get(targetIn(stack.namespace, object)), "data", "colour");
+  return textAt(await admin().get(addressIn(stack.namespace, object)), "data", "colour");
 }
 
 /** Runs `kubectl edit` with a sed expression, and waits for the watch to deliver the change. */
 async function edit(stack: TestStack, object: JsonObject, change: string): Promise<void> {
-  const target = targetIn(stack.namespace, object);
+  const target = addressIn(stack.namespace, object);
   const { code, stderr } = await kubectl(
     ["-n", stack.namespace, "edit", target.kind.toLowerCase(), target.name],
     { editor: `sed -i ${change}` },
@@ -85,7 +85,7 @@ describeReal("Modes", () => {
     const enforcer = await openTestStack({ reuseFrom: stack });
     expect((await enforcer.sync()).inSync).toBe(true);
     expect(await colourOf(enforcer, SKY)).toBe("grey");
-    expect(await admin().find(targetIn(stack.namespace, SEA))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, SEA))).toBeUndefined();
   });
 
   test("drift under observe is reverted when a running agent is reconfigured", async () => {
@@ -134,7 +134,7 @@ describeReal("Modes", () => {
     expect((await later.sync()).orphans).toMatchObject([{ id, action: "keep" }]);
     expect((await writesSince(stack, mark)).map(summarizeEntry)).toEqual([]);
 
-    await admin().delete(targetIn(stack.namespace, SKY));
+    await admin().delete(addressIn(stack.namespace, SKY));
     await later.commit(manifestFiles(withMode(SKY, "create-only")));
     await later.sync();
     expect(await colourOf(stack, SKY)).toBe("blue");

@@ -4,10 +4,10 @@ import { textAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
 import { resumeShortlyBefore } from "../../../support/stack/deadline.ts";
@@ -19,13 +19,13 @@ const SKY = configMapManifest("sky", { colour: "blue" });
 const GREY = configMapManifest("sky", { colour: "grey" });
 
 async function colourOf({ namespace }: TestStack): Promise<string | undefined> {
-  return textAt(await admin().get(targetIn(namespace, SKY)), "data", "colour");
+  return textAt(await admin().get(addressIn(namespace, SKY)), "data", "colour");
 }
 
 describeReal("A suspended stack", () => {
   test("when resuming reverts a manual edit, the stack is not in sync until the edited pods are replaced", async () => {
     const stack = await openTestStack();
-    const web = targetIn(stack.namespace, deployment("web"));
+    const web = addressIn(stack.namespace, deployment("web"));
     await stack.commit(manifestFiles(deployment("web")));
     await stack.sync();
     await suspendStack(stack.reconciler, { reason: "hot-fix", until: "" });
@@ -60,7 +60,7 @@ describeReal("A suspended stack", () => {
 
     const mark = await auditMark();
     const commit = await stack.commit(manifestFiles(GREY));
-    await patchAsForeignManager(targetIn(stack.namespace, SKY), { data: { cloud: "white" } });
+    await patchAsForeignManager(addressIn(stack.namespace, SKY), { data: { cloud: "white" } });
     const suspendedStatus = await stack.until(
       "the commit and the drift are seen",
       ({ revision, drift }) => revision === commit && drift.length > 0,

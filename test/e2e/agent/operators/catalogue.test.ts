@@ -3,11 +3,11 @@ import { parse } from "yaml";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -168,7 +168,7 @@ describeReal("Operators' references and versions", () => {
             spec: { containers: [{ name, image: `db:${version}`, env }] },
           };
           await applyOwnedWorkload(
-            await admin().get(targetIn(stack.namespace, targets[index])),
+            await admin().get(addressIn(stack.namespace, targets[index])),
             deployment(labels.app, { spec: { template } }),
           );
         }

@@ -3,11 +3,11 @@ import { type JsonObject } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { elasticId } from "../../../support/rollout/elastic-objects.ts";
@@ -66,7 +66,7 @@ describeReal("A stalled upgrade", () => {
     expect(written.toSorted()).toEqual(["db", "notes", "on-other", "other"]);
 
     // Drift in other objects is still reverted.
-    const notes = targetIn(namespace, configMapManifest("notes", {}));
+    const notes = addressIn(namespace, configMapManifest("notes", {}));
     await admin().patch(
       notes,
       { merge: { data: { extra: "x" } } },

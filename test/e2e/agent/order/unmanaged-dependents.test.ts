@@ -9,10 +9,10 @@ import {
 } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -180,7 +180,7 @@ describeReal("Downgrades with dependents that the agent does not manage", () => 
     await runPasses(first, 3);
     const id = idIn(namespace, deploymentAt("db", "1.0.0"));
     expect(blockersOf(first, id)).toEqual(["Deployment/api VersionAhead wants 1.0.0 has 2.0.0"]);
-    await admin().delete(targetIn(namespace, api));
+    await admin().delete(addressIn(namespace, api));
     await passUntil(first, "the target is downgraded", hasNoBlockers);
     expect(await first.sync()).toMatchObject({ inSync: true });
   });

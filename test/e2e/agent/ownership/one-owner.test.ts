@@ -5,11 +5,11 @@ import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -64,7 +64,7 @@ describeReal("An object has only one owning stack", () => {
     "$who declare the same object: the second is held for that object only, and ownership does not flip",
     async ({ secondStackOptions }) => {
       const first = await openTestStack();
-      const target = targetIn(first.namespace, SHARED);
+      const target = addressIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
       await first.sync();
       const before = await admin().get(target);
@@ -92,7 +92,7 @@ describeReal("An object has only one owning stack", () => {
     "$who: a take-over in Git moves the object once, with all its fields",
     async ({ secondStackOptions }) => {
       const first = await openTestStack();
-      const target = targetIn(first.namespace, SHARED);
+      const target = addressIn(first.namespace, SHARED);
       await first.commit(manifestFiles(SHARED));
       await first.sync();
       const secondStack = await openTestStack(secondStackOptions(first));
@@ -155,7 +155,7 @@ describeReal("An object has only one owning stack", () => {
       [],
       [],
     ]);
-    const { data } = await admin().get(targetIn(namespace, SHARED));
+    const { data } = await admin().get(addressIn(namespace, SHARED));
     expect(data).toEqual({ from: "two" });
   });
 

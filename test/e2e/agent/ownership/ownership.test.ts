@@ -6,11 +6,11 @@ import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
   comparableText,
@@ -90,8 +90,8 @@ function describeDrift({
 describeReal("Foreign field managers", () => {
   test("added volumes, labels, annotations and Secret keys are reported with path, manager, operation and time", async () => {
     const syncedStack = await openSynced([WEB, LOGIN]);
-    const web = targetIn(syncedStack.namespace, WEB);
-    const login = targetIn(syncedStack.namespace, LOGIN);
+    const web = addressIn(syncedStack.namespace, WEB);
+    const login = addressIn(syncedStack.namespace, LOGIN);
     await addForeignFields(web);
     const secret = JSON.stringify({ stringData: { token: "hunter2hunter2" } });
     await runKubectl([...patchSecretArgs(login), `--patch=${secret}`]);
@@ -129,7 +129,7 @@ describeReal("Foreign field managers", () => {
     const stack = await openSynced([WEB], {
       config: ["ownership: { allow: [{ manager: tuner }, { manager: tuner-update }] }"],
     });
-    const web = targetIn(stack.namespace, WEB);
+    const web = addressIn(stack.namespace, WEB);
     const tuned = { metadata: { annotations: { tuned: "yes" } } };
     await admin().patch(web, { merge: tuned }, { fieldManager: "tuner-update" });
     const { apiVersion, kind, ...metadata } = web;
@@ -207,7 +207,7 @@ describeReal("Foreign field managers", () => {
     "a value changed by $how is reverted, and the other manager loses ownership",
     async ({ manager, change }) => {
       const stack = await openSynced([WEB]);
-      const web = targetIn(stack.namespace, WEB);
+      const web = addressIn(stack.namespace, WEB);
       const image = 'spec.template.spec.containers[{"name":"web"}].image';
       const before = await admin().get(web);
       await change(web);
@@ -228,7 +228,7 @@ describeReal("Foreign field managers", () => {
   test("on take-over, manual additions are drift, but server defaults are not", async () => {
     const stack = await openTestStack();
     const web = service("web");
-    const target = targetIn(stack.namespace, web);
+    const target = addressIn(stack.namespace, web);
     const byHand = service("web", { sessionAffinity: "ClientIP" }, { labels: { made: "by-hand" } });
     const namespaceFlag = `--namespace=${stack.namespace}`;
     await runKubectl(["create", "--filename=-", namespaceFlag], { input: JSON.stringify(byHand) });

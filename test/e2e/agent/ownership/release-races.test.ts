@@ -14,9 +14,9 @@ import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -38,7 +38,7 @@ async function openStackWithSky(): Promise<{
   const stack = await openTestStack({ asAdminBecause });
   await stack.commit(manifestFiles(SKY));
   await stack.sync();
-  const target = targetIn(stack.namespace, SKY);
+  const target = addressIn(stack.namespace, SKY);
   await admin().patch(target, { merge: { data: { kept: "yes" } } }, { fieldManager: "keeper" });
   return { stack, target };
 }
@@ -246,7 +246,7 @@ describeReal("Cleanup of the agent's namespace", () => {
     });
 
     expect(result.objects.map(({ outcome }) => outcome)).toEqual(["released"]);
-    expect(entriesOf(await admin().get(targetIn(originalStack.namespace, SKY)))).not.toContain(
+    expect(entriesOf(await admin().get(addressIn(originalStack.namespace, SKY)))).not.toContain(
       "lockstep Apply",
     );
     await eventually("the stack's state ConfigMaps are deleted", async () => {
@@ -256,7 +256,7 @@ describeReal("Cleanup of the agent's namespace", () => {
         ? true
         : undefined;
     });
-    expect(uidOf(await admin().get(targetIn(namespace, foreignManifest)))).toBe(
+    expect(uidOf(await admin().get(addressIn(namespace, foreignManifest)))).toBe(
       uidOf(foreignConfigMap),
     );
     expect(await leasesOf(namespace)).toEqual([]);

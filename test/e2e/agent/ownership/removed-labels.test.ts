@@ -13,10 +13,10 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -43,7 +43,7 @@ async function openBothStacks(): Promise<Fixture> {
   const second = await openSecond(agentStacks, first);
   await second.pass();
   expect(blockersOf(second)).toEqual([`OwnedByOther ${first.name}`]);
-  return { agentStacks, first, second, target: targetIn(first.namespace, SHARED) };
+  return { agentStacks, first, second, target: addressIn(first.namespace, SHARED) };
 }
 
 function blockersOf(stack: TestStack): readonly string[] {

@@ -4,9 +4,9 @@ import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { comparableText, entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -63,7 +63,7 @@ describeReal("Several foreign managers at once", () => {
       await stack.sync();
       const snapshots = await Promise.all(
         objects.map(async ({ names: [one = "", two = "", three = "", allowed = ""], manifest }) => {
-          const target = targetIn(stack.namespace, manifest);
+          const target = addressIn(stack.namespace, manifest);
           const allowedData = { kept: "yes" };
           await (isApply
             ? applyAs(allowed, target, allowedData)
@@ -104,7 +104,7 @@ describeReal("Several foreign managers at once", () => {
       config: ["ownership: { allow: [{ manager: tuner }] }"],
       wrapCluster: (cluster) => interpose(cluster, { beforePatch }),
     });
-    const target = targetIn(stack.namespace, manifest);
+    const target = addressIn(stack.namespace, manifest);
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });
@@ -149,7 +149,7 @@ describeReal("Several foreign managers at once", () => {
           },
         }),
     });
-    const target = targetIn(stack.namespace, manifest);
+    const target = addressIn(stack.namespace, manifest);
     await stack.commit(manifestFiles(manifest));
     await stack.sync();
     await updateAs("kubectl-edit", target, { data: { extra: "1" } });

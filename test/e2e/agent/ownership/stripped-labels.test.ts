@@ -4,10 +4,10 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { installWebhook } from "../../../support/cluster/mutating-webhook.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -53,7 +53,7 @@ describeReal("A webhook that removes Lockstep's labels", () => {
       expect(await writesSince(stack, mark)).toEqual([]);
       await stack.commit({ "configmap-sky.yaml": null });
       await runPasses(restartedStack, 3);
-      expect(await admin().find(targetIn(stack.namespace, SKY))).toBeDefined();
+      expect(await admin().find(addressIn(stack.namespace, SKY))).toBeDefined();
     },
   );
 });

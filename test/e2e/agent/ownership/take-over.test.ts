@@ -4,12 +4,12 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ObjectStatus } from "../../../../src/core/report/documents/status-document.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { EARLIER_TOOLS } from "../../../support/ownership/earlier-tools.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -101,7 +101,7 @@ describeReal("Taking over", () => {
       expect(synced.objects.map(otherAgentMessage).join("")).toBe("");
       expect(await workloadUids(namespace)).toEqual(before);
       const liveObjects = await Promise.all(
-        GIT_MANIFESTS.map(async (each) => admin().get(targetIn(namespace, each))),
+        GIT_MANIFESTS.map(async (each) => admin().get(addressIn(namespace, each))),
       );
       expect(
         liveObjects.flatMap(metadataKeysOf).filter((key) => trackingKeys.includes(key)),
@@ -112,9 +112,9 @@ describeReal("Taking over", () => {
         manifestFiles(deployment("web"), configMapManifest("sky", { colour: "blue" })),
       );
       expect((await stack.sync()).inSync).toBe(true);
-      const web = await admin().get(targetIn(namespace, WEB));
+      const web = await admin().get(addressIn(namespace, WEB));
       expect(metadataKeysOf(web).filter((key) => key === "team" || key === "zone")).toEqual([]);
-      const sky = await admin().get(targetIn(namespace, SKY));
+      const sky = await admin().get(addressIn(namespace, SKY));
       expect(sky["data"]).toEqual({ colour: "blue" });
       expect(textAt(sky, "metadata", "labels", "lockstep.dev/stack")).toBe(stack.name);
       expect(await workloadUids(namespace)).toEqual(before);
@@ -165,7 +165,7 @@ describeReal("Taking over", () => {
       reported.replace("manages", "still manages"),
     ]);
     expect((await enforcingStack.sync()).inSync).toBe(true);
-    const sky = await admin().get(targetIn(namespace, SKY));
+    const sky = await admin().get(addressIn(namespace, SKY));
     expect(metadataKeysOf(sky).filter((key) => key.includes("fluxcd"))).toEqual([]);
   });
 });

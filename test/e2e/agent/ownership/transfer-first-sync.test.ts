@@ -9,9 +9,9 @@ import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   manifestFiles,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { widgetDefinition } from "../../../support/manifests/widget-definition.ts";
@@ -73,7 +73,7 @@ describeReal("The first sync of a manually created object", () => {
     async ({ create }) => {
       const stack = await openTestStack();
       const web = service("web", { type: "NodePort" });
-      const target = targetIn(stack.namespace, web);
+      const target = addressIn(stack.namespace, web);
       await create(
         service("web", { type: "NodePort", ...MANUAL_FIELDS }),
         `--namespace=${stack.namespace}`,

@@ -17,9 +17,9 @@ import {
 import { FUZZ_CRDS } from "../../../support/transfer/crds.ts";
 import {
   ALLOWED_MANAGER,
+  addressIn,
   createInitialObject,
   EARLIER_MANAGER_NAME,
-  targetIn,
   tryForeignWrite,
 } from "../../../support/transfer/foreign-writes.ts";
 import { GROUP_SIZE, groupSeeds } from "../../../support/transfer/fuzz-seeds.ts";
@@ -72,7 +72,7 @@ async function runCases(
   { reconcilesBetween }: { readonly reconcilesBetween: boolean },
 ): Promise<readonly string[]> {
   const limit = pLimit(CONCURRENCY);
-  const targets = scenarios.map((scenario) => targetIn(stack.namespace, scenario));
+  const targets = scenarios.map((scenario) => addressIn(stack.namespace, scenario));
   async function forEachScenario(action: (scenario: FuzzCase) => Promise<void>): Promise<void> {
     await Promise.all(scenarios.map(async (scenario) => limit(async () => action(scenario))));
   }
@@ -133,7 +133,7 @@ async function findLeftoversAfterOnePass(
   const { user, namespace } = stack;
   const mark = await auditMark();
   await stack.pass();
-  const currentObjects = await readAll(scenarios.map((scenario) => targetIn(namespace, scenario)));
+  const currentObjects = await readAll(scenarios.map((scenario) => addressIn(namespace, scenario)));
   const requests = await auditSince(mark, { user: user.name, namespace });
   const conflictedNames = new Set(
     requests.filter(({ code }) => code === 409).map(({ name }) => name),

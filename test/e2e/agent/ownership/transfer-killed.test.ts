@@ -4,9 +4,9 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { interpose, type RequestHooks } from "../../../support/stack/interpose.ts";
@@ -74,7 +74,7 @@ async function finalStateOf(
   const first = await openTestStack({ config: CONFIG });
   await first.commit(manifestFiles(INITIAL_MANIFEST));
   await first.sync();
-  const target = targetIn(first.namespace, INITIAL_MANIFEST);
+  const target = addressIn(first.namespace, INITIAL_MANIFEST);
   await updateAs("keeper", target, { data: { kept: "yes" } });
   await scenario.change(target);
   await first.commit(manifestFiles(scenario.manifestInGit));

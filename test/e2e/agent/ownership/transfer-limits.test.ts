@@ -10,9 +10,9 @@ import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { suiteSize } from "../../../support/runner/soak.ts";
@@ -35,7 +35,7 @@ async function openWithConfigMap(
   const configMap = configMapManifest("a", { one: "1", two: "2", ...data });
   await stack.commit(manifestFiles(configMap));
   await stack.sync();
-  return { stack, target: targetIn(stack.namespace, configMap) };
+  return { stack, target: addressIn(stack.namespace, configMap) };
 }
 
 /** Replaces the live object's `managedFields`. */
@@ -150,7 +150,7 @@ describeReal("Ownership transfer in extreme cases", () => {
     const stack = await openTestStack();
     const rows = UNUSUAL_ENTRIES.map((row, index) => ({
       ...row,
-      target: targetIn(stack.namespace, configMapManifest(`odd-${index}`, {})),
+      target: addressIn(stack.namespace, configMapManifest(`odd-${index}`, {})),
     }));
     async function commit(data: JsonObject): Promise<void> {
       await stack.commit(
@@ -202,7 +202,7 @@ describeReal("Ownership transfer in extreme cases", () => {
           }),
       });
       const configMap = configMapManifest("a", { one: "1", two: "2" });
-      const target = targetIn(stack.namespace, configMap);
+      const target = addressIn(stack.namespace, configMap);
       await stack.commit(manifestFiles(configMap));
       await stack.sync();
       const before = await admin().get(target);

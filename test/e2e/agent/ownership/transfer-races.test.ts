@@ -3,9 +3,9 @@ import { type JsonObject, valueAt } from "../../../../src/core/model/object/json
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf } from "../../../support/ownership/managed-fields.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -53,7 +53,7 @@ describeReal("A second writer between two requests", () => {
             },
           }),
       });
-      const target = targetIn(stack.namespace, configMapManifest("a", {}));
+      const target = addressIn(stack.namespace, configMapManifest("a", {}));
       await stack.commit(manifestFiles(configMapManifest("a", { one: "1", two: "2" })));
       await stack.sync();
       await updateAs("keeper", target, { data: { kept: "yes" } });

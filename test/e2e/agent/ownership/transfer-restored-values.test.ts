@@ -2,9 +2,9 @@ import { expect, test } from "vitest";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
@@ -14,7 +14,7 @@ describeReal("Fields in Git that another manager owns", () => {
   test("a value that was changed and changed back is removed when Git drops it, and is not reported as an addition", async () => {
     const stack = await openTestStack();
     const colours = configMapManifest("colours", { sky: "blue", sea: "green" });
-    const target = targetIn(stack.namespace, colours);
+    const target = addressIn(stack.namespace, colours);
     await stack.commit(manifestFiles(colours));
     await stack.sync();
     for (const sky of ["dark", "blue"]) {

@@ -10,10 +10,10 @@ import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf, entryOf, ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -36,7 +36,7 @@ async function applyAs(manager: string, { namespace = "", name }: ObjectAddress,
 describeReal("Ownership transfer from different initial managedFields", () => {
   test("fields of an earlier manager name are taken over by one patch, and removed when Git drops them", async () => {
     const stack = await openTestStack();
-    const target = targetIn(stack.namespace, configMapManifest("a", {}));
+    const target = addressIn(stack.namespace, configMapManifest("a", {}));
     await stack.commit(manifestFiles(configMapManifest("a", { one: "1", two: "2", three: "3" })));
     await stack.sync();
     const live = await admin().get(target);
@@ -70,7 +70,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
 
   test("fields that kubectl commands co-own are removed when Git drops them", async () => {
     const stack = await openTestStack();
-    const target = targetIn(stack.namespace, WEB);
+    const target = addressIn(stack.namespace, WEB);
     await stack.commit(manifestFiles(WEB));
     await stack.pass();
     const namespaceFlag = `--namespace=${stack.namespace}`;
@@ -114,7 +114,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
     const config = ["ownership: { allow: [{ manager: many-1 }], revert: [/data/m2] }"];
     const stack = await openTestStack({ config });
     const configMap = configMapManifest("a", { keep: "1" });
-    const target = targetIn(stack.namespace, configMap);
+    const target = addressIn(stack.namespace, configMap);
     await stack.commit(manifestFiles(configMap));
     await stack.sync();
     // Above ten Update entries, the server merges the oldest into one named `ancient-changes`.
@@ -149,7 +149,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
   test("a manager that applied the whole object is reported as a co-owner, and dropped fields are still removed", async () => {
     const stack = await openTestStack();
     const configMap = configMapManifest("a", { one: "1", two: "2" });
-    const target = targetIn(stack.namespace, configMap);
+    const target = addressIn(stack.namespace, configMap);
     await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await applyAs("peer", target, { one: "1", two: "2" });
@@ -171,7 +171,7 @@ describeReal("Ownership transfer from different initial managedFields", () => {
       config: ["ownership: { allow: [{ manager: tuner, paths: [/metadata/annotations] }] }"],
     });
     const configMap = configMapManifest("a", { one: "1" });
-    const target = targetIn(stack.namespace, configMap);
+    const target = addressIn(stack.namespace, configMap);
     await stack.commit(manifestFiles(configMap));
     await stack.sync();
     await updateAs("lockstep", target, { data: { ours: "?" } });

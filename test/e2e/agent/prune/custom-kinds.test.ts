@@ -4,10 +4,10 @@ import { type JsonObject, listAt } from "../../../../src/core/model/object/json.
 import { objectAddressOf } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { gadgetCrd } from "../../../support/manifests/normalized-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
@@ -46,7 +46,7 @@ function inventoryKinds({ reconciler }: TestStack): readonly string[] {
  * new kind.
  */
 async function finishDeletion(stack: TestStack, gadget: JsonObject): Promise<void> {
-  const target = targetIn(stack.namespace, gadget);
+  const target = addressIn(stack.namespace, gadget);
   await eventually("the gadget is being deleted", async () => {
     const { orphans } = await stack.pass();
     if (!orphans.some(({ reason }) => reason.includes("foregroundDeletion"))) {
@@ -75,7 +75,7 @@ describeReal("Pruning custom kinds", () => {
         inSync && orphans.length === 0 && inventoryKinds(stack).join() === "ConfigMap",
     );
     expect(await admin().find(objectAddressOf(definition))).toBeUndefined();
-    expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, BASE))).toBeUndefined();
   });
 
   test("a kind that was never served does not block pruning once it is removed from Git", async () => {
@@ -98,7 +98,7 @@ describeReal("Pruning custom kinds", () => {
       "all orphans are pruned",
       ({ inSync, orphans }) => inSync && orphans.length === 0,
     );
-    expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, BASE))).toBeUndefined();
   });
 
   test("objects of an unserved kind do not count as deleted, so their dependencies stay", async () => {
@@ -124,7 +124,7 @@ describeReal("Pruning custom kinds", () => {
     );
     expect(status.orphans.map(({ id, action }) => `${action} ${id}`)).toEqual([`hold ${base}`]);
     await stack.pass();
-    expect(await admin().find(targetIn(stack.namespace, BASE))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, BASE))).toBeDefined();
     expect(inventoryKinds(stack).some((kind) => kind.startsWith("Gadget."))).toBe(true);
     await setServed(definition, true);
     await finishDeletion(stack, gadget);
@@ -133,7 +133,7 @@ describeReal("Pruning custom kinds", () => {
       "all orphans are pruned",
       ({ inSync, orphans }) => inSync && orphans.length === 0,
     );
-    expect(await admin().find(targetIn(stack.namespace, BASE))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, BASE))).toBeUndefined();
     expect(
       await admin().list({
         apiVersion: gadget.apiVersion,

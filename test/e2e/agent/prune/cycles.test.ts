@@ -10,9 +10,9 @@ import {
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -38,7 +38,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     await removeFromGit(shop, "one");
     await removeFromGit(billing, "two");
     await eventually("both ConfigMaps are pruned", async () => {
-      const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
+      const found = [ONE, TWO].map(async (each) => admin().find(addressIn(shop.namespace, each)));
       return (await Promise.all(found)).every((each) => each === undefined);
     });
     await shop.until("the stack is in sync", isInSync);
@@ -64,7 +64,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
       }
       return [shop, otherBilling].every(({ reconciler }) => reconciler.status.orphans.length === 0);
     });
-    const found = [ONE, TWO].map(async (each) => admin().find(targetIn(shop.namespace, each)));
+    const found = [ONE, TWO].map(async (each) => admin().find(addressIn(shop.namespace, each)));
     expect(await Promise.all(found)).toEqual([undefined, undefined]);
   });
 
@@ -80,7 +80,7 @@ describeReal("Pruning a cycle of orphans across two stacks", () => {
     expect(reasonsOf(shop)).toEqual([
       expect.stringMatching(/^hold waits for ConfigMap\/[^ ]+\/two in stack billing-/),
     ]);
-    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
+    expect(await admin().find(addressIn(shop.namespace, ONE))).toBeDefined();
   });
 });
 

@@ -3,11 +3,11 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { applyOwnedWorkload, writeStatus } from "../../../support/rollout/operator-kinds.ts";
@@ -50,7 +50,7 @@ describeReal("Pruning that could deadlock", () => {
       annotations: { "lockstep.dev/after": `${idIn(stack.namespace, queue)}@exists` },
     });
     await syncOnly(stack, queue, role, deployment("operator"), consumer);
-    const target = targetIn(stack.namespace, queue);
+    const target = addressIn(stack.namespace, queue);
     await admin().patch(
       target,
       { merge: { metadata: { finalizers: ["example.org/drain"] } } },
@@ -63,7 +63,7 @@ describeReal("Pruning that could deadlock", () => {
     );
     expect(await findLive(stack, consumer)).toBeUndefined();
     for (const each of [role, deployment("operator")]) {
-      expect(await admin().get(targetIn(stack.namespace, each))).not.toHaveProperty(
+      expect(await admin().get(addressIn(stack.namespace, each))).not.toHaveProperty(
         "metadata.deletionTimestamp",
       );
     }
@@ -133,7 +133,7 @@ describeReal("Pruning that could deadlock", () => {
         ...keptConfigMaps,
       );
       await stack.pass();
-      const owner = await reportReady(targetIn(stack.namespace, changedQueue));
+      const owner = await reportReady(addressIn(stack.namespace, changedQueue));
       await stack.sync();
       if (pods !== "no pods") {
         const volumes = [{ name: "config", configMap: { name: "mounted" } }];
@@ -156,7 +156,7 @@ describeReal("Pruning that could deadlock", () => {
       const live = await Promise.all(droppedObjects.map(async (each) => findLive(stack, each)));
       expect(live.filter(Boolean)).toMatchObject(held.map((name) => ({ metadata: { name } })));
       if (pods !== "no pods") await applyOwnedWorkload(owner, deployment("orders-broker"));
-      await reportReady(targetIn(stack.namespace, changedQueue));
+      await reportReady(addressIn(stack.namespace, changedQueue));
       expect(await stack.sync()).toMatchObject({ inSync: true, orphans: [] });
     },
   );

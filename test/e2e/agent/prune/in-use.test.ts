@@ -5,10 +5,10 @@ import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { nameOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
@@ -60,7 +60,7 @@ describeReal("Pruning objects that pods use", () => {
     await commitOnly(stack, cronJob("two"), configMapManifest("two", {}));
     await untilOrphanHeld(stack, `waits for Job.batch/${namespace}/run, whose next pod uses it`);
 
-    await admin().patch(targetIn(namespace, job), { merge: { spec: { suspend: false } } });
+    await admin().patch(addressIn(namespace, job), { merge: { spec: { suspend: false } } });
     const kind = { apiVersion: "v1", kind: "Pod", namespace };
     await eventually("the pod runs", async () =>
       (await admin().list(kind)).some((each) => textAt(each, "status", "phase") === "Running"),
@@ -99,7 +99,7 @@ describeReal("Pruning objects that pods use", () => {
     await runPasses(stack, 3);
     expect(await auditSince(mark, { user: stack.user.name, resource: "pods" })).toEqual([]);
 
-    await admin().delete(targetIn(namespace, pod));
+    await admin().delete(addressIn(namespace, pod));
     await passUntil(stack, "the ConfigMap is pruned", ({ inSync }) => inSync);
     expect(await findLive(stack, configMapManifest("shared", {}))).toBeUndefined();
   });
@@ -116,11 +116,11 @@ describeReal("Pruning objects that pods use", () => {
       metadata: { name: "slow", namespace, finalizers: ["example.org/drain"] },
       spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
-    await admin().delete(targetIn(namespace, pod));
+    await admin().delete(addressIn(namespace, pod));
     await commitOnly(stack, deployment("web"));
     const syncPromise = stack.sync();
     await stack.until("the prune is held", ({ orphans }) => orphans[0]?.action === "hold");
-    await admin().patch(targetIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
+    await admin().patch(addressIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
     expect(await syncPromise).toMatchObject({ inSync: true, orphans: [] });
   });
 
@@ -221,7 +221,7 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     expect(objects.find(({ id }) => id.endsWith("/shop-web"))?.conditions).toContainEqual(
       expect.objectContaining({ type: "Deadlock" }),
     );
-    await admin().delete(targetIn(namespace, web("web")));
+    await admin().delete(addressIn(namespace, web("web")));
     await passUntil(stack, "the successor starts", ({ inSync }) => inSync);
   });
 

@@ -12,11 +12,11 @@ import {
   type TestUser,
 } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil } from "../../../support/stack/stack-helpers.ts";
@@ -43,7 +43,7 @@ async function removeFromGit(stack: TestStack, ...objects: readonly JsonObject[]
   await stack.commit(Object.fromEntries(files.map((file) => [file, null])), "Drop it");
 }
 
-function stateConfigMapOf({ name, agentNamespace }: TestStack): Parameters<typeof targetIn>[1] {
+function stateConfigMapOf({ name, agentNamespace }: TestStack): Parameters<typeof addressIn>[1] {
   const metadata = { name: `lockstep-${name}`, namespace: agentNamespace };
   return { apiVersion: "v1", kind: "ConfigMap", metadata };
 }
@@ -127,13 +127,13 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     await removeFromGit(stack, DATABASE, WEB);
     const restartedStack = await openTestStack({ reuseFrom: stack });
     expect(await restartedStack.sync()).toMatchObject({ inSync: true, orphans: [] });
-    expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
   test("a running agent restores a deleted state ConfigMap with its content", async () => {
     const stack = await openSyncedStack(DATABASE);
     stack.start();
-    await admin().patch(targetIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
+    await admin().patch(addressIn(stack.namespace, KEPT), { merge: { data: { a: "2" } } });
     await stack.until("the edit is reverted", ({ inSync, drift }) => inSync && drift.length > 0);
     // Waits for the last status write, which would otherwise recreate the ConfigMap by itself.
     const before = await eventually("the status is stored", async () => {
@@ -168,13 +168,13 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
         /, and \d+ more kinds cannot be listed \(permission denied\): |more kinds cannot be listed \(permission denied\): /,
       ),
     ]);
-    expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeUndefined();
-    expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, DROPPED))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, SECRET))).toBeDefined();
     expect(await inventoryKinds(restartedStack)).toContain("Secret");
     const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
     const adminStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     expect(await adminStack.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
-    expect(await admin().find(targetIn(stack.namespace, SECRET))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, SECRET))).toBeUndefined();
     expect(await inventoryKinds(adminStack)).toEqual(["ConfigMap"]);
   });
 
@@ -229,7 +229,7 @@ describeReal("Pruning while an aggregated API is down", () => {
     );
     expect(status.orphans[0]?.reason).toContain(`Boat.${group} cannot be listed`);
     await restartedStack.pass();
-    expect(await admin().find(targetIn(stack.namespace, DROPPED))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, DROPPED))).toBeDefined();
     expect(await inventoryKinds(restartedStack)).toEqual([`Boat.${group}`, "ConfigMap"]);
     await admin().delete(objectAddressOf(api));
     await passUntil(

@@ -8,11 +8,11 @@ import {
 } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -65,7 +65,7 @@ describeReal("Pruning with several stacks in one agent", () => {
     expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
       "delete one",
     ]);
-    expect(await admin().find(targetIn(shop.namespace, TWO))).toBeDefined();
+    expect(await admin().find(addressIn(shop.namespace, TWO))).toBeDefined();
   });
 
   test("an orphan stays until another stack's workload has stopped using it", async () => {
@@ -93,14 +93,14 @@ describeReal("Pruning with several stacks in one agent", () => {
           `waits for ${webId} in stack ${billing.name}, which may use it until its rollout completes`,
       ),
     );
-    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeDefined();
+    expect(await admin().find(addressIn(shop.namespace, ONE))).toBeDefined();
     await billing.commit(manifestFiles(deploymentUsing(undefined)));
     await shop.until(
       "the ConfigMap is pruned",
       ({ inSync, orphans }) => inSync && orphans.length === 0,
     );
     await Promise.all([shop.stop(), billing.stop()]);
-    expect(await admin().find(targetIn(shop.namespace, ONE))).toBeUndefined();
+    expect(await admin().find(addressIn(shop.namespace, ONE))).toBeUndefined();
     expect((await writesOf(shop, mark)).map(({ verb, name }) => `${verb} ${name}`)).toEqual([
       "delete one",
     ]);

@@ -7,11 +7,11 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { OperatedObject } from "../../../support/drift/operated-object.ts";
 import { annotate } from "../../../support/kubectl/metadata-commands.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
   service,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -35,7 +35,7 @@ async function removeFromGit(stack: TestStack, ...objects: readonly JsonObject[]
 }
 
 async function existenceOf(stack: TestStack, objects: readonly JsonObject[]): Promise<boolean[]> {
-  const found = objects.map(async (each) => admin().find(targetIn(stack.namespace, each)));
+  const found = objects.map(async (each) => admin().find(addressIn(stack.namespace, each)));
   return (await Promise.all(found)).map((each) => each !== undefined);
 }
 
@@ -93,8 +93,8 @@ describeReal("Protections of other tools", () => {
     await stack.commit(manifestFiles(UNCHANGED, keySecret, optionsSecret));
     await stack.sync();
     const [keyTarget, optionsTarget] = [
-      targetIn(stack.namespace, keySecret),
-      targetIn(stack.namespace, optionsSecret),
+      addressIn(stack.namespace, keySecret),
+      addressIn(stack.namespace, optionsSecret),
     ];
     await annotate(keyTarget, `${HELM_RESOURCE_POLICY}=keep`, "note=drift");
     await annotate(optionsTarget, `${ARGO_SYNC_OPTIONS}=ServerSideApply=true,Prune=false`);
@@ -131,7 +131,7 @@ describeReal("Protections of other tools", () => {
     });
     await stack.commit(manifestFiles(UNCHANGED));
     expect((await stack.sync()).inSync).toBe(true);
-    const live = await admin().get(targetIn(stack.namespace, UNCHANGED));
+    const live = await admin().get(addressIn(stack.namespace, UNCHANGED));
     expect(live).toMatchObject({
       data: { a: "b" },
       metadata: { labels, annotations: { [HELM_RESOURCE_POLICY]: "keep" } },
@@ -147,7 +147,7 @@ describeReal("Protections of other tools", () => {
     const stack = await openTestStack({ config: ["allowSkip: false"] });
     await stack.commit(manifestFiles(...secrets));
     await stack.sync();
-    const targets = secrets.map((each) => targetIn(stack.namespace, each));
+    const targets = secrets.map((each) => addressIn(stack.namespace, each));
     async function readKeys(): Promise<string[]> {
       const live = await Promise.all(targets.map(async (each) => admin().get(each)));
       return live.map((each) => atob(textAt(each, "data", "key") ?? ""));
@@ -178,7 +178,7 @@ describeReal("Progressive delivery", () => {
     });
     const dependencies = [service("till"), template];
     const stack = await openTestStack();
-    const target = targetIn(stack.namespace, rollout);
+    const target = addressIn(stack.namespace, rollout);
     const commit = await stack.commit(manifestFiles(rollout, ...dependencies));
     await passUntil(
       stack,

@@ -6,11 +6,11 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { patchAsForeignManager } from "../../../support/ownership/protected-fields.ts";
@@ -71,12 +71,12 @@ describeReal("Prune", () => {
       await admin().list({ apiVersion: "v1", kind: "Pod", namespace: stack.namespace }),
     ).toEqual([]);
     expect([status.inSync, status.orphans]).toEqual([true, []]);
-    expect(await admin().find(targetIn(stack.namespace, KEPT))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, KEPT))).toBeDefined();
   });
 
   test("an object with a finalizer holds later deletes, and their hold reason names that object", async () => {
     const stack = await openSyncedStack();
-    const web = targetIn(stack.namespace, WEB);
+    const web = addressIn(stack.namespace, WEB);
     await patchAsForeignManager(web, { metadata: { finalizers: ["example.com/hold"] } });
     await removeFromGit(stack, "deployment-database.yaml", "deployment-web.yaml");
     const { orphans } = await passUntil(stack, "web is being deleted", (status) =>
@@ -90,10 +90,10 @@ describeReal("Prune", () => {
       `waits for ${idIn(stack.namespace, WEB)}, which must be pruned first`,
     );
     await stack.pass();
-    expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeDefined();
+    expect(await admin().find(addressIn(stack.namespace, DATABASE))).toBeDefined();
     await patchAsForeignManager(web, { metadata: { finalizers: null } });
     await passUntil(stack, "all orphans are pruned", ({ inSync }) => inSync);
-    expect(await admin().find(targetIn(stack.namespace, DATABASE))).toBeUndefined();
+    expect(await admin().find(addressIn(stack.namespace, DATABASE))).toBeUndefined();
   });
 
   test("a ConfigMap is pruned after the change that stops using it has rolled out", async () => {
@@ -159,7 +159,7 @@ describeReal("Prune", () => {
     await sourceStack.pass();
     await destinationStack.pass();
     await sourceStack.sync();
-    const uid = uidOf(await admin().get(targetIn(namespace, KEPT)));
+    const uid = uidOf(await admin().get(addressIn(namespace, KEPT)));
     const mark = await auditMark();
     await removeFromGit(sourceStack, "configmap-kept.yaml");
     await destinationStack.commit(manifestFiles(KEPT));
@@ -171,7 +171,7 @@ describeReal("Prune", () => {
     );
     const status = await sourceStack.sync();
     expect([status.inSync, status.orphans]).toEqual([true, []]);
-    const moved = await admin().get(targetIn(namespace, KEPT));
+    const moved = await admin().get(addressIn(namespace, KEPT));
     expect([uidOf(moved), textAt(moved, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
       uid,
       names[1],

@@ -4,10 +4,10 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 
@@ -40,7 +40,7 @@ async function deletesSince(stack: TestStack, mark: number): Promise<readonly st
 describeReal("Pruning in a renamed stack", () => {
   test("dropped objects are pruned under the new name, and the others are relabelled in place", async () => {
     const oldStack = await openSyncedStack();
-    const keptUid = uidOf(await admin().get(targetIn(oldStack.namespace, KEPT)));
+    const keptUid = uidOf(await admin().get(addressIn(oldStack.namespace, KEPT)));
     await oldStack.commit({ "deployment-database.yaml": null, "deployment-web.yaml": null });
     const mark = await auditMark();
     const renamedStack = await openRenamedStack(oldStack);
@@ -51,7 +51,7 @@ describeReal("Pruning in a renamed stack", () => {
       `lockstep-${oldStack.name}`,
     ]);
     expect(renamedStack.reconciler.state.current?.content.scope.kinds).toEqual(["ConfigMap"]);
-    const kept = await admin().get(targetIn(oldStack.namespace, KEPT));
+    const kept = await admin().get(addressIn(oldStack.namespace, KEPT));
     expect([uidOf(kept), textAt(kept, "metadata", "labels", "lockstep.dev/stack")]).toEqual([
       keptUid,
       renamedStack.name,

@@ -13,10 +13,10 @@ import {
 } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
@@ -47,7 +47,7 @@ async function openReportingStack(
   const stack = await openTestStack({ repository: folder, source, clock, ...options });
   await stack.commit(manifestFiles(COLOURS));
   await runPasses(stack, 2);
-  return { stack, clock, target: targetIn(stack.namespace, COLOURS) };
+  return { stack, clock, target: addressIn(stack.namespace, COLOURS) };
 }
 
 /** Changes the ConfigMap as another manager, and runs a pass that sees the change. */
@@ -202,7 +202,7 @@ describeReal("The drift report in the repository", () => {
       `Drift of ${stack.name} on test: ${idIn(stack.namespace, COLOURS)} data.sky by kubectl-patch`,
       expect.stringContaining(`No drift of ${stack.name} on test`),
     ]);
-    const target = targetIn(stack.namespace, COLOURS);
+    const target = addressIn(stack.namespace, COLOURS);
     expect(textAt(await admin().get(target), "data", "sky")).toBe("blue");
   });
 
@@ -249,7 +249,7 @@ describeReal("The drift report in the repository", () => {
       revision: stack.reconciler.source.tip,
     });
     expect(plannedActions(status)).toEqual([`${idIn(stack.namespace, COLOURS)} keep`]);
-    const target = targetIn(stack.namespace, configMapManifest("stray", {}));
+    const target = addressIn(stack.namespace, configMapManifest("stray", {}));
     expect(await admin().find(target)).toBeUndefined();
   });
 });

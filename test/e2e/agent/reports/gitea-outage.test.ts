@@ -11,9 +11,9 @@ import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK, suiteSize } from "../../../support/runner/soak.ts";
@@ -208,7 +208,7 @@ async function releaseLease({ agentNamespace: namespace, name }: Outage["stack"]
 /** Makes a kubectl edit, and runs a pass that finds it. */
 async function editAndRunPass(outage: Outage, data: JsonObject): Promise<void> {
   await patch(outage, data);
-  await untilWatchDelivers(outage.stack, targetIn(outage.stack.namespace, COLOURS));
+  await untilWatchDelivers(outage.stack, addressIn(outage.stack.namespace, COLOURS));
   await passAndPublish(outage);
 }
 
@@ -240,7 +240,7 @@ function describeErrors({ refusals }: StackStatus): readonly string[] {
 }
 
 async function liveConfigMapData({ stack }: Outage): Promise<JsonObject | undefined> {
-  const data = (await admin().find(targetIn(stack.namespace, COLOURS)))?.["data"];
+  const data = (await admin().find(addressIn(stack.namespace, COLOURS)))?.["data"];
   return isJsonObject(data) ? data : undefined;
 }
 

@@ -6,9 +6,9 @@ import { type GiteaClone, openGiteaClone } from "../../../support/forge/gitea-cl
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { startInterposingProxy } from "../../../support/network/interposing-proxy.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -137,7 +137,9 @@ describeReal("Drift reports on Gitea", () => {
     const status = await stack.pass();
 
     expect(status).toMatchObject({ inSync: true, revision: rewritten, refusals: [], problems: [] });
-    expect((await admin().get(targetIn(stack.namespace, COLOURS)))["data"]).toEqual({ sky: "red" });
+    expect((await admin().get(addressIn(stack.namespace, COLOURS)))["data"]).toEqual({
+      sky: "red",
+    });
     const after = await gitOutputLines(clone, ["rev-list", reportBranch]);
     expect(after.slice(-before.length)).toEqual(before);
     expect(after.length).toBeGreaterThan(before.length);
@@ -214,7 +216,7 @@ function isRaceRequest({ method, url = "" }: IncomingMessage, race: number): boo
 
 /** Adds a key to the ConfigMap, and waits until it is reverted and its report is pushed. */
 async function causeReportedDrift({ stack, clock }: ReportingStack, key: string): Promise<void> {
-  const target = targetIn(stack.namespace, COLOURS);
+  const target = addressIn(stack.namespace, COLOURS);
   clock.move(REPORT_INTERVAL_MS);
   await admin().patch(target, { merge: { data: { [key]: "here" } } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);

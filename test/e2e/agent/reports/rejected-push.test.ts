@@ -10,9 +10,9 @@ import {
 } from "../../../support/git/hosted-repository.ts";
 import { readReportBranch, summarizeEntries } from "../../../support/git/report-branch-content.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -144,7 +144,7 @@ describeReal("A repository that rejects drift reports", () => {
 });
 
 async function editConfigMap(stack: TestStack, data: JsonObject): Promise<void> {
-  const target = targetIn(stack.namespace, COLOURS);
+  const target = addressIn(stack.namespace, COLOURS);
   await admin().patch(target, { merge: { data } }, { fieldManager: "painter" });
   await untilWatchDelivers(stack, target);
   await stack.pass();
@@ -158,5 +158,5 @@ async function passAndPublish(stack: TestStack): Promise<StackStatus> {
 }
 
 async function liveConfigMapData(stack: TestStack): Promise<unknown> {
-  return (await admin().get(targetIn(stack.namespace, COLOURS)))["data"];
+  return (await admin().get(addressIn(stack.namespace, COLOURS)))["data"];
 }

@@ -6,7 +6,7 @@ import { explainUnadopted } from "../../../../src/core/report/messages/adoption.
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { useGitea } from "../../../support/forge/use-gitea.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
-import { configMapManifest, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, configMapManifest } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { IS_SOAK } from "../../../support/runner/soak.ts";
 import { type GiteaStack, openGiteaStack } from "../../../support/stack/gitea-stack.ts";
@@ -125,7 +125,7 @@ async function edit({ stack }: GiteaStack, name: string, data: JsonObject): Prom
     "-n",
     stack.namespace,
   ]);
-  await untilWatchDelivers(stack, targetIn(stack.namespace, configMapManifest(name, {})));
+  await untilWatchDelivers(stack, addressIn(stack.namespace, configMapManifest(name, {})));
 }
 
 /** Waits until the pull request includes the drift report, and returns it. */

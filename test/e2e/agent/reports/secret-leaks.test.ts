@@ -6,9 +6,9 @@ import { GIT_TOKEN, HOSTS, hostRepository } from "../../../support/git/hosted-re
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { kubectl } from "../../../support/kubectl/kubectl.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -49,8 +49,8 @@ function base64(text: string): string {
  * and a header.
  */
 async function changeSensitiveValues(stack: TestStack): Promise<void> {
-  const login = targetIn(stack.namespace, LOGIN);
-  const links = targetIn(stack.namespace, LINKS);
+  const login = addressIn(stack.namespace, LOGIN);
+  const links = addressIn(stack.namespace, LINKS);
   const namespaceFlag = `--namespace=${stack.namespace}`;
   await kubectl(["apply", namespaceFlag, "--filename=-"], {
     input: JSON.stringify(secret("login", { password: base64(PLANTED.byHand) })),

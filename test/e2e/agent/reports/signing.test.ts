@@ -9,9 +9,9 @@ import { HOSTS, hostRepository } from "../../../support/git/hosted-repository.ts
 import { readReportBranch } from "../../../support/git/report-branch-content.ts";
 import { makeSshKey, verifyCommit } from "../../../support/git/ssh-key.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -44,7 +44,7 @@ describeReal("A signed drift report", () => {
       await stack.commit(manifestFiles(COLOURS));
       await runPasses(stack, 2);
 
-      const target = targetIn(stack.namespace, COLOURS);
+      const target = addressIn(stack.namespace, COLOURS);
       await admin().patch(
         target,
         { merge: { data: { sky: "green" } } },

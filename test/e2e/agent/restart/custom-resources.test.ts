@@ -5,7 +5,7 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
 import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
@@ -35,9 +35,9 @@ describeReal("Secrets named by custom resources", () => {
         .map(({ name }) => name)
         .filter((name) => name !== "kept"),
     ).toEqual(["portal", "edge"]);
-    await reportReady(targetIn(namespace, gateway));
+    await reportReady(addressIn(namespace, gateway));
     await stack.sync();
-    const label = `source.lockstep.dev/${uidOf(await admin().get(targetIn(namespace, portalSecret(""))))}`;
+    const label = `source.lockstep.dev/${uidOf(await admin().get(addressIn(namespace, portalSecret(""))))}`;
     expect(await findLive(stack, gateway)).toMatchObject({
       metadata: { generation: 1, labels: { [label]: "true" } },
     });

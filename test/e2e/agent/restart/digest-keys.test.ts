@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal, freshNamespace } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   create,
@@ -62,7 +62,7 @@ async function openTwoStacks(
 }
 
 async function annotationsOf({ namespace }: TestStack): Promise<JsonObject> {
-  const live = await admin().get(targetIn(namespace, WEB));
+  const live = await admin().get(addressIn(namespace, WEB));
   const { "lockstep.dev/revision": _, ...annotations } =
     objectAt(live, "metadata", "annotations") ?? {};
   return Object.fromEntries(

@@ -6,7 +6,7 @@ import {
   textAt,
 } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   openInSync,
   passUntilRolled,
@@ -37,7 +37,7 @@ async function rewriteManagedFields(
   stack: TestStack,
   rewrite: (entries: readonly JsonObject[]) => readonly JsonObject[],
 ): Promise<void> {
-  const target = targetIn(stack.namespace, WEB);
+  const target = addressIn(stack.namespace, WEB);
   const live = await admin().get(target);
   const entries = listAt(live, "metadata", "managedFields").filter(isJsonObject);
   const json = [{ op: "replace", path: "/metadata/managedFields", value: rewrite(entries) }];
@@ -49,7 +49,7 @@ async function rewriteManagedFields(
 async function untilNoWrites(stack: TestStack): Promise<void> {
   await eventually("passes write nothing", async () => {
     const { writes, inSync } = await stack.pass();
-    await untilWatchDelivers(stack, targetIn(stack.namespace, WEB));
+    await untilWatchDelivers(stack, addressIn(stack.namespace, WEB));
     const secondPass = await stack.pass();
     return inSync && secondPass.writes === writes;
   });
@@ -59,7 +59,7 @@ describeReal("Changes to a workload that affect only managedFields", () => {
   test("an agent with a new manager name keeps the digests and restarts nothing", async () => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     await rewriteManagedFields(stack, (entries) =>
       entries.map((entry) =>
         textAt(entry, "manager") === "lockstep" ? { ...entry, manager: "oldstep" } : entry,
@@ -72,12 +72,12 @@ describeReal("Changes to a workload that affect only managedFields", () => {
     });
     await passUntil(renamed, "the stack is in sync", ({ inSync }) => inSync);
     await untilNoWrites(renamed);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     // The watch has seen only the pod template that existed when it began, so the pods did not restart.
     expect(templates.count("web")).toBe(1);
     await setData(renamed, "db", { a: "three" });
     await passUntilRolled(renamed, [WEB], 3);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 
@@ -96,14 +96,14 @@ describeReal("Changes to a workload that affect only managedFields", () => {
   )("the pods do not restart when managedFields is $what", async ({ rewrite }) => {
     const stack = await openRestarted();
     const templates = await watchTemplates(stack.namespace, onTestFinished);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     await rewriteManagedFields(stack, rewrite);
     await untilNoWrites(stack);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(1);
     await setData(stack, "db", { a: "three" });
     await passUntilRolled(stack, [WEB], 3);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 });
@@ -114,7 +114,7 @@ describeReal("A foreign change to a Secret in Git", () => {
     const stack = await openInSync([db, WEB], []);
     const templates = await watchTemplates(stack.namespace, onTestFinished);
     await setData(stack, "db", { a: "two" });
-    await admin().delete(targetIn(stack.namespace, WEB));
+    await admin().delete(addressIn(stack.namespace, WEB));
     const restartedStack = await openTestStack({
       reuseFrom: stack,
       config: ["secrets: { window: 300ms }"],
@@ -122,7 +122,7 @@ describeReal("A foreign change to a Secret in Git", () => {
     await passUntil(restartedStack, "the stack is in sync", ({ inSync }) => inSync);
     await untilNoWrites(restartedStack);
     await runPasses(restartedStack, 2);
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, WEB)));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, WEB)));
     expect(templates.count("web")).toBe(2);
   });
 });

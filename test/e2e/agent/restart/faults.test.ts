@@ -3,7 +3,7 @@ import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import type { ObjectAddress } from "../../../support/cluster/kube-client.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, deployment, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import { contentDigest } from "../../../support/plan/content-digest.ts";
 import {
   fromSecret,
@@ -280,7 +280,7 @@ async function countTemplates({
   templates,
 }: TestState): Promise<ReadonlyMap<string, number>> {
   const counts = ["web", "api"].map(async (name): Promise<readonly [string, number]> => {
-    await templates.untilDelivered(await admin().get(targetIn(stack.namespace, web(name, 0))));
+    await templates.untilDelivered(await admin().get(addressIn(stack.namespace, web(name, 0))));
     return [name, templates.count(name)];
   });
   return new Map(await Promise.all(counts));
@@ -293,7 +293,7 @@ async function expectedDigest({ namespace, agentNamespace }: TestStack): Promise
 }
 
 async function templateDigest(stack: TestStack, name: string): Promise<string> {
-  const live = await admin().get(targetIn(stack.namespace, web(name, 0)));
+  const live = await admin().get(addressIn(stack.namespace, web(name, 0)));
   const annotations = objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
   const digests = Object.entries(annotations).filter(([key]) => key.startsWith(CONTENT_PREFIX));
   return digests.map(([, value]) => (typeof value === "string" ? value : "")).join(" ");

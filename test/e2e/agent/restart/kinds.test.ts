@@ -3,7 +3,7 @@ import { findConsumers } from "../../../../src/agent/operations/consumers.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
-import { manifestFiles, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, manifestFiles } from "../../../support/manifests/kube-manifests.ts";
 import {
   installThirdPartyCrd,
   thirdPartyObject,
@@ -55,7 +55,7 @@ async function openWithManifests(
   await eventually("all objects exist", async () => {
     await stack.pass();
     const live = await Promise.all(
-      manifests.map(async (each) => admin().find(targetIn(stack.namespace, each))),
+      manifests.map(async (each) => admin().find(addressIn(stack.namespace, each))),
     );
     return live.every((each) => each !== undefined) ? true : undefined;
   });
@@ -117,7 +117,7 @@ describeReal("Custom kinds, and kinds whose pods are not replaced", () => {
 });
 
 async function engineDigests(stack: TestStack): Promise<readonly string[]> {
-  const live = await admin().get(targetIn(stack.namespace, ENGINE));
+  const live = await admin().get(addressIn(stack.namespace, ENGINE));
   const annotations = objectAt(live, "spec", "machine", "template", "metadata", "annotations");
   return Object.entries(annotations ?? {}).flatMap(([key, value]) =>
     key.startsWith("lockstep.dev/content-") ? [JSON.stringify(value)] : [],

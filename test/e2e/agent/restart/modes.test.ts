@@ -7,9 +7,9 @@ import { auditMark, summarizeEntry } from "../../../support/cluster/audit-log.ts
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { label } from "../../../support/kubectl/metadata-commands.ts";
 import {
+  addressIn,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -131,7 +131,7 @@ const ROWS: readonly Row[] = [
   {
     what: "a person's label skips it",
     async stopEnforcing(stack) {
-      await label(targetIn(stack.namespace, WEB), "lockstep.dev/skip-reconciliation=true");
+      await label(addressIn(stack.namespace, WEB), "lockstep.dev/skip-reconciliation=true");
       await passUntil(stack, "the workload is skipped", ({ objects }) =>
         objects.some(({ phase }) => phase === "Skipped"),
       );

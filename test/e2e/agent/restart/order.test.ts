@@ -5,10 +5,10 @@ import { makeReady, podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { ownersOf } from "../../../support/ownership/managed-fields.ts";
@@ -37,7 +37,7 @@ const WEB = secretConsumer("web", "db");
 const CONTENT_PREFIX = "lockstep.dev/content-";
 
 async function annotationsOf(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
-  const live = await admin().get(targetIn(stack.namespace, workload));
+  const live = await admin().get(addressIn(stack.namespace, workload));
   return objectAt(live, "spec", "template", "metadata", "annotations") ?? {};
 }
 
@@ -80,7 +80,7 @@ describeReal("restarts among other changes", () => {
       "note",
       "team",
     ]);
-    const live = await admin().get(targetIn(stack.namespace, web));
+    const live = await admin().get(addressIn(stack.namespace, web));
     expect(
       contentKeys.map((key) => ownersOf(live, `spec.template.metadata.annotations.${key}`)),
     ).toEqual([["lockstep Apply"]]);
@@ -113,7 +113,7 @@ describeReal("restarts among other changes", () => {
     for (const value of [null, "k1-00.forged"]) {
       const annotations = { [key]: value };
       await admin().patch(
-        targetIn(stack.namespace, WEB),
+        addressIn(stack.namespace, WEB),
         { merge: { spec: { template: { metadata: { annotations } } } } },
         { fieldManager: "kubectl-edit" },
       );

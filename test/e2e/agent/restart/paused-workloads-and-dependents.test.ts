@@ -2,10 +2,10 @@ import { expect, test } from "vitest";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -70,7 +70,7 @@ async function untilRolled(
 }
 
 async function templateAnnotations(stack: TestStack, workload: JsonObject): Promise<string> {
-  const live = await admin().get(targetIn(stack.namespace, workload));
+  const live = await admin().get(addressIn(stack.namespace, workload));
   return JSON.stringify(objectAt(live, "spec", "template", "metadata", "annotations") ?? {});
 }
 

@@ -3,7 +3,7 @@ import { denyRollouts } from "../../../support/cluster/admission-policies.ts";
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
 import { MINUTE_MS } from "../../../support/drift/fight-fixture.ts";
-import { idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, idIn } from "../../../support/manifests/kube-manifests.ts";
 import {
   countRollouts,
   openInSync,
@@ -23,7 +23,7 @@ const DB = secret("db", { a: "one" });
 
 async function changeSecret(stack: TestStack, content: string): Promise<void> {
   await setData(stack, "db", { a: content });
-  await untilWatchDelivers(stack, targetIn(stack.namespace, DB));
+  await untilWatchDelivers(stack, addressIn(stack.namespace, DB));
 }
 
 /** Counts the patches of `web` since the audit mark, including dry runs. */
@@ -42,7 +42,7 @@ describeReal("a restart that the server refuses", () => {
       config: ["secrets: { window: 0s }"],
       clock,
     });
-    const removePolicy = await denyRollouts(targetIn(stack.namespace, WEB));
+    const removePolicy = await denyRollouts(addressIn(stack.namespace, WEB));
     await changeSecret(stack, "two");
     const id = idIn(stack.namespace, WEB);
     const other = idIn(stack.namespace, OTHER);

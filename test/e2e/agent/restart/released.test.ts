@@ -6,9 +6,9 @@ import { idOf } from "../../../../src/core/model/object/live-object.ts";
 import { stackToRelease } from "../../../support/agent/stack-to-release.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   deployment,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -33,7 +33,7 @@ const DB = secret("db", { a: "one" });
  * started with (the baseline).
  */
 async function baselineKeyPrefixes(stack: TestStack): Promise<readonly string[]> {
-  const live = await admin().get(targetIn(stack.namespace, WEB));
+  const live = await admin().get(addressIn(stack.namespace, WEB));
   return ["annotations", "labels"]
     .flatMap((field) => Object.keys(objectAt(live, "metadata", field) ?? {}))
     .map((key) => /^(?:lockstep\.dev\/seen-|source\.lockstep\.dev\/)/.exec(key)?.[0] ?? "")
@@ -79,7 +79,7 @@ describeReal("lockstep release of a workload that was restarted", () => {
       const initialAnnotationKeys = await contentAnnotationKeys(stack, WEB);
       expect([initialAnnotationKeys.length, await countRollouts(stack, WEB)]).toEqual([1, 2]);
       await setData(stack, "db", { a: content });
-      await untilWatchDelivers(stack, targetIn(stack.namespace, DB));
+      await untilWatchDelivers(stack, addressIn(stack.namespace, DB));
       await runPasses(stack, 2);
       await stack.commit(manifestFiles(WEB));
       await passUntil(stack, "the workload is managed again", ({ inSync }) => inSync);

@@ -2,8 +2,8 @@ import { expect, test } from "vitest";
 import { listAt, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
@@ -41,7 +41,7 @@ describeReal("Taking over restarts from another tool", () => {
     await create(stack, withMetadata(WEB, { annotations: RELOADER_ANNOTATIONS }));
     await eventually("the first ReplicaSet", async () => (await countRollouts(stack, WEB)) === 1);
     await admin().patch(
-      targetIn(stack.namespace, WEB),
+      addressIn(stack.namespace, WEB),
       { strategic: RELOADER_PATCH },
       { fieldManager: "Reloader" },
     );
@@ -49,7 +49,7 @@ describeReal("Taking over restarts from another tool", () => {
     await passUntil(stack, "the stack is in sync", ({ inSync }) => inSync);
     await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(2);
-    const live = await admin().get(targetIn(stack.namespace, WEB));
+    const live = await admin().get(addressIn(stack.namespace, WEB));
     expect(objectAt(live, "metadata", "annotations")).not.toHaveProperty([
       "reloader.stakater.com/auto",
     ]);
@@ -65,7 +65,7 @@ describeReal("Taking over restarts from another tool", () => {
     await runPasses(stack, 3);
     expect(await countRollouts(stack, WEB)).toBe(3);
     const [container] = listAt(
-      await admin().get(targetIn(stack.namespace, WEB)),
+      await admin().get(addressIn(stack.namespace, WEB)),
       "spec",
       "template",
       "spec",

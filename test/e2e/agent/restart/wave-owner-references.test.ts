@@ -10,10 +10,10 @@ import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { auditMark, auditSince, summarizeEntry } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { entriesOf } from "../../../support/ownership/managed-fields.ts";
 import {
@@ -38,11 +38,11 @@ const DB_ID = { group: "", kind: "Secret", namespace: "", name: "db" };
  * change.
  */
 async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promise<JsonObject> {
-  const live = await admin().get(targetIn(stack.namespace, workload));
+  const live = await admin().get(addressIn(stack.namespace, workload));
   return {
     apiVersion: "apps/v1",
     kind: "Deployment",
-    name: targetIn(stack.namespace, workload).name,
+    name: addressIn(stack.namespace, workload).name,
     uid: uidOf(live),
     blockOwnerDeletion: true,
     controller: false,
@@ -51,12 +51,12 @@ async function waveOwnerReference(stack: TestStack, workload: JsonObject): Promi
 
 async function setOwners(stack: TestStack, name: string, owners: readonly Json[]): Promise<void> {
   const merge = { metadata: { ownerReferences: [...owners] } };
-  const target = targetIn(stack.namespace, secret(name, {}));
+  const target = addressIn(stack.namespace, secret(name, {}));
   await admin().patch(target, { merge }, { fieldManager: "manager" });
 }
 
 async function readSecret(stack: TestStack, name: string): Promise<JsonObject> {
-  return admin().get(targetIn(stack.namespace, secret(name, {})));
+  return admin().get(addressIn(stack.namespace, secret(name, {})));
 }
 
 async function ownersOf(stack: TestStack, name: string): Promise<readonly Json[]> {
@@ -75,7 +75,7 @@ async function writesSince(stack: TestStack, mark: number): Promise<readonly str
  */
 async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
   await create(stack, configMapManifest("keeper", {}));
-  const uid = uidOf(await admin().get(targetIn(stack.namespace, configMapManifest("keeper", {}))));
+  const uid = uidOf(await admin().get(addressIn(stack.namespace, configMapManifest("keeper", {}))));
   return { apiVersion: "v1", kind: "ConfigMap", name: "keeper", uid };
 }
 
@@ -156,7 +156,7 @@ describeReal("A Secret with Wave's owner references", () => {
     await stack.commit({ ...manifestFiles(deployment("other")), "deployment-web.yaml": null });
     await passUntil(stack, "the consumer is pruned", ({ inSync }) => inSync);
     await eventually("the Secret that the consumer still owned is gone", async () => {
-      const target = targetIn(stack.namespace, secret("still-owned", {}));
+      const target = addressIn(stack.namespace, secret("still-owned", {}));
       return (await admin().find(target)) === undefined;
     });
     expect((await readSecret(stack, "db"))["data"]).toEqual(secret("db", { a: "one" })["data"]);

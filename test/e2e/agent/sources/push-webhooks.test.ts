@@ -5,9 +5,9 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { gitHubPushBody } from "../../../support/forge/github/judge.ts";
 import { hostRepository } from "../../../support/git/hosted-repository.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -66,7 +66,7 @@ describeReal("A push webhook", () => {
       "the commit is applied",
       ({ revision, inSync }) => inSync && revision === commit,
     );
-    const live = await admin().get(targetIn(stack.namespace, configMapManifest("colours", {})));
+    const live = await admin().get(addressIn(stack.namespace, configMapManifest("colours", {})));
     expect(live["data"]).toEqual({ sky: "grey" });
   });
 

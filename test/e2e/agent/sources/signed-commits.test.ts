@@ -9,9 +9,9 @@ import { signTip } from "../../../support/git/signed-tip.ts";
 import { generateSshKey } from "../../../support/git/ssh-server.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   configMapManifest,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import {
   elasticId,
@@ -52,7 +52,7 @@ describeReal("a stack that requires signed commits", () => {
     const { stack, sign } = await openVerifyingStack();
     const colours = configMapManifest("colours", { sky: "blue" });
     const kept = configMapManifest("kept", {});
-    const target = targetIn(stack.namespace, colours);
+    const target = addressIn(stack.namespace, colours);
     const revision = await sign(manifestFiles(colours, kept));
     await stack.sync();
     await stack.commit({
@@ -67,7 +67,9 @@ describeReal("a stack that requires signed commits", () => {
     const restarted = await openTestStack({ reuseFrom: stack });
     expect(await restarted.pass()).toMatchObject(rejectedStatus);
     expect(await admin().get(target)).toMatchObject({ data: { sky: "blue" } });
-    expect(await admin().get(targetIn(stack.namespace, kept))).toMatchObject({ kind: "ConfigMap" });
+    expect(await admin().get(addressIn(stack.namespace, kept))).toMatchObject({
+      kind: "ConfigMap",
+    });
 
     await sign(manifestFiles(kept));
     expect(await restarted.sync()).toMatchObject({ inSync: true });

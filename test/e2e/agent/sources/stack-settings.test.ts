@@ -5,11 +5,11 @@ import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/ob
 import { auditMark, auditSince } from "../../../support/cluster/audit-log.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { runPasses, writesSince } from "../../../support/stack/stack-helpers.ts";
 import {
@@ -160,7 +160,7 @@ describeReal("kustomize settings", () => {
     expect(await first.sync()).toMatchObject(IN_SYNC);
     const { namespace } = first;
     async function readUrl(): Promise<string | undefined> {
-      return textAt(await admin().get(targetIn(namespace, SETTINGS)), "data", "url");
+      return textAt(await admin().get(addressIn(namespace, SETTINGS)), "data", "url");
     }
 
     const stack = await openTestStack({
@@ -169,7 +169,7 @@ describeReal("kustomize settings", () => {
     });
     expect(await stack.pass()).toMatchObject({ inSync: false, drift: [] });
     expect(stack.object(idIn(namespace, SETTINGS))?.action).toBe("hold");
-    await admin().patch(targetIn(namespace, SETTINGS), { merge: { data: { url: "edited" } } });
+    await admin().patch(addressIn(namespace, SETTINGS), { merge: { data: { url: "edited" } } });
     stack.start();
     await stack.until("the edit is reverted", ({ drift }) => drift[0]?.action === "reverted");
     expect(await readUrl()).toBe("old");

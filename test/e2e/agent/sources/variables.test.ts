@@ -3,12 +3,12 @@ import { expect, test } from "vitest";
 import { type JsonObject, textAt } from "../../../../src/core/model/object/json.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   configMapManifest,
   deployment,
   idIn,
   manifestFiles,
   service,
-  targetIn,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
@@ -26,7 +26,7 @@ async function applyConfigMap({ namespace }: TestStack, name: string, data: Json
 }
 
 async function urlOf({ namespace }: TestStack) {
-  return textAt(await admin().get(targetIn(namespace, ADDRESS)), "data", "url");
+  return textAt(await admin().get(addressIn(namespace, ADDRESS)), "data", "url");
 }
 
 /** Syncs, then changes the variable while `address` waits for a Deployment that cannot roll out. */
@@ -139,10 +139,10 @@ describeReal("variables", () => {
     await staleStack.commit(manifestFiles(ADDRESS));
     await staleStack.preview();
     await (await openTestStack({ reuseFrom: staleStack, config: SUBSTITUTE_CONFIG })).sync();
-    const applied = await admin().get(targetIn(staleStack.namespace, ADDRESS));
+    const applied = await admin().get(addressIn(staleStack.namespace, ADDRESS));
     await staleStack.pass();
     expect(await staleStack.sync()).toMatchObject({ inSync: true });
-    expect(await admin().get(targetIn(staleStack.namespace, ADDRESS))).toEqual(applied);
+    expect(await admin().get(addressIn(staleStack.namespace, ADDRESS))).toEqual(applied);
   });
 
   test("an object with Flux-substituted variables is taken over only once they are set, and a shell script is applied unchanged", async () => {
@@ -157,7 +157,7 @@ describeReal("variables", () => {
     await stack.commit(manifestFiles(ADDRESS, script));
     expect((await stack.sync()).refusals[0]?.message).toContain("Flux filled in DOMAIN");
     expect(await urlOf(stack)).toBe("https://shop.example.org/");
-    expect(await admin().get(targetIn(namespace, script))).toMatchObject({
+    expect(await admin().get(addressIn(namespace, script))).toMatchObject({
       data: { run: "echo ${HOME}" },
     });
     const stackWithVariables = await openTestStack({

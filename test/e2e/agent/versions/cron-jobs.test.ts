@@ -5,10 +5,10 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import type { Files } from "../../../support/git/git-repository.ts";
 import { runKubectl } from "../../../support/kubectl/user-command.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { eventually } from "../../../support/runner/eventually.ts";
@@ -64,7 +64,7 @@ describeReal("CronJobs and versions", () => {
     const [target, dependent] = [db("2.0.0"), cronJob("2.0.0")];
     await stack.commit(filesAt("2.0.0"));
     await passUntil(stack, "both are applied", ({ inSync }) => inSync);
-    const job = jobOf(await admin().get(targetIn(namespace, dependent)));
+    const job = jobOf(await admin().get(addressIn(namespace, dependent)));
     await admin().create(job);
     await eventually("the Job's pod exists", async () => {
       const pods = await admin().list({ apiVersion: "v1", kind: "Pod", namespace });
@@ -87,6 +87,6 @@ describeReal("CronJobs and versions", () => {
     await runKubectl(["delete", "job", JOB_NAME, `--namespace=${namespace}`]);
     await passUntil(stack, "both are downgraded", ({ inSync }) => inSync);
     const imagePath = ["spec", "template", "spec", "containers", 0, "image"];
-    expect(valueAt(await admin().get(targetIn(namespace, target)), ...imagePath)).toBe("db:1.0.0");
+    expect(valueAt(await admin().get(addressIn(namespace, target)), ...imagePath)).toBe("db:1.0.0");
   });
 });

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { freshGroup, reportReady, serveKind } from "../../../support/cluster/custom-kinds.ts";
 import { describeReal } from "../../../support/cluster/real-cluster.ts";
-import { deployment, idIn, targetIn } from "../../../support/manifests/kube-manifests.ts";
+import { addressIn, deployment, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { applyOwnedWorkload } from "../../../support/rollout/operator-kinds.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
@@ -45,7 +45,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
       }
       await commit("16.3");
       await stack.pass();
-      const owner = await reportReady(targetIn(stack.namespace, database("main", {})));
+      const owner = await reportReady(addressIn(stack.namespace, database("main", {})));
       await passUntil(
         stack,
         "the version is unknown without pods",
@@ -93,7 +93,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
     await commitOnly(stack, broker("main", {}), ...topics);
     await runPasses(stack, 3);
     for (const each of topics) expect(await findLive(stack, each)).toBeUndefined();
-    await reportReady(targetIn(stack.namespace, broker("main", {})));
+    await reportReady(addressIn(stack.namespace, broker("main", {})));
     expect((await stack.sync()).inSync).toBe(true);
   });
 });

@@ -4,10 +4,10 @@ import { auditMark } from "../../../support/cluster/audit-log.ts";
 import { podsOf } from "../../../support/cluster/pods-of.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import {
+  addressIn,
   deployment,
   idIn,
   manifestFiles,
-  targetIn,
   withMetadata,
 } from "../../../support/manifests/kube-manifests.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
@@ -60,7 +60,7 @@ describeReal("Targets that are scaled to zero", () => {
       "db is written",
       () => stack.object(idIn(namespace, db))?.appliedRevision === revision,
     );
-    await untilWatchDelivers(stack, targetIn(namespace, db));
+    await untilWatchDelivers(stack, addressIn(namespace, db));
     await runPasses(stack, 2);
     expect(blockersOf(stack, idIn(namespace, api))).toEqual([
       "Deployment/db VersionBehind wants 2.0.0 has 1.0.0",
@@ -73,7 +73,7 @@ describeReal("Targets that are scaled to zero", () => {
     );
     expect(await podsOf(namespace, "db")).toEqual([]);
     expect(conditionsOf(stack, idIn(namespace, db))).toEqual([NOTHING_RUNS]);
-    const stored = await admin().get(targetIn(namespace, api));
+    const stored = await admin().get(addressIn(namespace, api));
     expect(textAt(stored, "spec", "template", "spec", "containers", 0, "image")).toBe("api:2.0.0");
   });
 });

@@ -3,7 +3,7 @@ import { invalidObject } from "../base/field-error.ts";
 import { locationIn, PODS } from "./model/collections.ts";
 import type { Resource } from "./model/resource.ts";
 
-type ReviewHandler = NonNullable<Resource["handleReview"]>;
+type VirtualCreateHandler = NonNullable<Resource["handleVirtualCreate"]>;
 
 /**
  * The result of every access review. The embedded cluster has no authorization, so everything is
@@ -20,7 +20,7 @@ const ALLOW_ALL_RULES: JsonObject = {
 /** The embedded cluster's only user: every client that sends its bearer token. */
 const USER: JsonObject = { username: "admin", groups: ["system:masters", "system:authenticated"] };
 
-const HANDLERS: ReadonlyMap<string, ReviewHandler> = new Map<string, ReviewHandler>([
+const HANDLERS: ReadonlyMap<string, VirtualCreateHandler> = new Map<string, VirtualCreateHandler>([
   ["SelfSubjectAccessReview", reviewAccess],
   ["LocalSubjectAccessReview", reviewAccess],
   ["SubjectAccessReview", reviewAccess],
@@ -34,7 +34,7 @@ const HANDLERS: ReadonlyMap<string, ReviewHandler> = new Map<string, ReviewHandl
 ]);
 
 /** The handler for a kind that is never stored, or `undefined` for any other kind. */
-export function reviewHandlerOf(kind: string): ReviewHandler | undefined {
+export function virtualCreateHandlerOf(kind: string): VirtualCreateHandler | undefined {
   return HANDLERS.get(kind);
 }
 
@@ -58,7 +58,10 @@ function reviewAccess(object: JsonObject): JsonObject {
 }
 
 /** Assigns the pod to the binding's node. */
-function handleBinding(object: JsonObject, context: Parameters<ReviewHandler>[1]): JsonObject {
+function handleBinding(
+  object: JsonObject,
+  context: Parameters<VirtualCreateHandler>[1],
+): JsonObject {
   const location = locationIn(PODS, object);
   const pod = context.store.get(location);
   const nodeName = textAt(object, "target", "name");

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { JsonObject } from "../../../../src/core/model/object/json.ts";
-import { openCatalogue } from "../../../src/kinds/catalogue.ts";
 import type { Resource, ServedResources } from "../../../src/kinds/model/resource.ts";
+import { watchServedResources } from "../../../src/kinds/served-resources.ts";
 import { openStore } from "../../../src/store/memory-store.ts";
 
 const CRDS = { group: "apiextensions.k8s.io", plural: "customresourcedefinitions", namespace: "" };
@@ -49,18 +49,18 @@ function briefResource({ kind, shortNames, isNamespaced, subresources }: Resourc
   return `${kind} [${shortNames.join()}] ${scope}: ${names.join(" ")}`;
 }
 
-function servedCustomResources(catalogue: ServedResources): string[] {
-  return catalogue
+function servedCustomResources(servedResources: ServedResources): string[] {
+  return servedResources
     .resources()
     .filter((each) => each.isCustom)
     .map((each) => `${each.plural}.${each.version}.${each.group}`);
 }
 
 describe("the built-in kinds", () => {
-  const catalogue = openCatalogue(openStore({ folder: undefined, historyMax: 10 }));
+  const servedResources = watchServedResources(openStore({ folder: undefined, historyMax: 10 }));
 
   test("are listed in the order of the server's discovery", () => {
-    const groups = [...new Set(catalogue.resources().map((each) => each.group))];
+    const groups = [...new Set(servedResources.resources().map((each) => each.group))];
     expect(groups.slice(0, 7)).toEqual([
       "",
       "apiregistration.k8s.io",
@@ -79,34 +79,40 @@ describe("the built-in kinds", () => {
     ["batch/v1 cronjobs", "CronJob [cj] namespaced: status"],
     ["coordination.k8s.io/v1 leases", "Lease [] namespaced: "],
   ])("include %s as %s", (path, expected) => {
-    const resource = catalogue.resources().find((each) => pathOf(each) === path);
+    const resource = servedResources.resources().find((each) => pathOf(each) === path);
     expect(resource === undefined ? "-" : briefResource(resource)).toBe(expected);
   });
 
   test("are found by their kind", () => {
-    const resource = catalogue.ofKind({ group: "apps", version: "v1", kind: "StatefulSet" });
+    const resource = servedResources.ofKind({ group: "apps", version: "v1", kind: "StatefulSet" });
     expect(resource?.plural).toBe("statefulsets");
-    expect(catalogue.ofKind({ group: "apps", version: "v2", kind: "StatefulSet" })).toBeUndefined();
+    expect(
+      servedResources.ofKind({ group: "apps", version: "v2", kind: "StatefulSet" }),
+    ).toBeUndefined();
   });
 });
 
 describe("the kinds of CRDs", () => {
   test("are served from when their CRD is established until it is deleted", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
-    const catalogue = openCatalogue(store);
+    const servedResources = watchServedResources(store);
     const location = { ...CRDS, name: "foos.a.b" };
     store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }], isEstablished: false }));
-    const before = servedCustomResources(catalogue);
+    const before = servedCustomResources(servedResources);
     store.put(location, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
-    const during = servedCustomResources(catalogue);
+    const during = servedCustomResources(servedResources);
     store.remove(location);
-    expect([before, during, servedCustomResources(catalogue)]).toEqual([[], ["foos.v1.a.b"], []]);
+    expect([before, during, servedCustomResources(servedResources)]).toEqual([
+      [],
+      ["foos.v1.a.b"],
+      [],
+    ]);
   });
 
   test("are served at start-up if the store has their CRD", () => {
     const store = openStore({ folder: undefined, historyMax: 10 });
     store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions: [{ name: "v1" }] }));
-    expect(servedCustomResources(openCatalogue(store))).toEqual(["foos.v1.a.b"]);
+    expect(servedCustomResources(watchServedResources(store))).toEqual(["foos.v1.a.b"]);
   });
 
   test("are listed with all served versions, the preferred one first, and groups in APIService order", () => {
@@ -114,7 +120,7 @@ describe("the kinds of CRDs", () => {
     const versions = [{ name: "v1beta1" }, { name: "v2alpha1", served: false }, { name: "v1" }];
     store.put({ ...CRDS, name: "zs.z.b" }, crd("zs", "z.b", { versions }));
     store.put({ ...CRDS, name: "as.a.b" }, crd("as", "a.b", { versions: [{ name: "v1beta1" }] }));
-    expect(servedCustomResources(openCatalogue(store))).toEqual([
+    expect(servedCustomResources(watchServedResources(store))).toEqual([
       "zs.v1.z.b",
       "zs.v1beta1.z.b",
       "as.v1beta1.a.b",
@@ -126,7 +132,11 @@ describe("the kinds of CRDs", () => {
     const scale = { specReplicasPath: ".spec.count", statusReplicasPath: ".status.count" };
     const versions = [{ name: "v1", subresources: { status: {}, scale } }];
     store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions }));
-    const resource = openCatalogue(store).find({ group: "a.b", version: "v1", plural: "foos" });
+    const resource = watchServedResources(store).find({
+      group: "a.b",
+      version: "v1",
+      plural: "foos",
+    });
     expect(resource?.subresources.map((each) => `${each.name} ${each.kind}`)).toEqual([
       "status FOOS",
       "scale Scale",
@@ -150,11 +160,11 @@ describe("custom resources", () => {
   };
   const versions = [{ name: "v1", schema, subresources: { status: {} } }];
   store.put({ ...CRDS, name: "foos.a.b" }, crd("foos", "a.b", { versions }));
-  const catalogue = openCatalogue(store);
-  const resource = catalogue.find({ group: "a.b", version: "v1", plural: "foos" });
+  const servedResources = watchServedResources(store);
+  const resource = servedResources.find({ group: "a.b", version: "v1", plural: "foos" });
   const context = {
     store,
-    catalogue,
+    servedResources,
     now: () => 0,
     randomString: () => "",
     newUid: () => "",

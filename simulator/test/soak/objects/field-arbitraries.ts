@@ -5,7 +5,7 @@ import type { Json, JsonObject } from "../../../../src/core/model/object/json.ts
 export const VALUE: fc.Arbitrary<string> = fc.constantFrom("1", "2");
 
 /** Random labels and annotations, and occasionally finalizers. */
-export function metadataParts(): fc.Arbitrary<JsonObject> {
+export function metadataArbitrary(): fc.Arbitrary<JsonObject> {
   return fc
     .record({
       labels: optional(orNull(mapOf("a", "b"))),

@@ -8,15 +8,15 @@ import { builtInStrategy } from "./built-in-strategies.ts";
 import { customResources } from "./custom-resources.ts";
 import { CRDS } from "./model/collections.ts";
 import type { ApiResource, Resource, ScalePaths, ServedResources } from "./model/resource.ts";
-import { reviewHandlerOf } from "./reviews.ts";
 import { compareVersions } from "./version-order.ts";
+import { virtualCreateHandlerOf } from "./virtual-kinds.ts";
 
 /**
  * Returns the registry of the API resources that the cluster serves: the built-in ones, and those of the
  * CRDs in the store. It watches the store, so it follows changes to CRDs.
  * @throws {Error} if a data file cannot be read.
  */
-export function openCatalogue(store: ObjectStore): ServedResources {
+export function watchServedResources(store: ObjectStore): ServedResources {
   const builtIn = builtInResources();
   const resourcesByCrd = new Map<string, readonly Resource[]>();
   let servedResources = builtIn;
@@ -100,7 +100,7 @@ function resourceOf(apiResource: ApiResource): Resource {
       `no type of ${apiResource.kind} in ${apiResource.group}/${apiResource.version}`,
     );
   }
-  const handleReview = reviewHandlerOf(apiResource.kind);
+  const handleVirtualCreate = virtualCreateHandlerOf(apiResource.kind);
   return {
     ...apiResource,
     listKind: `${apiResource.kind}List`,
@@ -111,6 +111,6 @@ function resourceOf(apiResource: ApiResource): Resource {
     isCustom: false,
     columns: builtInColumns(apiResource),
     strategy: builtInStrategy(apiResource, schema),
-    ...(handleReview === undefined ? {} : { handleReview }),
+    ...(handleVirtualCreate === undefined ? {} : { handleVirtualCreate }),
   };
 }

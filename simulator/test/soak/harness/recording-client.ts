@@ -18,7 +18,7 @@ export interface Exchange {
   readonly warnings: readonly string[];
 }
 
-export interface ActorRequest {
+export interface ClientRequest {
   readonly method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Relative to the server's address. `$ns` is replaced by the scenario's namespace. */
   readonly path: string;
@@ -96,7 +96,7 @@ export interface Query {
  * Sends a scenario's requests to the simulator or to a real API server, and records the responses in
  * `exchanges`, so that the two can be compared.
  */
-export class Actor {
+export class RecordingClient {
   readonly #address: KubeAddress;
   readonly #namespace: string;
   readonly exchanges: Exchange[] = [];
@@ -107,7 +107,7 @@ export class Actor {
   }
 
   /** Sends a request and records it. @returns the body. */
-  async send(input: ActorRequest): Promise<JsonObject> {
+  async send(input: ClientRequest): Promise<JsonObject> {
     const response = await this.#request(input);
     const body = parse(await response.body.text());
     const line = `${input.method} ${input.path}`;
@@ -201,7 +201,7 @@ export class Actor {
   }
 
   /** Sends concurrent requests without recording them. */
-  async sendConcurrently(requests: readonly ActorRequest[]): Promise<void> {
+  async sendConcurrently(requests: readonly ClientRequest[]): Promise<void> {
     const responses = await Promise.all(requests.map(async (input) => this.#request(input)));
     await Promise.all(responses.map(async (response) => response.body.dump()));
   }
@@ -218,7 +218,7 @@ export class Actor {
   }
 
   async #pollUntil(
-    input: ActorRequest,
+    input: ClientRequest,
     isDone: (response: { readonly status: number; readonly body: string }) => boolean,
   ): Promise<void> {
     for (let tries = 0; tries < TRIES_MAX; tries += 1) {
@@ -230,7 +230,7 @@ export class Actor {
     throw new Error(`${input.path} did not return the expected response in time`);
   }
 
-  async #request(input: ActorRequest): ReturnType<typeof request> {
+  async #request(input: ClientRequest): ReturnType<typeof request> {
     const text = input.text ?? (input.body === undefined ? undefined : JSON.stringify(input.body));
     return request(this.#address.url + input.path.replaceAll("$ns", this.#namespace), {
       method: input.method,

@@ -31,7 +31,7 @@ interface Request {
 }
 
 /** Builds a short recording with one child, `shop`. Times are in seconds. The commits are `c0`, `c1` and so on. */
-export class Story {
+export class RecordingBuilder {
   readonly events: AuditEvent[] = [];
   readonly entries: JournalEntry[] = [RUN];
   readonly #commits: Commit[] = [];
