@@ -38,7 +38,7 @@ interface Deps extends RevertDeps {
   readonly rollouts: {
     /** Newest first. */
     readonly records: readonly RolloutRecord[];
-    storedText(stored: StoredState): string;
+    historyToStore(stored: StoredState): string;
   };
 }
 
@@ -178,6 +178,7 @@ export class FailureResponder {
     const isWritten = await state.write((newest) => {
       if (!isLeader()) return {};
       const isRolledBack = snapshot.isRollback === true || parseRollback(newest.rollback);
+      // Stored during a rollback, but shown only after it has ended.
       const obstacle = isRolledBack ? "its rollback was ended" : this.#findRollbackObstacle(status);
       const response = decideResponse(
         {
@@ -193,7 +194,7 @@ export class FailureResponder {
       // rollback.
       return {
         failure: updateFailure(newest.failure, response.stored),
-        rollouts: rollouts.storedText(newest),
+        rollouts: rollouts.historyToStore(newest),
         ...(response.rollback && { rollback: JSON.stringify(response.rollback) }),
       };
     });

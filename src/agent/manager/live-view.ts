@@ -84,7 +84,7 @@ export function openLiveViewStore(cluster: string): LiveViewStore {
         ...previous,
         status: stack.status,
         ...(stack.state.current && {
-          rollouts: stack.rollouts.storedText(stack.state.current.content),
+          rollouts: stack.rollouts.historyToStore(stack.state.current.content),
         }),
         edges: stack.source.desired === undefined ? [] : edgesOf(stack.source.desired.graph),
         ...(outcome && {

@@ -41,7 +41,7 @@ interface Deps extends Pick<PublisherContext, "setup" | "currentStatus" | "elect
   readonly executor: Pick<Executor, "slowKeys">;
   readonly requests: SlowRequests;
   readonly reports: ReportPublisher;
-  readonly rollouts: Pick<RolloutRecorder, "storedText">;
+  readonly rollouts: Pick<RolloutRecorder, "historyToStore">;
   readonly pullRequests: PullRequestPublisher;
   readonly commitStatuses: CommitStatusPublisher;
   readonly notifier: Notifier;
@@ -200,7 +200,7 @@ export class Recorder {
       offers: pullRequests.storedText,
       queue: reports.storedText,
       ...this.#deps.notifier.storedFields,
-      rollouts: this.#deps.rollouts.storedText(stored),
+      rollouts: this.#deps.rollouts.historyToStore(stored),
     };
   }
 

@@ -76,13 +76,13 @@ export class RolloutRecorder {
 
   /** Newest first, with an outcome that may not be stored yet. */
   get records(): Records {
-    const text = this.storedText(this.#deps.state.current?.content);
+    const text = this.historyToStore(this.#deps.state.current?.content);
     if (text !== this.#parsed.text) this.#parsed = { text, records: parseRollouts(text) };
     return this.#parsed.records;
   }
 
   /** The history to write in place of that in `stored`. */
-  storedText(stored: StoredState | undefined): string {
+  historyToStore(stored: StoredState | undefined): string {
     const { rollouts = "" } = stored ?? {};
     return this.#unstored?.base === rollouts ? this.#unstored.text : rollouts;
   }

@@ -18,8 +18,8 @@ export function metadataArbitrary(): fc.Arbitrary<JsonObject> {
 }
 
 /**
- * Random labels and finalizers without null or empty values. For custom resources, the servers are known
- * to treat those differently: see the row "CRDs" in docs/development/embedded-cluster.md.
+ * Random labels and finalizers without null or empty values. For custom resources, the simulator and a
+ * real server treat those differently: see the row "CRDs" in docs/development/embedded-cluster.md.
  */
 export function plainMetadata(): fc.Arbitrary<JsonObject> {
   return fc

@@ -101,7 +101,7 @@ function listGood(
 }
 
 function parseLine(line: string): RolloutRecord | undefined {
-  // Rejecting a line by its schema is slow, and a damaged page may have a million.
+  // A cheap check first: schema validation is slow, and a corrupt history file may have a million lines.
   if (!line.includes('"outcome"')) return undefined;
   const record = rolloutRecordSchema.safeParse(parseJson(line)).data;
   // `Date`, which sorts and formats the records, rejects the leap second that `parseTime` accepts.

@@ -90,9 +90,8 @@ function findFailures(status: StackStatus): readonly Failure[] {
 }
 
 /**
- * Whether a blocker is listed under "Would fail". `NotServed` is listed only if it names the object
- * itself (`own-object`): a blocker that names a CRD of the same commit clears when that CRD is
- * applied.
+ * Whether a blocker is listed under "Would fail". An object of an unserved kind fails (`own-object`),
+ * unless it waits for a CRD in the same commit.
  */
 function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
   const { failsPreview } = reasonInfo(reason);

@@ -27,7 +27,7 @@ async function applyAs(manager: string, { namespace = "", name }: ObjectAddress,
 describeReal("A second writer between two requests", () => {
   test.each(
     sampleRows(
-      // The dry-run create shows the server's defaults.
+      // The agent also sends a dry-run create, to learn the server's defaults, so a write can race with that.
       ["beforeDryRun", "beforeDryRunCreate", "beforePatch", "beforeApply", "afterApply"] as const,
       (point) => point === "beforePatch" || point === "beforeApply",
     ),

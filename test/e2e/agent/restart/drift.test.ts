@@ -108,7 +108,7 @@ describeReal("Changes to a workload that affect only managedFields", () => {
   });
 });
 
-describeReal("A foreign change to a Secret in Git", () => {
+describeReal("A manual edit of a Secret that Git manages", () => {
   test("a consumer that was deleted meanwhile is recreated with the digest of the Secret in Git, and does not roll again", async () => {
     const db = secret("db", { a: "one" });
     const stack = await openInSync([db, WEB], []);

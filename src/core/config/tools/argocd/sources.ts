@@ -68,7 +68,7 @@ export function referencedSourcesOf(
 
 /**
  * Divides an Application into stacks, at least one. The first has the Application's name. The others
- * are named after their source, so that reordering them renames none.
+ * are named after their source, and numbered by position only if two sources have the same name.
  */
 export function splitIntoStacks({
   id,
