@@ -1,4 +1,4 @@
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { WebhookRouter } from "../../../../src/agent/manager/webhooks.ts";
 import { startWebhookServer } from "../../../../src/web/webhooks/server.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
@@ -9,7 +9,6 @@ import {
   configMapManifest,
   manifestFiles,
 } from "../../../support/manifests/kube-manifests.ts";
-import { eventually } from "../../../support/runner/eventually.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
 import { SYSTEM_CLOCK } from "../../../support/time/system-ports.ts";
 import { githubHeaders, gitlabHeaders, sendWebhook } from "../../../support/web/webhook-request.ts";
@@ -23,10 +22,8 @@ const YEARLY_SCHEDULE = 'schedule: "0 0 1 1 *"';
 async function openWithWebhookServer(): Promise<{
   readonly stack: TestStack;
   readonly port: number;
-  /** The number of requests for the branch's tip. */
-  readonly fetchCount: () => number;
 }> {
-  const { folder, source, server } = await hostRepository("an https server");
+  const { folder, source } = await hostRepository("an https server");
   const stack = await openTestStack({ repository: folder, source, config: [YEARLY_SCHEDULE] });
   const router = new WebhookRouter();
   onTestFinished(router.add(stack.reconciler));
@@ -45,11 +42,7 @@ async function openWithWebhookServer(): Promise<{
   stack.start();
   await stack.until("the stack is in sync", ({ inSync }) => inSync);
   await stack.reconciler.reports.settle();
-  return {
-    stack,
-    port: webhookServer.port,
-    fetchCount: () => server?.requests.filter((each) => each.startsWith("GET")).length ?? 0,
-  };
+  return { stack, port: webhookServer.port };
 }
 
 describeReal("A push webhook", () => {
@@ -71,8 +64,8 @@ describeReal("A push webhook", () => {
   });
 
   test("for another repository or with a wrong secret triggers no fetch", async () => {
-    const { port, fetchCount } = await openWithWebhookServer();
-    const before = fetchCount();
+    const { stack, port } = await openWithWebhookServer();
+    const triggerFetch = vi.spyOn(stack.reconciler.source.fetchTrigger, "fire");
     const otherRepositoryBody = gitHubPushBody({ clone_url: "https://localhost/other.git" });
     const responses = [
       await sendWebhook(port, {
@@ -82,9 +75,8 @@ describeReal("A push webhook", () => {
       await sendWebhook(port, { body: "{}", headers: gitlabHeaders("guessed") }),
     ];
     expect(responses.map(({ status }) => status)).toEqual([202, 401]);
-    // Sends a valid request. Any fetch that the earlier requests triggered would arrive first.
+    expect(triggerFetch).not.toHaveBeenCalled();
     await sendWebhook(port, { body: "{}", headers: gitlabHeaders(SECRET) });
-    await eventually("the repository is fetched", () => fetchCount() > before);
-    expect(fetchCount()).toBe(before + 1);
+    expect(triggerFetch).toHaveBeenCalledOnce();
   });
 });
