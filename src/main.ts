@@ -32,7 +32,7 @@ import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/repo
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
+import { type GitSourceOptions, resolveSourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
@@ -45,7 +45,7 @@ import { openRenderers } from "./adapters/render/renderers.ts";
 import { tuneV8 } from "./adapters/runtime/v8-flags.ts";
 import { PreviewPublisher, type PublisherPorts } from "./agent/previews/publisher.ts";
 import { PreviewRepositories } from "./agent/previews/repository/repository.ts";
-import { OutputPool, type Outputs } from "./agent/publish/children/outputs.ts";
+import { OutputPool, type ReportOutputs } from "./agent/publish/children/outputs.ts";
 import { Reconciler } from "./agent/reconcile/reconciler.ts";
 import { createSetup } from "./agent/runtime/setup.ts";
 import { NO_EXTERNAL, NO_SOURCE, noCredentialsError } from "./agent/source/no-source.ts";
@@ -328,7 +328,11 @@ function homeFolder(): string {
 const workingTreeCache = new WorkingTreeCache();
 
 /** Opens a stack's source. `preview` holds the command line's overrides, such as a folder or commit. */
-function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
+function sourceOf(
+  stack: StackConfig,
+  options: GitSourceOptions,
+  preview: PreviewSource,
+): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
@@ -417,7 +421,7 @@ function openPreviewPorts(
   forge: PullRequestConfig,
 ): PublisherPorts {
   const { workDir } = sourceOptionsOf(config, stack, configFolder);
-  function isolatedOptions(each: StackConfig): SourceOptions {
+  function isolatedOptions(each: StackConfig): GitSourceOptions {
     const { readSecret, ...options } = sourceOptionsOf(config, each, configFolder);
     return {
       ...options,
@@ -463,7 +467,7 @@ function openPullRequests(request: OpenStackOptions): PullRequestPorts | undefin
  * Opens the report branch and the notification receivers, which a top-level stack shares with its
  * descendants. A source from the command line (`adHoc`) gets no report branch.
  */
-function openOutputs(request: OpenStackOptions): Outputs {
+function openOutputs(request: OpenStackOptions): ReportOutputs {
   const { config, stack, configFolder, preview } = request;
   if (preview.adHoc !== undefined) {
     return { reportBranch: NO_REPORT_BRANCH, receivers: openReceivers(request) };
@@ -567,7 +571,7 @@ function sourceOptionsOf(
   config: AgentConfig,
   stack: StackConfig,
   configFolder: string,
-): SourceOptions {
+): GitSourceOptions {
   // An `installed` configuration was read from the cluster, so the files, variables and hosts that
   // it names must not be used here. Every such use goes through this function.
   if (config.installed !== undefined) throw noCredentialsError();

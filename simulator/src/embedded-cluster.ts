@@ -5,8 +5,8 @@ import { type ClusterAddress, writeKubeconfig } from "./api/credentials/kubeconf
 import { startApiServer } from "./api/server.ts";
 import { StatusError } from "./base/status-error.ts";
 import { startControllers } from "./controllers/controller-manager.ts";
-import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
 import { systemTimers } from "./controllers/runtime/timers.ts";
+import { DEFAULT_TIMINGS, type Timings } from "./controllers/runtime/timings.ts";
 import { executeWrite } from "./controllers/runtime/write-executor.ts";
 import type { ClusterContext } from "./kinds/model/resource.ts";
 import { watchServedResources } from "./kinds/served-resources.ts";
@@ -25,7 +25,7 @@ interface EmbeddedClusterOptions {
   /** Path of the kubeconfig to write. */
   readonly kubeconfig?: string;
   /** How long simulated operations, such as a pod start, take. The default is `HUMAN_PACE`. */
-  readonly pace?: Pace;
+  readonly timings?: Timings;
   /**
    * Which controllers run: only those inside kube-apiserver (`api-server`), or all of them
    * (`cluster`, the default).
@@ -92,7 +92,7 @@ async function startWithStore(
     const controllers = startControllers({
       context,
       timers: systemTimers(),
-      pace: options.pace ?? HUMAN_PACE,
+      timings: options.timings ?? DEFAULT_TIMINGS,
       scope: options.controllers ?? "cluster",
       rootCa: certificate.cert,
       onInternalError,

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { readServerUrl } from "./api/credentials/kubeconfig.ts";
 import { EmbeddedError } from "./base/embedded-error.ts";
-import { HUMAN_PACE, type Pace } from "./controllers/runtime/pace.ts";
+import { DEFAULT_TIMINGS, type Timings } from "./controllers/runtime/timings.ts";
 import { startEmbeddedCluster } from "./embedded-cluster.ts";
 
 /** The embedded cluster of a work directory (`agent.workDir`), run by this process or by another. */
@@ -67,7 +67,7 @@ async function startInThisProcess(
     folder: join(workDir, "cluster"),
     listen,
     kubeconfig,
-    pace: scalePace(podStartMs),
+    timings: scaleTimings(podStartMs),
     onInternalError,
     report,
   });
@@ -96,13 +96,13 @@ async function isListening(kubeconfig: string): Promise<boolean> {
 /**
  * Scales the durations of all simulated operations in proportion to the time that a pod takes to start.
  */
-function scalePace(podStartMs: number): Pace {
-  const factor = podStartMs / HUMAN_PACE.podStartMs;
+function scaleTimings(podStartMs: number): Timings {
+  const factor = podStartMs / DEFAULT_TIMINGS.podStartMs;
   return {
     podStartMs,
-    podStopMs: HUMAN_PACE.podStopMs * factor,
-    jobRunMs: HUMAN_PACE.jobRunMs * factor,
-    backOffMs: Math.max(BACK_OFF_MIN_MS, HUMAN_PACE.backOffMs * Math.min(1, factor)),
-    provisionMs: HUMAN_PACE.provisionMs * factor,
+    podStopMs: DEFAULT_TIMINGS.podStopMs * factor,
+    jobRunMs: DEFAULT_TIMINGS.jobRunMs * factor,
+    backOffMs: Math.max(BACK_OFF_MIN_MS, DEFAULT_TIMINGS.backOffMs * Math.min(1, factor)),
+    provisionMs: DEFAULT_TIMINGS.provisionMs * factor,
   };
 }

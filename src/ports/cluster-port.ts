@@ -19,7 +19,7 @@ export interface ServedKind {
 }
 
 /** Selects objects of one kind. */
-export interface Selection {
+export interface ObjectSelection {
   readonly apiVersion: string;
   readonly kind: string;
   /** Empty: all namespaces, or a cluster-scoped kind. */
@@ -41,7 +41,7 @@ export type WatchHandler = (key: ObjectKey | undefined) => void;
 
 /** A list that is kept up to date by a watch. Reading it costs no request. */
 export interface ResourceWatch {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   /**
    * Returns the current state in constant time. Its maps are updated in place, so copy what must
    * survive an `await`.
@@ -181,7 +181,7 @@ export interface ClusterPort {
     readOne?: (ref: ObjectRef) => Promise<Observation>,
   ): Promise<ReadonlyMap<ObjectKey, Observation>>;
   /** One fresh, paged LIST (from etcd, not the server's watch cache). */
-  list(selection: Selection): Promise<readonly JsonObject[]>;
+  list(selection: ObjectSelection): Promise<readonly JsonObject[]>;
   /**
    * Finds the kinds that have objects with these labels, by one short list per kind, in all groups
    * or in one. A kind that cannot be listed cluster-wide is listed in `namespaces`.
@@ -215,7 +215,7 @@ export interface ClusterPort {
    * Starts a watch. `onChange` runs after the state is updated, and never before this call has
    * returned.
    */
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch;
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch;
   recordEvent(event: ClusterEvent): Promise<void>;
   /** The number of requests sent so far, for metrics and tests. */
   requestCounts(): { readonly reads: number; readonly writes: number; readonly watches: number };

@@ -43,11 +43,11 @@ export interface WorkTreeEdit {
 export interface CommittedEdit {
   readonly commit: string;
   /** Sorted by path. */
-  readonly changes: readonly EditedFile[];
+  readonly changes: readonly CommittedFileEdit[];
 }
 
 /** A file before and after a commit. */
-export interface EditedFile {
+export interface CommittedFileEdit {
   readonly path: string;
   readonly before: string;
   readonly after: string;

@@ -5,7 +5,7 @@ import { isLoopback } from "../core/config/values/network.ts";
 import type { HubLimits } from "./events/hub.ts";
 import { EventHubPool } from "./events/hub-pool.ts";
 import type { RunningServer } from "./http/listener.ts";
-import { type HttpResponse, textResponse } from "./http/response.ts";
+import { textResponse, type WebResponse } from "./http/response.ts";
 import { type Request, type StreamingResponse, startServer } from "./http/server.ts";
 import { renderDocument } from "./views/document.ts";
 import { parseRoute } from "./views/route.ts";
@@ -82,7 +82,7 @@ function handlePage(
   request: Request,
   hubs: EventHubPool,
   options: PageOptions,
-): HttpResponse | StreamingResponse {
+): WebResponse | StreamingResponse {
   const route = parseRoute(request.path, request.query);
   if (route !== undefined) {
     // A frame is one version of the page. Its hub sends each new one to the open browsers.
@@ -109,7 +109,7 @@ function handlePage(
 function handleEvents(
   { query, lastEventId }: Request,
   hubs: EventHubPool,
-): HttpResponse | StreamingResponse {
+): WebResponse | StreamingResponse {
   const [path = "", ...pageQuery] = (query.get("page") ?? "/").split("?");
   const route = parseRoute(path, new URLSearchParams(pageQuery.join("?")));
   if (route === undefined) return NOT_FOUND;
@@ -129,7 +129,7 @@ function handleEvents(
   };
 }
 
-function pageResponse(contentType: string, body: string): HttpResponse {
+function pageResponse(contentType: string, body: string): WebResponse {
   return { status: 200, contentType, body, headers: PAGE_HEADERS };
 }
 

@@ -1,7 +1,7 @@
 import type { LiveView } from "../agent/manager/live-view.ts";
 import type { AgentConfig, ListenAddress } from "../core/config/agent-config.ts";
 import type { RunningServer } from "./http/listener.ts";
-import { type HttpResponse, textResponse } from "./http/response.ts";
+import { textResponse, type WebResponse } from "./http/response.ts";
 import { startServer } from "./http/server.ts";
 import { readPageAssets, startPageServer } from "./page-server.ts";
 import { startWebhookServer, type WebhookOptions } from "./webhooks/server.ts";
@@ -74,7 +74,7 @@ export async function startProbesServer(
 async function handleProbe(
   path: string,
   { findStuck, isReady, metrics }: Probes,
-): Promise<HttpResponse> {
+): Promise<WebResponse> {
   switch (path) {
     case "/healthz": {
       const stuckLoops = findStuck();

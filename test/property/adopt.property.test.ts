@@ -10,7 +10,7 @@ import {
 import type { Manifest } from "../../src/core/manifests/manifest.ts";
 import { parseFile } from "../../src/core/manifests/parsing/file.ts";
 import { parseYaml } from "../../src/core/manifests/yaml/parser.ts";
-import { type Json, type Step, valueAt } from "../../src/core/model/object/json.ts";
+import { type Json, type PathSegment, valueAt } from "../../src/core/model/object/json.ts";
 import { changedLines, commentsAbove, linesOfEditedNode } from "../support/adopt/changed-lines.ts";
 import { drawLiveEdit, type LiveEdit } from "../support/adopt/live-edit-generator.ts";
 import { drawYaml } from "../support/adopt/yaml-generator.ts";
@@ -28,10 +28,10 @@ function documentsOf(text: string): readonly Json[] {
 /** Applies the edit to the documents, independently of the code under test. */
 function applyEdit(values: readonly Json[], { document, steps, live }: LiveEdit): readonly Json[] {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- a copy that only this test changes
-  const copies = JSON.parse(JSON.stringify(values)) as Record<Step, never>[];
-  let parent: Record<Step, unknown> = copies[document] ?? {};
+  const copies = JSON.parse(JSON.stringify(values)) as Record<PathSegment, never>[];
+  let parent: Record<PathSegment, unknown> = copies[document] ?? {};
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- all but the last step lead to maps and lists
-  for (const step of steps.slice(0, -1)) parent = parent[step] as Record<Step, unknown>;
+  for (const step of steps.slice(0, -1)) parent = parent[step] as Record<PathSegment, unknown>;
   const last = steps.at(-1) ?? "";
   if (live !== undefined) parent[last] = live;
   else if (Array.isArray(parent)) parent.splice(Number(last), 1);

@@ -8,7 +8,7 @@ import { progressLines } from "../../src/cli/progress/lines.ts";
 import { renderPlan } from "../../src/cli/status/plan.ts";
 import { renderStatus } from "../../src/cli/status/report.ts";
 import { fitLine, textWidth } from "../../src/cli/terminal/fit.ts";
-import { type Line, paintLine, type Span } from "../../src/cli/terminal/line.ts";
+import { type Line, paintLine, type StyledText } from "../../src/cli/terminal/line.ts";
 import { choosePalette, PLAIN } from "../../src/cli/terminal/palette.ts";
 import { redactStored } from "../../src/core/report/documents/redaction.ts";
 import type { StackStatus } from "../../src/core/report/documents/status-document.ts";
@@ -160,7 +160,7 @@ test("JSON output parses back to the same document", () => {
 });
 
 test("a fitted line never exceeds the width, and ends in an ellipsis if it was truncated", () => {
-  const span: fc.Arbitrary<Span> = fc.oneof(
+  const span: fc.Arbitrary<StyledText> = fc.oneof(
     hostileString,
     hostileString.map((text) => ({ text, tone: "bad" as const })),
   );

@@ -88,7 +88,7 @@ function detectDrift(live: JsonObject, desired: JsonObject): DriftFinding {
     live,
     desired,
     rules: { manager: "lockstep", renamedFrom: [], allow: [] },
-    neverTouched: { revert: [], labels: [] },
+    preservedPaths: { revert: [], labels: [] },
     unmanaged: [],
     dryRunCreated: desired,
     dryRunApplied: applyAs("lockstep", live, desired),
@@ -96,16 +96,16 @@ function detectDrift(live: JsonObject, desired: JsonObject): DriftFinding {
 }
 
 function valueDrifts(finding: DriftFinding): readonly FoundDrift[] {
-  return finding.found.filter(({ concerns }) => concerns === "value");
+  return finding.found.filter(({ category }) => category === "value");
 }
 
 function transferOwnership(live: JsonObject, drifts: readonly FoundDrift[]): JsonObject {
-  const moves = drifts.flatMap((each) => each.moves);
+  const transfers = drifts.flatMap((each) => each.transfers);
   const { patch, skipped } = planTransfer({
     live,
     manager: "lockstep",
     apiVersion: "v1",
-    moves,
+    transfers,
   });
   expect(skipped).toEqual([]);
   const [managedFieldsPatch] = patch;
@@ -150,7 +150,7 @@ function expectedFieldsAfterTransfer(
 ): FieldSet {
   const isLockstepEntry = managerKey === "lockstep/Apply";
   const movedFields = drifts
-    .flatMap(({ moves }) => moves)
+    .flatMap(({ transfers }) => transfers)
     .filter(({ entry }) => isLockstepEntry || `${entry.manager}/${entry.operation}` === managerKey)
     .reduce((all, move) => unionSets(all, move.paths), EMPTY_SET);
   return isLockstepEntry ? unionSets(fields, movedFields) : differenceSets(fields, movedFields);

@@ -26,7 +26,7 @@ export const GENERATED_SECRET = "generated";
  * One process of a replica. `life` counts the replica's starts. Its tokens are bound to pods that are named
  * `<replica>-<life>-<serial>`, which identifies its requests in the audit log.
  */
-export interface Life {
+export interface ReplicaProcess {
   readonly replica: string;
   readonly life: number;
 }
@@ -81,21 +81,21 @@ export type JournalEntry =
       readonly startMs: number;
       readonly endMs: number;
     }
-  | ({ readonly type: "start"; readonly atMs: number } & Life)
+  | ({ readonly type: "start"; readonly atMs: number } & ReplicaProcess)
   /** A value that no output may contain. The judge adds the content of each Secret in the audit log. */
   | { readonly type: "secret"; readonly name: string; readonly value: string }
   /** The last entry, written while the replicas still run. */
   | { readonly type: "end"; readonly atMs: number };
 
 /** One response of a replica's `/status.json`. */
-export interface ClaimSample extends Life {
+export interface ClaimSample extends ReplicaProcess {
   readonly startMs: number;
   readonly endMs: number;
   /** The `revision` of each stack that has `inSync: true`, by name. */
   readonly inSync: Readonly<Record<string, string>>;
 }
 
-export interface ResourceSample extends Life {
+export interface ResourceSample extends ReplicaProcess {
   readonly atMs: number;
   readonly rssBytes: number;
   readonly openFiles: number;

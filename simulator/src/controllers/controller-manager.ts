@@ -22,8 +22,8 @@ import { serviceController } from "./network/service-controller.ts";
 import { scheduler } from "./pods/scheduler.ts";
 import type { Controller } from "./runtime/controller.ts";
 import { runControllers } from "./runtime/controller-loop.ts";
-import type { Pace } from "./runtime/pace.ts";
 import type { Timers } from "./runtime/timers.ts";
+import type { Timings } from "./runtime/timings.ts";
 import { executeWrite } from "./runtime/write-executor.ts";
 import { claimController } from "./storage/claim-controller.ts";
 import { volumeController } from "./storage/volume-controller.ts";
@@ -31,7 +31,7 @@ import { volumeController } from "./storage/volume-controller.ts";
 export interface ControllerOptions {
   readonly context: ClusterContext;
   readonly timers: Timers;
-  readonly pace: Pace;
+  readonly timings: Timings;
   /** Called when a controller throws. The failed reconcile is retried later. */
   readonly onInternalError?: (error: unknown) => void;
   /** The API server's CA certificate as PEM, for `kube-root-ca.crt`. */
@@ -73,7 +73,7 @@ function seedObjects(context: ClusterContext): void {
 function allControllers({
   context,
   scope,
-  pace,
+  timings,
   rootCa,
 }: ControllerOptions): readonly Controller[] {
   if (scope === "api-server") return [crdController()];
@@ -88,13 +88,13 @@ function allControllers({
     replicationController(),
     statefulSetController(),
     daemonSetController(),
-    jobController(pace),
+    jobController(timings),
     cronJobController(),
     scheduler(),
-    kubelet(pace),
-    claimController(pace),
+    kubelet(timings),
+    claimController(timings),
     volumeController(),
-    serviceController(pace),
+    serviceController(timings),
     endpointsController(),
     endpointSliceController(),
     autoscalerController(),

@@ -11,7 +11,7 @@ import {
   parseVersion,
   type Version,
 } from "../../../src/core/rollout/versions/version.ts";
-import type { EditedFile } from "../../../src/ports/demo-environment.ts";
+import type { CommittedFileEdit } from "../../../src/ports/demo-environment.ts";
 import { type DemoContext, narrateUntil } from "./context.ts";
 
 const INSTALL_INTRO = [
@@ -90,7 +90,7 @@ export async function runUpgrade(demo: DemoContext): Promise<string | undefined>
  * One line for each line that a commit changed, such as `shop/db.yaml  image:
  * registry.example/shop-db:1.4.0 → 1.5.0`.
  */
-export function changedLines(files: readonly EditedFile[]): readonly Line[] {
+export function changedLines(files: readonly CommittedFileEdit[]): readonly Line[] {
   const width = Math.max(0, ...files.map(({ path }) => path.length));
   return files.flatMap(({ path, before, after }) => {
     const newLines = after.split("\n");

@@ -19,8 +19,8 @@ import type {
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   ServedKind,
   WatchHandler,
   WriteGuard,
@@ -162,7 +162,7 @@ export class KubernetesCluster implements ClusterPort {
     });
   }
 
-  async list(selection: Selection): Promise<readonly JsonObject[]> {
+  async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {
     const { apiVersion, kind } = selection;
     const found = await this.#discovery.find(kindQueryOfSelection(selection));
     if (found === undefined) {
@@ -263,7 +263,7 @@ export class KubernetesCluster implements ClusterPort {
     if (response.status >= 400) throw apiErrorOf(response, ref);
   }
 
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const { apiVersion, kind } = selection;
     const watchedKind = { group: groupOf(apiVersion), version: versionOf(apiVersion), kind };
     const affectsDiscovery = changesDiscovery(watchedKind);

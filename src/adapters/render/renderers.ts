@@ -10,7 +10,7 @@ import type {
 } from "../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import type { SourceOptions } from "../git/source.ts";
+import type { GitSourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { HELM } from "./helm/program.ts";
 import { withRepositoryHost } from "./helm/published.ts";
@@ -18,7 +18,7 @@ import { helmRenderer } from "./helm/renderer.ts";
 import { postRender } from "./kustomize/post-render.ts";
 import { kustomizeRenderer } from "./kustomize/renderer.ts";
 import { plainRenderer } from "./plain/renderer.ts";
-import type { Host, Variables } from "./process/program.ts";
+import type { EnvironmentVariables, Host } from "./process/program.ts";
 import { describeServer, type HostResolver, RemoteAccess } from "./remote/access.ts";
 import { DownloadCache } from "./remote/cache.ts";
 import { ChartPuller } from "./remote/chart-puller.ts";
@@ -38,13 +38,13 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  options: SourceOptions & {
+  options: GitSourceOptions & {
     readonly isUnmerged?: boolean;
     readonly resolveHost?: HostResolver;
     readonly onDeniedHost?: RemoteAccess["onDenied"];
     readonly onMissingKey?: ((path: string) => void) | undefined;
   },
-  variables: Variables,
+  variables: EnvironmentVariables,
   timeoutMs = TIMEOUT_MS,
 ): readonly Renderer[] {
   const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;

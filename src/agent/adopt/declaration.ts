@@ -60,7 +60,7 @@ interface RenderedDeclaration extends InlineValues {
 }
 
 /** The HelmRelease or Application that declares a stack, as a place for edits of its Helm values. */
-export class Declaration {
+export class DeclarationEditor {
   readonly #request: Request;
   readonly #draft: DraftCommit;
   readonly #parentBuild: ParentBuild;
@@ -71,7 +71,7 @@ export class Declaration {
    * from a kustomization there. The output of an ApplicationSet or a chart has no text to edit.
    * @throws {AgentError}
    */
-  static async open(request: Request, draft: DraftCommit): Promise<Declaration | undefined> {
+  static async open(request: Request, draft: DraftCommit): Promise<DeclarationEditor | undefined> {
     const build = await findParentBuild(request);
     if (build === undefined) return undefined;
     const outputs = await draft.renderUnparsed([build.file], undefined, build.options);
@@ -84,7 +84,7 @@ export class Declaration {
     const paths = [...new Set([build.file.path, ...outputs.accessedPaths])].toSorted(
       (a, b) => Number(isWithin(b, folder)) - Number(isWithin(a, folder)),
     );
-    return new Declaration(request, draft, { ...build, paths }, rendered);
+    return new DeclarationEditor(request, draft, { ...build, paths }, rendered);
   }
 
   private constructor(

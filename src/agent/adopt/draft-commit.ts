@@ -6,7 +6,7 @@ import type { HelmSettings } from "../../core/manifests/render/settings.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { CheckOutOptions } from "../source/checkout.ts";
-import { type Outputs, renderFiles } from "../source/render/outputs.ts";
+import { type RenderOutputs, renderFiles } from "../source/render/outputs.ts";
 import { parseRendered } from "../source/render/parsing.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 
@@ -78,7 +78,7 @@ export class DraftCommit {
   }
 
   async parse(
-    { files, problems }: Outputs,
+    { files, problems }: RenderOutputs,
     settings?: Partial<CheckOutOptions>,
   ): Promise<readonly ParsedManifest[] | undefined> {
     const { variables } = { ...this.#options, ...settings };
@@ -96,7 +96,7 @@ export class DraftCommit {
     builds: readonly SelectedFile[],
     trialEdit?: FileText,
     settings?: Partial<CheckOutOptions>,
-  ): Promise<Outputs> {
+  ): Promise<RenderOutputs> {
     const texts = new Map(this.#editedFiles);
     if (trialEdit !== undefined) texts.set(trialEdit.path, trialEdit.text);
     const entries = new Map(this.entries);

@@ -1,5 +1,4 @@
 import { posix } from "node:path";
-import type { ToolName } from "../../core/config/tools/tool.ts";
 import type {
   AdoptableDrift,
   AdoptedDrift,
@@ -26,6 +25,7 @@ import {
 } from "../../core/drift/adopt/built/source-edit.ts";
 import { findUnadoptableReason, type LocatedDrift } from "../../core/drift/adopt/eligibility.ts";
 import type { TextChange } from "../../core/drift/adopt/text/text-change.ts";
+import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { KUSTOMIZATION_FILE, type SelectedFile } from "../../core/manifests/files/selection.ts";
 import { folderOf, isWithin } from "../../core/manifests/files/source-tree.ts";
 import type { ParsedManifest } from "../../core/manifests/manifest.ts";
@@ -40,7 +40,7 @@ import type { InputOptions } from "../source/inputs.ts";
 import { selectSource } from "../source/render/files.ts";
 import { valuesPath } from "../source/render/published-chart.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
-import { Declaration } from "./declaration.ts";
+import { DeclarationEditor } from "./declaration.ts";
 import { DraftCommit } from "./draft-commit.ts";
 import { SharedFiles } from "./shared-files.ts";
 
@@ -90,7 +90,7 @@ export async function adoptRenderedDrift<D extends AdoptableDrift>(
   const sharedFiles = await SharedFiles.read(entries, source, setup.stacksOnBranch(), setup.config);
   const deadlineMs = options.now() + SEARCH_MS_MAX;
   const hasChart = drifts.some(({ file }) => !KUSTOMIZATION_FILE.test(file));
-  const declaration = hasChart ? await Declaration.open(request, draft) : undefined;
+  const declaration = hasChart ? await DeclarationEditor.open(request, draft) : undefined;
   // Start from the inline values in `source`: in a working tree, they may differ from those of the
   // running stack.
   if (declaration !== undefined) {
@@ -306,7 +306,7 @@ type CandidateEdits = Generator<SourceEdit> | UnadoptedReason;
 interface EditContext {
   readonly draft: DraftCommit;
   readonly sharedFiles: SharedFiles;
-  readonly declaration: Declaration | undefined;
+  readonly declaration: DeclarationEditor | undefined;
   /** Set if the stack is declared by an object of Flux or Argo CD. */
   readonly tool: ToolName | undefined;
 }

@@ -17,7 +17,7 @@ import {
 } from "../../core/model/object/object-id.ts";
 import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import type { KindFacts } from "../../core/rollout/rollout-status.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import type { KindAtVersion } from "../runtime/selections.ts";
 import type { RevisionIndex } from "./revision-index.ts";
 import type { Watches } from "./watches.ts";
@@ -28,7 +28,7 @@ export class Autoscalers {
   readonly #watches: Watches;
   /** The `apiVersion` of each autoscaler kind, or `""` if the kind is not served. */
   readonly #apiVersions = new Map<string, string>();
-  #selections: readonly Selection[] = [];
+  #selections: readonly ObjectSelection[] = [];
 
   constructor(
     cluster: ClusterPort,
@@ -48,8 +48,8 @@ export class Autoscalers {
    * Returns the watches that the revision needs. A kind that is not served is looked up again only
    * if KEDA appears to be in use.
    */
-  async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly Selection[]> {
-    const selections: Selection[] = [];
+  async select({ autoscalers, kinds }: RevisionIndex): Promise<readonly ObjectSelection[]> {
+    const selections: ObjectSelection[] = [];
     for (const { group, kind } of uniqueBy(autoscalers, (each) => each.kind)) {
       let apiVersion = this.#apiVersions.get(kind);
       if (apiVersion === undefined || (apiVersion === "" && this.#isKedaInUse(kinds))) {

@@ -2,7 +2,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import { isJsonEqual, type Json, type JsonObject } from "../../core/model/object/json.ts";
 import { type ObjectRef, objectKey } from "../../core/model/object/object-id.ts";
 import type { ConfigSourceView } from "../../core/rollout/restart/source-view.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { namedSelection } from "../runtime/selections.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { createAgentNamespace } from "../state/store.ts";
@@ -18,7 +18,7 @@ type KeysResult = Pick<ConfigSourceView, "keys" | "reason">;
 
 /** The secret keys with which the content of Secrets and ConfigMaps is hashed for restart marks. */
 export class DigestKeys {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly #ports: StackPorts;
   readonly #secretRef: ObjectRef;
   #failure: { readonly reason: string; readonly retryAtMs: number } | undefined;

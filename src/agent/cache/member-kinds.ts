@@ -13,7 +13,7 @@ import {
 import { ANY_KIND } from "../../core/plan/inventory/apply-set.ts";
 import { isMember } from "../../core/plan/inventory/membership.ts";
 import type { Snapshot, StackRules } from "../../core/plan/model/snapshot.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { type Backoff, nextAttemptAtMs } from "../runtime/backoff.ts";
 import {
   type KindAtVersion,
@@ -81,7 +81,7 @@ export class MemberKinds {
   async select(
     index: RevisionIndex,
     unknownKinds: readonly Pick<ObjectId, "group" | "kind">[],
-  ): Promise<readonly Selection[]> {
+  ): Promise<readonly ObjectSelection[]> {
     const apiWatchVersions = this.#watches.all
       .filter(({ selection }) => API_DEFINITION_GROUPS.has(groupOf(selection.apiVersion)))
       .map((each) => each.state().version)
@@ -170,7 +170,7 @@ export class MemberKinds {
     });
   }
 
-  #selections(): readonly Selection[] {
+  #selections(): readonly ObjectSelection[] {
     return this.#watchedKinds.flatMap((kind) =>
       this.#state.applySetIds.map((applySetId) => memberSelection(kind, applySetId)),
     );
@@ -245,7 +245,7 @@ async function isKindRemoved(cluster: ClusterPort, kindName: string): Promise<bo
   }
 }
 
-function clusterWideSelection(apiVersion: string, kind: string): Selection {
+function clusterWideSelection(apiVersion: string, kind: string): ObjectSelection {
   return { apiVersion, kind, namespace: "", labelSelector: "", name: "" };
 }
 

@@ -7,10 +7,10 @@ import { objectKey } from "../../core/model/object/object-id.ts";
 import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
 import { OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
 import type { OwnedResources, RolloutStatus } from "../../core/rollout/rollout-status.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 
 export interface ListFailure {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly reason: string;
   readonly isForbidden: boolean;
 }
@@ -39,7 +39,7 @@ export class OwnedLists {
    */
   async read(
     object: JsonObject,
-    selections: readonly Selection[],
+    selections: readonly ObjectSelection[],
     cachedStatus: RolloutStatus | undefined,
   ): Promise<OwnedResources | undefined> {
     const namespacesKey = [...new Set(selections.map(({ namespace }) => namespace))].join();
@@ -57,7 +57,7 @@ export class OwnedLists {
     return describeOwned(index.findDescendants(uidOf(object)), failures, template);
   }
 
-  async #list(selections: readonly Selection[]): Promise<ListResult> {
+  async #list(selections: readonly ObjectSelection[]): Promise<ListResult> {
     const index = new OwnerIndex();
     const failures = await Promise.all(
       selections.map(async (selection): Promise<readonly ListFailure[]> => {

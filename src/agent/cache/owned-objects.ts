@@ -9,7 +9,7 @@ import { groupOf, type ObjectKey } from "../../core/model/object/object-id.ts";
 import { findTemplateWorkload } from "../../core/rollout/owned/template-workload.ts";
 import { OWNED_KINDS, OwnerIndex } from "../../core/rollout/pods/owner-index.ts";
 import type { OwnedResources } from "../../core/rollout/rollout-status.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { isForbidden } from "../runtime/access/fallback-watch.ts";
 import { isNewer, kindKeyOf, selectionKey } from "../runtime/selections.ts";
 import type { StackPorts } from "../runtime/setup.ts";
@@ -46,7 +46,7 @@ export class OwnedObjects {
   readonly #rootsByNamespace = new Map<string, Set<ObjectKey>>();
   readonly #rootsByTemplateWorkload = new Index<ObjectKey>();
   /** The watched selections, by namespace. */
-  #selections: ReadonlyMap<string, readonly Selection[]> = new Map();
+  #selections: ReadonlyMap<string, readonly ObjectSelection[]> = new Map();
   #failures: ReadonlyMap<string, readonly ListFailure[]> = new Map();
   /** Keyed by `apiVersion/kind`. */
   readonly #isNamespacedByKind = new Map<string, boolean>();
@@ -68,7 +68,7 @@ export class OwnedObjects {
   }
 
   /** The selections that are watched for the custom resources of a namespace. */
-  selectionsIn(namespace: string): readonly Selection[] {
+  selectionsIn(namespace: string): readonly ObjectSelection[] {
     return this.#selections.get(namespace) ?? workloadSelectionsIn(namespace);
   }
 
@@ -216,7 +216,7 @@ export class OwnedObjects {
    * Returns the selection's list failure, if any. A relist or an outage is not a failure, because
    * the last known objects are used.
    */
-  #findFailure(selection: Selection): readonly ListFailure[] {
+  #findFailure(selection: ObjectSelection): readonly ListFailure[] {
     const state = this.#watches.stateOf(selection);
     if (state === undefined || state.kind === "synced" || state.kind === "not-served") return [];
     if (!isForbidden(state) && state.resourceVersion !== "") return [];
@@ -245,7 +245,7 @@ export class OwnedObjects {
    * Whether a forbidden list may hide a custom resource's workloads. The owner of an unreadable
    * object is unknown, so this compares names: operators name their objects after the resource.
    */
-  #mayHideWorkloads(selection: Selection, namespace: string): boolean {
+  #mayHideWorkloads(selection: ObjectSelection, namespace: string): boolean {
     if (
       workloadSelectionsIn(namespace).some((each) => selectionKey(each) === selectionKey(selection))
     ) {
@@ -266,18 +266,18 @@ function ignoreApiError(error: unknown): undefined {
   if (!(error instanceof ClusterError)) throw error;
 }
 
-function workloadSelectionsIn(namespace: string): readonly Selection[] {
+function workloadSelectionsIn(namespace: string): readonly ObjectSelection[] {
   return OWNED_KINDS.map((kind) => optionalSelection(kind, namespace));
 }
 
 function optionalSelection(
-  kind: Pick<Selection, "apiVersion" | "kind">,
+  kind: Pick<ObjectSelection, "apiVersion" | "kind">,
   namespace: string,
-): Selection {
+): ObjectSelection {
   return { ...kind, namespace, labelSelector: "", name: "", isOptional: true };
 }
 
-function ownerKey(owner: Pick<Selection, "apiVersion" | "kind" | "namespace">): string {
+function ownerKey(owner: Pick<ObjectSelection, "apiVersion" | "kind" | "namespace">): string {
   return `${kindKeyOf(owner)} ${owner.namespace}`;
 }
 

@@ -7,7 +7,7 @@ import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { VersionPaths } from "../../core/rollout/graph/declared-version.ts";
 import { podSelectionOf } from "../../core/rollout/pods/selector.ts";
 import type { RolloutStatus } from "../../core/rollout/rollout-status.ts";
-import type { Selection } from "../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { podSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
@@ -16,7 +16,7 @@ type Pods = Pick<RolloutStatus, "pods" | "replicaSets">;
 const NO_PODS: Pods = { pods: [], replicaSets: [] };
 
 /** The watches that show the pods of an object. */
-export function podSelections(object: JsonObject, paths: VersionPaths): readonly Selection[] {
+export function podSelections(object: JsonObject, paths: VersionPaths): readonly ObjectSelection[] {
   const selection = podSelectionOf(object, paths);
   if (selection === undefined) return [];
   const { namespace } = idOf(object);

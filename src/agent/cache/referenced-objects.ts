@@ -9,7 +9,7 @@ import {
   listKey,
 } from "../../core/rollout/restart/source-view.ts";
 import { explainWatchLimit } from "../../core/rollout/restart/warnings.ts";
-import type { Selection } from "../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { isNewer, namedSelection, scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { SLOW_REASON } from "../runtime/slow-requests.ts";
@@ -34,8 +34,8 @@ export class ReferencedObjects {
   readonly #retryAtMs = new Map<ObjectKey, number>();
   #referencedKeys: ReadonlySet<ObjectKey> = new Set();
   /** Keyed by `listKey`. */
-  #listSelections: ReadonlyMap<string, Selection> = new Map();
-  #namedSelections: ReadonlyMap<ObjectKey, Selection> = new Map();
+  #listSelections: ReadonlyMap<string, ObjectSelection> = new Map();
+  #namedSelections: ReadonlyMap<ObjectKey, ObjectSelection> = new Map();
   #unwatchedCount = 0;
 
   constructor(setup: StackSetup, watches: Watches) {
@@ -43,7 +43,7 @@ export class ReferencedObjects {
     this.#watches = watches;
   }
 
-  get selections(): readonly Selection[] {
+  get selections(): readonly ObjectSelection[] {
     return [...this.#listSelections.values(), ...this.#namedSelections.values()];
   }
 

@@ -3,7 +3,7 @@ import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
 import type { ObjectKey } from "../../core/model/object/object-id.ts";
 import type { RelatedReads } from "../../core/rollout/pods/related-reads.ts";
-import type { ClusterPort, Selection } from "../../ports/cluster-port.ts";
+import type { ClusterPort, ObjectSelection } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey } from "../runtime/selections.ts";
 import type { Watches } from "./watches.ts";
 
@@ -13,7 +13,7 @@ import type { Watches } from "./watches.ts";
  */
 export class RelatedObjects {
   readonly #watches: Watches;
-  readonly #selections = new Map<ObjectKey, readonly Selection[]>();
+  readonly #selections = new Map<ObjectKey, readonly ObjectSelection[]>();
   /**
    * The objects that depend on related objects, keyed by the related objects' kind and namespace.
    */
@@ -23,7 +23,7 @@ export class RelatedObjects {
     this.#watches = watches;
   }
 
-  get selections(): readonly Selection[] {
+  get selections(): readonly ObjectSelection[] {
     return [...this.#selections.values()].flat();
   }
 
@@ -80,7 +80,7 @@ export async function listRelated(
   return lists.every((each) => each !== undefined) ? related.pick(lists.flat()) : undefined;
 }
 
-function selectionsOf({ sources }: RelatedReads): readonly Selection[] {
+function selectionsOf({ sources }: RelatedReads): readonly ObjectSelection[] {
   return sources.map(({ apiVersion, kind, namespace, name }) => ({
     apiVersion,
     kind,
@@ -90,6 +90,6 @@ function selectionsOf({ sources }: RelatedReads): readonly Selection[] {
   }));
 }
 
-function scopeKey(selection: Selection): string {
+function scopeKey(selection: ObjectSelection): string {
   return `${kindKeyOf(selection)} ${selection.namespace}`;
 }

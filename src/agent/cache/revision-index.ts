@@ -19,7 +19,7 @@ import { namespacesOf } from "../../core/rollout/owned/scope.ts";
 import { podTemplatePathOf, restartSettingOf } from "../../core/rollout/restart/rules.ts";
 import { configSourceId } from "../../core/rollout/restart/source-view.ts";
 import { findConfigSources, findOperatorSources } from "../../core/rollout/restart/sources.ts";
-import type { Selection } from "../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../ports/cluster-port.ts";
 import { type KindAtVersion, selectionKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import { podSelections } from "./pod-index.ts";
@@ -33,7 +33,7 @@ export interface RevisionIndex {
   readonly kinds: readonly KindAtVersion[];
   readonly scope: ApplySetScope;
   readonly namespaces: readonly string[];
-  readonly podSelections: readonly Selection[];
+  readonly podSelections: readonly ObjectSelection[];
   /** The kinds of autoscaler that could scale an object, in each namespace. */
   readonly autoscalers: readonly Omit<ObjectId, "name">[];
   readonly references: readonly Reference[];

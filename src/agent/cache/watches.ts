@@ -3,8 +3,8 @@ import type { JsonObject } from "../../core/model/object/json.ts";
 import { groupOf, type ObjectKey, objectKey } from "../../core/model/object/object-id.ts";
 import type {
   ClusterPort,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   WatchState,
 } from "../../ports/cluster-port.ts";
 import { kindKeyOf, scopeOfKey, selectionKey } from "../runtime/selections.ts";
@@ -55,7 +55,7 @@ export class Watches {
     this.#onObject = onObject;
   }
 
-  stateOf(selection: Selection): WatchState | undefined {
+  stateOf(selection: ObjectSelection): WatchState | undefined {
     return this.#watches.get(selectionKey(selection))?.state();
   }
 
@@ -67,7 +67,7 @@ export class Watches {
   }
 
   /** Starts and stops watches so that exactly these run. */
-  set(selections: readonly Selection[]): void {
+  set(selections: readonly ObjectSelection[]): void {
     const wantedSelections = new Map(selections.map((each) => [selectionKey(each), each]));
     for (const [key, watch] of this.#watches) {
       if (wantedSelections.delete(key)) continue;
@@ -110,7 +110,7 @@ export class Watches {
     return needsResync;
   }
 
-  #onChange(selection: Selection, key: ObjectKey | undefined): void {
+  #onChange(selection: ObjectSelection, key: ObjectKey | undefined): void {
     if (key !== undefined) return this.#onObjectChange(selection, key);
     // Without a key, the watch as a whole has listed or failed.
     this.#listTrigger.fire();
@@ -119,7 +119,7 @@ export class Watches {
     this.#queue.requestPass();
   }
 
-  #onObjectChange(selection: Selection, key: ObjectKey): void {
+  #onObjectChange(selection: ObjectSelection, key: ObjectKey): void {
     const object = this.stateOf(selection)?.objects.get(key);
     if (object !== undefined) this.#onObject?.(object);
     if (object === undefined || this.#routineUpdates?.defer(key, object) !== true) {
@@ -128,12 +128,12 @@ export class Watches {
   }
 }
 
-function scopeKey(selection: Selection): string {
+function scopeKey(selection: ObjectSelection): string {
   return selection.name === ""
     ? `${kindKeyOf(selection)} ${selection.namespace}`
     : keyOfNamedSelection(selection);
 }
 
-function keyOfNamedSelection({ apiVersion, ...id }: Selection): ObjectKey {
+function keyOfNamedSelection({ apiVersion, ...id }: ObjectSelection): ObjectKey {
   return objectKey({ ...id, group: groupOf(apiVersion) });
 }

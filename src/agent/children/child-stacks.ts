@@ -97,7 +97,7 @@ export class ChildStacks {
         agentNamespace,
         memos: this.#memos,
         declarationsOf: ({ name }) => this.#relays.get(name)?.declarations,
-        isStarting: ({ name }) => this.#relays.get(name)?.hasStarted !== true,
+        isStarting: ({ name }) => this.#relays.get(name)?.hasFirstResult !== true,
         states: this.#stateWatch?.owners,
         previous,
       });
@@ -154,7 +154,7 @@ export class ChildStacks {
       this.#relays.get(parent.name),
       this.#tree.byName.get(parent.name),
     ];
-    const isUpToDateWithParent = relay?.isAtTip === true && relay.tipOf(name) === source.tip;
+    const isUpToDateWithParent = relay?.isAtTip === true && relay.commitOf(name) === source.tip;
     return (
       isUpToDateWithParent && parentConfig !== undefined && this.hasRendered(parentConfig, commit)
     );
@@ -211,7 +211,7 @@ export class ChildStacks {
         (each) =>
           rootNameOf(each) === rootNameOf(stack) &&
           each.parent?.invalid === undefined &&
-          this.#relays.get(each.name)?.hasStarted !== true,
+          this.#relays.get(each.name)?.hasFirstResult !== true,
       )?.name;
   }
 

@@ -8,7 +8,7 @@ import { haveSameItems } from "../../core/model/base/memoize.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { CompareOptions, Difference } from "../source/comparer.ts";
+import type { ChangedStacks, CompareOptions } from "../source/comparer.ts";
 import type { PinForChildren } from "../source/pins.ts";
 import { compareChildren } from "./comparison.ts";
 import type { RunningStack } from "./running-stack.ts";
@@ -56,14 +56,14 @@ export class CommitRelay {
   #parentCommit = "";
   #pin: PinForChildren = {};
   /** The commit of each child that has called `findTip`. */
-  readonly #tipsByChild = new Map<string, string>();
+  readonly #commitsByChild = new Map<string, string>();
   /** The children that wait for the parent to have a valid tip. */
   readonly #heldChildren = new Set<string>();
   /** The last invalid or unreadable tip that the children were notified of. */
   #rejectedTip = "";
   readonly #oneRefreshAtATime = pLimit(1);
   #queuedRefresh: Promise<void> | undefined;
-  #hasStarted = false;
+  #hasFirstResult = false;
 
   constructor(parentName: string, deps: RelayDeps) {
     this.#parentName = parentName;
@@ -76,8 +76,8 @@ export class CommitRelay {
   }
 
   /** Whether the parent has read a commit, or has failed to. */
-  get hasStarted(): boolean {
-    return this.#hasStarted;
+  get hasFirstResult(): boolean {
+    return this.#hasFirstResult;
   }
 
   /** Whether the declarations and the children's commits are those of the parent's tip, or of its pin. */
@@ -109,7 +109,7 @@ export class CommitRelay {
     after: Checkout,
     options: CompareOptions,
     source: SourcePort,
-  ): Promise<Difference> {
+  ): Promise<ChangedStacks> {
     const { running, sameCommitChildren } = this.#deps;
     const active = running(this.#parentName)?.source.active;
     return compareChildren({ ...options, before, after, active }, sameCommitChildren(), {
@@ -119,8 +119,8 @@ export class CommitRelay {
   }
 
   /** The commit that a child should be at. `undefined` until the child has called `findTip`. */
-  tipOf(child: string): string | undefined {
-    return this.#tipsByChild.get(child);
+  commitOf(child: string): string | undefined {
+    return this.#commitsByChild.get(child);
   }
 
   /**
@@ -153,7 +153,7 @@ export class CommitRelay {
   /**
    * Passes the parent's pin (a rollback or a closed window) on to the children, and requeues them if it
    * changed. While the parent has no valid tip, the children stay at their commit, so they keep the previous
-   * pin. Only the end of a rollback is passed on then.
+   * pin, except that a rollback which has ended for the parent ends for them too.
    */
   #forwardPin(parentPin: PinForChildren, isTipValid: boolean): void {
     const previous = this.#pin;
@@ -183,8 +183,8 @@ export class CommitRelay {
     this.#heldChildren.delete(child);
     // A child without a tip has just started or become the leader, and may have missed commits.
     const hasTip = (this.#deps.running(child)?.source.tip ?? "") !== "";
-    const tip = (hasTip ? this.#tipsByChild.get(child) : undefined) ?? this.#parentCommit;
-    this.#tipsByChild.set(child, tip);
+    const tip = (hasTip ? this.#commitsByChild.get(child) : undefined) ?? this.#parentCommit;
+    this.#commitsByChild.set(child, tip);
     return tip;
   }
 
@@ -221,9 +221,9 @@ export class CommitRelay {
   }
 
   #updateDeclarations(declarations: Declarations | undefined, hasParentFailed: boolean): void {
-    const isFirstResult = !this.#hasStarted && (declarations !== undefined || hasParentFailed);
+    const isFirstResult = !this.#hasFirstResult && (declarations !== undefined || hasParentFailed);
     if (!isFirstResult && areSameDeclarations(this.#declarations, declarations)) return;
-    this.#hasStarted = true;
+    this.#hasFirstResult = true;
     this.#declarations = declarations;
     this.#deps.onDeclarationsChanged();
   }
@@ -237,13 +237,13 @@ export class CommitRelay {
     const sameCommitChildren = new Map(
       this.#deps.sameCommitChildren().map((each) => [each.name, each]),
     );
-    for (const name of this.#tipsByChild.keys()) {
+    for (const name of this.#commitsByChild.keys()) {
       const config = sameCommitChildren.get(name);
       const child = this.#deps.running(name);
-      if (config === undefined || child === undefined) this.#tipsByChild.delete(name);
+      if (config === undefined || child === undefined) this.#commitsByChild.delete(name);
       else if (!this.#isTouched(config, commitChanges)) continue;
       else if (isTipValid) {
-        this.#tipsByChild.set(name, commitChanges.commit);
+        this.#commitsByChild.set(name, commitChanges.commit);
         child.source.observeTip(commitChanges.commit);
       } else child.source.fetchTrigger.fire();
     }
@@ -257,7 +257,7 @@ export class CommitRelay {
     const active = child?.source.active;
     // Until the child has rendered its tip, it is unknown which files it depends on.
     if (child === undefined || active === undefined) return true;
-    if (active.desired.revision !== this.#tipsByChild.get(name)) return true;
+    if (active.desired.revision !== this.#commitsByChild.get(name)) return true;
     if (commitChanges.changes?.touches(active.footprint ?? ["."]) !== false) return true;
     if (needsCommit(child, commitChanges)) return true;
     if ((children?.folders.length ?? 0) > 0) return true;

@@ -4,7 +4,7 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { TreeChanges } from "../../core/manifests/files/footprint.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import type { Checkout } from "../source/checkout.ts";
-import type { CompareOptions, Difference } from "../source/comparer.ts";
+import type { ChangedStacks, CompareOptions } from "../source/comparer.ts";
 import { declarationsByName, pathsInDeclaration } from "../source/revision-content.ts";
 import type { RunningStack } from "./running-stack.ts";
 
@@ -35,7 +35,7 @@ export async function compareChildren(
   { before, after, active, ...options }: Commits,
   children: readonly StackConfig[],
   { running, isInTransition, source }: Deps,
-): Promise<Difference> {
+): Promise<ChangedStacks> {
   const { revision } = after.desired;
   const declarationsAfter = declarationsByName(after);
   if (before === revision || declarationsAfter.size + children.length === 0) return new Set();

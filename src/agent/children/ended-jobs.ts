@@ -1,8 +1,8 @@
 import type { Manifest } from "../../core/manifests/manifest.ts";
-import type { JobEnd } from "../../core/model/object/job-end.ts";
+import type { JobResult } from "../../core/model/object/job-result.ts";
 import { type JsonObject, textAt } from "../../core/model/object/json.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import { translateJobEnd } from "../../core/plan/desired/job-end.ts";
+import { translateJobResult } from "../../core/plan/desired/job-result.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { StackSetup } from "../runtime/setup.ts";
@@ -15,7 +15,7 @@ const RETENTION_MS = 3_600_000;
 
 interface Entry {
   readonly stack: string;
-  readonly end: JobEnd;
+  readonly end: JobResult;
   /** `Infinity` while the stack's state ConfigMap still has the outcome. */
   readonly expiresAtMs: number;
 }
@@ -55,12 +55,12 @@ export class EndedJobs {
   }
 
   /** The outcome of the same manifest in another stack, as this stack would have recorded it. */
-  find(job: Manifest, { applySetIdOf, ports, rules }: StackSetup): JobEnd | undefined {
+  find(job: Manifest, { applySetIdOf, ports, rules }: StackSetup): JobResult | undefined {
     const entry = this.#entries.get(objectKey(job.id));
     if (entry === undefined) return undefined;
     const { stack, end, expiresAtMs } = entry;
     if (stack === rules.name || expiresAtMs <= this.#clock.now()) return undefined;
     const from = { ...rules, name: stack, applySetId: applySetIdOf(stack) };
-    return translateJobEnd(end, job, { from, to: rules, digest: ports.digest });
+    return translateJobResult(end, job, { from, to: rules, digest: ports.digest });
   }
 }

@@ -3,9 +3,9 @@ import { parseHookState } from "../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../core/model/base/collections.ts";
 import { memoizeScan } from "../../core/model/base/memoize.ts";
-import type { JobEnd } from "../../core/model/object/job-end.ts";
+import type { JobResult } from "../../core/model/object/job-result.ts";
 import { objectKey } from "../../core/model/object/object-id.ts";
-import { isPlainJob } from "../../core/plan/desired/job-end.ts";
+import { isPlainJob } from "../../core/plan/desired/job-result.ts";
 import { readStoredState } from "../../core/plan/inventory/state-config-map.ts";
 import type { FamilyPrunes } from "../../core/plan/model/family.ts";
 import type { Plan } from "../../core/plan/model/plan.ts";
@@ -73,10 +73,10 @@ export class FamilyMember {
   }
 
   /** The outcomes that other stacks have recorded for this stack's Jobs, by object key. */
-  findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobEnd> {
+  findMovedJobs({ manifests }: DesiredState): ReadonlyMap<string, JobResult> {
     const { lookup, setup } = this.#deps;
     const endedJobs = lookup.endedJobs();
-    const outcomes = new Map<string, JobEnd>();
+    const outcomes = new Map<string, JobResult>();
     if (endedJobs === undefined) return outcomes;
     for (const job of this.#findJobs(manifests)) {
       setOrDelete(outcomes, objectKey(job.id), endedJobs.find(job, setup));

@@ -14,10 +14,10 @@ import {
 } from "../../core/plan/failure/stall-clock.ts";
 import type { StoredState } from "../../core/plan/inventory/state-config-map.ts";
 import {
-  type Failure,
   parseFailure,
   type Revert,
   type StoredFailure,
+  type UnresolvedFailure,
   updateFailure,
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -98,7 +98,9 @@ export class FailureResponder {
   /**
    * A child shows the revert pull request of its top-level stack only while the child itself has a failure.
    */
-  #describeRevert(failure: Failure | undefined): Pick<Revert, "pullRequest" | "noPullRequest"> {
+  #describeRevert(
+    failure: UnresolvedFailure | undefined,
+  ): Pick<Revert, "pullRequest" | "noPullRequest"> {
     const { registry, setup } = this.#deps;
     if (setup.config.onFailure?.pullRequest !== true) return {};
     const obstacle = failure && findRevertObstacle(setup, failure);

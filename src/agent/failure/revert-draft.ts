@@ -17,10 +17,10 @@ import type { FileChange } from "../../ports/proposal-branch-port.ts";
 import { readEditable } from "../adopt/draft-commit.ts";
 import { mayOpenPullRequests } from "../publish/branch-pull-request.ts";
 import type { StackSetup } from "../runtime/setup.ts";
-import type { Content } from "../source/render/content.ts";
+import type { ParsedContent } from "../source/render/content.ts";
 import type { RegisteredStack } from "../stacks/registry.ts";
 import type { LocalStacks } from "../stacks/tip-state.ts";
-import { type Tree, TrialRenderer } from "./trial-renderer.ts";
+import { type EntriesByPath, TrialRenderer } from "./trial-renderer.ts";
 
 /** The maximum number of trial renders of one stack in the search for the files to restore. */
 const TRIALS_MAX = 200;
@@ -28,14 +28,14 @@ const TRIALS_MAX = 200;
 /** A commit and its files. */
 interface Commit {
   readonly commit: string;
-  readonly tree: Tree;
+  readonly tree: EntriesByPath;
 }
 
 /** A search for the files to restore so that part of a stack renders as it did at the last good commit. */
 interface Search {
   readonly good: Commit;
   /** Whether a tree renders that part as the good commit does. */
-  readonly isRestored: (tree: Tree) => Promise<boolean>;
+  readonly isRestored: (tree: EntriesByPath) => Promise<boolean>;
 }
 
 /** Ends the work on a stack whose files cannot be restored. The message says why. */
@@ -50,7 +50,7 @@ export class RevertDraft {
   readonly #stacks: LocalStacks;
   readonly #tip: Commit;
   readonly #mergedTextsByOid = new Map<string, string>();
-  #tree: Tree;
+  #tree: EntriesByPath;
   #files = new Map<string, FileChange>();
 
   /** @throws {SourceError} */
@@ -153,7 +153,7 @@ export class RevertDraft {
         await renderer.render(good.tree),
         await renderer.render(this.#tree),
       ];
-      function select(content: Content): readonly ParsedManifest[] {
+      function select(content: ParsedContent): readonly ParsedManifest[] {
         return findDeclaringDocuments(wantedRefs, documentsOf(content)).found;
       }
       // Skip a declaration that did not exist at the good commit, because restoring would remove the child.
@@ -201,7 +201,7 @@ export class RevertDraft {
    */
   async #keepOtherDocuments(
     path: string,
-    newer: Tree,
+    newer: EntriesByPath,
     { good, isRestored }: Search,
   ): Promise<void> {
     const [goodVersion, newerVersion] = [
@@ -211,7 +211,7 @@ export class RevertDraft {
     const merge =
       goodVersion && newerVersion ? compareDocuments(goodVersion, newerVersion) : undefined;
     if (merge === undefined || merge.changed.length < 2) return;
-    const treeWith = (text: string): Tree => {
+    const treeWith = (text: string): EntriesByPath => {
       const oid = this.#root.ports.digest(text);
       this.#mergedTextsByOid.set(oid, text);
       return new Map(this.#tree).set(path, { path, kind: "file", oid });
@@ -225,7 +225,7 @@ export class RevertDraft {
     this.#files.set(path, text);
   }
 
-  async #readText(tree: Tree, path: string): Promise<string | undefined> {
+  async #readText(tree: EntriesByPath, path: string): Promise<string | undefined> {
     const entry = tree.get(path);
     if (entry?.kind !== "file") return undefined;
     return (
@@ -272,12 +272,16 @@ export class RevertDraft {
   }
 }
 
-async function readTree({ ports }: StackSetup, commit: string): Promise<Tree> {
+async function readTree({ ports }: StackSetup, commit: string): Promise<EntriesByPath> {
   const entries = await ports.source.readRepositoryTree(commit);
   return new Map(entries.map((entry) => [entry.path, entry]));
 }
 
-function withEntries(tree: Tree, paths: Iterable<string>, from: Tree): Tree {
+function withEntries(
+  tree: EntriesByPath,
+  paths: Iterable<string>,
+  from: EntriesByPath,
+): EntriesByPath {
   const result = new Map(tree);
   for (const path of paths) {
     const entry = from.get(path);
@@ -287,27 +291,27 @@ function withEntries(tree: Tree, paths: Iterable<string>, from: Tree): Tree {
   return result;
 }
 
-function differingPaths(a: Tree, b: Tree): readonly string[] {
+function differingPaths(a: EntriesByPath, b: EntriesByPath): readonly string[] {
   return [...new Set([...a.keys(), ...b.keys()])].filter(
     (path) => a.get(path)?.oid !== b.get(path)?.oid || a.get(path)?.kind !== b.get(path)?.kind,
   );
 }
 
-function objectsOf({ objects }: Content): readonly ParsedManifest[] {
+function objectsOf({ objects }: ParsedContent): readonly ParsedManifest[] {
   return objects.flat();
 }
 
-function documentsOf({ children, objects }: Content): readonly ParsedManifest[] {
+function documentsOf({ children, objects }: ParsedContent): readonly ParsedManifest[] {
   return [...children.documents, ...children.toolDocuments, ...objects.flat()];
 }
 
 function createSearch(
   good: Commit,
   renderer: TrialRenderer,
-  goodContent: Content,
-  select: (content: Content) => readonly ParsedManifest[],
+  goodContent: ParsedContent,
+  select: (content: ParsedContent) => readonly ParsedManifest[],
 ): Search {
-  function describe(content: Content): string {
+  function describe(content: ParsedContent): string {
     // An object with a random value differs in every render, so only its key is compared.
     const texts = select(content).map(({ id, body, rendering }) =>
       (rendering?.generated.length ?? 0) > 0 ? objectKey(id) : canonicalText(body),

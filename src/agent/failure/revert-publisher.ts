@@ -3,9 +3,9 @@ import { declaresChildren } from "../../core/config/children/tree.ts";
 import { describeRef, followsBranch } from "../../core/config/git/ref.ts";
 import { shortCommit } from "../../core/model/base/text.ts";
 import {
-  type Failure,
   parseFailure,
   type Revert,
+  type UnresolvedFailure,
   updateFailure,
 } from "../../core/plan/inventory/stored-failure.ts";
 import { parseRollback } from "../../core/plan/inventory/stored-rollback.ts";
@@ -37,13 +37,16 @@ export interface RevertDeps
   readonly registry: LocalStacks;
 }
 
-interface FailedStack extends Omit<RevertedStack, "good">, Pick<Failure, "good"> {
+interface FailedStack extends Omit<RevertedStack, "good">, Pick<UnresolvedFailure, "good"> {
   /** Why no pull request can revert the failure. */
   readonly obstacle: string | undefined;
 }
 
 /** Why no pull request can revert a stack's failure. */
-export function findRevertObstacle(setup: StackSetup, failure: Failure): string | undefined {
+export function findRevertObstacle(
+  setup: StackSetup,
+  failure: UnresolvedFailure,
+): string | undefined {
   const { source } = setup.config;
   if (!followsBranch(source)) return `its source is ${describeRef(source)}, not a branch`;
   if (!mayOpenPullRequests(setup)) return "its files are in another repository or branch";

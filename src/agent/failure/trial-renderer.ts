@@ -1,12 +1,12 @@
 import type { TreeEntry } from "../../core/manifests/files/source-tree.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { buildCheckOutOptions, type CheckOutOptions } from "../source/checkout.ts";
-import { type Content, readContent } from "../source/render/content.ts";
+import { type ParsedContent, readContent } from "../source/render/content.ts";
 import { openSourceCache } from "../source/render/source-cache.ts";
 import type { RegisteredStack } from "../stacks/registry.ts";
 
 /** The entries of a repository by path. */
-export type Tree = ReadonlyMap<string, TreeEntry>;
+export type EntriesByPath = ReadonlyMap<string, TreeEntry>;
 
 /** Renders trees that no commit has, with the settings and inputs of a running stack. */
 export class TrialRenderer {
@@ -37,7 +37,7 @@ export class TrialRenderer {
   }
 
   /** @throws {AgentError} */
-  async render(tree: Tree): Promise<Content> {
+  async render(tree: EntriesByPath): Promise<ParsedContent> {
     const { source, variables } = this.#options;
     const entries = [...tree.values()];
     const trialSource: SourcePort = {

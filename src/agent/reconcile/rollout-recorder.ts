@@ -26,7 +26,7 @@ import {
   assessProgress,
   findChanges,
   hasChanges,
-  type Progress,
+  type RolloutProgress,
 } from "../../core/report/history/observation.ts";
 import {
   addChanges,
@@ -35,7 +35,7 @@ import {
   findFirstFailure,
   hasSameContent,
   isAt,
-  type Origin,
+  type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
 import type { Execution } from "../apply/executor.ts";
 import type { ChildStacks } from "../children/child-stacks.ts";
@@ -186,7 +186,7 @@ export class RolloutRecorder {
    * Prefixes the cause with the commit that failed first. After `lockstep resume`, the newest commit may be
    * unrelated to the failure.
    */
-  #withFirstFailure(progress: Progress, records: Records): Progress {
+  #withFirstFailure(progress: RolloutProgress, records: Records): RolloutProgress {
     if (progress.cause === undefined) return progress;
     const first = findFirstFailure(records, declaresChildren(this.#deps.setup.config));
     if (first === undefined) return progress;
@@ -202,7 +202,7 @@ export class RolloutRecorder {
   async #findRecordsToEnd(
     records: Records,
     snapshot: Snapshot,
-    { isDone, cause }: Progress,
+    { isDone, cause }: RolloutProgress,
   ): Promise<Records | undefined> {
     const { children, setup } = this.#deps;
     const [newest] = records;
@@ -219,12 +219,12 @@ export class RolloutRecorder {
   }
 
   /** What is being rolled out, and what triggered it. */
-  #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): Origin {
+  #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): RolloutOrigin {
     const { digest } = this.#deps.setup.ports;
     const { active, inputs, pins } = this.#deps.source;
     const declarations =
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
-    const revision: Omit<Origin, "trigger"> = {
+    const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.id !== undefined && { inputs: inputs.id }),
       ...(pins.overrodeWindow && { overrodeWindow: true }),
@@ -240,7 +240,7 @@ export class RolloutRecorder {
 
   /** Whether a rollout begins although none of the stack's own objects may change. */
   async #beginsWithoutWrites(
-    origin: Origin,
+    origin: RolloutOrigin,
     childRollouts: readonly RolloutStart[],
   ): Promise<boolean> {
     const { setup, source } = this.#deps;
@@ -261,20 +261,20 @@ export class RolloutRecorder {
    * Whether a rollback of this stack still needs a record. It gets one even if it changes nothing, because
    * `lockstep rollback` waits for it.
    */
-  #rollbackNeedsRecord(origin: Origin): boolean {
+  #rollbackNeedsRecord(origin: RolloutOrigin): boolean {
     const [newest] = this.records;
     if (origin.trigger !== "rollback") return false;
     if (newest?.trigger === "rollback" && isAt(newest, origin)) return false;
     return parseRollback(this.#deps.state.current?.content.rollback)?.to === origin.commit;
   }
 
-  async #beginAfterAncestors(records: Records, origin: Origin): Promise<Records> {
+  async #beginAfterAncestors(records: Records, origin: RolloutOrigin): Promise<Records> {
     const { children, setup } = this.#deps;
     await children.recordAncestorRollouts(setup.config, { ...origin, start: this.#now });
     return this.#begin(records, origin);
   }
 
-  async #begin(records: Records, origin: Origin): Promise<Records> {
+  async #begin(records: Records, origin: RolloutOrigin): Promise<Records> {
     const { setup, source } = this.#deps;
     // A removed child is at its parent's commit, which its own repository may not have.
     const { message, author } =

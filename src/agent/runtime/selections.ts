@@ -8,9 +8,9 @@ import {
   type ObjectKey,
   type ObjectRef,
 } from "../../core/model/object/object-id.ts";
-import type { Selection, WatchState } from "../../ports/cluster-port.ts";
+import type { ObjectSelection, WatchState } from "../../ports/cluster-port.ts";
 
-export type KindAtVersion = Pick<Selection, "apiVersion" | "kind">;
+export type KindAtVersion = Pick<ObjectSelection, "apiVersion" | "kind">;
 
 /** The label selector for the members of any of these ApplySets. */
 export function memberLabelSelector(...applySetIds: readonly string[]): string {
@@ -22,7 +22,7 @@ export function memberLabelSelector(...applySetIds: readonly string[]): string {
 export function memberSelection(
   { apiVersion, kind }: KindAtVersion,
   applySetId: string,
-): Selection {
+): ObjectSelection {
   return {
     apiVersion,
     kind,
@@ -32,11 +32,11 @@ export function memberSelection(
   };
 }
 
-export function isMemberSelection({ labelSelector }: Selection): boolean {
+export function isMemberSelection({ labelSelector }: ObjectSelection): boolean {
   return labelSelector.startsWith(`${CONTROL_KEYS.partOf}=`);
 }
 
-export function namedSelection({ id, apiVersion }: ObjectRef): Selection {
+export function namedSelection({ id, apiVersion }: ObjectRef): ObjectSelection {
   return {
     apiVersion,
     kind: id.kind,
@@ -46,12 +46,12 @@ export function namedSelection({ id, apiVersion }: ObjectRef): Selection {
   };
 }
 
-export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): Selection {
+export function podSelection(kind: "Pod" | "ReplicaSet", namespace: string): ObjectSelection {
   const apiVersion = kind === "Pod" ? "v1" : "apps/v1";
   return { apiVersion, kind, namespace, labelSelector: "", name: "" };
 }
 
-export function selectionKey(selection: Selection): string {
+export function selectionKey(selection: ObjectSelection): string {
   const { apiVersion, kind, namespace, labelSelector, name } = selection;
   return [apiVersion, kind, namespace, labelSelector, name].join("\n");
 }

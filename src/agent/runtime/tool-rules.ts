@@ -40,7 +40,7 @@ export function compileToolRules(
     pruneBan: explainPruneBan(stack),
     tools: {
       names: tools.map(({ name }) => name),
-      toolTrackingPaths: tools.flatMap(({ name }) => AGENTS[name].marks),
+      toolTrackingPaths: tools.flatMap(({ name }) => AGENTS[name].trackingPaths),
       ...(isHelmRelease && {
         helmRelease: { name: stack.helm.releaseName, namespace: stack.namespace },
       }),

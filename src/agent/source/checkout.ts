@@ -25,7 +25,12 @@ import type { ClusterPort } from "../../ports/cluster-port.ts";
 import { findCelProblems } from "../runtime/health-rules.ts";
 import type { StackPorts, StackSetup } from "../runtime/setup.ts";
 import { isApplicationSetStack } from "./render/application-set.ts";
-import { type Content, type ContentOptions, NO_CONTENT, readContent } from "./render/content.ts";
+import {
+  type ContentOptions,
+  NO_CONTENT,
+  type ParsedContent,
+  readContent,
+} from "./render/content.ts";
 import {
   checkDeclarations,
   findUnreadableInputs,
@@ -180,7 +185,7 @@ export async function readManifests(
  * Whether the stack's path declares children, and so does not count as empty. A child folder outside the
  * path does not count, because it would be found even if `source.path` were mistyped.
  */
-function declaresChildrenIn(path: string, { children }: Content): boolean {
+function declaresChildrenIn(path: string, { children }: ParsedContent): boolean {
   const { documents, toolDocuments, folders } = children;
   return (
     documents.length + toolDocuments.length > 0 ||
@@ -197,7 +202,7 @@ function maskGraph(graph: Graph, secretValues: SecretValues): Graph {
 }
 
 function secretsOf(
-  content: Content,
+  content: ParsedContent,
   variables: Variables | undefined,
   { secrets: fromSettings = [] }: CheckOutOptions,
 ): readonly string[] {

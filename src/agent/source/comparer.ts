@@ -22,7 +22,7 @@ export interface CommitWithInputs {
  * The names of the stack and its descendants whose content differs between two commits with their inputs.
  * `pending`: a child is starting. `unknown`: a commit or its inputs cannot be read.
  */
-export type Difference = ReadonlySet<string> | "pending" | "unknown";
+export type ChangedStacks = ReadonlySet<string> | "pending" | "unknown";
 
 export interface CompareOptions {
   /** Whether to ignore the commit id that `helm.versionSuffix` appends to a chart's version. */
@@ -34,7 +34,7 @@ export type CompareChildren = (
   before: string,
   after: Checkout,
   options: CompareOptions,
-) => Promise<Difference>;
+) => Promise<ChangedStacks>;
 
 interface Deps {
   readonly inputs: Pick<StackInputs, "find" | "current">;
@@ -49,7 +49,7 @@ export class Comparer {
   readonly #setup: Pick<StackSetup, "config" | "ports">;
   readonly #deps: Deps;
   /** Created at the first use, because most stacks never compare. */
-  #results: LRUCache<string, { difference: Difference; untilMs: number }> | undefined;
+  #results: LRUCache<string, { difference: ChangedStacks; untilMs: number }> | undefined;
 
   constructor(setup: Pick<StackSetup, "config" | "ports">, deps: Deps) {
     this.#setup = setup;
@@ -60,7 +60,7 @@ export class Comparer {
     before: CommitWithInputs,
     after: CommitWithInputs,
     options: CompareOptions = {},
-  ): Promise<Difference> {
+  ): Promise<ChangedStacks> {
     const key = [
       before.commit,
       before.inputs,
@@ -89,7 +89,7 @@ export class Comparer {
     before: string,
     after: string,
     options: CompareOptions,
-  ): Promise<Difference> {
+  ): Promise<ChangedStacks> {
     const { current } = this.#deps.inputs;
     return this.#compare([before, current], [after, current], options);
   }
@@ -98,7 +98,7 @@ export class Comparer {
     earlier: RenderRequest,
     later: RenderRequest,
     options: CompareOptions,
-  ): Promise<Difference> {
+  ): Promise<ChangedStacks> {
     try {
       const after = await this.#render(later);
       // An invalid commit is never applied, so it changes nothing.
@@ -146,10 +146,10 @@ export class Comparer {
 
 type RenderRequest = readonly [commit: string, inputs: InputOptions | undefined];
 
-export function isSame(difference: Difference): boolean {
+export function isSame(difference: ChangedStacks): boolean {
   return typeof difference !== "string" && difference.size === 0;
 }
 
-export function isChange(difference: Difference): boolean {
+export function isChange(difference: ChangedStacks): boolean {
   return typeof difference !== "string" && difference.size > 0;
 }

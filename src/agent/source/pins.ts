@@ -19,7 +19,7 @@ import { type CommitWithInputs, type CompareChildren, Comparer, RETRY_MS } from 
 import type { InputOptions, RenderedInputs, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer, Rendered } from "./release-renderer.ts";
 import { digestContent } from "./revision-content.ts";
-import { type Origin, originOf, RollbackReview } from "./rollback-review.ts";
+import { type DeclarationsOrigin, originOf, RollbackReview } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 
 /** How long a pinned revision that cannot be rendered is not tried again. */
@@ -44,7 +44,7 @@ export interface PinForChildren {
   /** Set while a window holds a revision. `stacks` names the stacks that the revision would change. */
   readonly window?: { readonly status: WindowHoldStatus; readonly stacks: ReadonlySet<string> };
   readonly overrodeWindow?: boolean;
-  readonly origin?: Origin | undefined;
+  readonly origin?: DeclarationsOrigin | undefined;
 }
 
 export interface PinDeps {

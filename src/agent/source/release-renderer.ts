@@ -13,7 +13,12 @@ import {
   releaseIdOf,
   warnOfDenials,
 } from "./release/release.ts";
-import { type Baseline, isBaseline, isUntracked, type Revisions } from "./release/revisions.ts";
+import {
+  isBaseline,
+  isUntracked,
+  type ReleaseBaseline,
+  type Revisions,
+} from "./release/revisions.ts";
 
 interface Deps {
   readonly inputs: Pick<StackInputs, "readNewest" | "isHistoryAccessible" | "revisions">;
@@ -38,9 +43,9 @@ export class ReleaseRenderer {
   readonly #deps: Deps;
   readonly #revisions: Revisions;
   /** The last known Helm revision, from which the next is numbered. */
-  #baseline: Baseline = { kind: "inherited", revision: 0 };
+  #baseline: ReleaseBaseline = { kind: "inherited", revision: 0 };
   /** The result of `#readUntrackedInstall`, once it has run. */
-  #untrackedInstall: { readonly baseline: Baseline | undefined } | undefined;
+  #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
   /**
    * The id of the last lookups with live edits that left the output unchanged. They are not rendered again.
@@ -187,7 +192,7 @@ export class ReleaseRenderer {
   }
 
   async #openWithFreshLookups(
-    baseline: Baseline,
+    baseline: ReleaseBaseline,
     key: string,
     revision: number,
   ): Promise<ReleaseRevision> {
@@ -243,7 +248,7 @@ export class ReleaseRenderer {
     return nextRelease;
   }
 
-  async #readBaseline(key: string, inputs: InputOptions): Promise<Baseline> {
+  async #readBaseline(key: string, inputs: InputOptions): Promise<ReleaseBaseline> {
     const { config } = this.#setup;
     const { release, options = inputs } = (await this.#deps.inputs.readNewest()) ?? {};
     if (release) {
@@ -266,7 +271,7 @@ export class ReleaseRenderer {
     return this.#readFromHelm();
   }
 
-  async #readFromHelm(): Promise<Baseline> {
+  async #readFromHelm(): Promise<ReleaseBaseline> {
     const { config, ports } = this.#setup;
     return { kind: "inherited", revision: 0, ...(await readHelmRecord(config, ports.cluster)) };
   }
@@ -275,7 +280,10 @@ export class ReleaseRenderer {
    * The install that an earlier version of Lockstep rendered for a commit, or `undefined` if the
    * commit has no chart.
    */
-  async #readUntrackedInstall(commit: string, inputs: InputOptions): Promise<Baseline | undefined> {
+  async #readUntrackedInstall(
+    commit: string,
+    inputs: InputOptions,
+  ): Promise<ReleaseBaseline | undefined> {
     const { digest } = this.#setup.ports;
     let key: string | undefined;
     const manifests = await this.#deps

@@ -9,16 +9,16 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { StateStore } from "../state/store.ts";
 import { isLowerVersion } from "./chart-tracker.ts";
 import {
+  type ChangedStacks,
   type CommitWithInputs,
   type Comparer,
-  type Difference,
   isChange,
   isSame,
 } from "./comparer.ts";
 import type { RenderedInputs, StackInputs } from "./inputs.ts";
 
 /** What a parent's declarations were rendered from. */
-export interface Origin {
+export interface DeclarationsOrigin {
   /** The commit, chart and configured settings. Unlike `inputs`, they do not depend on the cluster. */
   readonly declared: readonly unknown[];
   readonly inputs: string | undefined;
@@ -38,10 +38,15 @@ interface Deps {
   readonly state: Pick<StateStore, "read">;
   readonly inputs: Pick<StackInputs, "current" | "idOf" | "identifyDeclared" | "storeUnapplied">;
   readonly comparer: Comparer;
-  readonly ancestorPins: () => readonly { readonly origin?: Origin | undefined }[] | undefined;
+  readonly ancestorPins: () =>
+    | readonly { readonly origin?: DeclarationsOrigin | undefined }[]
+    | undefined;
 }
 
-export function originOf({ commit, inputs, inputsId }: Revision, config: StackConfig): Origin {
+export function originOf(
+  { commit, inputs, inputsId }: Revision,
+  config: StackConfig,
+): DeclarationsOrigin {
   const { helm, kustomize, commonMetadata, substitute, children, parent } = config;
   // A child's settings follow from the origins of its ancestors.
   const settings =
@@ -130,7 +135,7 @@ export class RollbackReview {
     const ids = { inputs: await inputs.idOf(current), declared: await inputs.identifyDeclared() };
     const origins = config.parent && ancestorPins()?.map(({ origin }) => origin);
     if (config.parent !== undefined && origins === undefined) return undefined;
-    function digestOf(key: keyof Origin): string {
+    function digestOf(key: keyof DeclarationsOrigin): string {
       return ports.digest(JSON.stringify(origins?.map((each) => each?.[key]))).slice(-20);
     }
     const areOriginsKnown = origins?.every((each) => each !== undefined) === true;
@@ -227,7 +232,7 @@ export class RollbackReview {
     return isSame(await this.#compare({ commit: to, inputs: toInputs }, tip));
   }
 
-  async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<Difference> {
+  async #compare(before: CommitWithInputs, after: CommitWithInputs): Promise<ChangedStacks> {
     return this.#deps.comparer.compare(before, after, { ignoresSuffix: true });
   }
 

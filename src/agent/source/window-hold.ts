@@ -10,7 +10,7 @@ import {
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { InheritingStateStore } from "../state/inheriting-store.ts";
-import { type CommitWithInputs, type Comparer, type Difference, isSame } from "./comparer.ts";
+import { type ChangedStacks, type CommitWithInputs, type Comparer, isSame } from "./comparer.ts";
 import type { StackInputs } from "./inputs.ts";
 
 interface Deps {
@@ -38,7 +38,7 @@ export type WindowDecision =
       readonly kind: "held";
       /** The commit and inputs at which the stack stays. `undefined` if it has applied nothing yet. */
       readonly begunRollout: CommitWithInputs | undefined;
-      readonly difference: Difference;
+      readonly difference: ChangedStacks;
       readonly status: WindowHoldStatus;
     };
 
@@ -91,7 +91,7 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
  */
 function findIgnoredOverride(
   message: string,
-  difference: Difference,
+  difference: ChangedStacks,
   { name, parent }: Deps["setup"]["config"],
 ): Pick<WindowHoldStatus, "ignoredOverride"> {
   const changedStacks = typeof difference === "string" ? [] : difference;

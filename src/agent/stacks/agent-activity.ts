@@ -1,6 +1,6 @@
 import { dequal } from "dequal";
 import { AGENTS, type Controller } from "../../core/catalogue/delivery/agents.ts";
-import type { ToolName } from "../../core/config/tools/tool.ts";
+import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import { idOf } from "../../core/model/object/live-object.ts";
 import { apiVersionOf, parseKind } from "../../core/model/object/object-id.ts";
@@ -10,7 +10,7 @@ import {
   leaseExpiryOf,
   readToolObject,
 } from "../../core/plan/stacks/other-agent.ts";
-import type { ResourceWatch, Selection, WatchState } from "../../ports/cluster-port.ts";
+import type { ObjectSelection, ResourceWatch, WatchState } from "../../ports/cluster-port.ts";
 import type { StackPorts } from "../runtime/setup.ts";
 import { Timer } from "../runtime/timers.ts";
 
@@ -195,7 +195,9 @@ export class AgentActivity {
     return { state: "unknown", title: this.#tool.title, reason: state.reason + advice };
   }
 
-  #watch(part: Pick<Selection, "apiVersion" | "kind"> & Partial<Selection>): WatchState {
+  #watch(
+    part: Pick<ObjectSelection, "apiVersion" | "kind"> & Partial<ObjectSelection>,
+  ): WatchState {
     const key = JSON.stringify(part);
     const selection = { namespace: "", name: "", labelSelector: "", ...part };
     const watch =

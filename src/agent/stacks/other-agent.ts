@@ -1,7 +1,7 @@
 import { dequal } from "dequal";
 import { toolsOf } from "../../core/config/children/tools.ts";
 import type { StackTree } from "../../core/config/children/tree.ts";
-import type { ToolName } from "../../core/config/tools/tool.ts";
+import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { memoize } from "../../core/model/base/memoize.ts";
 import type { StackRules } from "../../core/plan/model/snapshot.ts";
 import { findOtherAgentStatus, observingRules } from "../../core/plan/stacks/other-agent.ts";

@@ -1,5 +1,5 @@
-import type { ToolName } from "../../core/config/tools/tool.ts";
 import { WindowCalendar } from "../../core/config/windows/calendar.ts";
+import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";

@@ -271,7 +271,7 @@ export class StackReader {
     const { children } = this.#registry;
     if (stack.parent === undefined || !children.followsParent(stack)) return true;
     const relay = children.relayOf(stack.parent.name);
-    return relay.isAtTip && relay.tipOf(stack.name) === source.tip;
+    return relay.isAtTip && relay.commitOf(stack.name) === source.tip;
   }
 
   async #refresh(stack: StackConfig): Promise<void> {

@@ -1,4 +1,4 @@
-import type { Conventions } from "../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../core/manifests/files/conventions.ts";
 import type { SourceError } from "../../core/model/base/errors.ts";
 import type { SourceArgument } from "../../ports/source-locator.ts";
 
@@ -33,7 +33,7 @@ export interface CommandOptions {
 }
 
 /** The argument of `plan` and `sync`. */
-export interface SourceOptions {
+export interface SourceArgumentOptions {
   /** A URL or folder to use instead of a configuration file. */
   readonly source?: SourceArgument;
   /**
@@ -124,13 +124,13 @@ type SpecificOptions =
       /** Whether to skip the pauses for reading. */
       readonly isFast: boolean;
     }
-  | (SourceOptions & {
+  | (SourceArgumentOptions & {
       readonly name: "init";
       /**
        * `--from`: the tool, Flux or Argo CD, that `source` was written for. Without `source`, the tool's
        * objects (such as Kustomizations) are imported from the cluster or from `filename`.
        */
-      readonly from: Conventions | undefined;
+      readonly from: ToolName | undefined;
       readonly filename: string | undefined;
       /** The patterns for `children.folders`. */
       readonly childFolders: readonly string[];
@@ -157,7 +157,7 @@ type SpecificOptions =
        */
       readonly refs: readonly string[];
     }
-  | (SourceOptions & {
+  | (SourceArgumentOptions & {
       readonly name: "sync";
       readonly isOnePass: boolean;
       /** The commit whose deletes the user confirms, as a SHA or a prefix of it. */
@@ -194,12 +194,12 @@ type SpecificOptions =
       readonly timeoutMs: number;
     }
   | (PreviewSource &
-      SourceOptions & {
+      SourceArgumentOptions & {
         readonly name: "plan";
         readonly isMarkdown?: true;
         readonly showsContent?: true;
         /** `--from`: the tool, Flux or Argo CD, that `source` was written for. */
-        readonly from?: Conventions;
+        readonly from?: ToolName;
         /** `--allow-host`: the hosts that may be sent the `secretRef` credentials of the tool's objects. */
         readonly allowedHosts?: readonly string[];
       })
@@ -219,6 +219,6 @@ type SpecificOptions =
        * Set with `--from`: a Flux or Argo CD repository to check, instead of `path` and a configuration
        * file.
        */
-      readonly repository?: { readonly tool: Conventions; readonly source: SourceArgument };
+      readonly repository?: { readonly tool: ToolName; readonly source: SourceArgument };
       readonly isOffline?: true;
     };

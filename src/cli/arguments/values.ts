@@ -1,12 +1,12 @@
 import type { Command as Program } from "commander";
 import { parseDuration } from "../../core/config/values/duration.ts";
-import { CONVENTIONS, type Conventions } from "../../core/manifests/files/conventions.ts";
+import { CONVENTIONS, type ToolName } from "../../core/manifests/files/conventions.ts";
 import type {
   Command,
   CommandOf,
   CommandOptions,
   PreviewSource,
-  SourceOptions,
+  SourceArgumentOptions,
 } from "./command.ts";
 import { STACK_COMMANDS } from "./program.ts";
 
@@ -90,7 +90,7 @@ export function stackArgumentOf(command: Program, values: OptionValues): string 
 }
 
 /** Reads the positional argument as a URL or folder. Empty if it is missing or must be a stack's name. */
-export function sourceOf(command: Program, values: OptionValues): SourceOptions {
+export function sourceOf(command: Program, values: OptionValues): SourceArgumentOptions {
   const [location] = command.args;
   if (location === undefined) return {};
   const mayBeStack =
@@ -219,7 +219,7 @@ function pathArgumentOf(
 }
 
 /** The value of `--from`: Flux or Argo CD. `undefined` if it is missing or invalid. */
-export function toolOf(values: OptionValues): Conventions | undefined {
+export function toolOf(values: OptionValues): ToolName | undefined {
   return CONVENTIONS.find((each) => each === values["from"]);
 }
 

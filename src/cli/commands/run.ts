@@ -12,7 +12,7 @@ import type { CommandContext, RunningEmbedded } from "../context/command-context
 import type { LoadedConfig } from "../context/config.ts";
 import { ConfigWatcher } from "../context/config-watcher.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
-import { type Progress, startProgress } from "../progress/display.ts";
+import { type ProgressDisplay, startProgress } from "../progress/display.ts";
 import { logRejection } from "../progress/log-entries.ts";
 import { type Line, paintLines } from "../terminal/line.ts";
 import { shellQuote } from "../terminal/shell-quote.ts";
@@ -46,7 +46,7 @@ export async function runUntilStopped(
 }
 
 interface AgentOptions {
-  readonly progress: Progress;
+  readonly progress: ProgressDisplay;
   /**
    * Whether to exit with an error if no stack can start. False once the configuration file has been
    * edited: the agent then keeps running until another edit fixes it.

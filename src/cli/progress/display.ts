@@ -15,7 +15,7 @@ import { logPass } from "./log-entries.ts";
  * Live progress of stacks. A terminal gets a frame (a block of lines that is redrawn in place), and
  * a pipe gets a line for each change.
  */
-export interface Progress {
+export interface ProgressDisplay {
   /**
    * Displays a stack's new status.
    * @param otherLeader The other agent that holds the stack's Lease, if any. Its writes are not shown as
@@ -30,7 +30,7 @@ export interface Progress {
 }
 
 /** Progress on stderr. Log lines pass through it until it ends. */
-export function startProgress(context: CommandContext): Progress {
+export function startProgress(context: CommandContext): ProgressDisplay {
   const progress = openProgress(context.stderr, context.now);
   const restoreLog = context.redirectLog((line) => progress.print(line));
   return {
@@ -42,12 +42,12 @@ export function startProgress(context: CommandContext): Progress {
   };
 }
 
-export function openProgress(screen: Screen, now: () => number): Progress {
+export function openProgress(screen: Screen, now: () => number): ProgressDisplay {
   if (screen.log !== undefined) return openLogProgress(screen.log, now);
   return screen.isTerminal ? openTerminalProgress(screen, now) : openLineProgress(screen, now);
 }
 
-function openLogProgress(log: LogPort, now: () => number): Progress {
+function openLogProgress(log: LogPort, now: () => number): ProgressDisplay {
   const history = openStatusHistory(now);
   return {
     show(next, otherLeader, steps = []) {
@@ -60,7 +60,7 @@ function openLogProgress(log: LogPort, now: () => number): Progress {
   };
 }
 
-function openLineProgress(screen: Screen, now: () => number): Progress {
+function openLineProgress(screen: Screen, now: () => number): ProgressDisplay {
   const printedLeaderByStack = new Map<string, string>();
   const history = openStatusHistory(now);
 
@@ -132,7 +132,7 @@ function openStatusHistory(now: () => number): StatusHistory {
   };
 }
 
-function openTerminalProgress(screen: Screen, now: () => number): Progress {
+function openTerminalProgress(screen: Screen, now: () => number): ProgressDisplay {
   const statuses = new Map<string, StackStatus>();
   const holders = new Map<string, string>();
   const history = openStatusHistory(now);

@@ -1,11 +1,11 @@
-import { type Line, printable, type Span } from "./line.ts";
+import { type Line, printable, type StyledText } from "./line.ts";
 
 /** Cuts a line to at most `columns`, and ends it with `…` if it was cut. */
 export function fitLine(line: Line, columns: number): Line {
   const texts = line.map((span) => printable(textOf(span)));
   if (texts.reduce((sum, text) => sum + textWidth(text), 0) <= columns) return line;
   let remainingColumns = columns - 1;
-  const keptSpans: Span[] = [];
+  const keptSpans: StyledText[] = [];
   for (const [index, span] of line.entries()) {
     const text = truncateToWidth(texts[index] ?? "", remainingColumns);
     remainingColumns = text === texts[index] ? remainingColumns - textWidth(text) : 0;
@@ -14,7 +14,7 @@ export function fitLine(line: Line, columns: number): Line {
   return columns < 1 ? [] : [...keptSpans, "…"];
 }
 
-function textOf(span: Span): string {
+function textOf(span: StyledText): string {
   return typeof span === "string" ? span : span.text;
 }
 

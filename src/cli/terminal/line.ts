@@ -1,13 +1,13 @@
 import { escapeInvisibleCharacters } from "../../core/model/base/text.ts";
 import type { Palette, Tone } from "./palette.ts";
 
-export type Span = string | { readonly text: string; readonly tone: Tone };
+export type StyledText = string | { readonly text: string; readonly tone: Tone };
 
 /**
  * One line of output, without its newline. The text may be untrusted: `paintLine` escapes it, and
  * is the only way to print a line.
  */
-export type Line = readonly Span[];
+export type Line = readonly StyledText[];
 
 const RESET = "\u001B[0m";
 

@@ -4,7 +4,7 @@
 import type { FightRules } from "../drift/fights/fight.ts";
 import type { AllowRule } from "../drift/ownership/rules/allow-rules.ts";
 import { compilePattern } from "../drift/ownership/rules/field-managers.ts";
-import type { Conventions } from "../manifests/files/conventions.ts";
+import type { ToolName } from "../manifests/files/conventions.ts";
 import type { DataObject } from "../manifests/inputs/data-objects.ts";
 import type {
   DecryptionSettings,
@@ -132,7 +132,7 @@ export interface ChildInfo {
    */
   readonly defaults?: ChildDefaults;
   /** The GitOps tools (`flux`, `argocd`) that any ancestor lists in `children.from`. */
-  readonly tools?: readonly Conventions[];
+  readonly tools?: readonly ToolName[];
   /** The secret values in the child's values, variables and patches. Never show or hash them. */
   readonly secrets?: readonly string[];
   /**
@@ -226,7 +226,7 @@ export function defaultsOf(stack: StackConfig): ChildDefaults {
 
 /** The object of Flux or Argo CD that a child stack was converted from. */
 export interface ToolOrigin {
-  readonly name: Conventions;
+  readonly name: ToolName;
   readonly id: ObjectId;
   /** Whether the child's objects are pruned when the Flux or Argo CD object is removed from Git. */
   readonly prunesOnRemoval: boolean;

@@ -34,7 +34,7 @@ import { type FieldPath, formatPath, type PathElement } from "./ownership/fields
 import { matchesPattern } from "./ownership/fields/pattern.ts";
 import { resolvePath, setsPath, valueIn } from "./ownership/fields/resolution.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
-import { filterPathsValidAtVersion, type Move } from "./ownership/transfer.ts";
+import { type FieldTransfer, filterPathsValidAtVersion } from "./ownership/transfer.ts";
 
 /**
  * Finds fields that only foreign managers own and that Git does not set. Each addition is reported
@@ -52,7 +52,7 @@ export function findAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
   );
 }
 
-function additionsByEntry(analysis: DriftAnalysis): readonly Move[] {
+function additionsByEntry(analysis: DriftAnalysis): readonly FieldTransfer[] {
   const allowedPaths = findAllowedPaths(analysis);
   return analysis.entries
     .filter((entry) => canHoldAdditions(analysis, entry))
@@ -188,7 +188,7 @@ function isDefault(
 function describeAddition(
   analysis: DriftAnalysis,
   path: FieldPath,
-  added: readonly Move[],
+  added: readonly FieldTransfer[],
 ): FoundDrift {
   const parts = added
     .map(({ entry, paths }) => ({ entry, paths: subsetAt(paths, path) }))
@@ -196,7 +196,7 @@ function describeAddition(
   const owners = parts.map((part) => part.entry);
   const contributors = otherOwnersOf(analysis, path).filter((entry) => !owners.includes(entry));
   const isGitKnown = analysis.git !== undefined;
-  const moves = isGitKnown
+  const transfers = isGitKnown
     ? parts.flatMap((part) => movablePart(analysis, part, formatPath(path)))
     : [];
   return {
@@ -209,10 +209,10 @@ function describeAddition(
       ...attributeValue(owners, contributors),
     },
     parsedPath: path,
-    concerns: "value",
-    isRevertible: moves.length > 0,
-    moves,
-    claims: EMPTY_SET,
+    category: "value",
+    isRevertible: transfers.length > 0,
+    transfers,
+    unownedPaths: EMPTY_SET,
   };
 }
 
@@ -236,10 +236,14 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
-function movablePart(analysis: DriftAnalysis, part: Move, path: string): readonly Move[] {
+function movablePart(
+  analysis: DriftAnalysis,
+  part: FieldTransfer,
+  path: string,
+): readonly FieldTransfer[] {
   const { entry } = part;
-  const { live, neverTouched, byVersion = new Map() } = analysis.input;
-  const isListedInRevert = neverTouched.revert.some((pattern) => matchesPattern(pattern, path));
+  const { live, preservedPaths, byVersion = new Map() } = analysis.input;
+  const isListedInRevert = preservedPaths.revert.some((pattern) => matchesPattern(pattern, path));
   if (entry.manager === "ancient-changes" && !isListedInRevert) return [];
   const apiVersion =
     analysis.ownEntry?.apiVersion ?? textAt(live, "apiVersion") ?? entry.apiVersion;

@@ -18,7 +18,7 @@ import {
 import {
   findControllerRole,
   isEmpty,
-  type ManagedObject,
+  type LiveAndManifest,
 } from "./ownership/rules/controller-fields.ts";
 
 /** The reason why a field manager may keep a value that differs from Git. */
@@ -34,7 +34,7 @@ export interface Allowance {
 
 interface AllowanceContext {
   readonly id: ObjectId;
-  readonly object: ManagedObject;
+  readonly object: LiveAndManifest;
   readonly rules: OwnershipRules;
 }
 
@@ -124,7 +124,7 @@ function findMismatchAllowance(
  * Whether a difference comes only from a Go client's serialization: a canonical form, or a zero
  * value dropped by `omitempty`.
  */
-function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: ManagedObject): boolean {
+function isReserialized(entry: ManagerEntry, mismatch: Mismatch, object: LiveAndManifest): boolean {
   if (mismatch.live !== undefined) return isCanonicalForm(mismatch);
   return isGoZeroValue(mismatch.desired ?? null) && findControllerRole(entry, object) !== undefined;
 }

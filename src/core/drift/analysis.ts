@@ -11,8 +11,8 @@ import {
   managerRoleOf,
   type OwnershipRules,
 } from "./ownership/rules/allow-rules.ts";
-import { isNeverTouched, type NeverTouchedOptions } from "./ownership/rules/never-touched.ts";
-import type { Move, ObjectByVersion } from "./ownership/transfer.ts";
+import { isPreservedPath, type PreservedPathOptions } from "./ownership/rules/preserved-paths.ts";
+import type { FieldTransfer, ObjectByVersion } from "./ownership/transfer.ts";
 import { findUnmanaged, type UnmanagedPath } from "./unmanaged/unmanaged-path.ts";
 
 /** A live object and everything needed to detect its drift. */
@@ -29,7 +29,7 @@ export interface DriftInput {
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
   /** Adjusts the built-in list of paths that are never reverted if Git does not set them. */
-  readonly neverTouched: NeverTouchedOptions;
+  readonly preservedPaths: PreservedPathOptions;
   /** Unmanaged paths, which are neither reported as drift nor transferred. */
   readonly unmanaged: readonly UnmanagedPath[];
   /**
@@ -66,7 +66,7 @@ export interface FoundDrift {
    * - `lost`: Lockstep's `managedFields` entry is gone, so its fields cannot be identified until
    * the next apply.
    */
-  readonly concerns: "value" | "ownership" | "lost";
+  readonly category: "value" | "ownership" | "lost";
   /**
    * False for an addition that cannot be transferred from its owner. Reverting it would change
    * nothing, and be planned again in every pass.
@@ -76,9 +76,9 @@ export interface FoundDrift {
    * The paths that `planTransfer` must move to Lockstep before the apply. Empty if a plain apply is
    * enough, or no revert is possible.
    */
-  readonly moves: readonly Move[];
+  readonly transfers: readonly FieldTransfer[];
   /** Unowned paths that `planTransfer` adds to Lockstep's `managedFields` entry, after that was lost. */
-  readonly claims: FieldSet;
+  readonly unownedPaths: FieldSet;
 }
 
 /** The input with its parsed `managedFields`, shared by all drift detectors. */
@@ -108,7 +108,7 @@ export function startAnalysis(input: DriftInput): DriftAnalysis {
 export function isExemptPath(analysis: DriftAnalysis, path: string): boolean {
   return (
     isUnmanaged(analysis, path) ||
-    isNeverTouched(analysis.input.id, path, analysis.input.neverTouched)
+    isPreservedPath(analysis.input.id, path, analysis.input.preservedPaths)
   );
 }
 

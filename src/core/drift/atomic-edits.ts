@@ -1,7 +1,7 @@
 import { uniqueBy } from "../model/base/collections.ts";
 import type { JsonObject } from "../model/object/json.ts";
 import { findMismatches } from "./ownership/fields/atomic-values.ts";
-import type { Difference } from "./ownership/fields/diff.ts";
+import type { FieldDifference } from "./ownership/fields/diff.ts";
 import { hasPath } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
@@ -24,7 +24,7 @@ const EDITS_MAX = 64;
 
 /** One write to an object, as seen by the watch. */
 interface Write {
-  readonly differences: readonly Difference[];
+  readonly differences: readonly FieldDifference[];
   readonly after: JsonObject;
   /** The `managedFields` entries of `after`, without Lockstep's. */
   readonly entries: readonly ManagerEntry[];
@@ -50,7 +50,7 @@ export function recordAtomicEdits(
 
 function recordDifference(
   edits: readonly AtomicEdit[],
-  { path: fieldPath, before, after }: Difference,
+  { path: fieldPath, before, after }: FieldDifference,
   { entries }: Write,
 ): readonly AtomicEdit[] {
   if (typeof before !== "object" || typeof after !== "object") return edits;

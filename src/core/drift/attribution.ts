@@ -98,10 +98,11 @@ export function recordTransferredAdditions(
  * manager has written it since.
  */
 export function attributeTransferred(
-  { drift, moves, claims }: FoundDrift,
+  { drift, transfers, unownedPaths }: FoundDrift,
   transferred: readonly TransferredAddition[],
 ): Drift {
-  const isOnlyOwnedByLockstep = moves.length === 0 && isEmptySet(claims) && drift.manager === "";
+  const isOnlyOwnedByLockstep =
+    transfers.length === 0 && isEmptySet(unownedPaths) && drift.manager === "";
   if (drift.class !== "added" || !isOnlyOwnedByLockstep) return drift;
   const addition = transferred.find(({ path }) => isAtOrBelow(path, drift.path));
   return addition === undefined ? drift : { ...drift, ...addition, path: drift.path };

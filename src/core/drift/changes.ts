@@ -14,7 +14,7 @@ import { type DriftAnalysis, type FoundDrift, isUnmanaged, otherOwnersOf } from 
 import { attributeValue, UNATTRIBUTED } from "./attribution.ts";
 import type { Drift } from "./drift.ts";
 import type { Mismatch } from "./ownership/fields/atomic-values.ts";
-import { type Difference, diffJson, itemsByKey } from "./ownership/fields/diff.ts";
+import { diffJson, type FieldDifference, itemsByKey } from "./ownership/fields/diff.ts";
 import { EMPTY_SET, leavesOf, ownsPath } from "./ownership/fields/field-set.ts";
 import type { ManagerEntry } from "./ownership/fields/manager-entry.ts";
 import { type MergeShape, shapeBelow, shapeOf } from "./ownership/fields/merge-shape.ts";
@@ -54,10 +54,10 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
       .map((change) => ({
         drift: describeChange(analysis, change),
         parsedPath: change.path,
-        concerns: "value",
+        category: "value",
         isRevertible: true,
-        moves: [],
-        claims: EMPTY_SET,
+        transfers: [],
+        unownedPaths: EMPTY_SET,
       })),
     allowed: filterManaged(analysis, rawChanges).flatMap((change) => {
       const allowance = findAllowance(analysis, change);
@@ -136,7 +136,7 @@ interface DesiredWithShape {
 
 /** Every difference counts, except a reordering that keeps the relative order of the items that Git sets. */
 function isRelevantDifference(
-  difference: Difference,
+  difference: FieldDifference,
   { desired, shape }: DesiredWithShape,
 ): boolean {
   if (difference.kind !== "order") return true;
@@ -153,7 +153,7 @@ function orderOf(list: Json | undefined, shape: MergeShape | undefined): readonl
   return [...(itemsByKey(list, shape)?.keys() ?? [])];
 }
 
-function asChange(difference: Difference, desiredObject: JsonObject): Change {
+function asChange(difference: FieldDifference, desiredObject: JsonObject): Change {
   const { path, before, after } = difference;
   const inGit = valueIn(desiredObject, path);
   const desired = inGit === undefined ? after : inGit;

@@ -29,7 +29,7 @@ import { type FieldPath, formatPath } from "./ownership/fields/path.ts";
 import { setsPath, valueIn } from "./ownership/fields/resolution.ts";
 import { isReleaseMarker } from "./ownership/release.ts";
 import { managerRoleOf } from "./ownership/rules/allow-rules.ts";
-import type { Move } from "./ownership/transfer.ts";
+import type { FieldTransfer } from "./ownership/transfer.ts";
 import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
 
 /**
@@ -61,7 +61,7 @@ export function isOwnEntryLost(analysis: DriftAnalysis): boolean {
 
 /**
  * After Lockstep's `managedFields` entry was lost, finds unowned fields that are not in Git, not
- * defaults and not exempt. They are listed in `claims` to be added to Lockstep's entry, so that the
+ * defaults and not exempt. They are listed in `unownedPaths` to be added to Lockstep's entry, so that the
  * next apply removes them.
  */
 export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDrift[] {
@@ -81,8 +81,8 @@ export function findUnownedAdditions(analysis: DriftAnalysis): readonly FoundDri
         value: before,
         owners: [],
       }),
-      concerns: "value",
-      claims: fieldSetOf([path]),
+      category: "value",
+      unownedPaths: fieldSetOf([path]),
     }));
 }
 
@@ -99,8 +99,8 @@ function canBeDrift(path: FieldPath): boolean {
 function describeLostEntry(analysis: DriftAnalysis): FoundDrift {
   const owners = analysis.entries.filter(isReleaseMarker);
   const details = { class: "legacy", path: "", value: undefined, owners } as const;
-  const moves = owners.map((entry) => ({ entry, paths: entry.fields }));
-  return { ...makeFoundDrift(analysis, details), concerns: "lost", moves };
+  const transfers = owners.map((entry) => ({ entry, paths: entry.fields }));
+  return { ...makeFoundDrift(analysis, details), category: "lost", transfers };
 }
 
 function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonly FoundDrift[] {
@@ -159,7 +159,7 @@ function describeSharedPaths(
         value,
         owners: [details.entry],
       }),
-      moves: [{ entry: details.entry, paths: details.paths }],
+      transfers: [{ entry: details.entry, paths: details.paths }],
     },
   ];
 }
@@ -192,10 +192,10 @@ function makeFoundDrift(
       ...attributeToOwners(details.owners),
     },
     parsedPath: [],
-    concerns: "ownership",
+    category: "ownership",
     isRevertible: true,
-    moves: [],
-    claims: EMPTY_SET,
+    transfers: [],
+    unownedPaths: EMPTY_SET,
   };
 }
 
@@ -206,7 +206,7 @@ function makeFoundDrift(
 export function describeRetainedPaths(
   id: ObjectId,
   live: JsonObject,
-  retained: readonly Move[],
+  retained: readonly FieldTransfer[],
 ): readonly Drift[] {
   return retained.flatMap(({ entry, paths }) =>
     outermostPaths(paths).map((path) => ({

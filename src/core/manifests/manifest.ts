@@ -1,5 +1,5 @@
 import type { Problem } from "../model/base/problem.ts";
-import type { JsonObject, Step } from "../model/object/json.ts";
+import type { JsonObject, PathSegment } from "../model/object/json.ts";
 import type { ObjectId } from "../model/object/object-id.ts";
 import type { Hook } from "./hook-annotations.ts";
 import type { GeneratedField } from "./inputs/generated/generated-fields.ts";
@@ -52,11 +52,11 @@ interface Rendering {
   /** Whether it holds decrypted values or variables from Secrets. */
   readonly isSensitive: boolean;
   /** The fields that variables were substituted into. */
-  readonly substituted?: readonly (readonly Step[])[];
+  readonly substituted?: readonly (readonly PathSegment[])[];
   /** The fields that got a variable from a Secret. */
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder, because there is no cluster to read the variable from. */
-  readonly placeholderFields?: readonly (readonly Step[])[];
+  readonly placeholderFields?: readonly (readonly PathSegment[])[];
   /** For a sensitive object: the secret values of the file or build that it comes from. */
   readonly decrypted?: DecryptedValues;
   /** Whether it is renderer output, and so does not appear as text in its file. */
@@ -71,7 +71,7 @@ interface Rendering {
 
 /** A field of a manifest that holds secret values. */
 export interface SecretField {
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   readonly secrets: readonly string[];
   /** Set if the field only equals a decrypted value that Git also shows openly, such as `postgres`. */
   readonly mayBeCoincidence?: true;

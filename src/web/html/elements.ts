@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { type IconName, icon } from "./icon.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "./node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "./node.ts";
 
 /** A short, stable element `id` derived from arbitrary text. */
 export function elementId(kind: string, ...texts: readonly string[]): string {
@@ -13,7 +13,7 @@ export function elementId(kind: string, ...texts: readonly string[]): string {
  *
  * @param at RFC 3339. Other text is shown as it is.
  */
-export function timeElement(at: string): Content {
+export function timeElement(at: string): ElementContent {
   const atMs = Date.parse(at);
   if (Number.isNaN(atMs)) return at;
   const datetime = new Date(atMs).toISOString();
@@ -42,13 +42,13 @@ export function entryElement(
     iconName,
     tone,
   }: { readonly id?: string; readonly iconName: IconName; readonly tone: string },
-  ...paragraphs: readonly Content[]
+  ...paragraphs: readonly ElementContent[]
 ): PageNode {
   const text = element("div", { class: "entry-text" }, paragraphs);
   return element("li", { id, "data-tone": tone }, icon(iconName), text);
 }
 
 /** The line of secondary details below an entry. */
-export function entryDetails(...facts: readonly Content[]): PageNode {
+export function entryDetails(...facts: readonly ElementContent[]): PageNode {
   return element("p", { class: "entry-facts" }, joinWithSpaces(...facts));
 }

@@ -19,7 +19,7 @@ export interface UnchangedNode {
 export type PageChild = string | PageNode | UnchangedNode;
 
 /** The content of an element. `undefined` is skipped and lists are flattened. */
-export type Content = string | PageNode | undefined | readonly Content[];
+export type ElementContent = string | PageNode | undefined | readonly ElementContent[];
 
 /** Length limits in characters. `/status.json` has the full text. */
 const TEXT_MAX = 300;
@@ -34,7 +34,7 @@ const ATTRIBUTE_MAX = 4000;
 export function element(
   tag: string,
   attributes: Readonly<Record<string, string | undefined>>,
-  ...content: readonly Content[]
+  ...content: readonly ElementContent[]
 ): PageNode {
   const definedAttributes = Object.entries(attributes).flatMap(
     ([name, value]): [string, string][] =>
@@ -56,24 +56,27 @@ function joinTexts(children: readonly PageChild[]): readonly PageChild[] {
 }
 
 /** Joins parts with spaces, so that they stay apart without the style sheet. */
-export function joinWithSpaces(...parts: readonly Content[]): Content {
+export function joinWithSpaces(...parts: readonly ElementContent[]): ElementContent {
   return joinWith(" ", parts);
 }
 
 /** Joins the defined parts with a separator. */
-export function joinWith(separator: Content, parts: readonly Content[]): Content {
+export function joinWith(
+  separator: ElementContent,
+  parts: readonly ElementContent[],
+): ElementContent {
   return parts
     .filter((part) => part !== undefined)
     .flatMap((part, index) => (index === 0 ? [part] : [separator, part]));
 }
 
-function childrenOf(content: Content): readonly PageChild[] {
+function childrenOf(content: ElementContent): readonly PageChild[] {
   if (content === undefined || content === "") return [];
   if (typeof content === "string") return [boundedText(content, TEXT_MAX)];
   return isNode(content) ? [content] : content.flatMap(childrenOf);
 }
 
-function isNode(content: PageNode | readonly Content[]): content is PageNode {
+function isNode(content: PageNode | readonly ElementContent[]): content is PageNode {
   return "tag" in content;
 }
 

@@ -1,6 +1,6 @@
 import type { ServerResponse } from "node:http";
 
-export interface HttpResponse {
+export interface WebResponse {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
@@ -12,12 +12,12 @@ export const COMMON_HEADERS = {
   "X-Content-Type-Options": "nosniff",
 } as const;
 
-export function textResponse(status: number, text: string): HttpResponse {
+export function textResponse(status: number, text: string): WebResponse {
   return { status, contentType: "text/plain; charset=utf-8", body: `${text}\n` };
 }
 
 /** Writes the status and headers of a response whose length is known. */
-export function writeHead(response: ServerResponse, reply: HttpResponse): void {
+export function writeHead(response: ServerResponse, reply: WebResponse): void {
   response.writeHead(reply.status, {
     "Content-Type": reply.contentType,
     "Content-Length": Buffer.byteLength(reply.body),

@@ -1,7 +1,7 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { type ListenerOptions, type RunningServer, startListener } from "./listener.ts";
-import { COMMON_HEADERS, type HttpResponse, textResponse, writeHead } from "./response.ts";
+import { COMMON_HEADERS, textResponse, type WebResponse, writeHead } from "./response.ts";
 
 /**
  * A response with a streamed body. `open` receives the stream after the headers are sent, and must
@@ -24,7 +24,7 @@ export interface Request {
 
 export interface ServerOptions extends Pick<ListenerOptions, "listen" | "key"> {
   /** Answers a GET or HEAD request. */
-  readonly handle: (request: Request) => HttpResponse | StreamingResponse | Promise<HttpResponse>;
+  readonly handle: (request: Request) => WebResponse | StreamingResponse | Promise<WebResponse>;
 }
 
 /** Listens for GET and HEAD requests. Throws `ListenError`. */
@@ -64,7 +64,7 @@ function readRequest({ url = "/", headers }: IncomingMessage): Request {
   };
 }
 
-function sendResponse(response: ServerResponse, reply: HttpResponse, isHead: boolean): void {
+function sendResponse(response: ServerResponse, reply: WebResponse, isHead: boolean): void {
   writeHead(response, reply);
   response.end(isHead ? undefined : reply.body);
 }

@@ -4,7 +4,7 @@ import type { ObjectStatus } from "../../core/report/documents/status-document.t
 import { groupByTier } from "../../core/report/messages/objects.ts";
 import { elementId, statusLink } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { appearanceOf, type ObjectGroup, phasesOf } from "./appearance.ts";
 import { renderCard } from "./card.ts";
 import type { StackContext } from "./stack-context.ts";
@@ -156,7 +156,7 @@ function renderProgressBar(tierObjects: readonly ObjectStatus[]): PageNode {
   const objectGroups = tierObjects.map((each) => appearanceOf(each).group);
   const order: readonly ObjectGroup[] = ["ready", "moving", "held", "stalled"];
   let start = 0;
-  const segments: Content[] = [];
+  const segments: ElementContent[] = [];
   for (const group of order) {
     const width =
       (objectGroups.filter((each) => each === group).length / objectGroups.length) * 100;

@@ -11,7 +11,13 @@ import { describeVersion } from "../../core/report/messages/objects.ts";
 import { explainMode } from "../../core/report/messages/stack-state.ts";
 import { timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import {
+  type ElementContent,
+  element,
+  joinWith,
+  joinWithSpaces,
+  type PageNode,
+} from "../html/node.ts";
 import { appearanceOf } from "./appearance.ts";
 import { commitLink } from "./forge-links.ts";
 import { type EdgeView, objectLink, type StackContext } from "./stack-context.ts";
@@ -89,7 +95,7 @@ function targetCardIds({ id, blockers }: ObjectStatus, context: StackContext): s
 }
 
 /** The notes that are visible while the card is collapsed. */
-function renderNotes(object: ObjectStatus, context: StackContext): Content {
+function renderNotes(object: ObjectStatus, context: StackContext): ElementContent {
   const { blockers, conditions, cause, takesOver = [] } = object;
   const modeText = explainMode(object);
   const unmanagedPathsText = explainUnmanagedPaths(object);
@@ -120,12 +126,12 @@ function renderCondition({ type, since, message }: ConditionStatus): PageNode {
   return note(appearance[0], appearance[1], [what, smallDetails(ageOf(since))]);
 }
 
-function ageOf(since: string): readonly Content[] {
+function ageOf(since: string): readonly ElementContent[] {
   return since === "" ? [] : [timeElement(since)];
 }
 
 /** One line of a card's notes. `tone` selects the colour, where `quiet` is neutral. */
-function note(iconName: IconName, tone: string, ...content: readonly Content[]): PageNode {
+function note(iconName: IconName, tone: string, ...content: readonly ElementContent[]): PageNode {
   return element(
     "li",
     { "data-tone": tone },
@@ -139,7 +145,7 @@ function omittedCountNote(count: number, what: string): readonly PageNode[] {
 }
 
 /** Secondary details after a sentence, separated by dots. */
-function smallDetails(parts: readonly Content[]): Content {
+function smallDetails(parts: readonly ElementContent[]): ElementContent {
   if (parts.length === 0) return undefined;
   return [" ", element("small", {}, joinWith(" · ", parts))];
 }
@@ -161,7 +167,7 @@ function renderDetails(object: ObjectStatus, context: StackContext): PageNode {
   );
 }
 
-function diffDefinition({ diff }: ObjectStatus): Content {
+function diffDefinition({ diff }: ObjectStatus): ElementContent {
   if (diff === undefined || diff.fields.length === 0) return undefined;
   const lines = diffLines(diff.fields, DIFF_LINES_MAX).map((line) =>
     element("code", { "data-sign": line.charAt(0) }, line),
@@ -172,12 +178,16 @@ function diffDefinition({ diff }: ObjectStatus): Content {
   ];
 }
 
-function definition(term: string, ...content: readonly Content[]): Content {
+function definition(term: string, ...content: readonly ElementContent[]): ElementContent {
   return [element("dt", {}, term), element("dd", {}, content)];
 }
 
 /** A full-width entry of the details list, which shows edges with their gate and origin. */
-function edgesDefinition(term: string, edges: readonly EdgeView[], context: StackContext): Content {
+function edgesDefinition(
+  term: string,
+  edges: readonly EdgeView[],
+  context: StackContext,
+): ElementContent {
   if (edges.length === 0) return definition(term, "nothing");
   const items = edges
     .slice(0, LISTED_EDGES_MAX)

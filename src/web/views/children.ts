@@ -1,7 +1,7 @@
 import { groupStacks, STACK_GROUPS } from "../../core/report/messages/overview.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
-import { type Content, element, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
 
 /**
@@ -18,7 +18,7 @@ const NAMES_MAX = 200;
 export function renderChildren(
   parent: PageStack,
   stacks: readonly PageStack[],
-): readonly [notInSync: Content, inSync: Content] {
+): readonly [notInSync: ElementContent, inSync: ElementContent] {
   const { name } = parent.status;
   const children = stacks.filter(({ status }) => status.parent === name);
   const groups = groupStacks(children);
@@ -39,7 +39,10 @@ export function renderChildren(
   ];
 }
 
-function renderChildList(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
+function renderChildList(
+  heading: Parameters<typeof renderListing>[0],
+  list: PageNode,
+): ElementContent {
   if (heading.count === 0) return undefined;
   const omittedCount = heading.count - list.children.length;
   const hint = `${omittedCount} more; use the search to find one`;

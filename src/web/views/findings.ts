@@ -27,7 +27,13 @@ import {
   timeElement,
 } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import {
+  type ElementContent,
+  element,
+  joinWith,
+  joinWithSpaces,
+  type PageNode,
+} from "../html/node.ts";
 import { linkPullRequest, linkUrl } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -190,7 +196,7 @@ function renderDrift(drift: DriftStatus, context: StackContext): PageNode {
 }
 
 /** Shows when the cluster recorded the drift, or else when the agent saw it. */
-function driftTimeElement(drift: DriftStatus): Content {
+function driftTimeElement(drift: DriftStatus): ElementContent {
   const when = findDriftTime(drift);
   if (when === undefined) return undefined;
   return element("span", {}, when.kind === "seen" ? "seen " : "", timeElement(when.time), " ago");
@@ -267,6 +273,6 @@ function renderOrphan(orphan: OrphanStatus, context: StackContext): PageNode {
 }
 
 /** A list item with one paragraph. `tone` selects the colour, where `quiet` is neutral. */
-function simpleEntry(iconName: IconName, tone: string, content: Content): PageNode {
+function simpleEntry(iconName: IconName, tone: string, content: ElementContent): PageNode {
   return entryElement({ iconName, tone }, element("p", {}, content));
 }

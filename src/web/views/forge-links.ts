@@ -5,7 +5,7 @@ import {
   pullRequestUrl,
   webUrl,
 } from "../../core/report/messages/forge-urls.ts";
-import { type Content, element, joinWith, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWith, type PageNode } from "../html/node.ts";
 
 /** A short commit id with the full id as its tooltip. It is a link if the forge is known. */
 export function commitLink(stack: LinkedStack, commit: string): PageNode {
@@ -15,7 +15,11 @@ export function commitLink(stack: LinkedStack, commit: string): PageNode {
 }
 
 /** A sentence in which `pull request <number>` is a link, if the forge is known. */
-export function linkPullRequest(sentence: string, stack: LinkedStack, number: number): Content {
+export function linkPullRequest(
+  sentence: string,
+  stack: LinkedStack,
+  number: number,
+): ElementContent {
   const href = pullRequestUrl(stack, number);
   const words = `pull request ${number}`;
   if (href === undefined) return sentence;
@@ -29,14 +33,14 @@ export function pullRequestLink({
 }: {
   readonly number: number;
   readonly url: string;
-}): Content {
+}): ElementContent {
   const href = webUrl(url);
   const words = `pull request ${number}`;
   return href === undefined ? words : element("a", { href }, words);
 }
 
 /** A sentence in which `url`, which a forge reported, is a link. */
-export function linkUrl(sentence: string, url: string | undefined): Content {
+export function linkUrl(sentence: string, url: string | undefined): ElementContent {
   const href = webUrl(url ?? "");
   if (url === undefined || href === undefined) return sentence;
   return joinWith(element("a", { href }, href), sentence.split(url));

@@ -10,7 +10,7 @@ import { explainPromotion } from "../../core/report/messages/promotion.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { entryElement, statusLink } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { linkUrl } from "./forge-links.ts";
 import { groupPath, stackPath } from "./route.ts";
 import { GROUP_STYLES, renderListing, renderStackNames, renderStackRows } from "./stack-list.ts";
@@ -31,7 +31,7 @@ const PULL_REQUESTS_MAX = 20;
 type Groups = Readonly<Record<StackGroup, readonly PageStack[]>>;
 
 /** The totals, and the first page of each group, the most urgent first. */
-export function renderOverview(stacks: readonly PageStack[]): Content {
+export function renderOverview(stacks: readonly PageStack[]): ElementContent {
   const groups = groupStacks(stacks);
   return [
     renderTotals(stacks, groups, undefined),
@@ -46,7 +46,7 @@ export function renderOverview(stacks: readonly PageStack[]): Content {
 export function renderGroupPage(
   stacks: readonly PageStack[],
   { group, page }: { readonly group: StackGroup; readonly page: number },
-): Content {
+): ElementContent {
   const groups = groupStacks(stacks);
   return [renderTotals(stacks, groups, group), renderGroup(group, groups[group], page)];
 }

@@ -3,7 +3,7 @@ import { countText } from "../../core/model/base/text.ts";
 import { DETAILED_STACKS_MAX, groupStacks } from "../../core/report/messages/overview.ts";
 import type { PageDocument, PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { renderChildren } from "./children.ts";
 import { renderGroupPage, renderOverview } from "./overview.ts";
 import type { Route } from "./route.ts";
@@ -42,7 +42,7 @@ function renderContent(
   stacks: readonly PageStack[],
   route: Route,
   memos: Memos,
-): { readonly summary: string; readonly content: Content; readonly isFound?: boolean } {
+): { readonly summary: string; readonly content: ElementContent; readonly isFound?: boolean } {
   function renderInFull(stack: PageStack): PageNode {
     return memos.call(renderStack, stack, ...renderChildren(stack, stacks));
   }
@@ -65,7 +65,7 @@ function renderContent(
 function renderHome(
   stacks: readonly PageStack[],
   renderInFull: (stack: PageStack) => PageNode,
-): Content {
+): ElementContent {
   if (stacks.length === 0) return renderNoStacks();
   if (stacks.length > DETAILED_STACKS_MAX) return renderOverview(stacks);
   return [renderTableOfContents(stacks), stacks.map(renderInFull)];
@@ -91,7 +91,7 @@ function summarizeStacks(stacks: readonly PageStack[]): string {
 }
 
 /** Links to the stacks further down the page. */
-function renderTableOfContents(stacks: readonly PageStack[]): Content {
+function renderTableOfContents(stacks: readonly PageStack[]): ElementContent {
   if (stacks.length < 2) return undefined;
   return element(
     "nav",

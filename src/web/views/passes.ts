@@ -2,7 +2,7 @@ import { countText } from "../../core/model/base/text.ts";
 import type { PassRecord, PassStepRecord } from "../../core/report/page-document.ts";
 import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import { type Content, element, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, type PageNode } from "../html/node.ts";
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -83,7 +83,7 @@ function countsText(counts: PassRecord["counts"], inSync: boolean): string {
   return words.length === 0 ? "nothing written" : words.join(", ");
 }
 
-function renderSteps(steps: readonly PassStepRecord[], context: StackContext): Content {
+function renderSteps(steps: readonly PassStepRecord[], context: StackContext): ElementContent {
   const omittedCount = steps.length - STEPS_MAX;
   return element(
     "details",

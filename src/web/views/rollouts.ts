@@ -16,7 +16,13 @@ import {
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, entryDetails, entryElement, timeElement } from "../html/elements.ts";
 import type { IconName } from "../html/icon.ts";
-import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import {
+  type ElementContent,
+  element,
+  joinWith,
+  joinWithSpaces,
+  type PageNode,
+} from "../html/node.ts";
 import { commitLink } from "./forge-links.ts";
 import { objectLink, type StackContext } from "./stack-context.ts";
 
@@ -130,11 +136,11 @@ function renderFacts({ record, previous }: Entry, stack: PageStack): PageNode {
   );
 }
 
-function link(href: string | undefined, text: string): Content {
+function link(href: string | undefined, text: string): ElementContent {
   return href === undefined ? undefined : element("a", { href }, text);
 }
 
-function renderHeldObjects(ids: readonly string[], context: StackContext): Content {
+function renderHeldObjects(ids: readonly string[], context: StackContext): ElementContent {
   if (ids.length === 0) return undefined;
   const links = ids
     .slice(0, LISTED_MAX)
@@ -147,7 +153,7 @@ function renderHeldObjects(ids: readonly string[], context: StackContext): Conte
   return element("p", { class: "rollout-held" }, "Held back: ", joinWith(", ", links), omittedText);
 }
 
-function renderVersions({ versions }: RolloutRecord, context: StackContext): Content {
+function renderVersions({ versions }: RolloutRecord, context: StackContext): ElementContent {
   if (versions.length === 0) return undefined;
   const list = element(
     "dl",

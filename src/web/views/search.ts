@@ -11,7 +11,7 @@ import {
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { icon } from "../html/icon.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { type Appearance, appearanceOf } from "./appearance.ts";
 import { QUERY_LENGTH_MAX, stackPath } from "./route.ts";
 import { renderListing, renderStackRows } from "./stack-list.ts";
@@ -43,7 +43,7 @@ export function renderSearchForm(query: string): PageNode {
 export function renderSearch(
   stacks: readonly PageStack[],
   query: string,
-): { readonly summary: string; readonly content: Content } {
+): { readonly summary: string; readonly content: ElementContent } {
   const words = [...new Set(query.toLowerCase().split(/\s+/))].filter((word) => word !== "");
   const foundStacks = words.length === 0 ? [] : findStacks(stacks, words);
   const foundObjects = words.length === 0 ? [] : findObjects(stacks, words);
@@ -70,7 +70,10 @@ export function renderSearch(
   };
 }
 
-function renderResults(heading: Parameters<typeof renderListing>[0], list: PageNode): Content {
+function renderResults(
+  heading: Parameters<typeof renderListing>[0],
+  list: PageNode,
+): ElementContent {
   if (heading.count === 0) return undefined;
   const omittedCount = heading.count - list.children.length;
   return renderListing(

@@ -3,7 +3,7 @@ import type { ObjectStatus } from "../../core/report/documents/status-document.t
 import { createObjectNamer, type ObjectNamer } from "../../core/report/messages/objects.ts";
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
-import { type Content, element, joinWith } from "../html/node.ts";
+import { type ElementContent, element, joinWith } from "../html/node.ts";
 
 /** A dependency, as seen from one of its two objects. `id` is the other object. */
 export interface EdgeView {
@@ -49,7 +49,7 @@ export function createStackContext(stack: PageStack): StackContext {
 }
 
 /** An object's name, as a link to its card when it has one. */
-export function objectLink({ cardIdOf, name }: StackContext, id: string): Content {
+export function objectLink({ cardIdOf, name }: StackContext, id: string): ElementContent {
   const cardId = cardIdOf(id);
   // Long names wrap after a slash.
   const parts = joinWith(element("wbr", {}), name(id).split(/(?<=\/)/));

@@ -2,7 +2,7 @@ import { assessStack, type StackGroup } from "../../core/report/messages/overvie
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, joinWithSpaces, type PageNode } from "../html/node.ts";
+import { type ElementContent, element, joinWithSpaces, type PageNode } from "../html/node.ts";
 import { commitLink } from "./forge-links.ts";
 import { stackPath } from "./route.ts";
 import { stackState } from "./stack.ts";
@@ -76,7 +76,7 @@ function renderName({ status: { name } }: PageStack): PageNode {
 /** A titled part of the overview or of the search results. */
 export function renderListing(
   { id, title, count }: { readonly id: string; readonly title: string; readonly count: number },
-  ...content: readonly Content[]
+  ...content: readonly ElementContent[]
 ): PageNode {
   return element(
     "section",

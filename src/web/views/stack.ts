@@ -7,7 +7,13 @@ import { describeState, type StateSummary } from "../../core/report/messages/sta
 import type { PageStack } from "../../core/report/page-document.ts";
 import { elementId, timeElement } from "../html/elements.ts";
 import { type IconName, icon } from "../html/icon.ts";
-import { type Content, element, joinWith, joinWithSpaces, type PageNode } from "../html/node.ts";
+import {
+  type ElementContent,
+  element,
+  joinWith,
+  joinWithSpaces,
+  type PageNode,
+} from "../html/node.ts";
 import { renderBoard } from "./board.ts";
 import { renderFindings } from "./findings.ts";
 import { commitLink } from "./forge-links.ts";
@@ -35,7 +41,7 @@ export function stackState({ status, lastPassAt }: PageStack): StateSummary {
 }
 
 /** The state with its icon. */
-export function stateLine(stack: PageStack): Content {
+export function stateLine(stack: PageStack): ElementContent {
   const { text, tone } = stackState(stack);
   const isOnHold = tone === "wait" && findHold(stack.status) !== undefined;
   return element(
@@ -52,8 +58,8 @@ export function stateLine(stack: PageStack): Content {
  */
 export function renderStack(
   stack: PageStack,
-  unsyncedChildren: Content,
-  syncedChildren: Content,
+  unsyncedChildren: ElementContent,
+  syncedChildren: ElementContent,
 ): PageNode {
   const { name } = stack.status;
   const headingId = elementId("stack-name", name);
@@ -138,7 +144,7 @@ function modeNote(mode: PageStack["mode"], { objects }: PageStack["status"]): re
   return [hasOtherModes ? " (except for objects with another mode)" : " (nothing is written)"];
 }
 
-function fact(name: string, ...content: readonly Content[]): PageNode {
+function fact(name: string, ...content: readonly ElementContent[]): PageNode {
   return element("div", {}, joinWithSpaces(element("dt", {}, name), element("dd", {}, content)));
 }
 
@@ -181,7 +187,7 @@ const ERRORS_MAX = 50;
 /** Lists API and Git errors (`refusals`), validation errors (`problems`), rejected children and cycles. */
 function renderErrors(context: StackContext): PageNode | undefined {
   const { name, children, refusals, problems, cycles } = context.stack.status;
-  const errors: readonly (readonly [string, Content])[] = [
+  const errors: readonly (readonly [string, ElementContent])[] = [
     ...describeApiErrors(refusals).map((text) => ["Error", text] as const),
     ...problems.map((each) => ["Invalid", describeValidationError(each)] as const),
     ...(children?.rejected ?? []).map(
@@ -213,7 +219,7 @@ function renderErrors(context: StackContext): PageNode | undefined {
   );
 }
 
-function cycleText(ids: readonly string[], context: StackContext): Content {
+function cycleText(ids: readonly string[], context: StackContext): ElementContent {
   const links = [...ids, ...ids.slice(0, 1)].map((id) => objectLink(context, id));
   return joinWith(" waits for ", links);
 }

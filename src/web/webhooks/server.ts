@@ -8,7 +8,7 @@ import { isJsonObject, parseJson } from "../../core/model/object/json.ts";
 import type { LogFields, LogPort } from "../../ports/log-port.ts";
 import type { WebhookMetrics, WebhookOutcome } from "../../ports/metrics-port.ts";
 import { type RunningServer, startListener } from "../http/listener.ts";
-import { type HttpResponse, textResponse, writeHead } from "../http/response.ts";
+import { textResponse, type WebResponse, writeHead } from "../http/response.ts";
 import { hasValidSignature, readWebhookSignatures } from "./signature.ts";
 
 export interface WebhookOptions {
@@ -91,7 +91,7 @@ export async function startWebhookServer(
  * The response for each outcome. None reveals why a signature was rejected. The keys are public
  * metric labels: `rung` means accepted, and `cut` means an incomplete body.
  */
-const RESPONSES: Readonly<Record<WebhookOutcome, HttpResponse>> = {
+const RESPONSES: Readonly<Record<WebhookOutcome, WebResponse>> = {
   rung: textResponse(202, "Sync triggered for the stacks that use this repository."),
   "no-stack": textResponse(202, "No stack uses this repository."),
   unsigned: textResponse(401, "Missing or invalid webhook signature."),
@@ -160,7 +160,7 @@ function triggerStacks(repositories: readonly string[], options: WebhookOptions)
  * Sends the response. An unread request body is drained briefly, because closing the connection
  * immediately could discard the response.
  */
-function send(request: IncomingMessage, response: ServerResponse, reply: HttpResponse): void {
+function send(request: IncomingMessage, response: ServerResponse, reply: WebResponse): void {
   if (request.complete) {
     writeHead(response, reply);
     response.end(reply.body);

@@ -14,8 +14,8 @@ import type {
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   ServedKind,
   WatchHandler,
   WatchState,
@@ -94,7 +94,7 @@ export class SimPort implements ClusterPort {
     return new Map(observed);
   }
 
-  async list(selection: Selection): Promise<readonly JsonObject[]> {
+  async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {
     await this.#request("list", `${selection.kind} ${selection.labelSelector}`);
     return [...this.#server.select(selection).values()];
   }
@@ -167,7 +167,7 @@ export class SimPort implements ClusterPort {
     for (const watch of this.watches) watch.deliver();
   }
 
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const watch = new SimWatch(selection, this.#server, onChange);
     this.watches.add(watch);
     return watch;
@@ -201,7 +201,7 @@ export class SimPort implements ClusterPort {
 
 /** One watch. While it lags, it keeps its old objects. */
 export class SimWatch implements ResourceWatch {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   isLagging = false;
   isStopped = false;
   readonly #server: SimServer;
@@ -210,7 +210,7 @@ export class SimWatch implements ResourceWatch {
   #deliveredSerial = -1;
   #state: WatchState = { ...EMPTY_WATCH_STATE, objects: this.#objects };
 
-  constructor(selection: Selection, server: SimServer, onChange: WatchHandler) {
+  constructor(selection: ObjectSelection, server: SimServer, onChange: WatchHandler) {
     this.selection = selection;
     this.#server = server;
     this.deliver();

@@ -8,7 +8,7 @@ import {
   uidOf,
 } from "../../../src/core/model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../../src/core/model/object/object-id.ts";
-import type { Selection } from "../../../src/ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../src/ports/cluster-port.ts";
 import {
   applyObject,
   editObject,
@@ -130,7 +130,12 @@ export class SimServer {
     this.remove(object, { isForeground: true });
   }
 
-  select({ apiVersion, kind, labelSelector, name }: Selection): ReadonlyMap<ObjectKey, JsonObject> {
+  select({
+    apiVersion,
+    kind,
+    labelSelector,
+    name,
+  }: ObjectSelection): ReadonlyMap<ObjectKey, JsonObject> {
     const [label = "", value] = labelSelector.split("=");
     const found = new Map<ObjectKey, JsonObject>();
     for (const [key, each] of this.#objectsOfKind(kind)) {

@@ -1,12 +1,12 @@
-import type { Life } from "../recording.ts";
+import type { ReplicaProcess } from "../recording.ts";
 import type { Write } from "./evidence/audit.ts";
-import { nameOfLife } from "./evidence/journal.ts";
+import { nameOfProcess } from "./evidence/journal.ts";
 
 export interface Violation {
   readonly atMs: number;
   readonly object: string;
   /** Absent if no single replica caused it. */
-  readonly agent: Life | undefined;
+  readonly agent: ReplicaProcess | undefined;
   /** The offending request, or the object's last write. Absent if no request is involved. */
   readonly auditId: string | undefined;
   readonly message: string;
@@ -53,7 +53,7 @@ export function formatVerdict(verdict: Verdict): string {
 }
 
 function formatViolation({ atMs, object, agent, auditId, message }: Violation): string {
-  const replica = agent === undefined ? "none" : nameOfLife(agent);
+  const replica = agent === undefined ? "none" : nameOfProcess(agent);
   const source = `replica ${replica}, audit id ${auditId ?? "none"}`;
   return `${new Date(atMs).toISOString()} ${object}: ${message} (${source})`;
 }

@@ -4,7 +4,7 @@ import { mkdir, rename, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePorts } from "../../support/real/free-ports.ts";
-import type { Life } from "../recording.ts";
+import type { ReplicaProcess } from "../recording.ts";
 import type { Cluster } from "./cluster.ts";
 import { AGENT } from "./cluster.ts";
 import type { Installation } from "./installation.ts";
@@ -37,7 +37,7 @@ export class Replica {
     this.disk = new WorkDisk(`${this.#folder}-work`);
   }
 
-  get life(): Life {
+  get life(): ReplicaProcess {
     return { replica: this.name, life: this.#life };
   }
 

@@ -1,5 +1,5 @@
 import { isAlias, isMap, isScalar, isSeq, LineCounter, parseAllDocuments } from "yaml";
-import type { Step } from "../../../src/core/model/object/json.ts";
+import type { PathSegment } from "../../../src/core/model/object/json.ts";
 import type { LiveEdit } from "./live-edit-generator.ts";
 
 /** A range of zero-based line numbers. */
@@ -75,7 +75,7 @@ function lineOf(lines: LineCounter, offset: number): number {
   return lines.linePos(offset).line - 1;
 }
 
-function findChild(node: unknown, step: Step): LocatedNode | undefined {
+function findChild(node: unknown, step: PathSegment): LocatedNode | undefined {
   if (isSeq(node) && typeof step === "number") {
     const item: unknown = node.items[step];
     return item === undefined ? undefined : { node: item, start: rangeOf(item)[0] };

@@ -4,7 +4,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../../src/core/model/object/json.ts";
 import type { Draw } from "./yaml-generator.ts";
@@ -57,7 +57,7 @@ export interface LiveEdit {
   /** The document's index in the file. */
   readonly document: number;
   /** The keys and list indexes that lead to the field. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   /** The same location as a field path, which identifies list items by name. */
   readonly path: FieldPath;
   /** The live value, or `undefined` if the field was removed. */
@@ -132,7 +132,7 @@ function drawChange(draw: Draw, current: Json, position: Position): Edit | undef
  * The keys or indexes below a value that can be edited. A list item's name is excluded, because it
  * identifies the item.
  */
-function childSteps(current: Json, { isKeyedItem }: Position): readonly Step[] {
+function childSteps(current: Json, { isKeyedItem }: Position): readonly PathSegment[] {
   if (!isJsonObject(current)) return namedItemIndexes(current);
   return Object.keys(current).filter((key) => !isKeyedItem || key !== "name");
 }

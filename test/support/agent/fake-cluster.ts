@@ -17,8 +17,8 @@ import type {
   DeleteRequest,
   JsonPatchOperation,
   KindSearchResult,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   ServedKind,
   WatchHandler,
   WatchState,
@@ -131,7 +131,7 @@ export class FakeCluster implements ClusterPort {
     }
   }
 
-  async list(selection: Selection): Promise<readonly JsonObject[]> {
+  async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {
     await this.#recordRequest(`list ${selection.kind}`);
     return [...this.select(selection).values()];
   }
@@ -215,7 +215,7 @@ export class FakeCluster implements ClusterPort {
     this.remove(key);
   }
 
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const watch = new FakeWatch(selection, this, onChange);
     this.#watches.add(watch);
     return watch;
@@ -244,7 +244,7 @@ export class FakeCluster implements ClusterPort {
     namespace,
     labelSelector,
     name,
-  }: Selection): ReadonlyMap<ObjectKey, JsonObject> {
+  }: ObjectSelection): ReadonlyMap<ObjectKey, JsonObject> {
     const selectedObjects = [...this.objects].filter(([, object]) => {
       const id = idOf(object);
       return (
@@ -309,7 +309,7 @@ function newestResourceVersion(objects: Iterable<JsonObject>): string {
 }
 
 class FakeWatch implements ResourceWatch {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly #cluster: FakeCluster;
   #onChange: WatchHandler | undefined;
   readonly #objects = new Map<ObjectKey, JsonObject>();
@@ -318,7 +318,7 @@ class FakeWatch implements ResourceWatch {
   #version = 0;
   #lastStateKey = "";
 
-  constructor(selection: Selection, cluster: FakeCluster, onChange: WatchHandler) {
+  constructor(selection: ObjectSelection, cluster: FakeCluster, onChange: WatchHandler) {
     this.selection = selection;
     this.#cluster = cluster;
     this.relistIfStateChanged();

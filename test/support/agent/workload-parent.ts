@@ -56,7 +56,9 @@ function rollOut(cluster: FakeCluster, live: JsonObject): void {
  * Like `runFailingParent`, with a fake controller that rolls out the StatefulSets of `workload` while
  * the returned `wait` runs. The returned functions take ids as `namespace/name`.
  */
-export async function runWorkloadParent(...[files, settings]: Parameters<typeof runFailingParent>) {
+export async function runParentWithStatefulSets(
+  ...[files, settings]: Parameters<typeof runFailingParent>
+) {
   const gates = { progressDeadline: "30s" };
   const agent = await runFailingParent(files, { gates, ...settings });
   const { clock, cluster } = agent;

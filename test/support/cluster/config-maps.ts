@@ -2,10 +2,10 @@ import { ClusterError } from "../../../src/core/model/base/errors.ts";
 import { type JsonObject, listAt, objectAt, textAt } from "../../../src/core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../src/core/model/object/live-object.ts";
 import type { ObjectRef } from "../../../src/core/model/object/object-id.ts";
-import type { ResourceWatch, Selection } from "../../../src/ports/cluster-port.ts";
+import type { ObjectSelection, ResourceWatch } from "../../../src/ports/cluster-port.ts";
 
 /** Selects all ConfigMaps. Tests override its fields to narrow it. */
-export const CONFIG_MAPS: Selection = {
+export const CONFIG_MAPS: ObjectSelection = {
   apiVersion: "v1",
   kind: "ConfigMap",
   namespace: "",

@@ -16,7 +16,7 @@ export function findDriftWithDefaults(input: PartialDriftInput): DriftFinding {
     id: { group: "", kind: "ConfigMap", namespace: "shop", name: "c" },
     rules: ownershipRules(),
     // No changes to the built-in list of paths that are never reverted.
-    neverTouched: { revert: [], labels: [] },
+    preservedPaths: { revert: [], labels: [] },
     unmanaged: [],
     ...input,
   });
@@ -32,17 +32,19 @@ export function driftLines(input: PartialDriftInput): readonly string[] {
  * absent value. A trailing `!` means that the revert transfers ownership, and a trailing `claim`
  * that it takes ownership of unowned fields.
  */
-export function formatDrift({ drift, moves, claims }: FoundDrift): string {
+export function formatDrift({ drift, transfers, unownedPaths }: FoundDrift): string {
   const writer = drift.manager === "" ? "nobody" : `${drift.manager}/${drift.operation}`;
   const coOwners = drift.sharedWith.length === 0 ? "" : ` with ${drift.sharedWith.join(",")}`;
-  const transferMark = moves.length > 0 ? " !" : "";
-  const claimMark = isEmptySet(claims) ? "" : " claim";
+  const transferMark = transfers.length > 0 ? " !" : "";
+  const claimMark = isEmptySet(unownedPaths) ? "" : " claim";
   return `${drift.class} ${drift.path} ${formatValue(drift.desired)} → ${formatValue(drift.live)} by ${writer} (${drift.attribution}${coOwners})${transferMark}${claimMark}`;
 }
 
 /** All paths whose ownership these drifts would transfer. */
-export function movedPaths(found: readonly FoundDrift[]): readonly string[] {
-  return found.flatMap(({ moves }) => moves.flatMap(({ paths }) => pathsOf(paths).map(formatPath)));
+export function transferredPaths(found: readonly FoundDrift[]): readonly string[] {
+  return found.flatMap(({ transfers }) =>
+    transfers.flatMap(({ paths }) => pathsOf(paths).map(formatPath)),
+  );
 }
 
 export function allowRule(manager: string, paths: readonly string[] = []): AllowRule {

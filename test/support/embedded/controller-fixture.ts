@@ -3,7 +3,7 @@ import {
   startControllers,
 } from "../../../simulator/src/controllers/controller-manager.ts";
 import { isReady } from "../../../simulator/src/controllers/pods/pod-state.ts";
-import type { Pace } from "../../../simulator/src/controllers/runtime/pace.ts";
+import type { Timings } from "../../../simulator/src/controllers/runtime/timings.ts";
 import {
   executeWrite,
   type ObjectWrite,
@@ -45,7 +45,7 @@ export interface Target {
   readonly name: string;
 }
 
-const TEST_PACE: Pace = {
+const TEST_TIMINGS: Timings = {
   podStartMs: 1_000,
   podStopMs: 1_000,
   jobRunMs: 1_000,
@@ -53,7 +53,9 @@ const TEST_PACE: Pace = {
   provisionMs: 500,
 };
 
-type FixtureOptions = Partial<Pick<ControllerOptions, "scope">> & { readonly pace?: Partial<Pace> };
+type FixtureOptions = Partial<Pick<ControllerOptions, "scope">> & {
+  readonly timings?: Partial<Timings>;
+};
 
 /**
  * The cluster's age when a test gets it. By then its namespaces have service accounts and its CRDs
@@ -107,11 +109,11 @@ function startFixture(
   options: FixtureOptions,
 ): ControllerFixture {
   const internalErrors: unknown[] = [];
-  const { pace, ...overrides } = options;
+  const { timings, ...overrides } = options;
   const controllerOptions: ControllerOptions = {
     context,
     timers,
-    pace: { ...TEST_PACE, ...pace },
+    timings: { ...TEST_TIMINGS, ...timings },
     rootCa: "certificate",
     onInternalError: (error) => void internalErrors.push(error),
     ...overrides,

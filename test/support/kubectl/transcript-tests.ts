@@ -14,7 +14,13 @@ import { type TranscriptFile, transcriptsAbout } from "./transcript-file.ts";
  * Delays for the embedded cluster's controllers. They are short, but still keep the events in
  * order.
  */
-const FAST_PACE = { podStartMs: 50, podStopMs: 20, jobRunMs: 50, backOffMs: 200, provisionMs: 20 };
+const FAST_TIMINGS = {
+  podStartMs: 50,
+  podStopMs: 20,
+  jobRunMs: 50,
+  backOffMs: 200,
+  provisionMs: 20,
+};
 
 /** Masks the name of the embedded cluster's node. */
 const MASKED_NAMES = new Map([["embedded", "NODE"]]);
@@ -46,7 +52,7 @@ function defineTests(transcripts: readonly TranscriptFile[], program: KubectlPro
     cluster = await startEmbeddedCluster({
       folder: undefined,
       listen: { host: "127.0.0.1", port: 0 },
-      pace: FAST_PACE,
+      timings: FAST_TIMINGS,
       onInternalError: (error) => internalErrors.push(error),
     });
   });

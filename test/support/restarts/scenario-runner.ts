@@ -45,7 +45,7 @@ export interface ScenarioResult {
    * One line for each workload with the wrong number of pod templates, and for each unexpected
    * write.
    */
-  readonly faults: readonly string[];
+  readonly violations: readonly string[];
   readonly trace: readonly string[];
 }
 
@@ -76,17 +76,20 @@ export async function runScenario(
   let expected = initialExpectedState(scenario);
   if (scenario.isLoopRunning) stack.start();
   await settle(run);
-  const faults = [...(await compareTemplateCounts(run, expected, "at the start"))];
+  const violations = [...(await compareTemplateCounts(run, expected, "at the start"))];
   for (const burst of scenario.bursts) {
-    if (faults.length > 0) break;
+    if (violations.length > 0) break;
     await runBurst(run, burst);
     expected = expectedStateAfter(expected, burst, { scenario, state: run.state });
     await settle(run);
     const stepDescription = `after ${burst.agentAction}; ${burst.events.map(formatEvent).join("; ")}`;
     run.trace.push(stepDescription);
-    faults.push(...(await compareTemplateCounts(run, expected, stepDescription)));
+    violations.push(...(await compareTemplateCounts(run, expected, stepDescription)));
   }
-  return { faults: [...faults, ...(await findUnexpectedWrites(run, mark))], trace: run.trace };
+  return {
+    violations: [...violations, ...(await findUnexpectedWrites(run, mark))],
+    trace: run.trace,
+  };
 }
 
 /** Finds writes to Secrets and ConfigMaps that are not in Git. */
@@ -181,7 +184,7 @@ async function compareTemplateCounts(
   expected: ExpectedState,
   stepDescription: string,
 ): Promise<readonly string[]> {
-  const faultsByWorkload = await Promise.all(
+  const violationsByWorkload = await Promise.all(
     [...state.workloads.values()].map(async ({ kind, name }) => {
       const { namespace } = stack;
       await templates.untilDelivered(
@@ -196,7 +199,7 @@ async function compareTemplateCounts(
         : [`${name}: ${actualCount} pod templates, not ${expectedCount}, ${stepDescription}`];
     }),
   );
-  return faultsByWorkload.flat();
+  return violationsByWorkload.flat();
 }
 
 /** `rotate` adds a digest key, `forget` removes the older keys, and `lose-keys` deletes all. */

@@ -98,7 +98,7 @@ export async function runScenario(
     { path: realCluster().auditLog, from: mark },
     { user: user.name, namespace },
   );
-  const { history, faults } = watch;
+  const { history, violations } = watch;
   const checkResult = checkWrites({
     history,
     requests,
@@ -106,7 +106,7 @@ export async function runScenario(
     commits: run.commits,
   });
   return {
-    faults: [...faults, ...checkResult.faults, ...mismatches],
+    violations: [...violations, ...checkResult.violations, ...mismatches],
     checkedCount: checkResult.checkedCount,
     trace: [...run.trace, ...traceHistory(history), run.agent?.output() ?? ""],
   };

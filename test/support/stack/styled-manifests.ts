@@ -1,11 +1,11 @@
-import { type JsonObject, type Step, valueAt } from "../../../src/core/model/object/json.ts";
+import { type JsonObject, type PathSegment, valueAt } from "../../../src/core/model/object/json.ts";
 import type { Random } from "../../property/simulation/random.ts";
 import type { ObjectAddress } from "../cluster/kube-client.ts";
 
 /** A live edit of one value. `null` removes the key. */
 export interface FieldEdit {
   readonly target: ObjectAddress;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   readonly value: string | number | null;
 }
 
@@ -176,7 +176,9 @@ spec:
 }
 
 /** Every field that can be edited. */
-function editableFields(namespace: string): readonly (readonly [ObjectAddress, readonly Step[]])[] {
+function editableFields(
+  namespace: string,
+): readonly (readonly [ObjectAddress, readonly PathSegment[]])[] {
   function targetOf(apiVersion: string, kind: string, name: string): ObjectAddress {
     return { apiVersion, kind, name, namespace };
   }
@@ -248,7 +250,7 @@ export function generateEdits(
 function generateValue(
   random: Random,
   { kind }: ObjectAddress,
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
 ): FieldEdit["value"] {
   if (steps.at(-1) === "port") return 1_000 + random.int(60_000);
   if (kind === "ConfigMap" && random.chance(0.1)) return null;

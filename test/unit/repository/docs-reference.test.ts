@@ -5,7 +5,7 @@ import { createMetrics } from "../../../src/adapters/metrics/metrics.ts";
 import { buildProgram } from "../../../src/cli/arguments/program.ts";
 import { EXIT_CODES } from "../../../src/cli/output/exit-code.ts";
 import { CONTROL_KEYS, CONTROL_PREFIXES } from "../../../src/core/model/base/control-keys.ts";
-import { unadoptedReason } from "../../../src/core/report/documents/published-schemas.ts";
+import { unadoptedReason } from "../../../src/core/report/documents/schema-types.ts";
 import { stackSchema } from "../../../src/core/report/documents/status-document.ts";
 import { explainUnadopted } from "../../../src/core/report/messages/adoption.ts";
 import { REASONS } from "../../../src/core/rollout/reasons.ts";

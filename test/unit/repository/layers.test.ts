@@ -158,6 +158,16 @@ test("--help and --version load no library but the argument parser", () => {
   expect([...libraries]).toEqual(["commander"]);
 });
 
+test("no two files of src export a type under the same name", () => {
+  const names = files
+    .filter((file) => file.startsWith(SRC))
+    .flatMap((file) => [
+      ...readFileSync(file, "utf8").matchAll(/^export (?:interface|type|class) (\w+)/gm),
+    ])
+    .map(([, name]) => name);
+  expect(names.filter((name, index) => names.indexOf(name) < index)).toEqual([]);
+});
+
 test("the core never reads the clock", () => {
   const clockReaders = files.filter(
     (file) => layerOf(file) === "core" && /\bDate(\(\)|\.now)/.test(readFileSync(file, "utf8")),

@@ -23,7 +23,7 @@ import {
   type ReconcileResult,
 } from "../runtime/controller.ts";
 import { controllerOf, selfOrController } from "../runtime/ownership.ts";
-import { backoffDelayMs, type Pace } from "../runtime/pace.ts";
+import { backoffDelayMs, type Timings } from "../runtime/timings.ts";
 import {
   finalizersWithout,
   mergePatch,
@@ -57,7 +57,7 @@ const BURST_MAX = 50;
  * Runs Jobs to completion.
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/
  */
-export function jobController(pace: Pace): Controller {
+export function jobController(timings: Timings): Controller {
   return {
     name: "job-controller",
     userAgent: "kube-controller-manager",
@@ -68,7 +68,7 @@ export function jobController(pace: Pace): Controller {
         return { writes: removeOrphanFinalizers(location, view) };
       }
       if (isJobFinished(job)) return expireAfterTtl(job, view.now);
-      return syncJob(jobState(job, view), view, pace);
+      return syncJob(jobState(job, view), view, timings);
     },
   };
 }
@@ -98,13 +98,13 @@ function expireAfterTtl(job: JsonObject, now: number): ReconcileResult {
   return { writes: [remove(job, { propagationPolicy: "Foreground" })] };
 }
 
-function syncJob(state: JobState, view: ClusterView, pace: Pace): ReconcileResult {
+function syncJob(state: JobState, view: ClusterView, timings: Timings): ReconcileResult {
   const counts = countPods(state);
   const outcome = recordedOrNewOutcome(state);
   if (outcome !== undefined) return { writes: finishJob(state, counts, outcome) };
   const { writes, requeueAfterMs } = state.isSuspended
     ? { writes: suspend(state), requeueAfterMs: undefined }
-    : managePods(state, view, pace);
+    : managePods(state, view, timings);
   const conditions = withSuspendedCondition(state);
   const deadlineMs = deadlineOf(state);
   const delaysMs = [
@@ -191,7 +191,7 @@ function withSuspendedCondition({ job, isSuspended, now }: JobState): readonly J
 function managePods(
   state: JobState,
   view: ClusterView,
-  pace: Pace,
+  timings: Timings,
 ): { readonly writes: readonly Write[]; readonly requeueAfterMs: number | undefined } {
   const { job, active, now } = state;
   const missingCount = desiredActivePods(state) - active.length;
@@ -199,7 +199,7 @@ function managePods(
     const excessPods = active.slice(0, Math.min(BURST_MAX, -missingCount));
     return { writes: excessPods.flatMap((pod) => deletePod(job, pod)), requeueAfterMs: undefined };
   }
-  const delayMs = backoffEndMs(state, pace) - now;
+  const delayMs = backoffEndMs(state, timings) - now;
   if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
   const writes = Array.from({ length: Math.min(missingCount, BURST_MAX) }).flatMap(() =>
     createPod(job, view, [TRACKING_FINALIZER]),
@@ -225,11 +225,11 @@ function isUnrecordedSuccess({ uncounted }: JobState): (pod: JsonObject) => bool
 /**
  * When the backoff after the last failed pod ends, in epoch milliseconds. It is 0 if no pod has failed.
  */
-function backoffEndMs(state: JobState, pace: Pace): number {
+function backoffEndMs(state: JobState, timings: Timings): number {
   const failedPods = state.pods.filter((pod) => phaseOf(pod) === "Failed");
   if (failedPods.length === 0) return 0;
   const lastFailureMs = Math.max(...failedPods.map(finishedAtMs));
-  return lastFailureMs + backoffDelayMs(Math.max(1, failuresOf(state)), pace.backOffMs);
+  return lastFailureMs + backoffDelayMs(Math.max(1, failuresOf(state)), timings.backOffMs);
 }
 
 function finishedAtMs(pod: JsonObject): number {

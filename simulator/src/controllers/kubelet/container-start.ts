@@ -8,7 +8,7 @@ import {
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { CONFIG_MAPS, SECRETS } from "../../kinds/model/collections.ts";
 import type { ClusterView } from "../runtime/controller.ts";
-import { backoffDelayMs } from "../runtime/pace.ts";
+import { backoffDelayMs } from "../runtime/timings.ts";
 import { normalEvent, type Write, warningEvent } from "../runtime/writes.ts";
 import {
   type Container,

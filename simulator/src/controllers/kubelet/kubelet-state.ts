@@ -2,13 +2,13 @@ import { type JsonObject, textAt } from "../../../../src/core/model/object/json.
 import { idOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import type { ClusterView } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
-import type { Pace } from "../runtime/pace.ts";
+import type { Timings } from "../runtime/timings.ts";
 
 /** The inputs for one kubelet sync of a pod. */
 export interface PodSync {
   readonly pod: JsonObject;
   readonly view: ClusterView;
-  readonly pace: Pace;
+  readonly timings: Timings;
   readonly syncState: PodSyncState;
   /** The images that the node has already pulled. */
   readonly pulledImages: Set<string>;

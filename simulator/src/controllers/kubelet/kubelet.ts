@@ -15,7 +15,7 @@ import {
   NO_WRITES,
   type ReconcileResult,
 } from "../runtime/controller.ts";
-import type { Pace } from "../runtime/pace.ts";
+import type { Timings } from "../runtime/timings.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";
 import { imageBehaviour } from "./container-start.ts";
 import { createPodSyncStates, type PodSync } from "./kubelet-state.ts";
@@ -26,8 +26,8 @@ import { containersOf, podStatus, waitingStatus } from "./pod-status.ts";
  * Simulates the pod lifecycle on all nodes. No container really runs.
  * @see https://kubernetes.io/docs/reference/command-line-tools-reference/kubelet/
  */
-export function kubelet(pace: Pace): Controller {
-  const syncStates = createPodSyncStates(pace.podStartMs);
+export function kubelet(timings: Timings): Controller {
+  const syncStates = createPodSyncStates(timings.podStartMs);
   const pulledImages = new Set<string>();
   return {
     name: "kubelet",
@@ -40,7 +40,7 @@ export function kubelet(pace: Pace): Controller {
         return NO_WRITES;
       }
       const syncState = syncStates.getOrCreate(pod, view.now);
-      return syncPod({ pod, view, pace, pulledImages, syncState, hostIp: hostIpOf(pod, view) });
+      return syncPod({ pod, view, timings, pulledImages, syncState, hostIp: hostIpOf(pod, view) });
     },
   };
 }

@@ -10,7 +10,7 @@ import { PODS } from "../../kinds/model/collections.ts";
 import { isFinished, nodeNameOf } from "../pods/pod-state.ts";
 import { type ClusterView, NO_WRITES, type ReconcileResult } from "../runtime/controller.ts";
 import { controllerOf } from "../runtime/ownership.ts";
-import { backoffDelayMs } from "../runtime/pace.ts";
+import { backoffDelayMs } from "../runtime/timings.ts";
 import { normalEvent, remove, type Write, warningEvent, writeStatus } from "../runtime/writes.ts";
 import {
   findMissingReference,
@@ -82,7 +82,7 @@ function startMainContainers(sync: PodSync): ReconcileResult {
 
 /** Starts the init containers in order. If one fails, the later ones keep waiting. */
 function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): ReconcileResult {
-  const { pod, view, syncState, pace } = sync;
+  const { pod, view, syncState, timings } = sync;
   const startResults: StartResult[] = [];
   for (const each of initSpecs) {
     const isBlocked = startResults.some(({ status }) => !isInitialized(status));
@@ -95,8 +95,8 @@ function startInitContainers(sync: PodSync, initSpecs: readonly Container[]): Re
   const initContainers = startResults.map((each) => each.status);
   const reconcileResult = recordAttempt(sync, startResults, { containers, initContainers });
   if (!areAllInitialized) return reconcileResult;
-  syncState.nextAttemptMs = view.now + pace.podStartMs / 2;
-  return { ...reconcileResult, requeueAfterMs: pace.podStartMs / 2 };
+  syncState.nextAttemptMs = view.now + timings.podStartMs / 2;
+  return { ...reconcileResult, requeueAfterMs: timings.podStartMs / 2 };
 }
 
 function startInitContainer(container: Container, sync: PodSync): StartResult {
@@ -118,7 +118,7 @@ function recordAttempt(
   startResults: readonly StartResult[],
   statuses: ContainerStatuses,
 ): ReconcileResult {
-  const { pod, view, syncState, pace, pulledImages, hostIp } = sync;
+  const { pod, view, syncState, timings, pulledImages, hostIp } = sync;
   const podIp = textAt(pod, "status", "podIP") ?? choosePodIp(pod, view, hostIp);
   const status = podStatus(pod, { ...statuses, podIp }, { now: view.now, hostIp });
   for (const { status: each } of startResults) {
@@ -137,7 +137,7 @@ function recordAttempt(
   // Failed pulls alternate between `ErrImagePull` and `ImagePullBackOff`, so the backoff doubles only
   // with every second failure.
   const backoffStep = Math.max(1, Math.ceil(syncState.failures / 2));
-  const delayMs = isPullError ? pace.podStartMs : backoffDelayMs(backoffStep, pace.backOffMs);
+  const delayMs = isPullError ? timings.podStartMs : backoffDelayMs(backoffStep, timings.backOffMs);
   syncState.nextAttemptMs = view.now + delayMs;
   return { writes, requeueAfterMs: delayMs };
 }
@@ -181,12 +181,12 @@ function withConfigError(container: Container, consumerName: string, message: st
     : container.lastStatus;
 }
 
-function attemptOf({ pod, view, syncState, pace, pulledImages }: PodSync): StartAttempt {
+function attemptOf({ pod, view, syncState, timings, pulledImages }: PodSync): StartAttempt {
   return {
     pod,
     now: view.now,
     failures: syncState.failures,
-    backOffMs: pace.backOffMs,
+    backOffMs: timings.backOffMs,
     pulledImages,
   };
 }
@@ -262,7 +262,7 @@ function restartChangedContainers(
 }
 
 function completeJobContainers(sync: PodSync, containers: readonly Container[]): ReconcileResult {
-  const { view, syncState, pace } = sync;
+  const { view, syncState, timings } = sync;
   const startedAtMs = Math.max(
     ...containers.map(
       ({ lastStatus }) => parseTimestamp(textAt(lastStatus, "state", "running", "startedAt")) ?? 0,
@@ -271,7 +271,7 @@ function completeJobContainers(sync: PodSync, containers: readonly Container[]):
   // `startedAt` is rounded down to whole seconds, which would shorten the run. Count from at most one
   // second ago instead.
   const finishAtMs =
-    syncState.finishAtMs ?? Math.max(startedAtMs, view.now - 1_000) + pace.jobRunMs;
+    syncState.finishAtMs ?? Math.max(startedAtMs, view.now - 1_000) + timings.jobRunMs;
   syncState.finishAtMs = finishAtMs;
   if (view.now < finishAtMs) return { writes: [], requeueAfterMs: finishAtMs - view.now };
   const statuses = containers.map((each) =>
@@ -314,9 +314,9 @@ export function stopPod(sync: PodSync): ReconcileResult {
   return isNotRunning ? NO_WRITES : { writes: [...events, ...writeKilledStatus(sync)] };
 }
 
-function stopDurationMs({ pod, pace }: PodSync): number {
+function stopDurationMs({ pod, timings }: PodSync): number {
   const seconds = numberAt(pod, "metadata", "deletionGracePeriodSeconds") ?? 0;
-  return Math.min(pace.podStopMs, seconds * 1000);
+  return Math.min(timings.podStopMs, seconds * 1000);
 }
 
 function killingEvents({ pod }: PodSync): readonly Write[] {

@@ -13,7 +13,7 @@ import {
   NO_WRITES,
   type ReconcileResult,
 } from "../runtime/controller.ts";
-import type { Pace } from "../runtime/pace.ts";
+import type { Timings } from "../runtime/timings.ts";
 import { normalEvent, writeStatus } from "../runtime/writes.ts";
 
 /**
@@ -21,7 +21,7 @@ import { normalEvent, writeStatus } from "../runtime/writes.ts";
  * 203.0.113.0/24, which is reserved for documentation and is not routable.
  * @see https://kubernetes.io/docs/concepts/services-networking/service/#loadbalancer
  */
-export function serviceController(pace: Pace): Controller {
+export function serviceController(timings: Timings): Controller {
   return {
     name: "service-controller",
     userAgent: "kube-controller-manager",
@@ -30,12 +30,12 @@ export function serviceController(pace: Pace): Controller {
       const service = view.get(location);
       return service === undefined || isTerminating(service)
         ? NO_WRITES
-        : reconcile(service, view, pace);
+        : reconcile(service, view, timings);
     },
   };
 }
 
-function reconcile(service: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
+function reconcile(service: JsonObject, view: ClusterView, timings: Timings): ReconcileResult {
   const hasAddress = addressesOf(service).length > 0;
   const status = objectAt(service, "status") ?? {};
   if (textAt(service, "spec", "type") !== "LoadBalancer") {
@@ -45,7 +45,7 @@ function reconcile(service: JsonObject, view: ClusterView, pace: Pace): Reconcil
   }
   if (hasAddress) return NO_WRITES;
   const createdMs = parseTimestamp(textAt(service, "metadata", "creationTimestamp")) ?? view.now;
-  const delayMs = createdMs + pace.provisionMs - view.now;
+  const delayMs = createdMs + timings.provisionMs - view.now;
   if (delayMs > 0) {
     return {
       writes: [normalEvent(service, "EnsuringLoadBalancer", "Ensuring load balancer")],

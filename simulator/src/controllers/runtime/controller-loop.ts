@@ -4,8 +4,8 @@ import type { Change, ObjectLocation } from "../../store/object-store.ts";
 import type { ClusterView, Controller } from "./controller.ts";
 import { createEventRecorder, type EventRecorder } from "./event-recorder.ts";
 import { type OwnerIndex, objectsOf, openOwnerIndex } from "./ownership.ts";
-import { backoffDelayMs } from "./pace.ts";
 import type { Timers } from "./timers.ts";
+import { backoffDelayMs } from "./timings.ts";
 import { type Api, executeWrite, resourceOf } from "./write-executor.ts";
 import type { Write } from "./writes.ts";
 

@@ -29,7 +29,7 @@ import {
   NO_WRITES,
   type ReconcileResult,
 } from "../runtime/controller.ts";
-import type { Pace } from "../runtime/pace.ts";
+import type { Timings } from "../runtime/timings.ts";
 import {
   create,
   finalizersWithout,
@@ -47,7 +47,7 @@ const DEFAULT_CLASS_ANNOTATION = "storageclass.kubernetes.io/is-default-class";
  * Provisions volumes and binds claims to them.
  * @see https://kubernetes.io/docs/concepts/storage/persistent-volumes/
  */
-export function claimController(pace: Pace): Controller {
+export function claimController(timings: Timings): Controller {
   return {
     name: "persistentvolume-controller",
     userAgent: "kube-controller-manager",
@@ -57,7 +57,7 @@ export function claimController(pace: Pace): Controller {
       if (claim === undefined) return NO_WRITES;
       if (isTerminating(claim)) return { writes: removeProtection(claim, view) };
       if (textAt(claim, "status", "phase") === "Bound") return NO_WRITES;
-      return bind(claim, view, pace);
+      return bind(claim, view, timings);
     },
   };
 }
@@ -95,7 +95,7 @@ function isUsedByPod(claim: JsonObject, view: ClusterView): boolean {
     .some((pod) => !isFinished(pod) && claimNamesOf(pod).includes(name));
 }
 
-function bind(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
+function bind(claim: JsonObject, view: ClusterView, timings: Timings): ReconcileResult {
   const className = classOf(claim);
   if (className === undefined) {
     const defaultClassName = findDefaultClassName(view);
@@ -106,10 +106,10 @@ function bind(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult
   const volume = findVolume(claim, className ?? "", view.list(VOLUMES));
   if (volume !== undefined) return { writes: bindTo(claim, volume) };
   if (textAt(claim, "spec", "volumeName") !== undefined) return NO_WRITES;
-  return provision(claim, view, pace);
+  return provision(claim, view, timings);
 }
 
-function provision(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileResult {
+function provision(claim: JsonObject, view: ClusterView, timings: Timings): ReconcileResult {
   const className = classOf(claim) ?? "";
   if (className === "") {
     const message = "no persistent volumes available for this claim and no storage class is set";
@@ -126,7 +126,7 @@ function provision(claim: JsonObject, view: ClusterView, pace: Pace): ReconcileR
     return { writes: [normalEvent(claim, "WaitForFirstConsumer", message)] };
   }
   const createdMs = parseTimestamp(textAt(claim, "metadata", "creationTimestamp")) ?? view.now;
-  const delayMs = createdMs + pace.provisionMs - view.now;
+  const delayMs = createdMs + timings.provisionMs - view.now;
   if (delayMs > 0) return { writes: [], requeueAfterMs: delayMs };
   const volume = newVolume(claim, storageClass);
   const text = `Successfully provisioned volume ${idOf(volume).name}`;

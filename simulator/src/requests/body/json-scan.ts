@@ -1,4 +1,4 @@
-import type { Step } from "../../../../src/core/model/object/json.ts";
+import type { PathSegment } from "../../../../src/core/model/object/json.ts";
 
 /** The details of a JSON text that `JSON.parse` does not report. */
 interface ScanResult {
@@ -37,7 +37,7 @@ const LITERALS: ReadonlyMap<string, string> = new Map([
 
 interface ScanState {
   readonly text: string;
-  readonly path: Step[];
+  readonly path: PathSegment[];
   readonly duplicates: Map<string, number>;
   /** `undefined` if offsets were not requested. */
   readonly offsets: Map<string, number> | undefined;
@@ -226,7 +226,7 @@ function isDigit(character: string | undefined): boolean {
 }
 
 /** Formats a path as the real server's decoder does. */
-function formatPath(path: readonly Step[]): string {
+function formatPath(path: readonly PathSegment[]): string {
   return path
     .map((step, index) => {
       if (typeof step === "number") return `[${String(step)}]`;

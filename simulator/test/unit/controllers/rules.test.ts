@@ -11,7 +11,7 @@ import { inScaleDownOrder } from "../../../src/controllers/apps/replica-set-cont
 import { parseCronSchedule } from "../../../src/controllers/batch/cron-job-controller.ts";
 import { imageBehaviour } from "../../../src/controllers/kubelet/container-start.ts";
 import { templateHash } from "../../../src/controllers/pods/revision-history.ts";
-import { backoffDelayMs } from "../../../src/controllers/runtime/pace.ts";
+import { backoffDelayMs } from "../../../src/controllers/runtime/timings.ts";
 
 test.each([
   { replicas: 4, rolling: { maxSurge: "25%", maxUnavailable: "25%" }, outcome: [1, 1] },
@@ -64,7 +64,7 @@ test.each([
     nextOld: [3],
   },
   {
-    given: "unavailable old pods are deleted first",
+    given: "the new pod is unavailable, and so are two old pods",
     current: "1/0",
     old: ["4/2"],
     nextCurrent: 1,

@@ -2,13 +2,13 @@ import { describe, expect, test } from "vitest";
 import {
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../../../src/core/model/object/json.ts";
 import { buildObject, withDefaults } from "./kind-fixture.ts";
 
 /** The kind, the input, a field path, and the expected value there. */
-type Row = readonly [string, JsonObject, readonly Step[], Json | undefined];
+type Row = readonly [string, JsonObject, readonly PathSegment[], Json | undefined];
 
 describe("defaults by kind", () => {
   const rows: readonly Row[] = [

@@ -84,7 +84,7 @@ describe("mergeValues", () => {
       expected: { map: { a: "1" }, tags: ["x"], struct: { a: "1" } },
     },
     {
-      title: "null and empty values are set where the field was absent",
+      title: "null and empty values replace an absent field, an empty map or a scalar",
       live: { map: {}, title: "a" },
       config: { map: null, tags: null, struct: {}, title: null },
       expected: { map: null, tags: null, struct: {}, title: null },

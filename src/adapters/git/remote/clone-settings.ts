@@ -8,7 +8,7 @@ import type { AddressCheck, NetworkSettings } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
 import { HttpTransport } from "../transport/http-transport.ts";
 import { SshTransport } from "../transport/ssh-transport.ts";
-import type { Transport } from "../transport/transport.ts";
+import type { GitTransport } from "../transport/transport.ts";
 import { RemoteClone } from "./clone.ts";
 import { DEFAULT_GIT_LIMITS, type GitLimits } from "./limits.ts";
 
@@ -64,7 +64,7 @@ export function openTransport(
   options: RepositoryOptions,
   limits: GitLimits,
   configuredUrl = source.url,
-): Transport {
+): GitTransport {
   const { configFolder, token, githubApp, ...otherOptions } = options;
   const secrets = new ServerSecrets("source", configuredUrl, source, options);
   const transportOptions = { ...otherOptions, ...limits, secrets, url: source.url };

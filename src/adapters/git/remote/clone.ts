@@ -17,7 +17,7 @@ import { hasCommit } from "../store/commit-format.ts";
 import type { WrittenCommit } from "../store/commit-writer.ts";
 import { DamagedStoreError, ObjectStore } from "../store/object-store.ts";
 import { findRef, type GitRef, HEADS, missingRefError, peelRef, TAGS } from "../store/refs.ts";
-import { isomorphicGitUrl, type Transport } from "../transport/transport.ts";
+import { type GitTransport, isomorphicGitUrl } from "../transport/transport.ts";
 import { advertiseHead, findRemoteTip, listRemoteRefs } from "./advertised-refs.ts";
 import { fetchIfExists, translateGitError } from "./errors.ts";
 import type { GitLimits } from "./limits.ts";
@@ -39,7 +39,7 @@ interface CloneOptions {
   readonly url: string;
   readonly ref: SourceRef;
   readonly gitdir: string;
-  readonly transport: Transport;
+  readonly transport: GitTransport;
   readonly limits: GitLimits;
 }
 

@@ -14,7 +14,7 @@ import { translateNetworkError } from "../../http/network-errors.ts";
 import type { HttpResponse } from "../../http/response.ts";
 import type { ServerSecrets } from "../../http/server-secrets.ts";
 import { findErrorPacket, formatServerMessage, serverError } from "./server-message.ts";
-import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
+import { bodyFrom, bytesOf, type GitTransport, type RequestLimits } from "./transport.ts";
 
 interface HttpAccess extends NetworkSettings {
   readonly url: string;
@@ -44,7 +44,7 @@ const DEFAULT_USERNAME = "x-access-token";
  * Responses are buffered, because isomorphic-git loses the error of a stream that breaks midway.
  * Network and server errors become `SourceError`.
  */
-export class HttpTransport implements Transport {
+export class HttpTransport implements GitTransport {
   readonly #access: HttpAccess;
   readonly #origin: string;
   #http: HttpClient;

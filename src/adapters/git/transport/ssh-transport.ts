@@ -9,7 +9,7 @@ import { parsePrivateKey } from "../keys/private-key.ts";
 import { requireProgram, withPrivateFiles } from "../keys/programs.ts";
 import { PKT_FLUSH, renderPktLine } from "./pkt-line.ts";
 import { SshSession } from "./ssh-session.ts";
-import { bodyFrom, bytesOf, type RequestLimits, type Transport } from "./transport.ts";
+import { bodyFrom, bytesOf, type GitTransport, type RequestLimits } from "./transport.ts";
 
 interface SshAccess {
   readonly url: string;
@@ -64,7 +64,7 @@ const EMPTY_ADVERTISEMENT = [renderPktLine(`${"0".repeat(40)} capabilities^{}\0\
  *
  * @see https://git-scm.com/docs/pack-protocol#_ssh_transport
  */
-export class SshTransport implements Transport {
+export class SshTransport implements GitTransport {
   readonly #access: SshAccess;
   #session: SshSession | undefined;
   #isClosed = false;

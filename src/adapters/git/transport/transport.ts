@@ -11,7 +11,7 @@ export interface RequestLimits {
  * The connection to one repository, over HTTP or SSH. Both look like an HTTP client, because
  * isomorphic-git only makes HTTP requests. Methods throw `SourceError`.
  */
-export interface Transport {
+export interface GitTransport {
   client(requestLimits: RequestLimits): HttpClient;
   /** Removes the credentials in use from a text. */
   mask(text: string): string;

@@ -9,9 +9,9 @@ import type { Credentials } from "../credentials/credentials.ts";
 import {
   type ApiResponse,
   type ApiStream,
+  ApiTransport,
   type HttpRequest,
   type SendOptions,
-  Transport,
 } from "./transport.ts";
 
 export type { ApiResponse };
@@ -40,7 +40,7 @@ interface ApiClientOptions {
 interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
   readonly closeController: AbortController;
-  transport?: Transport;
+  transport?: ApiTransport;
 }
 
 /** What `impersonating` and `forLeases` pass to the client that they create. */
@@ -222,13 +222,13 @@ export class ApiClient {
   }
 
   /** Returns the transport, after replacing it if the server, certificates or proxy have changed. */
-  #ensureTransport(credentials: Credentials): Transport {
+  #ensureTransport(credentials: Credentials): ApiTransport {
     const { closeController, transport } = this.#connection;
     if (closeController.signal.aborted) {
       throw new ClusterError("unreachable", "the cluster connection is closed");
     }
     if (transport?.isCompatibleWith(credentials) === true) return transport;
-    this.#connection.transport = new Transport(credentials);
+    this.#connection.transport = new ApiTransport(credentials);
     void transport?.closeGracefully();
     return this.#connection.transport;
   }

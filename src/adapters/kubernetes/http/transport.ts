@@ -46,7 +46,7 @@ const KEEP_ALIVE_MS = 60_000;
 const RESPONSE_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Keep-alive connections to one server with one set of certificates. Each request in flight has its own connection. */
-export class Transport {
+export class ApiTransport {
   readonly #server: string;
   readonly #origin: string;
   readonly #basePath: string;

@@ -1,5 +1,5 @@
 import { groupOf, type ObjectRef, versionOf } from "../../../core/model/object/object-id.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import type { KindQuery } from "../discovery/discovery.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 
@@ -30,7 +30,7 @@ export function kindQueryOf({ id, apiVersion }: ObjectRef): KindQuery {
   return { group: id.group, kind: id.kind, version: versionOf(apiVersion) };
 }
 
-export function kindQueryOfSelection({ apiVersion, kind }: Selection): KindQuery {
+export function kindQueryOfSelection({ apiVersion, kind }: ObjectSelection): KindQuery {
   return { group: groupOf(apiVersion), kind, version: versionOf(apiVersion) };
 }
 
@@ -39,7 +39,7 @@ export function pathOf(kind: DiscoveredKind, { id }: ObjectRef): string {
 }
 
 /** The query that narrows a list or watch to a selection. */
-export function selectionQuery(selection: Selection): Record<string, string> {
+export function selectionQuery(selection: ObjectSelection): Record<string, string> {
   const { labelSelector, name, fieldSelector = name && `metadata.name=${name}` } = selection;
   return {
     ...(labelSelector === "" ? {} : { labelSelector }),
@@ -48,6 +48,6 @@ export function selectionQuery(selection: Selection): Record<string, string> {
 }
 
 /** Describes a selection in messages. */
-export function describeSelection({ apiVersion, kind, namespace }: Selection): string {
+export function describeSelection({ apiVersion, kind, namespace }: ObjectSelection): string {
   return `list of ${kind} (${apiVersion})${namespace === "" ? "" : ` in namespace ${namespace}`}`;
 }

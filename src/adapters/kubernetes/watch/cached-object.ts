@@ -6,14 +6,14 @@ import {
   objectAt,
   textAt,
 } from "../../../core/model/object/json.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 
 /**
  * Reduces an item to what the cache keeps. Unfiltered watches of pods and `apps` kinds drop the
  * fields that the health and version checks do not read. An object that is selected by name or
  * label, such as one that a stack applied, is kept whole.
  */
-export function trimForCache(item: JsonObject, selection: Selection): JsonObject {
+export function trimForCache(item: JsonObject, selection: ObjectSelection): JsonObject {
   const { apiVersion, kind, labelSelector, name } = selection;
   const isUnfiltered = labelSelector === "" && name === "";
   if (isUnfiltered && kind === "Pod" && apiVersion === "v1") return trimPod(item);

@@ -1,6 +1,6 @@
 import { Index } from "../../../core/model/base/collections.ts";
 import type { JsonObject } from "../../../core/model/object/json.ts";
-import type { ResourceWatch, Selection, WatchHandler } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection, ResourceWatch, WatchHandler } from "../../../ports/cluster-port.ts";
 import type { LogPort } from "../../../ports/log-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import type { ApiClient } from "../http/client.ts";
@@ -11,7 +11,7 @@ import { WATCH_TIMES } from "./watch-stream.ts";
 
 interface PoolOptions {
   readonly client: ApiClient;
-  readonly findKind: (selection: Selection) => Promise<DiscoveredKind | undefined>;
+  readonly findKind: (selection: ObjectSelection) => Promise<DiscoveredKind | undefined>;
   readonly log: LogPort;
   /** The number of namespaces that the stacks use, including stacks that have not started yet. */
   readonly countNamespaces?: (() => number) | undefined;
@@ -64,7 +64,7 @@ export class InformerPool {
     this.#options = options;
   }
 
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const { informer, handlers, stop } =
       this.#informersBySelection.get(keyOf(selection)) ?? this.#start(selection);
     const handler = { onChange };
@@ -101,7 +101,7 @@ export class InformerPool {
     for (const { stop } of this.#informersBySelection.values()) stop();
   }
 
-  #start(selection: Selection): PooledInformer {
+  #start(selection: ObjectSelection): PooledInformer {
     const { client, findKind, log } = this.#options;
     const partition = partitionOf(selection);
     const { by, value, wideSelection } = partition;
@@ -165,7 +165,7 @@ export class InformerPool {
   async #openSharedWatch(
     group: InformerGroup,
     kind: DiscoveredKind,
-    selection: Selection,
+    selection: ObjectSelection,
   ): Promise<SharedWatch | undefined> {
     if (!group.isShareable) return undefined;
     if (group.sharedWatch === undefined || group.sharedWatch.isStopped) {
@@ -180,6 +180,6 @@ export class InformerPool {
   }
 }
 
-function keyOf({ apiVersion, kind, namespace, labelSelector, name }: Selection): string {
+function keyOf({ apiVersion, kind, namespace, labelSelector, name }: ObjectSelection): string {
   return [apiVersion, kind, namespace, labelSelector, name].join("\n");
 }

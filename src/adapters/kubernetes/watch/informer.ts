@@ -5,8 +5,8 @@ import { type JsonObject, objectAt } from "../../../core/model/object/json.ts";
 import { idOf, resourceVersionOf, uidOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import type {
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   WatchHandler,
   WatchState,
 } from "../../../ports/cluster-port.ts";
@@ -38,7 +38,7 @@ const SYNCED = { kind: "synced", reason: "", code: undefined } as const;
 
 interface InformerOptions {
   readonly client: ApiClient;
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   /** Looks the kind up in discovery. Returns `undefined` while it is not served. */
   readonly findKind: () => Promise<DiscoveredKind | undefined>;
   readonly onChange: WatchHandler;
@@ -60,7 +60,7 @@ interface InformerOptions {
 
 /** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
 export class Informer implements ResourceWatch {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly #options: InformerOptions;
   readonly #times: WatchTimes;
   readonly #objects = new Map<ObjectKey, JsonObject>();

@@ -1,7 +1,7 @@
 import { CONTROL_KEYS } from "../../../core/model/base/control-keys.ts";
 import { type JsonObject, textAt } from "../../../core/model/object/json.ts";
 import { labelOf } from "../../../core/model/object/live-object.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 
 /**
  * A selection, split into a wide selection that several stacks can watch together and the one
@@ -11,14 +11,14 @@ import type { Selection } from "../../../ports/cluster-port.ts";
 export interface Partition {
   readonly by: "applySet" | "name" | "namespace";
   readonly value: string;
-  readonly wideSelection: Selection;
+  readonly wideSelection: ObjectSelection;
 }
 
 /**
  * Widens a selection by dropping the filter that differs between stacks: ApplySet, name or
  * namespace.
  */
-export function partitionOf(selection: Selection): Partition {
+export function partitionOf(selection: ObjectSelection): Partition {
   const { labelSelector, name, namespace } = selection;
   const [, label, applySet = ""] = /^([^=]+)=([\w.-]+)$/.exec(labelSelector) ?? [];
   if (label === CONTROL_KEYS.partOf) {
@@ -38,7 +38,7 @@ export function partitionOf(selection: Selection): Partition {
  * returns objects that no stack selects. For selections by name, this holds only for ConfigMaps
  * (the stacks' state) and Namespaces, where the stacks usually select most objects.
  */
-export function isWorthListing(by: Partition["by"], { kind }: Selection): boolean {
+export function isWorthListing(by: Partition["by"], { kind }: ObjectSelection): boolean {
   return by !== "name" || kind === "ConfigMap" || kind === "Namespace";
 }
 

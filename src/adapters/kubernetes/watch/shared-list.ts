@@ -1,7 +1,7 @@
 import type { JsonObject } from "../../../core/model/object/json.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import { type Partition, partitionValueOf } from "./partitions.ts";
 
@@ -18,14 +18,14 @@ const KEEP_MS = 60_000;
 export class SharedList {
   readonly #partitionBy: Partition["by"];
   /** The selection of one of the informers. It determines which fields of an object are cached. */
-  readonly #sampleSelection: Selection;
+  readonly #sampleSelection: ObjectSelection;
   /** `undefined` after `drop`. */
   #objectsByPartition: Map<string, Map<ObjectKey, JsonObject>> | undefined = new Map();
   readonly #takenPartitions = new Set<string>();
   #lastCached: JsonObject | undefined;
   #dropTimer: NodeJS.Timeout | undefined;
 
-  constructor(by: Partition["by"], selection: Selection) {
+  constructor(by: Partition["by"], selection: ObjectSelection) {
     this.#partitionBy = by;
     this.#sampleSelection = selection;
   }

@@ -3,7 +3,7 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import { type JsonObject, numberAt, textAt } from "../../../core/model/object/json.ts";
 import { idOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import { METADATA_ONLY } from "../resources/kind-search.ts";
 import { listPages } from "../resources/list.ts";
@@ -75,7 +75,7 @@ export class SharedWatch {
   #error: Error | undefined;
 
   /** @param sampleSelection The selection of any one subscriber. It determines which fields are cached. */
-  constructor(target: WatchTarget, by: Partition["by"], sampleSelection: Selection) {
+  constructor(target: WatchTarget, by: Partition["by"], sampleSelection: ObjectSelection) {
     this.#partitionBy = by;
     this.opened = new Promise((resolve, reject) => {
       this.#run(target, sampleSelection, resolve).then(
@@ -161,7 +161,7 @@ export class SharedWatch {
 
   async #run(
     target: WatchTarget,
-    sampleSelection: Selection,
+    sampleSelection: ObjectSelection,
     onOpened: (isUsable: boolean) => void,
   ): Promise<void> {
     const { signal } = this.#stopController;
@@ -195,7 +195,10 @@ export class SharedWatch {
    *
    * @returns the resource version from which to watch.
    */
-  async #listInitialObjects(target: WatchTarget, sampleSelection: Selection): Promise<string> {
+  async #listInitialObjects(
+    target: WatchTarget,
+    sampleSelection: ObjectSelection,
+  ): Promise<string> {
     const { client, kind, selection } = target;
     const { signal } = this.#stopController;
     if (this.#partitionBy !== "applySet") {

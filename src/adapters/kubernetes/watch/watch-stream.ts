@@ -8,7 +8,7 @@ import {
 } from "../../../core/model/object/json.ts";
 import { idOf, resourceVersionOf } from "../../../core/model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
-import type { Selection } from "../../../ports/cluster-port.ts";
+import type { ObjectSelection } from "../../../ports/cluster-port.ts";
 import type { DiscoveredKind } from "../discovery/documents.ts";
 import { translateApiError } from "../http/api-errors.ts";
 import type { ApiClient } from "../http/client.ts";
@@ -46,7 +46,7 @@ export interface WatchEvent {
 export interface WatchTarget {
   readonly client: ApiClient;
   readonly kind: DiscoveredKind;
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly times: WatchTimes;
 }
 

@@ -1,7 +1,7 @@
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { openSource, type SourceOptions } from "../../git/source.ts";
-import type { Repository } from "../../git/source-pool.ts";
-import type { Variables } from "../process/program.ts";
+import { type GitSourceOptions, openSource } from "../../git/source.ts";
+import type { RepositorySource } from "../../git/source-pool.ts";
+import type { EnvironmentVariables } from "../process/program.ts";
 import { describeServer, RemoteAccess } from "../remote/access.ts";
 import { Downloader } from "../remote/downloader.ts";
 import { Registry } from "../remote/registry.ts";
@@ -13,9 +13,9 @@ const TIMEOUT_MS = 60_000;
 /** Opens a stack's OCI artifact, or else its Git repository. Sends no request. */
 export function openArtifactOrRepository(
   config: SourceConfig,
-  options: SourceOptions,
-  variables: Variables,
-): Repository {
+  options: GitSourceOptions,
+  variables: EnvironmentVariables,
+): RepositorySource {
   const { artifact, path } = config;
   if (artifact === undefined) return openSource(config, options);
   const { workDir, configFolder, httpsProxy, noProxy, extraCaFile } = options;

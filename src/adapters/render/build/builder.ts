@@ -8,12 +8,12 @@ import type { RenderedFile } from "../../../core/manifests/render/rendered-file.
 import { Slots } from "../../../core/model/base/slots.ts";
 import { createSystemClock } from "../../clock/system-clock.ts";
 import {
+  type EnvironmentVariables,
   findProgram,
   type Host,
   type Program,
   type ProgramResult,
   runProgram,
-  type Variables,
 } from "../process/program.ts";
 import { withScratchFolder } from "../process/scratch.ts";
 import type { Sops } from "../sops/sops.ts";
@@ -66,7 +66,7 @@ interface Build {
 /** A program's access to a cluster, for the duration of one build. */
 export interface Connection {
   readonly args: readonly string[];
-  readonly env: Variables;
+  readonly env: EnvironmentVariables;
   /** The values of the Secrets that the program has read. */
   readonly secrets: ReadonlySet<string>;
   /** Whether the program has read a Secret that does not belong to the chart's own release. */

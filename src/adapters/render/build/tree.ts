@@ -15,7 +15,7 @@ export interface TreeFile {
   readonly read: () => Promise<Buffer>;
 }
 
-export interface ResolvedPath {
+export interface ResolvedTreePath {
   /** The path with all symlinks resolved. */
   readonly path: string;
   /** The file, or `undefined` for a folder. */
@@ -51,7 +51,7 @@ function indexEntries(entries: readonly TreeEntry[]): Index {
 }
 
 /** One commit as a read-only file system that no path or symlink can leave. */
-export class Tree {
+export class CommitFileSystem {
   /** All renders of a commit share one index. */
   static readonly #indexOf = memoize(indexEntries);
   /**
@@ -64,7 +64,7 @@ export class Tree {
   readonly #namesByFolder: Index["namesByFolder"];
 
   constructor(entries: readonly TreeEntry[], blobs: Blobs) {
-    const index = Tree.#indexOf(entries);
+    const index = CommitFileSystem.#indexOf(entries);
     this.#blobs = blobs;
     this.#entriesByPath = index.entriesByPath;
     this.#namesByFolder = index.namesByFolder;
@@ -84,7 +84,7 @@ export class Tree {
     folder: string,
     requestedPath: string,
     where: string,
-  ): Promise<ResolvedPath | undefined> {
+  ): Promise<ResolvedTreePath | undefined> {
     const links = new Map<string, string>();
     const path = await this.#walk(folder, posix.normalize(requestedPath), {
       where,
@@ -99,7 +99,7 @@ export class Tree {
   }
 
   /** As `find`, for a path that must exist. */
-  async get(folder: string, requestedPath: string, where: string): Promise<ResolvedPath> {
+  async get(folder: string, requestedPath: string, where: string): Promise<ResolvedTreePath> {
     const found = await this.find(folder, requestedPath, where);
     if (found === undefined) throw invalidPathError({ where, requestedPath }, "does not exist");
     return found;

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import type { Json } from "../../../core/model/object/json.ts";
 import type { BuildInputs, InputHandling } from "../build/inputs.ts";
-import type { Tree } from "../build/tree.ts";
+import type { CommitFileSystem } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import {
   type ChartFile,
@@ -17,7 +17,7 @@ import { parseIgnoreRules } from "./ignore-rules.ts";
 export const CHART_NAME = /^\w[\w.+-]{0,200}$/;
 
 interface CollectionContext {
-  readonly tree: Tree;
+  readonly tree: CommitFileSystem;
   readonly inputs: BuildInputs;
   readonly downloads: Downloads;
 }
@@ -147,7 +147,7 @@ async function addFolder(
 function handlingOf(
   name: string,
   { folder, isInTemplates }: ChartLocation,
-  tree: Tree,
+  tree: CommitFileSystem,
 ): InputHandling {
   if (isInTemplates === true) return "decrypt-template";
   return name === "values.yaml" && tree.namesIn(folder).includes("Chart.yaml") ? "decrypt" : "copy";

@@ -2,7 +2,7 @@ import { posix } from "node:path";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { type Json, listAt, textAt } from "../../../core/model/object/json.ts";
 import { locateText, readMappings } from "../build/document.ts";
-import type { Tree } from "../build/tree.ts";
+import type { CommitFileSystem } from "../build/tree.ts";
 import { isInRange } from "./version-range.ts";
 
 export interface ChartFile {
@@ -30,7 +30,11 @@ export interface LocalChart extends ChartVersion {
   readonly file: ChartFile;
 }
 
-export async function readChartFile(tree: Tree, folder: string, name: string): Promise<ChartFile> {
+export async function readChartFile(
+  tree: CommitFileSystem,
+  folder: string,
+  name: string,
+): Promise<ChartFile> {
   const path = posix.join(folder, name);
   const text = String((await (await tree.find(folder, name, path))?.file?.read()) ?? "");
   return { path, text, value: readMappings(path, text)[0] ?? null };
@@ -44,7 +48,7 @@ export async function readChartFile(tree: Tree, folder: string, name: string): P
  * alias would be pruned.
  */
 export async function listMissingDependencies(
-  tree: Tree,
+  tree: CommitFileSystem,
   folder: string,
   chart: ChartFile,
 ): Promise<readonly Dependency[]> {
@@ -74,7 +78,7 @@ export async function listMissingDependencies(
  * @throws {RenderError} if Helm would not use it for this dependency.
  */
 export async function findLocalChart(
-  tree: Tree,
+  tree: CommitFileSystem,
   parentFolder: string,
   dependency: Dependency,
   siblings: readonly LocalChart[],
@@ -107,7 +111,7 @@ function satisfiesDependency(version: string, { range, hasAlias }: Dependency): 
 }
 
 async function readDependencies(
-  tree: Tree,
+  tree: CommitFileSystem,
   folder: string,
   chart: ChartFile,
 ): Promise<readonly Dependency[]> {
@@ -131,7 +135,10 @@ async function readDependencies(
   });
 }
 
-async function listVendored(tree: Tree, folder: string): Promise<readonly ChartVersion[]> {
+async function listVendored(
+  tree: CommitFileSystem,
+  folder: string,
+): Promise<readonly ChartVersion[]> {
   const charts = await tree.find(folder, "charts", folder);
   if (charts === undefined) return [];
   return Promise.all(

@@ -8,7 +8,7 @@ import {
 import type { PublishedChart } from "../../../core/manifests/render/settings.ts";
 import { packChart } from "../build/archive.ts";
 import { BuildInputs } from "../build/inputs.ts";
-import { Tree, type TreeFile } from "../build/tree.ts";
+import { CommitFileSystem, type TreeFile } from "../build/tree.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
 import { addChart } from "./chart.ts";
@@ -43,7 +43,7 @@ export function packGitChart(
   const folder = normalizeFolder(name);
   async function pack(): Promise<Buffer> {
     return repositories.follow({ url: gitUrlOf(repository) ?? "", ref }, where, async (source) => {
-      const tree = new Tree(await source.readRepositoryTree(commit), source);
+      const tree = new CommitFileSystem(await source.readRepositoryTree(commit), source);
       checkFolder(tree.namesIn(folder), `${folder} in ${repository}`);
       const inputs = new BuildInputs(where);
       await addChart({ tree, inputs, downloads }, { folder, buildPath: "chart" });

@@ -4,7 +4,7 @@ import { GLOB_LENGTH_MAX, joinWithStars } from "../../../core/model/base/glob.ts
 import { quoted } from "../../../core/model/base/text.ts";
 
 /** Whether Helm leaves out a file or folder, given its path in the chart. */
-export type IgnoreRules = (path: string, isFolder: boolean) => boolean;
+export type HelmIgnoreRules = (path: string, isFolder: boolean) => boolean;
 
 /** Helm adds this rule to every chart. */
 const DEFAULT_RULE = "templates/.?*";
@@ -17,7 +17,7 @@ const PATTERN_PART = /\\(.)|\[(\^?)((?:\\.|[^\\\]])+)\]|./gsu;
  *
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/ignore/rules.go
  */
-export function parseIgnoreRules(text: string, file: string): IgnoreRules {
+export function parseIgnoreRules(text: string, file: string): HelmIgnoreRules {
   const rules = [...text.split("\n"), DEFAULT_RULE].flatMap((line, index) => {
     const rule = line.trim();
     return rule === "" || rule.startsWith("#") ? [] : [parseRule(rule, `${file}:${index + 1}`)];
@@ -25,7 +25,7 @@ export function parseIgnoreRules(text: string, file: string): IgnoreRules {
   return (path, isFolder) => rules.some((rule) => rule(path, isFolder));
 }
 
-function parseRule(rule: string, where: string): IgnoreRules {
+function parseRule(rule: string, where: string): HelmIgnoreRules {
   const glob = rule.replace(/^!/, "").replace(/\/$/, "");
   const pattern = compileGlob(glob.replace(/^\//, ""));
   if (pattern === undefined) {

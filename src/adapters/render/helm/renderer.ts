@@ -13,7 +13,7 @@ import type { Release, RenderContext, Renderer, RenderJob } from "../../../ports
 import { sha256Hex } from "../../digest/digests.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
-import { Tree } from "../build/tree.ts";
+import { CommitFileSystem } from "../build/tree.ts";
 import { addChart } from "./chart.ts";
 import { CrdApis } from "./crds.ts";
 import { renderGeneratedChart } from "./generated-chart.ts";
@@ -57,7 +57,7 @@ async function prepare(
       expected: "helm.releaseName, set to the name of the installed release",
     });
   }
-  const tree = new Tree(await context.entries(), context.source);
+  const tree = new CommitFileSystem(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets);
   const folder = folderOf(chartPath);
   const chartBuildPath = posix.join(REPOSITORY_FOLDER, folder);

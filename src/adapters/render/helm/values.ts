@@ -5,13 +5,13 @@ import { parseYaml } from "../../../core/manifests/yaml/parser.ts";
 import { isJsonObject, type JsonObject } from "../../../core/model/object/json.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
-import type { Tree, TreeFile } from "../build/tree.ts";
+import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
 
 /** Starts the path of a file inside the chart. */
 const CHART_PREFIX = "chart:";
 
 interface Context {
-  readonly tree: Tree;
+  readonly tree: CommitFileSystem;
   /** The build's inputs, to which the chart has already been added. */
   readonly inputs: BuildInputs;
   /** The folder of the repository that paths are relative to. */

@@ -7,7 +7,7 @@ import { parseSyntaxTrees } from "../../../core/manifests/yaml/syntax-trees.ts";
 import type { RenderContext } from "../../../ports/renderer.ts";
 import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
-import type { Tree, TreeFile } from "../build/tree.ts";
+import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
 
 const SUFFIX_LENGTH = 12;
 const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/s;
@@ -17,7 +17,7 @@ const VERSION = /^v?(\d+)(?:\.(\d+))?(?:\.(\d+))?(-[^+]+)?(?:\+(\w+)?.*)?$/s;
  * the suffix is always the commit.
  */
 export async function addVersionSuffix(
-  { tree, inputs }: { readonly tree: Tree; readonly inputs: BuildInputs },
+  { tree, inputs }: { readonly tree: CommitFileSystem; readonly inputs: BuildInputs },
   buildPath: string,
   folder: string,
   { helm, commit = "" }: Pick<RenderContext, "helm" | "commit">,

@@ -8,7 +8,7 @@ import { sha256Hex } from "../../digest/digests.ts";
 import { locateText } from "../build/document.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import { rejectLfsPointer } from "../build/lfs.ts";
-import type { ResolvedPath, Tree, TreeFile } from "../build/tree.ts";
+import type { CommitFileSystem, ResolvedTreePath, TreeFile } from "../build/tree.ts";
 import { addChart, CHART_NAME } from "../helm/chart.ts";
 import type { Downloads } from "../remote/downloads.ts";
 import type { Repositories } from "../remote/repositories.ts";
@@ -35,7 +35,7 @@ const PLUGIN_FIELDS = ["generators", "transformers", "validators"];
 
 /** A folder of the stack's repository or of a remote base. */
 interface Folder {
-  readonly tree: Tree;
+  readonly tree: CommitFileSystem;
   /** The folder in the build where the root of `tree` is placed. */
   readonly mount: string;
   readonly path: string;
@@ -352,7 +352,7 @@ export class Collector {
   #addResolvedPath(
     folder: Folder,
     entry: string,
-    { path, file, links }: ResolvedPath,
+    { path, file, links }: ResolvedTreePath,
   ): { readonly localEntry: string; readonly buildPath: string } {
     const { mount } = folder;
     // A kustomization file that is used as data, as by a generator, is copied too, because the file

@@ -3,7 +3,7 @@ import type { StackOverlay } from "../../../core/manifests/files/overlay.ts";
 import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import { compareUtf16 } from "../../../core/model/base/text.ts";
 import { isJsonObject, type Json, type JsonObject } from "../../../core/model/object/json.ts";
-import type { Tree } from "../build/tree.ts";
+import type { CommitFileSystem } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
 
 /**
@@ -13,7 +13,7 @@ import { stringsAt, valuesAt, withField } from "./references.ts";
  */
 export async function generateKustomization(
   { settings, resources = [] }: StackOverlay,
-  tree: Tree,
+  tree: CommitFileSystem,
   where: string,
 ): Promise<JsonObject> {
   const folder = folderOf(where);
@@ -31,7 +31,7 @@ export async function generateKustomization(
 /** Applies `kustomize.ignoreMissingComponents`. */
 export async function withoutMissingComponents(
   overlay: StackOverlay,
-  tree: Tree,
+  tree: CommitFileSystem,
   folder: string,
 ): Promise<StackOverlay> {
   const { settings } = overlay;

@@ -4,7 +4,7 @@ import { folderOf } from "../../../core/manifests/files/source-tree.ts";
 import type { RenderContext, Renderer, RenderJob } from "../../../ports/renderer.ts";
 import type { Builder } from "../build/builder.ts";
 import { BuildInputs, REPOSITORY_FOLDER } from "../build/inputs.ts";
-import { Tree } from "../build/tree.ts";
+import { CommitFileSystem } from "../build/tree.ts";
 import { assumeCapabilities, HELM, withOverrides } from "../helm/program.ts";
 import { Collector, KUSTOMIZATION_NAMES, type Remotes } from "./collector.ts";
 import { buildCommandOf, KUSTOMIZE } from "./program.ts";
@@ -27,7 +27,7 @@ async function prepare(
   tools: Tools,
 ): Promise<RenderJob> {
   const { builder } = tools;
-  const tree = new Tree(await context.entries(), context.source);
+  const tree = new CommitFileSystem(await context.entries(), context.source);
   const inputs = new BuildInputs(where, context.secrets);
   const root = { tree, mount: REPOSITORY_FOLDER, path: folderOf(where) };
   const { hasCharts, hasRemotes, includedPaths } = await new Collector(inputs, tools).collect(

@@ -9,7 +9,7 @@ import { atExit } from "./exit-handlers.ts";
 const OUTPUT_MIB_MAX = 64;
 const STDERR_LENGTH_MAX = 64 * 1024;
 
-export type Variables = Readonly<Record<string, string | undefined>>;
+export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
 export interface Program {
   /** File names to look for on the PATH, in order of preference. */
@@ -21,7 +21,7 @@ interface Invocation {
   readonly path: string;
   readonly args: readonly string[];
   readonly cwd: string;
-  readonly env: Variables;
+  readonly env: EnvironmentVariables;
   readonly timeoutMs: number;
   /** The file that errors point to. */
   readonly where: string;
@@ -37,7 +37,7 @@ export type ProgramResult =
  */
 export async function findProgram(
   program: Program,
-  variables: Variables,
+  variables: EnvironmentVariables,
   where: string,
 ): Promise<string> {
   const folders = (variables["PATH"] ?? "").split(delimiter).filter(isAbsolute);
@@ -107,7 +107,7 @@ export async function runProgram(invocation: Invocation): Promise<ProgramResult>
 /** What programs need from the machine that runs them. */
 export interface Host {
   /** The agent's environment. A program receives only the variables that it needs. */
-  readonly variables: Variables;
+  readonly variables: EnvironmentVariables;
   /** Where scratch folders may go, in order of preference. */
   readonly scratchParents: readonly string[];
   /**

@@ -16,7 +16,7 @@ import { hostOf, isPublicAddress } from "../../external/addresses.ts";
 import { TokenFile } from "../../files/secrets.ts";
 import type { PinnedAddress } from "../../http/connections.ts";
 import { type SecretOptions, ServerSecrets } from "../../http/server-secrets.ts";
-import type { Variables } from "../process/program.ts";
+import type { EnvironmentVariables } from "../process/program.ts";
 
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { "http:": 80, "https:": 443, "ssh:": 22 };
 const DNS_TIMEOUT_MS = 10_000;
@@ -62,14 +62,14 @@ export class RemoteAccess {
   onDenied: ((host: string) => void) | undefined;
   readonly #settings: RemoteSettings;
   readonly #configFolder: string;
-  readonly #variables: Variables;
+  readonly #variables: EnvironmentVariables;
   readonly #resolveHost: HostResolver;
   readonly #server: Server | undefined;
 
   constructor(
     settings: RemoteSettings & { readonly server?: Server | undefined },
     configFolder: string,
-    variables: Variables,
+    variables: EnvironmentVariables,
     resolveHost: HostResolver = resolveWithSystem,
   ) {
     this.#server = settings.server;

@@ -5,8 +5,8 @@ import { checkTag } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { openSource, type SourceOptions } from "../../git/source.ts";
-import { Tree } from "../build/tree.ts";
+import { type GitSourceOptions, openSource } from "../../git/source.ts";
+import { CommitFileSystem } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
 
@@ -25,7 +25,7 @@ interface RepositoriesOptions {
    * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
    */
   readonly source: SourceConfig;
-  readonly sourceOptions: SourceOptions;
+  readonly sourceOptions: GitSourceOptions;
   readonly access: RemoteAccess;
   readonly cache: DownloadCache;
 }
@@ -43,7 +43,7 @@ export class Repositories {
   async open(
     revision: Revision,
     where: string,
-  ): Promise<{ readonly tree: Tree; readonly commit: string }> {
+  ): Promise<{ readonly tree: CommitFileSystem; readonly commit: string }> {
     const { url, ref } = revision;
     const server = this.#allowedServer(url, where);
     if (!checkTag(tagOf(ref)).ok) {
@@ -56,7 +56,10 @@ export class Repositories {
       const commit = String(
         await this.#options.cache.get(key, async () => Buffer.from(await source.findTip())),
       );
-      return { tree: new Tree(await source.readRepositoryTree(commit), source), commit };
+      return {
+        tree: new CommitFileSystem(await source.readRepositoryTree(commit), source),
+        commit,
+      };
     } catch (error) {
       if (!(error instanceof SourceError) || error.code !== "no-such-tag") {
         throw translateError(error, where);
@@ -104,7 +107,7 @@ export class Repositories {
   #openClone(
     { url, ...refSelector }: Location,
     server: URL,
-    cloneOptions: Pick<SourceOptions, "workDir" | "token">,
+    cloneOptions: Pick<GitSourceOptions, "workDir" | "token">,
   ): SourcePort {
     const { source, sourceOptions: options, access } = this.#options;
     const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;

@@ -28,13 +28,13 @@ import { ConfiguredStacks } from "../../runtime/configured-stacks.ts";
 import type { Checkout } from "../../source/checkout.ts";
 import { findMovedObjects } from "./moved-objects.ts";
 import {
-  type Baseline,
   type Merge,
-  type OtherStacks,
   type Preview,
+  type PreviewBaseline,
   PreviewPlanner,
   type Renders,
   reviewOf,
+  type StacksAfterMerge,
 } from "./planner.ts";
 import type { Impact, RunningFamily } from "./running-family.ts";
 import { type DeclaredBase, hasSecrets, readDeclaredInputs } from "./settings.ts";
@@ -295,7 +295,10 @@ export class FamilyPreview {
    * The running stack's setup and inputs, with placeholders for secrets. `undefined` if it has no secrets,
    * so that its real inputs can be compared.
    */
-  async #readPlaceholderBase({ stack, source }: Baseline): Promise<DeclaredBase | undefined> {
+  async #readPlaceholderBase({
+    stack,
+    source,
+  }: PreviewBaseline): Promise<DeclaredBase | undefined> {
     const base = this.#withPlaceholderSecrets(stack.setup.config);
     if (base === undefined || !hasSecrets(base)) return undefined;
     const setup = this.#family.setupOf(base, source);
@@ -451,7 +454,7 @@ export class FamilyPreview {
    * The other stacks as each plan sees them: as this preview rendered them, or at their active
    * revision if they are unaffected.
    */
-  #describeOtherStacks(): Omit<OtherStacks, "moved"> {
+  #describeOtherStacks(): Omit<StacksAfterMerge, "moved"> {
     const family = this.#family;
     const { changes, touchedStacks } = this.#impact;
     const { config } = family.root.setup;

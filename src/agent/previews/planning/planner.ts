@@ -88,7 +88,7 @@ export interface PreviewedStack extends Pick<RegisteredStack, "setup" | "status"
 }
 
 /** What a pull request is compared with. */
-export interface Baseline {
+export interface PreviewBaseline {
   readonly stack: PreviewedStack;
   readonly source: SourcePort;
   /** A commit with the files of the active revision, if there is one. */
@@ -99,7 +99,7 @@ interface StackToPlan {
   /** The stack after the merge. */
   readonly setup: StackSetup;
   /** `undefined` for a stack that does not run. */
-  readonly baseline: Baseline | undefined;
+  readonly baseline: PreviewBaseline | undefined;
   /** Set if the pull request declares other settings than the running ones. */
   readonly inputs?: DeclaredInputs;
   /** Set with `inputs` if the running stack has secrets. The active revision is then rendered from it. */
@@ -126,7 +126,7 @@ export interface MovedObjects {
 }
 
 /** The other stacks after the merge. */
-export interface OtherStacks
+export interface StacksAfterMerge
   extends Required<Pick<StackSetup, "checkoutOf">>,
     Pick<StackSetup, "previewedPrunes"> {
   /** `undefined` if the merge cannot change the set of stacks. */
@@ -232,7 +232,7 @@ export class PreviewPlanner {
   }
 
   /** @throws {SourceError} @throws {ClusterError} */
-  async plan(merge: Merge, renders: Renders, others: OtherStacks): Promise<Preview> {
+  async plan(merge: Merge, renders: Renders, others: StacksAfterMerge): Promise<Preview> {
     const preview = await this.#compareAndPlan(merge, renders, others);
     if (!this.#release.hasLookups || this.#isRemoved) return preview;
     const review = preview.review ?? {
@@ -282,7 +282,7 @@ export class PreviewPlanner {
   async #compareAndPlan(
     merge: Merge,
     { active: activeRender, merged: mergedRender }: Renders,
-    { moved, ...others }: OtherStacks,
+    { moved, ...others }: StacksAfterMerge,
   ): Promise<Preview> {
     if (activeRender?.ok === false) {
       const notes = [
@@ -446,7 +446,7 @@ export class PreviewPlanner {
   /** The stack's setup without anything that publishes, decrypts or sends credentials. */
   #readOnlySetup(
     { sourceAt }: Merge,
-    { stacks, ...otherStackFields }: Omit<OtherStacks, "moved">,
+    { stacks, ...otherStackFields }: Omit<StacksAfterMerge, "moved">,
   ): StackSetup {
     const { openRenderers } = this.#ports;
     const ownSetup = this.#stack.setup;

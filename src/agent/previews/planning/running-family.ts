@@ -13,8 +13,8 @@ import type { SourcePort } from "../../../ports/source-port.ts";
 import { findTipState, type LocalStacks } from "../../stacks/tip-state.ts";
 import { mergeSource } from "../repository/merged-source.ts";
 import {
-  type Baseline,
   type Merge,
+  type PreviewBaseline,
   type PreviewedStack,
   PreviewPlanner,
   type PreviewPorts,
@@ -196,7 +196,7 @@ export class RunningFamily {
   }
 
   /** What a pull request is compared with. `undefined` if the stack is not running in this process. */
-  baselineOf(config: StackConfig, source: SourcePort): Baseline | undefined {
+  baselineOf(config: StackConfig, source: SourcePort): PreviewBaseline | undefined {
     const stack = this.get(config.name);
     if (stack === undefined) return undefined;
     // A child that no later commit has touched has the files of the tip, which is already fetched.

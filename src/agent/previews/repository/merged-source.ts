@@ -29,12 +29,12 @@ export interface MergeCommits {
 type Versions = readonly [before: TreeEntry | undefined, after: TreeEntry | undefined];
 
 /** The files that a pull request changes, by path. */
-export type Changes = ReadonlyMap<string, Versions>;
+export type PullRequestChanges = ReadonlyMap<string, Versions>;
 
 export async function readChanges(
   source: SourcePort,
   { mergeBase, head }: Omit<MergeCommits, "tip">,
-): Promise<Changes> {
+): Promise<PullRequestChanges> {
   const before = byPath(await source.readRepositoryTree(mergeBase));
   const after = byPath(await source.readRepositoryTree(head));
   return new Map(
@@ -57,7 +57,7 @@ function byPath(entries: readonly TreeEntry[]): Map<string, TreeEntry> {
 export async function mergeSource(
   source: SourcePort,
   commits: MergeCommits,
-  changes: Changes,
+  changes: PullRequestChanges,
 ): Promise<(path: string) => SourcePort> {
   const { tip, mergeBase, head } = commits;
   const entries = applyChanges(await source.readRepositoryTree(tip), changes);
@@ -107,7 +107,10 @@ export async function mergeSource(
   });
 }
 
-function applyChanges(tipEntries: readonly TreeEntry[], changes: Changes): readonly TreeEntry[] {
+function applyChanges(
+  tipEntries: readonly TreeEntry[],
+  changes: PullRequestChanges,
+): readonly TreeEntry[] {
   const entries = byPath(tipEntries);
   for (const [path, [base, theirs]] of changes) {
     const ours = entries.get(path);

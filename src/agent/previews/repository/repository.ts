@@ -2,7 +2,7 @@ import type { ClockPort } from "../../../ports/clock-port.ts";
 import type { ForgePort } from "../../../ports/forge-port.ts";
 import type { ForgeComment, PreviewForge } from "../../../ports/preview-forge.ts";
 import { MergeBases } from "./merge-bases.ts";
-import type { Changes } from "./merged-source.ts";
+import type { PullRequestChanges } from "./merged-source.ts";
 import { PullRequestList } from "./pull-request-list.ts";
 import { SharedReads } from "./reads.ts";
 
@@ -25,7 +25,7 @@ export class PreviewRepository {
   readonly pulls: PullRequestList;
   readonly mergeBases: MergeBases;
   /** The changes of pull requests, by merge base and head commit. */
-  readonly changes = new SharedReads<Changes>(CHANGED_FILES_MAX, ({ size }) => size);
+  readonly changes = new SharedReads<PullRequestChanges>(CHANGED_FILES_MAX, ({ size }) => size);
   /** The preview comments of all stacks, by pull request number. */
   readonly comments = new SharedReads<readonly ForgeComment[]>(COMMENTS_LENGTH_MAX, (comments) =>
     comments.reduce((sum, { body }) => sum + body.length, 0),

@@ -10,7 +10,7 @@ import { SharedReportBranch } from "./report-branch.ts";
 const BATCH_WAIT_MS = 1_000;
 
 /** Where a stack reports to. */
-export interface Outputs {
+export interface ReportOutputs {
   readonly reportBranch: ReportBranchPort;
   readonly receivers: readonly NotificationPort[];
 }
@@ -22,7 +22,7 @@ interface SharedOutputs {
   readonly branch: SharedReportBranch;
   readonly notifications: ChildNotifications;
   /** What `join` returned to each stack. The shared outputs are closed when none is left. */
-  readonly stackOutputs: Set<Outputs>;
+  readonly stackOutputs: Set<ReportOutputs>;
 }
 
 /** Gives a top-level stack and its descendants one report branch and one set of receivers. */
@@ -39,7 +39,7 @@ export class OutputPool {
    * @param open Opens the outputs of `root`, and sends no request.
    * @throws {SourceError}
    */
-  join(stack: StackConfig, root: StackConfig, open: () => Outputs): Outputs {
+  join(stack: StackConfig, root: StackConfig, open: () => ReportOutputs): ReportOutputs {
     const shared = this.#openOrReuse(root, open);
     const { branch, notifications, stackOutputs } = shared;
     const isChild = stack.parent !== undefined;
@@ -52,7 +52,7 @@ export class OutputPool {
       flushBatch: () => notifications.flush(),
       close: async () => undefined,
     };
-    const outputs: Outputs = {
+    const outputs: ReportOutputs = {
       reportBranch: {
         readFiles: async (paths) => branch.readFiles(paths, waitMs),
         commit: async (change) => branch.commit(change, waitMs),
@@ -69,7 +69,7 @@ export class OutputPool {
     return outputs;
   }
 
-  #openOrReuse(root: StackConfig, open: () => Outputs): SharedOutputs {
+  #openOrReuse(root: StackConfig, open: () => ReportOutputs): SharedOutputs {
     const settingsKey = JSON.stringify([root.source, root.reports, root.notifications]);
     const existing = this.#byRoot.get(root.name);
     if (existing?.settingsKey === settingsKey) return existing;

@@ -23,7 +23,7 @@ import {
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import type { Cryptography } from "../../../core/model/base/cryptography.ts";
 import { memoizeScan, once } from "../../../core/model/base/memoize.ts";
-import { isJsonEqual, type JsonObject, type Step } from "../../../core/model/object/json.ts";
+import { isJsonEqual, type JsonObject, type PathSegment } from "../../../core/model/object/json.ts";
 import { type ObjectKey, objectKey } from "../../../core/model/object/object-id.ts";
 import { modeOf } from "../../../core/plan/model/mode.ts";
 import { findSkip } from "../../../core/plan/model/skip.ts";
@@ -238,7 +238,7 @@ function toDesiredCopy(
  */
 function findWriter(
   { manifest, live: [live = {}] }: RenderedObject,
-  path: readonly Step[],
+  path: readonly PathSegment[],
   { rules }: Snapshot,
 ): ReturnType<WriterOf> {
   const value = JSON.stringify(findLiveValue(manifest.body, live, path) ?? null);

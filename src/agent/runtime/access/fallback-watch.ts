@@ -3,15 +3,15 @@ import type { JsonObject } from "../../../core/model/object/json.ts";
 import type { ObjectId, ObjectKey } from "../../../core/model/object/object-id.ts";
 import type {
   ClusterPort,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   WatchHandler,
   WatchState,
 } from "../../../ports/cluster-port.ts";
 
 /** The part of a cluster-wide selection that covers one namespace or one cluster-scoped object. */
 export interface WatchPart {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   /**
    * Whether Git has objects in this part. A part that is not required is skipped if it is
    * forbidden.
@@ -34,7 +34,7 @@ type Edits = NonNullable<ReturnType<NonNullable<WatchState["edits"]>["get"]>>;
  * objects one by one.
  */
 export class FallbackWatch implements ResourceWatch {
-  readonly selection: Selection;
+  readonly selection: ObjectSelection;
   readonly #options: FallbackOptions;
   #clusterWideWatch: ResourceWatch | undefined;
   /** The fallback watches, keyed by namespace or object name. */
@@ -49,7 +49,7 @@ export class FallbackWatch implements ResourceWatch {
   #worstPartState: WatchState | undefined;
   #version = 0;
 
-  constructor(selection: Selection, options: FallbackOptions) {
+  constructor(selection: ObjectSelection, options: FallbackOptions) {
     this.selection = selection;
     this.#options = options;
     if (options.mayWatchAll) this.#clusterWideWatch = this.#watch(selection);
@@ -106,7 +106,7 @@ export class FallbackWatch implements ResourceWatch {
   readonly #resourceVersionAt = (id: ObjectId): string =>
     this.#partWatches.get(partKey(id))?.state().resourceVersion ?? "";
 
-  #watch(selection: Selection): ResourceWatch {
+  #watch(selection: ObjectSelection): ResourceWatch {
     const watch = this.#options.cluster.watch(selection, (key) => {
       if (key !== undefined && watch !== this.#clusterWideWatch) {
         this.#copyFromPart(key, watch.state());

@@ -15,8 +15,8 @@ import type { ErrorStatus } from "../../../core/report/documents/status-document
 import type {
   ClusterPort,
   KindSearchResult,
+  ObjectSelection,
   ResourceWatch,
-  Selection,
   WatchHandler,
   WatchState,
 } from "../../../ports/cluster-port.ts";
@@ -116,7 +116,7 @@ export class ScopedCluster implements ClusterPort {
     return [{ where: "permissions", what }];
   }
 
-  watch(selection: Selection, onChange: WatchHandler): ResourceWatch {
+  watch(selection: ObjectSelection, onChange: WatchHandler): ResourceWatch {
     const reason = this.#findReadDenial(idOfSelection(selection));
     if (reason !== undefined) return deniedWatch(selection, reason);
     const watch = isClusterWide(selection)
@@ -139,7 +139,7 @@ export class ScopedCluster implements ClusterPort {
     };
   }
 
-  async list(selection: Selection): Promise<readonly JsonObject[]> {
+  async list(selection: ObjectSelection): Promise<readonly JsonObject[]> {
     const reason = this.#findReadDenial(idOfSelection(selection));
     if (reason !== undefined) throw new ClusterError("forbidden", reason, { isPolicyDenial: true });
     if (!isClusterWide(selection)) return this.#cluster.list(selection);
@@ -163,7 +163,7 @@ export class ScopedCluster implements ClusterPort {
    * @param extraNamespaces Other namespaces to try.
    */
   async listPermitted(
-    selection: Selection,
+    selection: ObjectSelection,
     extraNamespaces: readonly string[] = [],
   ): Promise<{ readonly objects: readonly JsonObject[]; readonly isComplete: boolean }> {
     const { lists, isComplete } = await this.#listParts(selection, extraNamespaces);
@@ -274,11 +274,14 @@ export class ScopedCluster implements ClusterPort {
     return reason === undefined ? undefined : describeDenial(id, reason);
   }
 
-  async #listParts(selection: Selection, extraNamespaces: readonly string[]): Promise<PartLists> {
+  async #listParts(
+    selection: ObjectSelection,
+    extraNamespaces: readonly string[],
+  ): Promise<PartLists> {
     await this.findKind({ group: groupOf(selection.apiVersion), kind: selection.kind });
     const lists: (readonly JsonObject[])[] = [];
     const denials: PartLists["denials"][number][] = [];
-    const tryList = async (part: Selection): Promise<void> => {
+    const tryList = async (part: ObjectSelection): Promise<void> => {
       try {
         lists.push(await this.#cluster.list(part));
       } catch (error) {
@@ -294,7 +297,7 @@ export class ScopedCluster implements ClusterPort {
     return { lists, denials, isComplete: false };
   }
 
-  #mayListAll(selection: Selection): boolean {
+  #mayListAll(selection: ObjectSelection): boolean {
     return (
       this.policy.namespaces.length === 0 ||
       this.#isClusterScoped(kindKey(idOfSelection(selection)))
@@ -305,7 +308,10 @@ export class ScopedCluster implements ClusterPort {
     return !(this.#isNamespacedByKind.get(kind) ?? !this.#clusterScopedNames.has(kind));
   }
 
-  #partsOf(selection: Selection, extraNamespaces: readonly string[] = []): readonly WatchPart[] {
+  #partsOf(
+    selection: ObjectSelection,
+    extraNamespaces: readonly string[] = [],
+  ): readonly WatchPart[] {
     const kind = kindKey(idOfSelection(selection));
     if (this.#isClusterScoped(kind)) {
       const names = [...(this.#clusterScopedNames.get(kind) ?? [])];
@@ -340,18 +346,18 @@ export class ScopedCluster implements ClusterPort {
 /** The result of a cluster-wide list, or of one list for each namespace or cluster-scoped object. */
 interface PartLists {
   readonly lists: readonly (readonly JsonObject[])[];
-  readonly denials: readonly { readonly part: Selection; readonly error: ClusterError }[];
+  readonly denials: readonly { readonly part: ObjectSelection; readonly error: ClusterError }[];
   /** The cluster-wide list was permitted. */
   readonly isComplete: boolean;
 }
 
 type RequestOf<Method extends keyof ClusterPort> = Parameters<ClusterPort[Method]>[0];
 
-function isClusterWide({ namespace, name }: Selection): boolean {
+function isClusterWide({ namespace, name }: ObjectSelection): boolean {
   return namespace === "" && name === "";
 }
 
-function idOfSelection({ apiVersion, kind, namespace, name }: Selection): ObjectId {
+function idOfSelection({ apiVersion, kind, namespace, name }: ObjectSelection): ObjectId {
   return { group: groupOf(apiVersion), kind, namespace, name };
 }
 
@@ -359,7 +365,7 @@ function describeDenial(id: ObjectId, reason: string): string {
   return `${objectKey(id)}: denied by the configuration: ${reason}`;
 }
 
-function deniedWatch(selection: Selection, reason: string): ResourceWatch {
+function deniedWatch(selection: ObjectSelection, reason: string): ResourceWatch {
   const state: WatchState = {
     kind: "unreadable",
     code: "forbidden",

@@ -16,7 +16,7 @@ import type { ReleaseRevision, StoredRelease } from "./release.ts";
 const CACHED_REVISIONS_MAX = 4;
 
 /** The last known revision of a Helm release, from which the next is numbered. */
-export type Baseline =
+export type ReleaseBaseline =
   /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
   | ({ readonly kind: "applied" } & StoredRelease)
   /** Only the number is known, from Helm or from a stack that lost its inputs. It is 0 if there is none. */
@@ -46,7 +46,7 @@ export class Revisions {
    * The revision number for charts and values with this digest, assuming that no `lookup` response has
    * changed.
    */
-  current(baseline: Baseline, key: string): number {
+  current(baseline: ReleaseBaseline, key: string): number {
     const isUnchanged =
       baseline.kind === "applied"
         ? baseline.key === key
@@ -54,12 +54,12 @@ export class Revisions {
     return isUnchanged && !this.#isMissing ? Math.max(baseline.revision, 1) : this.next(baseline);
   }
 
-  next(baseline: Baseline): number {
+  next(baseline: ReleaseBaseline): number {
     return this.#isMissing ? 1 : Math.max(baseline.revision, 1) + 1;
   }
 
   /** Returns the cached revision with the lookups that it has made so far, or else restores or creates it. */
-  open(baseline: Baseline, key: string, revision: number): ReleaseRevision {
+  open(baseline: ReleaseBaseline, key: string, revision: number): ReleaseRevision {
     const cached = this.#cache.get(`${key} ${revision}`);
     if (cached !== undefined) return cached;
     if (baseline.kind === "applied" && isBaseline(baseline, { key, revision })) {
@@ -105,7 +105,11 @@ export class Revisions {
    * Uses the live objects to decide which revision number is due.
    * @returns whether `release` has that number.
    */
-  checkAgainstCluster(release: ReleaseRevision, baseline: Baseline, snapshot: Snapshot): boolean {
+  checkAgainstCluster(
+    release: ReleaseRevision,
+    baseline: ReleaseBaseline,
+    snapshot: Snapshot,
+  ): boolean {
     const { key, revision } = release;
     if (baseline.kind === "applied") {
       const isInstall = baseline.revision === 1 || revision === 1;
@@ -133,14 +137,14 @@ export class Revisions {
 
 /** Whether a revision is the one that was last applied. */
 export function isBaseline(
-  baseline: Baseline,
+  baseline: ReleaseBaseline,
   { key, revision }: Pick<StoredRelease, "key" | "revision">,
 ): boolean {
   return baseline.kind === "applied" && baseline.key === key && baseline.revision === revision;
 }
 
 /** Whether the release was applied by a version of Lockstep that rendered only installs. */
-export function isUntracked(baseline: Baseline): boolean {
+export function isUntracked(baseline: ReleaseBaseline): boolean {
   return baseline.kind === "applied" && baseline.lookups === undefined;
 }
 

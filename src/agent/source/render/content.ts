@@ -4,9 +4,9 @@ import { skipsSubfolders } from "../../../core/config/tools/argocd/own-applicati
 import type { DirectorySettings } from "../../../core/manifests/files/argocd-directory.ts";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import {
-  type Conventions,
   type Exclusion,
   exclusionWarning,
+  type ToolName,
 } from "../../../core/manifests/files/conventions.ts";
 import { describeFluxRule } from "../../../core/manifests/files/flux-exclusions.ts";
 import type { Footprint } from "../../../core/manifests/files/footprint.ts";
@@ -35,7 +35,7 @@ import {
 } from "./declarations.ts";
 import { type SourceSelection, selectSource } from "./files.ts";
 import { withNamespace } from "./namespace.ts";
-import { type Outputs, type RenderOptions, renderFiles } from "./outputs.ts";
+import { type RenderOptions, type RenderOutputs, renderFiles } from "./outputs.ts";
 import { mayUseVariables, parseRendered } from "./parsing.ts";
 
 export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "children" | "allow"> {
@@ -43,7 +43,7 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
   /** The stack's folder; `.` for the repository's root. */
   readonly path: string;
   readonly reportsPath: string;
-  readonly conventions?: Conventions | undefined;
+  readonly conventions?: ToolName | undefined;
   /** `source.ignore`. */
   readonly sourceIgnore?: string | undefined;
   readonly kustomize?: KustomizeSettings | undefined;
@@ -69,7 +69,7 @@ interface BrokenDeclarations {
 }
 
 /** The manifests of a commit, with their validation errors and warnings. */
-export interface Content {
+export interface ParsedContent {
   /** The objects of each file. An unchanged file gives the same array as before. */
   readonly objects: readonly (readonly ParsedManifest[])[];
   readonly problems: readonly Problem[];
@@ -81,7 +81,7 @@ export interface Content {
   readonly footprint: Footprint;
 }
 
-export const NO_CONTENT: Content = {
+export const NO_CONTENT: ParsedContent = {
   objects: [],
   problems: [],
   warnings: [],
@@ -97,7 +97,7 @@ export async function readContent(
   commit: string,
   options: ContentOptions,
   variables: Variables | undefined,
-): Promise<Content> {
+): Promise<ParsedContent> {
   if (options.applicationSetStack !== undefined) {
     return readApplicationSetContent(commit, options.applicationSetStack, options);
   }
@@ -165,7 +165,7 @@ async function readApplicationSetContent(
   commit: string,
   stack: ApplicationSetStack,
   options: ContentOptions,
-): Promise<Content> {
+): Promise<ParsedContent> {
   const { files, setProblems, ...rendered } = await renderApplicationSet(commit, stack, options);
   const toolDocuments = files.flatMap(objectsOf);
   await options.cache.declarations.locateFields(commit, toolDocuments, [], options);
@@ -183,7 +183,7 @@ async function readApplicationSetContent(
 
 function footprintOf(
   { path, isChartOnly }: ContentOptions,
-  { accessedPaths }: Outputs,
+  { accessedPaths }: RenderOutputs,
   { hasLinks }: SourceSelection,
 ): Footprint {
   if (isChartOnly === true) return accessedPaths;
@@ -262,7 +262,7 @@ async function parseSelection(
   variables: Variables | undefined,
 ): Promise<{
   readonly parsed: readonly ParsedFile[];
-  readonly rendered: Outputs;
+  readonly rendered: RenderOutputs;
   readonly warnings: readonly Warning[];
   readonly brokenDeclarations: readonly BrokenDeclarations[];
 }> {
@@ -328,7 +328,7 @@ function warnIfExcluded(
   path: string,
   hasSkipMarker: boolean,
   { fluxRules }: SourceSelection,
-  conventions: Conventions | undefined,
+  conventions: ToolName | undefined,
 ): readonly Warning[] {
   const rule = fluxRules.get(path);
   const exclusions: Exclusion[] = [];

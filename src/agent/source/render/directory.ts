@@ -9,8 +9,8 @@ import {
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
   EMPTY_SELECTION,
+  type FileSelection,
   type FolderFilter,
-  type Selection,
 } from "../../../core/manifests/files/selection.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
@@ -32,9 +32,12 @@ interface Options {
  * with each commit rather than with the declaration.
  */
 export async function selectDirectory(
-  select: (filter?: FolderFilter) => Selection,
+  select: (filter?: FolderFilter) => FileSelection,
   { source, defaultNamespace, directory, helm, kustomize }: Options,
-): Promise<{ readonly selection: Selection; readonly kustomize: KustomizeSettings | undefined }> {
+): Promise<{
+  readonly selection: FileSelection;
+  readonly kustomize: KustomizeSettings | undefined;
+}> {
   if (directory === undefined) return { selection: select(), kustomize };
   const initialSelection = select(filterDirectory(directory));
   if (directory.application === undefined || initialSelection.overrides.length === 0) {

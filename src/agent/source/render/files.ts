@@ -5,7 +5,7 @@ import {
   OVERRIDE_FILE,
   SKIP_MARKER,
 } from "../../../core/manifests/files/argocd-files.ts";
-import type { Conventions } from "../../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import {
   describeFluxRule,
   type FluxRule,
@@ -17,12 +17,12 @@ import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts
 import {
   belongsToChild,
   EMPTY_SELECTION,
+  type FileSelection,
   isBuildFile,
   isIgnoreFile,
   isManifest,
   isTextNeeded,
   type SelectedFile,
-  type Selection,
   selectFiles,
 } from "../../../core/manifests/files/selection.ts";
 import {
@@ -56,7 +56,7 @@ interface SourceOptions {
   readonly markers: readonly string[];
   readonly helm: HelmSettings;
   readonly kustomize?: KustomizeSettings | undefined;
-  readonly conventions?: Conventions | undefined;
+  readonly conventions?: ToolName | undefined;
   readonly directory?: DirectorySettings | undefined;
   readonly defaultNamespace: string;
   readonly sourceIgnore?: string | undefined;
@@ -64,7 +64,7 @@ interface SourceOptions {
   readonly isChartOnly?: boolean | undefined;
 }
 
-export interface SourceSelection extends Selection {
+export interface SourceSelection extends FileSelection {
   /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
   readonly fluxRules: ReadonlyMap<string, FluxRule>;
   readonly warnings: readonly Warning[];

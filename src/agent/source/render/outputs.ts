@@ -32,7 +32,7 @@ export interface RenderOptions
   readonly release?: ((chartsKey: string) => Promise<Release>) | undefined;
 }
 
-export interface Outputs {
+export interface RenderOutputs {
   readonly files: readonly RenderedFile[];
   readonly problems: readonly Problem[];
   /** The files and folders that the builds depend on. */
@@ -98,7 +98,7 @@ export async function renderFiles(
   commit: string,
   selectedFiles: readonly FileToRender[],
   options: RenderOptions,
-): Promise<Outputs> {
+): Promise<RenderOutputs> {
   const { cache } = options;
   const jobs = withoutNestedBuilds(await prepareJobs(commit, selectedFiles, options));
   const release = once(async () => chooseRelease(jobs, options));

@@ -1,12 +1,12 @@
 import { posix } from "node:path";
 import { SKIP_MARKER } from "../../../core/manifests/files/argocd-files.ts";
 import { mayBeEncryptedManifest } from "../../../core/manifests/files/ciphertext.ts";
-import type { Conventions } from "../../../core/manifests/files/conventions.ts";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { KustomizeSettings } from "../../../core/manifests/files/overlay.ts";
 import {
+  type FileSelection,
   KUSTOMIZATION_FILE,
   type SelectedFile,
-  type Selection,
 } from "../../../core/manifests/files/selection.ts";
 import { folderOf, isWithin, normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { decodeManifest } from "../../../core/manifests/files/text-encoding.ts";
@@ -21,14 +21,17 @@ interface Options {
   readonly cache: SourceCache;
   readonly path: string;
   readonly kustomize?: KustomizeSettings | undefined;
-  readonly conventions?: Conventions | undefined;
+  readonly conventions?: ToolName | undefined;
 }
 
 /**
  * Makes the stack one kustomize build, if it has `kustomize` settings. The settings are added to the
  * folder's kustomization, or to a generated one that lists the folder's manifests and kustomizations.
  */
-export async function withOverlay(selection: Selection, options: Options): Promise<Selection> {
+export async function withOverlay(
+  selection: FileSelection,
+  options: Options,
+): Promise<FileSelection> {
   const { kustomize: settings, conventions } = options;
   if (settings === undefined || changesNothing(settings)) return selection;
   const { plain, builds } = selection;
@@ -101,7 +104,7 @@ async function findSkippedInputs(
 async function findSkippedInputsInText(
   path: string,
   text: string,
-  conventions: Conventions | undefined,
+  conventions: ToolName | undefined,
 ): Promise<readonly SkippedInput[]> {
   if (conventions === "argocd" && text.includes(SKIP_MARKER)) return [{ where: path, fault: null }];
   if (mayBeEncryptedManifest(text)) return [];

@@ -1,8 +1,8 @@
 import { posix } from "node:path";
 import {
+  type FileSelection,
   KUSTOMIZATION_FILE,
   type SelectedFile,
-  type Selection,
 } from "../../../core/manifests/files/selection.ts";
 import { decodeText } from "../../../core/manifests/files/text-encoding.ts";
 import {
@@ -34,9 +34,9 @@ export function valuesPath(folder: string, reference: string): string {
  * objects.
  */
 export async function withPublishedChart(
-  selection: Selection,
+  selection: FileSelection,
   options: Options,
-): Promise<Selection> {
+): Promise<FileSelection> {
   const { chart, valuesFiles, fileParameters = [] } = options.helm;
   if (chart === undefined) return selection;
   const valuesFolder = valuesFolderOf(options.path);

@@ -8,7 +8,8 @@ import {
   type LiveRoot,
   withRef,
 } from "../../../core/config/init/root.ts";
-import type { Tool, ToolName } from "../../../core/config/tools/tool.ts";
+import type { Tool } from "../../../core/config/tools/tool.ts";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import { normalizeFolder } from "../../../core/manifests/files/source-tree.ts";
 import { ClusterError, SourceError } from "../../../core/model/base/errors.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";

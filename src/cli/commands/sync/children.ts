@@ -12,7 +12,7 @@ import { findChildrenFromState, listChildStates } from "../../context/children/r
 import { topmostStacks } from "../../context/children/selection.ts";
 import type { CommandContext } from "../../context/command-context.ts";
 import { type LoadedConfig } from "../../context/config.ts";
-import type { Progress } from "../../progress/display.ts";
+import type { ProgressDisplay } from "../../progress/display.ts";
 
 /**
  * Removes the child stacks that `sync` does not start itself, because their running parent starts them
@@ -46,7 +46,7 @@ export async function openManagedSync(
   { isOnePass, timeoutMs }: CommandOf<"sync">,
   { config, preview = {} }: LoadedConfig,
   context: CommandContext,
-  progress: Progress,
+  progress: ProgressDisplay,
 ): Promise<ManagedSync> {
   return new ManagedSync({
     ...(await context.openManagerPorts(config)),

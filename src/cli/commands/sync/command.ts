@@ -23,7 +23,7 @@ import { withAllStacks } from "../../context/stacks.ts";
 import { showDocument } from "../../output/document.ts";
 import { showValidationErrors } from "../../output/errors.ts";
 import { chooseExitCode } from "../../output/exit-code.ts";
-import { type Progress, startProgress } from "../../progress/display.ts";
+import { type ProgressDisplay, startProgress } from "../../progress/display.ts";
 import { renderClusterStatus } from "../../status/overview.ts";
 import { renderStatus } from "../../status/report.ts";
 import {
@@ -76,7 +76,7 @@ export async function syncStacks(
 interface SyncRun {
   readonly command: CommandOf<"sync">;
   readonly context: CommandContext;
-  readonly progress: Progress;
+  readonly progress: ProgressDisplay;
 }
 
 /** Runs the stacks as an agent does, because only a running parent starts and removes children. */

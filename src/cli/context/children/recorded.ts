@@ -11,7 +11,7 @@ import {
 import type { CommandContext } from "../command-context.ts";
 
 /** A child's state ConfigMap, and what it records. */
-export interface ChildState extends RecordedChild {
+export interface ChildStateConfigMap extends RecordedChild {
   /** The ConfigMap as it is in the cluster. */
   readonly live: JsonObject;
 }
@@ -20,7 +20,7 @@ export interface ChildState extends RecordedChild {
 export async function listChildStates(
   config: AgentConfig,
   context: Pick<CommandContext, "inspect">,
-): Promise<ReadonlyMap<string, ChildState>> {
+): Promise<ReadonlyMap<string, ChildStateConfigMap>> {
   const { cluster } = await context.inspect(config);
   const configMaps = await cluster.list({
     apiVersion: "v1",
@@ -42,7 +42,7 @@ export async function listChildStates(
  */
 export function findChildrenFromState(
   knownStacks: readonly StackConfig[],
-  states: ReadonlyMap<string, ChildState>,
+  states: ReadonlyMap<string, ChildStateConfigMap>,
   agentNamespace: string,
 ): readonly ChildConfig[] {
   const names = new Set(knownStacks.map(({ name }) => name));

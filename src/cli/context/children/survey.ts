@@ -4,7 +4,7 @@ import { findRefMismatch } from "../../../core/config/children/self-declaration.
 import type { StackTree } from "../../../core/config/children/tree.ts";
 import { isRemoteUrl } from "../../../core/config/git/address.ts";
 import { findAliases, findNeeds, withNeeds } from "../../../core/config/init/needs.ts";
-import type { ToolName } from "../../../core/config/tools/tool.ts";
+import type { ToolName } from "../../../core/manifests/files/conventions.ts";
 import type { Parsed } from "../../../core/model/base/problem.ts";
 import { countText } from "../../../core/model/base/text.ts";
 import { isJsonEqual, type JsonObject } from "../../../core/model/object/json.ts";

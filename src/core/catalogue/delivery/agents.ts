@@ -1,4 +1,4 @@
-import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "../../manifests/files/conventions.ts";
 
 /** How to recognise another GitOps agent in a cluster. */
 interface AgentFacts {
@@ -8,7 +8,7 @@ interface AgentFacts {
   readonly workloadKinds: readonly string[];
   readonly controllers: readonly Controller[];
   /** The labels and annotations that the agent adds to the objects that it applies, as path patterns. */
-  readonly marks: readonly string[];
+  readonly trackingPaths: readonly string[];
   /** The field manager of the agent's CLI, which also applies the agent's Namespace. */
   readonly installer?: string;
 }
@@ -31,7 +31,7 @@ export const HELM_RELEASE = "HelmRelease.helm.toolkit.fluxcd.io";
  * @see https://github.com/fluxcd/helm-controller/blob/main/internal/postrender/build.go
  * @see https://github.com/argoproj/argo-cd/blob/master/util/argo/resource_tracking.go
  */
-export const AGENTS: Readonly<Record<Conventions, AgentFacts>> = {
+export const AGENTS: Readonly<Record<ToolName, AgentFacts>> = {
   flux: {
     title: "Flux",
     partOf: "flux",
@@ -45,7 +45,7 @@ export const AGENTS: Readonly<Record<Conventions, AgentFacts>> = {
       },
       { name: "helm-controller", lease: "helm-controller-leader-election", kinds: [HELM_RELEASE] },
     ],
-    marks: [
+    trackingPaths: [
       "/metadata/labels/*.toolkit.fluxcd.io~1name",
       "/metadata/labels/*.toolkit.fluxcd.io~1namespace",
     ],
@@ -60,7 +60,7 @@ export const AGENTS: Readonly<Record<Conventions, AgentFacts>> = {
         kinds: ["Application.argoproj.io", "ApplicationSet.argoproj.io"],
       },
     ],
-    marks: [
+    trackingPaths: [
       "/metadata/annotations/argocd.argoproj.io~1tracking-id",
       "/metadata/annotations/argocd.argoproj.io~1installation-id",
       "/metadata/annotations/kubectl.kubernetes.io~1last-applied-configuration",

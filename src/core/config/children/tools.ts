@@ -1,3 +1,4 @@
+import type { ToolName } from "../../manifests/files/conventions.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
 import { kindKey } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
@@ -5,7 +6,7 @@ import { ARGO_CD } from "../tools/argocd/argocd.ts";
 import { checkFields } from "../tools/fields.ts";
 import { FLUX } from "../tools/flux/flux.ts";
 import { checkSecrets, withSecretGuard } from "../tools/secrets.ts";
-import type { Tool, ToolName, ToolObject } from "../tools/tool.ts";
+import type { Tool, ToolObject } from "../tools/tool.ts";
 import type { Declaration } from "./declarations.ts";
 
 export const TOOLS: Readonly<Record<ToolName, Tool>> = {

@@ -1,13 +1,13 @@
 import { Document, isNode, Scalar, type ToStringOptions, visit } from "yaml";
 import { type ContentProblem, convertYaml } from "../../manifests/yaml/conversion.ts";
 import { parseScalar, parseTaggedScalar } from "../../manifests/yaml/scalars.ts";
-import type { Json, Step } from "../../model/object/json.ts";
+import type { Json, PathSegment } from "../../model/object/json.ts";
 
 /** The most characters that the YAML aliases in one stack's Helm values may expand to. */
 const ALIASED_LENGTH_MAX = 4 * 1024 * 1024;
 
 /** Whether the path is `stacks[].helm.values`. */
-export function isHelmValuesPath(path: readonly Step[]): boolean {
+export function isHelmValuesPath(path: readonly PathSegment[]): boolean {
   return path.length === 4 && path[0] === "stacks" && path[2] === "helm" && path[3] === "values";
 }
 

@@ -2,7 +2,7 @@ import type { z } from "zod";
 import { didYouMean, type Problem } from "../../model/base/problem.ts";
 import { suggestKey } from "../../model/base/spelling.ts";
 import { cutAt } from "../../model/base/text.ts";
-import { isJsonObject, type Step, textAt } from "../../model/object/json.ts";
+import { isJsonObject, type PathSegment, textAt } from "../../model/object/json.ts";
 import { decodeIssueData } from "../schema/fields.ts";
 import type { LocatedYaml } from "./locations.ts";
 
@@ -57,7 +57,7 @@ export function describeIssue(
 /** The allowed value that the written one is probably a typo of. */
 function suggestValue(
   values: readonly unknown[],
-  path: readonly Step[],
+  path: readonly PathSegment[],
   yaml: LocatedYaml,
 ): { readonly written: string; readonly allowed: string } | undefined {
   const written = textAt(yaml.json, ...path);
@@ -67,7 +67,7 @@ function suggestValue(
 
 function describeUnknownKey(
   key: string,
-  { path, name }: { readonly path: readonly Step[]; readonly name: string },
+  { path, name }: { readonly path: readonly PathSegment[]; readonly name: string },
   allowed: readonly string[],
   yaml: LocatedYaml,
 ): Problem {
@@ -114,20 +114,23 @@ function describeExpectedValue(issue: z.core.$ZodIssue): string {
 /** Keys that are valid on their own but contradict each other. */
 export interface Conflict {
   /** The location of the error. */
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   /** The key whose name precedes `what` in the message. */
-  readonly subject?: readonly Step[];
+  readonly subject?: readonly PathSegment[];
   readonly what: string;
   readonly expected: string;
 }
 
 /** A conflict whose message begins with the name of the key that it points to. */
-export function conflictAt(path: readonly Step[], what: string, expected: string): Conflict {
+export function conflictAt(path: readonly PathSegment[], what: string, expected: string): Conflict {
   return { path, subject: path, what, expected };
 }
 
 /** The conflict of a section that sets both a file and an environment variable for its secret. */
-export function fileAndEnvConflict(path: readonly Step[], name: "token" | "secret"): Conflict {
+export function fileAndEnvConflict(
+  path: readonly PathSegment[],
+  name: "token" | "secret",
+): Conflict {
   const what = `sets both ${name}File and ${name}Env`;
   return { ...conflictAt(path, what, "only one of them"), path: [...path, `${name}Env`] };
 }
@@ -143,7 +146,7 @@ export function describeConflict(
 }
 
 /** Formats a path as `stacks[0].source.url`, or with `stackPrefix` in place of `stacks[0].`. */
-function pathText(path: readonly Step[], stackPrefix?: string): string {
+function pathText(path: readonly PathSegment[], stackPrefix?: string): string {
   if (stackPrefix !== undefined && path[0] === "stacks" && path.length > 2) {
     return stackPrefix + pathText(path.slice(2));
   }

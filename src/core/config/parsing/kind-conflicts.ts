@@ -1,4 +1,4 @@
-import { type Json, listAt, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import { type Json, listAt, type PathSegment, textAt, valueAt } from "../../model/object/json.ts";
 import { workloadFamilyOfKind } from "../../model/object/kind-family.ts";
 import { type Conflict, conflictAt } from "./issues.ts";
 
@@ -6,7 +6,7 @@ import { type Conflict, conflictAt } from "./issues.ts";
 interface KindEntry {
   readonly entry: Json;
   readonly kind: string;
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   readonly conflicts: readonly Conflict[];
 }
 
@@ -50,7 +50,7 @@ export function checkKindEntries(
   });
 }
 
-function findMissingGroup(kind: string, path: readonly Step[]): readonly Conflict[] {
+function findMissingGroup(kind: string, path: readonly PathSegment[]): readonly Conflict[] {
   if (!/^[A-Z]\w*$/.test(kind) || CORE_KINDS.has(kind)) return [];
   return [
     conflictAt(
@@ -72,7 +72,7 @@ export function findHealthConflicts(stack: Json, index: number): readonly Confli
 function findHealthEntryConflicts(
   entry: Json,
   kind: string,
-  path: readonly Step[],
+  path: readonly PathSegment[],
 ): readonly Conflict[] {
   const hasCheck = [
     "ready",

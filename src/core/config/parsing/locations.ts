@@ -15,18 +15,23 @@ import {
 } from "yaml";
 import { findPastedLines } from "../../manifests/yaml/pasted-text.ts";
 import type { Parsed, Problem } from "../../model/base/problem.ts";
-import { isDeeperThan, isJsonObject, type Json, type Step } from "../../model/object/json.ts";
+import {
+  isDeeperThan,
+  isJsonObject,
+  type Json,
+  type PathSegment,
+} from "../../model/object/json.ts";
 import { isHelmValuesPath, readHelmValues } from "./helm-values.ts";
 
 /** A YAML document as JSON, with the location of each value. */
 export interface LocatedYaml {
   readonly json: Json;
   /** Whether the text has a value at this path. */
-  has(path: readonly Step[]): boolean;
+  has(path: readonly PathSegment[]): boolean;
   /** `file:line:column` of the key at the path, or of its nearest existing parent. */
-  keyLocation(path: readonly Step[]): string;
+  keyLocation(path: readonly PathSegment[]): string;
   /** The location of the value, or of the key if there is no value. */
-  valueLocation(path: readonly Step[]): string;
+  valueLocation(path: readonly PathSegment[]): string;
 }
 
 interface Offsets {
@@ -132,7 +137,7 @@ function findDuplicateKeys(document: Document, { locate }: WalkState): readonly 
 }
 
 function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
-  function offsetsOf(path: readonly Step[]): Offsets {
+  function offsetsOf(path: readonly PathSegment[]): Offsets {
     for (let length = path.length; length > 0; length -= 1) {
       const offsets = walk.offsetsByPath.get(pathKey(path.slice(0, length)));
       if (offsets !== undefined) return offsets;
@@ -148,7 +153,7 @@ function toLocatedYaml(json: Json, walk: WalkState): LocatedYaml {
 }
 
 interface Position {
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   /** Offset of the key, or of the list item. */
   readonly keyOffset: number;
 }
@@ -244,7 +249,7 @@ function offsetOf(node: unknown): number | undefined {
   return isNode(node) ? node.range?.[0] : undefined;
 }
 
-function pathKey(path: readonly Step[]): string {
+function pathKey(path: readonly PathSegment[]): string {
   return JSON.stringify(path);
 }
 

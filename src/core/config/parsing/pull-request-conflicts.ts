@@ -1,4 +1,4 @@
-import { type Json, objectAt, type Step, textAt, valueAt } from "../../model/object/json.ts";
+import { type Json, objectAt, type PathSegment, textAt, valueAt } from "../../model/object/json.ts";
 import { isRemoteUrl, isSshUrl } from "../git/address.ts";
 import { FORGES, type ForgeAddress, inferForge, isApiOfSource } from "../values/forge-address.ts";
 import { findStackBranches, refsCollide, type StackBranches } from "../values/git.ts";
@@ -31,7 +31,7 @@ export function findPullRequestConflicts(
 interface ForgeSection {
   /** The stack's index. */
   readonly index: number;
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   /** What the token is needed for. Completes "… a pull request". */
   readonly action: "opening" | "commenting on";
 }
@@ -92,7 +92,10 @@ function findOnFailureConflicts(stack: Json, index: number): readonly Conflict[]
   ];
 }
 
-function findNonBranchSourceConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
+function findNonBranchSourceConflicts(
+  stack: Json,
+  path: readonly PathSegment[],
+): readonly Conflict[] {
   if (!hasSourceKey(stack, "tag", "semver", "commit", "revision", "artifact")) return [];
   const expected = "no tag, semver, commit, revision or artifact in source";
   return [conflictAt(path, "needs a source that follows a branch", expected)];
@@ -136,7 +139,7 @@ const EXPECTED_BY_KEY = {
   repository: "the path on the forge, such as team/stack",
 };
 
-function findMissingKeys(stack: Json, path: readonly Step[]): readonly Conflict[] {
+function findMissingKeys(stack: Json, path: readonly PathSegment[]): readonly Conflict[] {
   const address = forgeAddressOf(stack);
   // `api` and `repository` can usually be inferred once the forge is known, so report only the
   // forge first.
@@ -152,7 +155,7 @@ function findMissingKeys(stack: Json, path: readonly Step[]): readonly Conflict[
     }));
 }
 
-function findSourceUrlConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
+function findSourceUrlConflicts(stack: Json, path: readonly PathSegment[]): readonly Conflict[] {
   const url = textAt(stack, "source", "url");
   if (url === undefined) return [];
   if (isRemoteUrl(url)) return findMissingKeys(stack, path);
@@ -184,7 +187,7 @@ function findTokenConflicts(stack: Json, { path, action }: ForgeSection): readon
   ];
 }
 
-function findRepositoryConflicts(stack: Json, path: readonly Step[]): readonly Conflict[] {
+function findRepositoryConflicts(stack: Json, path: readonly PathSegment[]): readonly Conflict[] {
   const { forge, repository } = forgeAddressOf(stack);
   const depth = repository?.split("/").length ?? 2;
   if (depth <= 2 || (forge !== "github" && forge !== "gitea")) return [];
@@ -222,6 +225,6 @@ function findBranchConflicts(
     );
 }
 
-function pullRequestPath(index: number): readonly Step[] {
+function pullRequestPath(index: number): readonly PathSegment[] {
   return ["stacks", index, "reports", "pullRequest"];
 }

@@ -6,7 +6,7 @@ import {
   isJsonObject,
   type Json,
   objectAt,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
@@ -101,7 +101,7 @@ function countEqualValues(written: Json | undefined, built: Json | undefined): n
 
 function locateIfUnique(
   definitions: readonly Definition[],
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
 ): string | undefined {
   const [only, other] = definitions;
   if (only === undefined || other !== undefined) return undefined;

@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
   objectAt,
-  type Step,
+  type PathSegment,
 } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 
@@ -49,7 +49,7 @@ export function unsupported(note: string): FieldRule {
 export interface FieldFinding {
   /** As in `children.accept`: `HelmRelease.spec.chart.spec.verify`. */
   readonly field: string;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   readonly status: "warns" | "unsupported" | "unknown";
   readonly note: string | undefined;
   /** The field's own file and line, if they are known. */
@@ -71,7 +71,11 @@ export function checkFields(
 ): readonly FieldFinding[] {
   const paths = Object.keys(table);
   const spec = objectAt(body, "spec") ?? {};
-  function visit(value: Json, path: string, steps: readonly Step[]): readonly FieldFinding[] {
+  function visit(
+    value: Json,
+    path: string,
+    steps: readonly PathSegment[],
+  ): readonly FieldFinding[] {
     const rule = Object.hasOwn(table, path) ? table[path] : undefined;
     const field = `${kind}.${path}`;
     if (paths.some((each) => each.startsWith(`${path}.`)) && !mustBeReported(value, rule, spec)) {

@@ -1,7 +1,7 @@
 import { findSecretFields, secretsIn } from "../../manifests/inputs/secret-fields.ts";
 import { SecretValues } from "../../manifests/inputs/secret-values.ts";
 import { formatLocation, type ParsedManifest } from "../../manifests/manifest.ts";
-import type { Step } from "../../model/object/json.ts";
+import type { PathSegment } from "../../model/object/json.ts";
 import type { FieldTable } from "./fields.ts";
 import type { Mapping, MappingContext, Tool, ToolObject } from "./tool.ts";
 
@@ -36,14 +36,14 @@ export function checkSecrets(
   const { id, location, rendering } = manifest;
   const where = formatLocation(location);
   const inputs = (INPUT_FIELDS.get(id.kind) ?? []).map((each) => `spec.${each}`);
-  function isInput(path: readonly Step[]): boolean {
+  function isInput(path: readonly PathSegment[]): boolean {
     return prefixesOf(path).some((each) => inputs.includes(each));
   }
   /**
    * The path in `table` that covers the field, or nothing if the field does not become a visible
    * setting. Messages name that path, because the field's own keys may be secret too.
    */
-  function settingOf(path: readonly Step[]): readonly string[] {
+  function settingOf(path: readonly PathSegment[]): readonly string[] {
     if (path[0] !== "spec" || isInput(path)) return [];
     const field = prefixesOf(path).findLast((each) => Object.hasOwn(table, each)) ?? "spec";
     const status = table[field]?.status;
@@ -108,7 +108,7 @@ export function withSecretGuard(tool: Tool): Tool {
 }
 
 /** The dotted paths that lead to a field, shortest first and without list indexes. */
-function prefixesOf(path: readonly Step[]): readonly string[] {
+function prefixesOf(path: readonly PathSegment[]): readonly string[] {
   const keys = path.filter((step) => typeof step === "string");
   return keys.map((_, index) => keys.slice(0, index + 1).join("."));
 }

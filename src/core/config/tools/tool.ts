@@ -1,4 +1,4 @@
-import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { ParsedManifest, Warning } from "../../manifests/manifest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Problem } from "../../model/base/problem.ts";
@@ -6,8 +6,6 @@ import type { JsonObject } from "../../model/object/json.ts";
 import type { ObjectId } from "../../model/object/object-id.ts";
 import type { StackConfig } from "../agent-config.ts";
 import type { FieldFinding, FieldTable } from "./fields.ts";
-
-export type ToolName = Conventions;
 
 /** A kind whose objects become child stacks. */
 export interface DeclaringKind extends Pick<ObjectId, "group" | "kind"> {

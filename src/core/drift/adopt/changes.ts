@@ -3,7 +3,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../model/object/json.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
@@ -27,7 +27,7 @@ export interface DocumentEdit extends FieldEdit {
   /** The 0-based index of the YAML document in the file. */
   readonly document: number;
   /** The path of the manifest within the document. It is not empty for an item of a `List`. */
-  readonly manifestSteps: readonly Step[];
+  readonly manifestSteps: readonly PathSegment[];
 }
 
 /**
@@ -46,7 +46,7 @@ export function withoutOldValueCheck<Each extends FieldEdit>(edit: Each): Each {
  */
 export function findChange(
   document: Json,
-  manifestSteps: readonly Step[],
+  manifestSteps: readonly PathSegment[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
   const resolved = followPath(valueAt(document, ...manifestSteps) ?? null, edit.path);
@@ -69,7 +69,7 @@ function canContain(collection: Json, element: PathElement): boolean {
 
 function changeExisting(
   value: Json,
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
   const { live, desired, isAddition } = edit;
@@ -90,7 +90,7 @@ function changeExisting(
  * Whether a list item is addressed by position, which becomes unreliable once another item is
  * removed.
  */
-function isAddressedByIndex(path: FieldPath, steps: readonly Step[]): boolean {
+function isAddressedByIndex(path: FieldPath, steps: readonly PathSegment[]): boolean {
   const kind = path.at(-1)?.kind;
   return typeof steps.at(-1) === "number" && (kind === "index" || kind === "field");
 }
@@ -101,7 +101,7 @@ function isSameIgnoringControlKeys(value: Json, desired: Json): boolean {
 
 function changeMissing(
   { value, unresolved }: FollowedPath,
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
   const { live } = edit;

@@ -2,7 +2,7 @@ import { isMap, isNode, isScalar, isSeq } from "yaml";
 import type { ManifestLocation, ParsedManifest } from "../../manifests/manifest.ts";
 import { locateNode } from "../../manifests/yaml/document.ts";
 import { groupBy } from "../../model/base/group-by.ts";
-import { isJsonEqual, type Step, valueAt } from "../../model/object/json.ts";
+import { isJsonEqual, type PathSegment, valueAt } from "../../model/object/json.ts";
 import type { DocumentEdit, FieldEdit } from "./changes.ts";
 import { type EditedFile, editFile } from "./file-edits.ts";
 import { haveSameIds, type ParseBudget, parseWithBudget, readManifests } from "./parse-budget.ts";
@@ -163,7 +163,7 @@ function locateManifest(
   return undefined;
 }
 
-function stepsToOffset(node: unknown, offset: number): readonly Step[] | undefined {
+function stepsToOffset(node: unknown, offset: number): readonly PathSegment[] | undefined {
   if (!isNode(node)) return undefined;
   if (node.range?.[0] === offset) return [];
   if (!isMap(node) || !containsOffset(node.range, offset)) return undefined;

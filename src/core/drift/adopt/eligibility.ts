@@ -6,7 +6,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  type Step,
+  type PathSegment,
 } from "../../model/object/json.ts";
 import { objectKey } from "../../model/object/object-id.ts";
 import type { Drift } from "../drift.ts";
@@ -63,7 +63,7 @@ export function findComputedFieldReason(
 ): "rendered" | "generated" | undefined {
   if (rendering === undefined) return undefined;
   const { steps, unresolved } = followPath(body, parsePath(pointer) ?? []);
-  function overlaps(field: readonly Step[]): boolean {
+  function overlaps(field: readonly PathSegment[]): boolean {
     return field.every((step, depth) =>
       depth < steps.length ? step === steps[depth] : unresolved.length === 0,
     );

@@ -4,7 +4,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../model/object/json.ts";
 import type { FieldPath, PathElement } from "../ownership/fields/path.ts";
@@ -13,7 +13,7 @@ import { resolvePath } from "../ownership/fields/resolution.ts";
 /** The result of following a path into a value as far as it exists. */
 export interface FollowedPath {
   /** The keys and indexes that were followed. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   /** The value at `steps`. */
   readonly value: Json;
   /** The rest of the path, which does not exist in the value. */
@@ -25,7 +25,7 @@ export interface FollowedPath {
  * cluster.
  */
 export function followPath(value: Json, path: FieldPath): FollowedPath {
-  const steps: Step[] = [];
+  const steps: PathSegment[] = [];
   let current = value;
   for (const [depth, element] of path.entries()) {
     const step = stepOf(current, element);
@@ -36,7 +36,7 @@ export function followPath(value: Json, path: FieldPath): FollowedPath {
   return { steps, value: current, unresolved: [] };
 }
 
-function stepOf(collection: Json, element: PathElement): Step | undefined {
+function stepOf(collection: Json, element: PathElement): PathSegment | undefined {
   if (isJsonList(collection)) return indexOf(collection, element);
   if (element.kind !== "field" || !isJsonObject(collection)) return undefined;
   return Object.hasOwn(collection, element.name) ? element.name : undefined;

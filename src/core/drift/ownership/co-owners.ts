@@ -18,8 +18,8 @@ import {
   managerRoleOf,
   type OwnershipRules,
 } from "./rules/allow-rules.ts";
-import type { ManagedObject } from "./rules/controller-fields.ts";
-import type { Move } from "./transfer.ts";
+import type { LiveAndManifest } from "./rules/controller-fields.ts";
+import type { FieldTransfer } from "./transfer.ts";
 
 /** The other owners of the fields that an apply is about to remove. */
 export interface CoOwners {
@@ -27,9 +27,9 @@ export interface CoOwners {
    * The paths of foreign managers, including writes through `scale`. They must be transferred to
    * Lockstep first, or the apply would not remove them.
    */
-  readonly moves: readonly Move[];
+  readonly transfers: readonly FieldTransfer[];
   /** The paths of allowed managers. They remain, and are reported. */
-  readonly retainedPaths: readonly Move[];
+  readonly retainedPaths: readonly FieldTransfer[];
   /**
    * Lockstep's maps and lists that hold fields of an allowed manager. They must be
    * removed from Lockstep's `managedFields` entry before the apply. Otherwise, for a kind without a
@@ -46,7 +46,7 @@ interface Removal {
   /** The maps and lists that the apply would leave empty, from `findEmptiedCollections`. */
   readonly emptiedCollections: FieldSet;
   readonly rules: OwnershipRules;
-  readonly object?: ManagedObject;
+  readonly object?: LiveAndManifest;
 }
 
 /**
@@ -69,7 +69,10 @@ export function findCoOwners(input: Removal): CoOwners {
     .filter((entry) => managerRoleOf(entry, rules) !== "own")
     .map((entry) => ({ entry, ...splitAffectedPaths(entry, allowedPaths, input) }));
   const keptByAnyManager = unionAll(coOwners.map(({ keptPaths }) => keptPaths));
-  const moves = coOwners.map(({ entry, movedPaths }) => ({ entry, paths: movedPaths }));
+  const transfers = coOwners.map(({ entry, transferredPaths }) => ({
+    entry,
+    paths: transferredPaths,
+  }));
   const retainedPaths = coOwners.map(({ entry, keptPaths }) => ({
     entry,
     paths: filterSet(keptPaths, (path) => !isRemovedWithItem({ removed, keptByAnyManager }, path)),
@@ -78,7 +81,7 @@ export function findCoOwners(input: Removal): CoOwners {
     holdsAllowedFields(allowedPaths, path),
   );
   return {
-    moves: moves.filter(hasPaths),
+    transfers: transfers.filter(hasPaths),
     retainedPaths: retainedPaths.filter(hasPaths),
     collectionsToStopOwning,
   };
@@ -89,28 +92,32 @@ function splitAffectedPaths(
   entry: ManagerEntry,
   allowedPaths: FieldSet,
   input: Removal,
-): { readonly movedPaths: FieldSet; readonly keptPaths: FieldSet } {
+): { readonly transferredPaths: FieldSet; readonly keptPaths: FieldSet } {
   const { removed, emptiedCollections } = input;
   const affectedPaths = filterSet(
     entry.fields,
     (path) => hasPathOrAncestor(removed, path) || hasPath(emptiedCollections, path),
   );
-  const movedPaths = filterSet(
+  const transferredPaths = filterSet(
     affectedPaths,
     (path) =>
       !holdsAllowedFields(allowedPaths, path) &&
       (ownsOnlyEmptiedCollection(entry, emptiedCollections, path) ||
         !mayKeepPath(entry, path, input)),
   );
-  const keptPaths = filterSet(differenceSets(affectedPaths, movedPaths), (path) =>
+  const keptPaths = filterSet(differenceSets(affectedPaths, transferredPaths), (path) =>
     hasPathOrAncestor(removed, path),
   );
-  return { movedPaths, keptPaths };
+  return { transferredPaths, keptPaths };
 }
 
-const NO_CO_OWNERS: CoOwners = { moves: [], retainedPaths: [], collectionsToStopOwning: EMPTY_SET };
+const NO_CO_OWNERS: CoOwners = {
+  transfers: [],
+  retainedPaths: [],
+  collectionsToStopOwning: EMPTY_SET,
+};
 
-function hasPaths(move: Move): boolean {
+function hasPaths(move: FieldTransfer): boolean {
   return !isEmptySet(move.paths);
 }
 

@@ -33,23 +33,23 @@ import { isOfMainResource } from "./rules/allow-rules.ts";
 import { isDeployTool } from "./rules/field-managers.ts";
 
 /** Paths to transfer from another `managedFields` entry to Lockstep's. */
-export interface Move {
+export interface FieldTransfer {
   readonly entry: ManagerEntry;
   readonly paths: FieldSet;
 }
 
 interface TransferInput {
-  /** The live object. Moves from entries that it no longer has are skipped. */
+  /** The live object. Transfers from entries that it no longer has are skipped. */
   readonly live: JsonObject;
   /** Lockstep's field manager. */
   readonly manager: string;
   /** The API version that Lockstep applies, which a new entry gets. */
   readonly apiVersion: string;
-  readonly moves: readonly Move[];
+  readonly transfers: readonly FieldTransfer[];
   /**
    * Unowned paths to add to Lockstep's entry after that was lost, so that the next apply removes them.
    */
-  readonly claims?: FieldSet;
+  readonly unownedPaths?: FieldSet;
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
   readonly releases?: FieldSet;
   /**
@@ -66,14 +66,14 @@ export interface TransferPlan {
   /** A JSON patch guarded by the resourceVersion. It is empty if nothing changes. */
   readonly patch: readonly TransferOperation[];
   /**
-   * The moves that were skipped in whole or in part, because the entry is gone or a path differs
+   * The transfers that were skipped in whole or in part, because the entry is gone or a path differs
    * between API versions.
    */
-  readonly skipped: readonly Move[];
+  readonly skipped: readonly FieldTransfer[];
 }
 
 /**
- * Plans a `managedFields` patch that transfers the paths of `moves` to Lockstep. Other entries are
+ * Plans a `managedFields` patch that moves the paths in `transfers` to Lockstep. Other entries are
  * sent back unchanged. The next apply then removes the transferred paths that the desired object
  * does not set.
  *
@@ -83,14 +83,14 @@ export interface TransferPlan {
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, unparsableCount } = readManagerEntries(input.live);
   const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
-  const [possibleMoves, skipped] = partitionMoves(input, entries);
+  const [possibleTransfers, skipped] = partitionTransfers(input, entries);
   // An unparsable entry may be Lockstep's own, and adding a second one would replace it.
   const cannotPatch = entries.length === 0 || (ownEntry === undefined && unparsableCount > 0);
-  if (cannotPatch) return { patch: [], skipped: input.moves };
+  if (cannotPatch) return { patch: [], skipped: input.transfers };
 
-  const entryChanges = removeMovedPaths(entries, pathsByIdentity(possibleMoves), input.live);
+  const entryChanges = removeMovedPaths(entries, pathsByIdentity(possibleTransfers), input.live);
   const transferredPaths = unionAll([
-    input.claims ?? EMPTY_SET,
+    input.unownedPaths ?? EMPTY_SET,
     ...entryChanges.map((each) => each.transferredPaths),
   ]);
   const newOwnEntry = updatedOwnEntry(ownEntry, transferredPaths, input);
@@ -108,16 +108,16 @@ export function planTransfer(input: TransferInput): TransferPlan {
   };
 }
 
-/** Splits the moves into those that are possible on this object and those that are not. */
-function partitionMoves(
+/** Splits the transfers into those that are possible on this object and those that are not. */
+function partitionTransfers(
   input: TransferInput,
   entries: readonly ManagerEntry[],
-): readonly [readonly Move[], readonly Move[]] {
+): readonly [readonly FieldTransfer[], readonly FieldTransfer[]] {
   const ownEntry = entries.find((entry) => isOwnEntry(entry, input.manager));
   const { byVersion = new Map() } = input;
   const destination = { apiVersion: ownEntryVersion(ownEntry, input), byVersion };
   const liveIdentities = new Set(entries.map(entryIdentity));
-  const movesWithMovablePaths = input.moves.map((move) => {
+  const narrowedTransfers = input.transfers.map((move) => {
     const { entry } = move;
 
     const isMovable =
@@ -130,8 +130,8 @@ function partitionMoves(
     };
   });
   return [
-    movesWithMovablePaths.map(({ move, paths }) => ({ entry: move.entry, paths })),
-    movesWithMovablePaths
+    narrowedTransfers.map(({ move, paths }) => ({ entry: move.entry, paths })),
+    narrowedTransfers
       .filter(({ move, paths }) => !isEmptySet(differenceSets(move.paths, paths)))
       .map(({ move }) => move),
   ];
@@ -234,11 +234,11 @@ function guardedPatch(
   ];
 }
 
-function pathsByIdentity(moves: readonly Move[]): ReadonlyMap<string, FieldSet> {
+function pathsByIdentity(transfers: readonly FieldTransfer[]): ReadonlyMap<string, FieldSet> {
   const paths = new Map<string, FieldSet>();
-  for (const { entry, paths: movedPaths } of moves) {
+  for (const { entry, paths: transferredPaths } of transfers) {
     const identity = entryIdentity(entry);
-    paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, movedPaths));
+    paths.set(identity, unionSets(paths.get(identity) ?? EMPTY_SET, transferredPaths));
   }
   return paths;
 }

@@ -2,7 +2,7 @@ import { z } from "zod";
 import { takeFitting, utf8Size } from "../../model/base/encoding.ts";
 import { canonicalText, type Json, parseStrictJson } from "../../model/object/json.ts";
 import { objectKey, parseObjectId } from "../../model/object/object-id.ts";
-import { unadoptedReason } from "../../report/documents/published-schemas.ts";
+import { unadoptedReason } from "../../report/documents/schema-types.ts";
 import {
   EMPTY_PULL_REQUEST_RECORD,
   isProposable,

@@ -12,7 +12,7 @@ import {
   isPlaceholder,
   readDataWriters,
 } from "../ownership/rules/controller-fields.ts";
-import { CA_BUNDLE_PATHS } from "../ownership/rules/never-touched.ts";
+import { CA_BUNDLE_PATHS } from "../ownership/rules/preserved-paths.ts";
 import type { UnmanagedPath } from "./unmanaged-path.ts";
 
 export interface DesiredAndLive {

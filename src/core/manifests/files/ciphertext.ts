@@ -3,7 +3,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
 } from "../../model/object/json.ts";
 
 /** A value that SOPS encrypted. It looks the same in YAML, JSON, dotenv, INI and binary files. */
@@ -22,11 +22,11 @@ export function isDecryptedInCluster(object: Json): boolean {
 }
 
 /** The path of the first field that holds SOPS ciphertext, as text or in base64. */
-export function findCiphertext(object: JsonObject): readonly Step[] | undefined {
+export function findCiphertext(object: JsonObject): readonly PathSegment[] | undefined {
   return isDecryptedInCluster(object) ? undefined : findCiphertextPath(object);
 }
 
-function findCiphertextPath(value: Json): readonly Step[] | undefined {
+function findCiphertextPath(value: Json): readonly PathSegment[] | undefined {
   if (typeof value === "string") {
     // kustomize wraps base64 into lines.
     const isCiphertext =

@@ -3,11 +3,11 @@ import type { Warning } from "../manifest.ts";
 /** The values of `source.conventions`: the tools whose file exclusion rules a stack can follow. */
 export const CONVENTIONS = ["flux", "argocd"] as const;
 
-export type Conventions = (typeof CONVENTIONS)[number];
+export type ToolName = (typeof CONVENTIONS)[number];
 
 /** A file that another tool would not apply. */
 export interface Exclusion {
-  readonly tool: Conventions;
+  readonly tool: ToolName;
   /** Names the tool and its rule, for a message. */
   readonly rule: string;
 }
@@ -15,7 +15,7 @@ export interface Exclusion {
 export function exclusionWarning(
   path: string,
   { tool, rule }: Exclusion,
-  conventions: Conventions | undefined,
+  conventions: ToolName | undefined,
 ): Warning {
   const setting = conventions === undefined ? ` or set source.conventions: ${tool}` : "";
   return {

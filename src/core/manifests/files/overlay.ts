@@ -1,4 +1,4 @@
-import type { Conventions } from "./conventions.ts";
+import type { ToolName } from "./conventions.ts";
 
 /** The fields of an image or of a patch's target, as in a kustomization. */
 export type KustomizeFields = Readonly<Record<string, string | undefined>>;
@@ -35,7 +35,7 @@ interface Labels {
 /** A stack's `kustomize` settings, to be merged into the kustomization that it builds. */
 export interface StackOverlay {
   readonly settings: KustomizeSettings;
-  readonly conventions?: Conventions | undefined;
+  readonly conventions?: ToolName | undefined;
   /** Set if the kustomization is generated and not in Git: the files and folders that it lists. */
   readonly resources?: readonly string[];
 }

@@ -4,7 +4,7 @@ import { textsAt } from "../../model/object/json.ts";
 import type { SkippedInput } from "../manifest.ts";
 import { parseYaml } from "../yaml/parser.ts";
 import { OVERRIDE_FILE } from "./argocd-files.ts";
-import type { Conventions } from "./conventions.ts";
+import type { ToolName } from "./conventions.ts";
 import { findLongRules, withoutLongRules } from "./ignore-lines.ts";
 import type { StackOverlay } from "./overlay.ts";
 import {
@@ -33,7 +33,7 @@ interface SelectOptions {
   readonly path: string;
   /** The folder for drift reports, which is never read as manifests. */
   readonly reportsPath: string;
-  readonly conventions?: Conventions | undefined;
+  readonly conventions?: ToolName | undefined;
   /** The folders and files of child stacks, which are never read as this stack's manifests. */
   readonly childPaths?: ReadonlySet<string> | undefined;
   readonly filter?: FolderFilter | undefined;
@@ -53,7 +53,7 @@ export type FolderFilter = (
  * How each entry of a stack is used. Paths are relative to the repository's root, with folder links
  * resolved.
  */
-export interface Selection {
+export interface FileSelection {
   /** The folder that was searched. Absent if the stack's path is one manifest file, or invalid. */
   readonly folder?: string;
   /** Files to read as manifests. */
@@ -96,7 +96,7 @@ interface WalkedEntry {
   readonly target: ResolvedPath;
 }
 
-export const EMPTY_SELECTION: Selection = {
+export const EMPTY_SELECTION: FileSelection = {
   plain: [],
   builds: [],
   unrecognized: [],
@@ -116,7 +116,7 @@ export function isTextNeeded({ path, kind }: TreeEntry): boolean {
  * objects, are dropped silently. Inside a kustomization or a chart, that tool decides
  * which files count.
  */
-export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): Selection {
+export function selectFiles(entries: readonly TreeEntry[], options: SelectOptions): FileSelection {
   const tree = new SourceTree(entries, options.textOf);
   const path = normalizeFolder(options.path);
   const target = tree.resolve(path);
@@ -134,7 +134,7 @@ export function selectFiles(entries: readonly TreeEntry[], options: SelectOption
 
 const SUBMODULE_ERROR = "Git submodules are not supported";
 
-function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): Selection {
+function selectFolder(folder: string, tree: SourceTree, options: SelectOptions): FileSelection {
   const { walked, ignoreProblems } = walk(folder, tree, options);
   const { entries = walked, problems = [] } = options.filter?.(walked, folder) ?? {};
   const files = entries.flatMap(({ path, target }) =>

@@ -1,4 +1,4 @@
-import { isJsonObject, type Json, type Step } from "../../model/object/json.ts";
+import { isJsonObject, type Json, type PathSegment } from "../../model/object/json.ts";
 import type { ParsedManifest, SecretField } from "../manifest.ts";
 import { scalarStringsOf } from "./secret-values.ts";
 import { parseValues } from "./values/merge.ts";
@@ -14,7 +14,7 @@ export function findSecretFields({ body, rendering }: ParsedManifest): readonly 
   if (rendering?.isSensitive !== true) return [];
   const { secrets = [], unencryptedSecrets = [] } = rendering.decrypted ?? {};
   const encryptedOnlySecrets = secrets.filter((each) => !unencryptedSecrets.includes(each));
-  function visit(value: Json, path: readonly Step[]): readonly SecretField[] {
+  function visit(value: Json, path: readonly PathSegment[]): readonly SecretField[] {
     if (value === null || typeof value === "boolean") return [];
     if (typeof value === "object") {
       return isJsonObject(value)

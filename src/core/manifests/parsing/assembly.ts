@@ -8,7 +8,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
@@ -304,14 +304,14 @@ function findDuplicateItems(id: ObjectId, body: JsonObject): readonly string[] {
   ];
 }
 
-function containerDuplicates(body: JsonObject, path: readonly Step[]): readonly string[] {
+function containerDuplicates(body: JsonObject, path: readonly PathSegment[]): readonly string[] {
   const containers = listAt(body, ...path);
   return containers.flatMap((_, index) => duplicatesIn(body, [...path, index], LISTS_IN_CONTAINER));
 }
 
 function duplicatesIn(
   body: JsonObject,
-  base: readonly Step[],
+  base: readonly PathSegment[],
   lists: readonly KeyedList[],
 ): readonly string[] {
   return lists.flatMap(({ path, keys }) => {

@@ -8,7 +8,7 @@ import {
   type Json,
   type JsonObject,
   objectAt,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../model/object/json.ts";
 import { isSecret, workloadFamilyOf } from "../../model/object/kind-family.ts";
@@ -21,7 +21,7 @@ interface StrippedManifest {
 }
 
 interface PathWarning {
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   readonly what: string;
 }
 

@@ -6,7 +6,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../model/object/json.ts";
@@ -39,7 +39,7 @@ interface ParseContext {
   /** The object's kind and name, for locations in rendered output. */
   readonly object?: string;
   readonly variables?: Variables | undefined;
-  readonly positionOf: (steps: readonly Step[]) => TextPosition;
+  readonly positionOf: (steps: readonly PathSegment[]) => TextPosition;
 }
 
 const NO_OBJECTS: ParsedObjects = { manifests: [], warnings: [], problems: [] };
@@ -100,9 +100,9 @@ export function describeObject(value: Json): string {
 
 /** Maps a path back to the misspelt key that is in the file. */
 function toMisspeltPath(
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
   typos: ReadonlyMap<string, string>,
-): readonly Step[] {
+): readonly PathSegment[] {
   const [first, ...remainingSteps] = steps;
   return first === undefined ? steps : [typos.get(String(first)) ?? first, ...remainingSteps];
 }
@@ -221,16 +221,20 @@ function isLocalConfig(value: JsonObject): boolean {
   return annotation === "true";
 }
 
-function listError(context: ParseContext, path: readonly Step[], what: string): ParsedObjects {
+function listError(
+  context: ParseContext,
+  path: readonly PathSegment[],
+  what: string,
+): ParsedObjects {
   const expected = "a list of Kubernetes objects";
   return { ...NO_OBJECTS, problems: [{ where: whereOf(context, path), what, expected }] };
 }
 
-function whereOf(context: ParseContext, path: readonly Step[]): string {
+function whereOf(context: ParseContext, path: readonly PathSegment[]): string {
   return formatLocation(locationOf(context, path));
 }
 
-function locationOf(context: ParseContext, path: readonly Step[]): ManifestLocation {
+function locationOf(context: ParseContext, path: readonly PathSegment[]): ManifestLocation {
   const { file, object } = context;
   if (object === undefined) return { file, ...context.positionOf(path) };
   return { file, ...context.positionOf([]), object };

@@ -1,7 +1,7 @@
 // Most manifests use a small part of YAML, which can be read line by line at a fraction of the full parser's cost.
 // This reader reports no errors: anything unusual or wrong goes to the full parser.
 
-import type { Json, Step } from "../../model/object/json.ts";
+import type { Json, PathSegment } from "../../model/object/json.ts";
 import type { TextPosition, YamlDocument } from "./document.ts";
 import { parseYaml } from "./parser.ts";
 import { keyText, parseScalar } from "./scalars.ts";
@@ -66,7 +66,7 @@ function readDocument(
   }
   const start = { line: firstContentLine + 1, column: 1 };
   let fullyParsed: YamlDocument | undefined;
-  function positionOf(steps: readonly Step[]): TextPosition {
+  function positionOf(steps: readonly PathSegment[]): TextPosition {
     if (steps.length > 0 && fullyParsed === undefined) [fullyParsed] = parseYaml(text);
     const { line, column } = fullyParsed?.positionOf(steps) ?? start;
     return { line: line + linesBefore, column };

@@ -15,7 +15,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
 } from "../../model/object/json.ts";
 import { offsetOf, type YamlIssue } from "./document.ts";
 import {
@@ -41,11 +41,11 @@ const PROBLEMS_MAX = 100;
  * Fields that hold possibly secret strings. A nested map or list there is probably an unquoted
  * secret, so errors do not show it.
  */
-const DATA_FIELDS: ReadonlySet<Step> = new Set(["data", "stringData"]);
+const DATA_FIELDS: ReadonlySet<PathSegment> = new Set(["data", "stringData"]);
 
 interface Path {
   readonly parent: Path | undefined;
-  readonly step: Step;
+  readonly step: PathSegment;
 }
 
 /**
@@ -323,7 +323,7 @@ function describeKey(key: string, path: Path | undefined): string {
  * omitted.
  */
 function pathPrefix(path: Path | undefined): string {
-  const steps: Step[] = [];
+  const steps: PathSegment[] = [];
   for (let current = path; current !== undefined; current = current.parent) {
     if (!isInsideDataValue(current.parent)) steps.unshift(current.step);
   }

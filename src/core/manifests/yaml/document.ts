@@ -1,5 +1,5 @@
 import { isMap, isNode, isScalar, isSeq } from "yaml";
-import type { Json, Step } from "../../model/object/json.ts";
+import type { Json, PathSegment } from "../../model/object/json.ts";
 
 /** Lines and columns start at 1. */
 export interface TextPosition {
@@ -37,14 +37,14 @@ export interface YamlDocument {
   readonly isBroken: boolean;
   readonly problems: readonly YamlProblem[];
   /** The position of the key or item at `steps`, or of its nearest parent in the text. */
-  readonly positionOf: (steps: readonly Step[]) => TextPosition;
+  readonly positionOf: (steps: readonly PathSegment[]) => TextPosition;
 }
 
 /**
  * The text offset of the key or item at `steps` below a YAML node. For a merged key or the inside
  * of an alias, it is the offset of the nearest parent.
  */
-export function locateNode(root: unknown, steps: readonly Step[]): number {
+export function locateNode(root: unknown, steps: readonly PathSegment[]): number {
   let current = root;
   let offset = offsetOf(root) ?? 0;
   for (const step of steps) {
@@ -58,7 +58,7 @@ export function locateNode(root: unknown, steps: readonly Step[]): number {
 
 function childOf(
   node: unknown,
-  step: Step,
+  step: PathSegment,
 ): { readonly locationNode: unknown; readonly value: unknown } | undefined {
   if (isSeq(node) && typeof step === "number") {
     const item = node.items[step];

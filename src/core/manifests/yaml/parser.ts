@@ -9,7 +9,7 @@ import {
   visit,
 } from "yaml";
 import { utf8Size } from "../../model/base/encoding.ts";
-import type { Step } from "../../model/object/json.ts";
+import type { PathSegment } from "../../model/object/json.ts";
 import { convertYaml } from "./conversion.ts";
 import { isJsonStream, isTolerated, lexAsKubectl, NEXT_JSON_OBJECT } from "./dialect.ts";
 import { locateNode, type TextPosition, type YamlDocument, type YamlProblem } from "./document.ts";
@@ -154,7 +154,7 @@ function readDocument(document: Document.Parsed, context: ParseContext): YamlDoc
     problems: [...problems, ...findUnusualSpaces(context.text, document)].map(
       ({ offset, ...problem }) => ({ ...positionAt(lines, offset), ...problem }),
     ),
-    positionOf: (steps: readonly Step[]) =>
+    positionOf: (steps: readonly PathSegment[]) =>
       steps.length === 0 ? start : positionAt(lines, locateNode(document.contents, steps)),
   };
 }

@@ -9,7 +9,7 @@ export interface JsonObject {
 }
 
 /** One step into a JSON value: a key of an object or an index of a list. */
-export type Step = string | number;
+export type PathSegment = string | number;
 
 export function isJsonObject(value: unknown): value is JsonObject {
   return typeof value === "object" && value !== null && !Array.isArray(value);
@@ -22,11 +22,14 @@ export function isJsonList(value: unknown): value is readonly Json[] {
 /**
  * The value at `steps`, or `undefined` if a step is missing. Inherited properties count as missing.
  */
-export function valueAt(value: Json | undefined, ...steps: readonly Step[]): Json | undefined {
+export function valueAt(
+  value: Json | undefined,
+  ...steps: readonly PathSegment[]
+): Json | undefined {
   return follow(value, steps);
 }
 
-function follow(value: Json | undefined, steps: readonly Step[]): Json | undefined {
+function follow(value: Json | undefined, steps: readonly PathSegment[]): Json | undefined {
   let current: Json | undefined = value;
   for (let depth = 0; depth < steps.length; depth += 1) {
     current = childOf(current, steps[depth] ?? "");
@@ -37,29 +40,38 @@ function follow(value: Json | undefined, steps: readonly Step[]): Json | undefin
 
 export function objectAt(
   value: Json | undefined,
-  ...steps: readonly Step[]
+  ...steps: readonly PathSegment[]
 ): JsonObject | undefined {
   const found = follow(value, steps);
   return isJsonObject(found) ? found : undefined;
 }
 
 /** The list at `steps`, empty when there is none. */
-export function listAt(value: Json | undefined, ...steps: readonly Step[]): readonly Json[] {
+export function listAt(value: Json | undefined, ...steps: readonly PathSegment[]): readonly Json[] {
   const found = follow(value, steps);
   return isJsonList(found) ? found : [];
 }
 
-export function textAt(value: Json | undefined, ...steps: readonly Step[]): string | undefined {
+export function textAt(
+  value: Json | undefined,
+  ...steps: readonly PathSegment[]
+): string | undefined {
   const found = follow(value, steps);
   return typeof found === "string" ? found : undefined;
 }
 
 /** The strings in the list at `steps`. Other items are skipped. */
-export function textsAt(value: Json | undefined, ...steps: readonly Step[]): readonly string[] {
+export function textsAt(
+  value: Json | undefined,
+  ...steps: readonly PathSegment[]
+): readonly string[] {
   return listAt(value, ...steps).filter((each) => typeof each === "string");
 }
 
-export function numberAt(value: Json | undefined, ...steps: readonly Step[]): number | undefined {
+export function numberAt(
+  value: Json | undefined,
+  ...steps: readonly PathSegment[]
+): number | undefined {
   const found = follow(value, steps);
   return typeof found === "number" ? found : undefined;
 }
@@ -98,7 +110,7 @@ export function isDeeperThan(depthMax: number, value: unknown): boolean {
   return depthMax === 0 || Object.values(value).some((each) => isDeeperThan(depthMax - 1, each));
 }
 
-function childOf(value: Json | undefined, step: Step): Json | undefined {
+function childOf(value: Json | undefined, step: PathSegment): Json | undefined {
   if (typeof step === "number") return isJsonList(value) ? value[step] : undefined;
   if (!isJsonObject(value)) return undefined;
   const child = value[step];

@@ -1,8 +1,8 @@
 import { escapePathComponent, unescapePathComponent } from "fast-json-patch";
-import type { Step } from "./json.ts";
+import type { PathSegment } from "./json.ts";
 
 /** The JSON pointer of a list of keys and indexes. */
-export function pointerOf(steps: readonly Step[]): string {
+export function pointerOf(steps: readonly PathSegment[]): string {
   return steps.map((step) => `/${escapePathComponent(String(step))}`).join("");
 }
 

@@ -132,7 +132,7 @@ function transfersOwnership(
   { snapshot }: PlanContext,
 ): boolean {
   return (
-    drift.moves.length > 0 ||
+    drift.transfers.length > 0 ||
     planStep(item, { ...write, drift, after: [] }, snapshot).transfer.length > 0
   );
 }

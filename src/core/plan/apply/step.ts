@@ -27,10 +27,10 @@ import { resolvePath, setsPath } from "../../drift/ownership/fields/resolution.t
 import { inferAllowance, isAllowed } from "../../drift/ownership/rules/allow-rules.ts";
 import { isDeployTool } from "../../drift/ownership/rules/field-managers.ts";
 import {
-  isNeverTouched,
-  neverTouchedOptionsOf,
-} from "../../drift/ownership/rules/never-touched.ts";
-import { type Move, planTransfer } from "../../drift/ownership/transfer.ts";
+  isPreservedPath,
+  preservedPathOptionsOf,
+} from "../../drift/ownership/rules/preserved-paths.ts";
+import { type FieldTransfer, planTransfer } from "../../drift/ownership/transfer.ts";
 import { describeRetainedPaths } from "../../drift/ownership-drift.ts";
 import { filterUnmanaged } from "../../drift/unmanaged/unmanaged-path.ts";
 import { isJsonObject, type JsonObject, listAt, textAt } from "../../model/object/json.ts";
@@ -64,7 +64,7 @@ export function planStep(
     desiredHash: write.desired.hash,
     revision: write.desired.revision,
     live,
-    ...(live === undefined ? NO_MOVES : planOwnershipMoves(item, { ...write, live }, snapshot)),
+    ...(live === undefined ? NO_MOVES : planOwnershipTransfers(item, { ...write, live }, snapshot)),
     after: write.after,
     restartsFor: write.kind === "change" && item.restart.isDue ? item.restart.changedSources : [],
     ...(item.manifest.isImplicit === true && { isOnlyIfAbsent: true }),
@@ -95,7 +95,7 @@ export function planOwnershipRelease(
     desiredHash: desired.hash,
     revision: desired.revision,
     live,
-    transfer: planTransfer({ live, manager, apiVersion, moves: [], releases }).patch,
+    transfer: planTransfer({ live, manager, apiVersion, transfers: [], releases }).patch,
     releases: leavesOf(releases).map(formatPath),
     retainedFields: [],
     after: [],
@@ -105,7 +105,7 @@ export function planOwnershipRelease(
 
 const NO_MOVES = { transfer: [], retainedFields: [], releases: [] } as const;
 
-function planOwnershipMoves(
+function planOwnershipTransfers(
   item: ObjectState,
   write: CandidateWrite & { readonly drift: DriftDecision; readonly live: JsonObject },
   snapshot: Snapshot,
@@ -120,7 +120,7 @@ function planOwnershipMoves(
     write.kind === "revert" ? EMPTY_SET : findForeignOwnedPaths(item, live, snapshot);
   const ownPathSets = [
     ownEntry?.fields ?? drift.formerlyOwned,
-    ...drift.moves.map(({ paths }) => paths),
+    ...drift.transfers.map(({ paths }) => paths),
   ];
   const owned = unionAll([...ownPathSets, foreignOwned]);
   const pathsMissingFromDesired = findRemovedPaths(owned, desired.body);
@@ -136,9 +136,9 @@ function planOwnershipMoves(
     rules: snapshot.rules,
     object,
   });
-  const previousToolMoves =
+  const previousToolTransfers =
     ownEntry === undefined && write.kind === "change"
-      ? findMovesFromPreviousTool(item, entries, snapshot)
+      ? findTransfersFromPreviousTool(item, entries, snapshot)
       : [];
   const blockingDefaults = differenceSets(
     findBlockingDefaults(live, desired.expected, removed),
@@ -146,12 +146,17 @@ function planOwnershipMoves(
   );
   // A client that updates whole objects owns the defaults that the API server filled in, so those
   // defaults are transferred from that client's entry.
-  const defaultMoves = entries
+  const defaultTransfers = entries
     .map((entry) => ({ entry, paths: intersectSets(entry.fields, blockingDefaults) }))
     .filter(({ paths }) => !isEmptySet(paths));
   // Unmanaged paths stay with their current owners.
-  const moves = [...drift.moves, ...coOwners.moves, ...previousToolMoves, ...defaultMoves].map(
-    ({ entry, paths }): Move => ({
+  const transfers = [
+    ...drift.transfers,
+    ...coOwners.transfers,
+    ...previousToolTransfers,
+    ...defaultTransfers,
+  ].map(
+    ({ entry, paths }): FieldTransfer => ({
       entry,
       paths: differenceSets(paths, filterUnmanaged(paths, unmanagedPaths)),
     }),
@@ -160,7 +165,7 @@ function planOwnershipMoves(
   // claim the fields that Git dropped, or they would stay for ever.
   const ownerlessPaths = ownEntry === undefined ? differenceSets(removed, foreignOwned) : EMPTY_SET;
   const pathsToClaim = unionAll([
-    drift.claims,
+    drift.unownedPaths,
     ownerlessPaths,
     differenceSets(blockingDefaults, filterUnmanaged(blockingDefaults, unmanagedPaths)),
   ]);
@@ -172,8 +177,8 @@ function planOwnershipMoves(
       live,
       manager,
       apiVersion,
-      moves,
-      claims: pathsToClaim,
+      transfers,
+      unownedPaths: pathsToClaim,
       byVersion,
       releases,
     }).patch,
@@ -194,9 +199,9 @@ function findForeignOwnedPaths(
   if (lastApplied.kind !== "known") return EMPTY_SET;
   const { entries } = readManagerEntries(live);
   const lastAppliedBody = lastApplied.desired.body;
-  const options = neverTouchedOptionsOf(rules);
+  const options = preservedPathOptionsOf(rules);
   function isExempt(path: FieldPath): boolean {
-    return isNeverTouched(id, formatPath(path), options);
+    return isPreservedPath(id, formatPath(path), options);
   }
   const droppedSectionPaths = entries.map((entry) =>
     filterSet(
@@ -218,11 +223,11 @@ function findForeignOwnedPaths(
  * The fields that a take-over moves out of the previous deploy tool's entry. That entry is dropped
  * if no value remains in it.
  */
-function findMovesFromPreviousTool(
+function findTransfersFromPreviousTool(
   { wanted, manifest: { id } }: ObjectState,
   entries: readonly ManagerEntry[],
   { rules }: Snapshot,
-): readonly Move[] {
+): readonly FieldTransfer[] {
   // Once Helm's annotations are transferred, no rule allows Helm to own its `managed-by` label. So transfer
   // the label too.
   const target = { id, git: wanted.body, isSetByGit: rules.tools?.helmRelease !== undefined };

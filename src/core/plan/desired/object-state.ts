@@ -11,7 +11,7 @@ import type { WatchedEdit } from "../../drift/watched-edits.ts";
 import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
-import type { JobEnd } from "../../model/object/job-end.ts";
+import type { JobResult } from "../../model/object/job-result.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf, resourceVersionOf, uidOf } from "../../model/object/live-object.ts";
 import {
@@ -50,8 +50,8 @@ import {
   withSharedMark,
 } from "./desired-object.ts";
 import type { HookProgress } from "./hook-progress.ts";
-import { findDeletedJobOutcome, recordDeletedJob } from "./job-end.ts";
-import { type ManagedObject, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
+import { findDeletedJobOutcome, recordDeletedJob } from "./job-result.ts";
+import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 
 /** What Lockstep last applied to the object. */
 export type LastApplied =
@@ -93,7 +93,7 @@ export interface ObjectState {
   readonly lastApplied: LastApplied;
   readonly unmanaged: UnmanagedPaths;
   /** Warnings about unmanaged paths and shared CRDs. */
-  readonly warnings: ManagedObject["warnings"];
+  readonly warnings: DesiredWithoutUnmanaged["warnings"];
   /** Our Apply entry still owns unmanaged paths. */
   readonly ownsUnmanagedPaths: boolean;
   /** Git differs from the last applied state, and Lockstep is to apply the change. */
@@ -105,7 +105,7 @@ export interface ObjectState {
   /** The active rollback leaves the object unchanged, to protect its data. */
   readonly isKeptByRollback?: true;
   /** The outcome of a deleted Job that ran this manifest. It is not run again. */
-  readonly jobOutcome: JobEnd["outcome"] | undefined;
+  readonly jobOutcome: JobResult["outcome"] | undefined;
   readonly history: ObjectHistory;
   /** The edits that the watch observed, and our field manager. */
   readonly watchedEdits: { readonly edits: readonly WatchedEdit[]; readonly ownManager: string };

@@ -6,7 +6,7 @@ import type { Snapshot } from "../model/snapshot.ts";
 import { isProtectedKind } from "../policy/keep.ts";
 import { isSparedByRollback } from "../policy/rollback.ts";
 import { findLossyScaleDown } from "../policy/scale-down.ts";
-import { asJobEnd, isPlainJob } from "./job-end.ts";
+import { asJobResult, isPlainJob } from "./job-result.ts";
 import type { ObjectState } from "./object-state.ts";
 
 /**
@@ -18,7 +18,7 @@ export function withoutRollbackChange(item: ObjectState, snapshot: Snapshot): Ob
   const { manifest, live, observation, history, wanted } = item;
   if (isPlainJob(manifest) && (live !== undefined || observation?.kind === "absent")) {
     // Record the Job as complete, so that it does not run when Git returns to the same manifest.
-    const ended = asJobEnd(wanted, "complete");
+    const ended = asJobResult(wanted, "complete");
     return { ...item, isPending: false, jobOutcome: "complete", history: { ...history, ended } };
   }
   return live !== undefined && isSparedByRollback(live, snapshot) ? protectData(item, live) : item;

@@ -21,7 +21,7 @@ import {
 import { withHelmMarks } from "./helm-marks.ts";
 
 /** A desired object without its unmanaged paths, and the warnings about them. */
-export interface ManagedObject {
+export interface DesiredWithoutUnmanaged {
   readonly desired: DesiredObject;
   readonly warnings: readonly Warning[];
   /** Our Apply entry still owns unmanaged paths. */
@@ -39,7 +39,7 @@ export function withoutUnmanagedPaths(
     live,
     unmanaged,
   }: { readonly live: JsonObject | undefined; readonly unmanaged: UnmanagedPaths },
-): ManagedObject {
+): DesiredWithoutUnmanaged {
   const manifest =
     inputs.rules.tools?.helmRelease === undefined
       ? inGit

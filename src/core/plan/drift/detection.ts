@@ -14,8 +14,8 @@ import { readManagerEntries } from "../../drift/ownership/fields/manager-entry.t
 import type { FieldPath } from "../../drift/ownership/fields/path.ts";
 import { resolvePath } from "../../drift/ownership/fields/resolution.ts";
 import { isOfMainResource } from "../../drift/ownership/rules/allow-rules.ts";
-import { neverTouchedOptionsOf } from "../../drift/ownership/rules/never-touched.ts";
-import type { Move, ObjectByVersion } from "../../drift/ownership/transfer.ts";
+import { preservedPathOptionsOf } from "../../drift/ownership/rules/preserved-paths.ts";
+import type { FieldTransfer, ObjectByVersion } from "../../drift/ownership/transfer.ts";
 import { isAtomicEdit } from "../../drift/watched-edits.ts";
 import { appliedDigestOf, isSensitive } from "../../manifests/inputs/render-digest.ts";
 import type { Digest } from "../../model/base/digest.ts";
@@ -58,9 +58,9 @@ export interface DriftDecision {
   readonly hasQueries: boolean;
   readonly queries: readonly Query[];
   /** The paths to transfer from other field managers to our Apply entry before a revert. */
-  readonly moves: readonly Move[];
+  readonly transfers: readonly FieldTransfer[];
   /** The unowned paths to add to our Apply entry, if that entry was lost. */
-  readonly claims: FieldSet;
+  readonly unownedPaths: FieldSet;
   /**
    * If our Apply entry was lost: the fields that it held, according to the dry run. They may now
    * have no owner.
@@ -92,8 +92,8 @@ export const NO_DRIFT: DriftDecision = {
   allowedPaths: [],
   hasQueries: false,
   queries: [],
-  moves: [],
-  claims: EMPTY_SET,
+  transfers: [],
+  unownedPaths: EMPTY_SET,
   formerlyOwned: EMPTY_SET,
   byVersion: NO_VERSIONS,
   error: undefined,
@@ -139,11 +139,11 @@ export function decideDrift(
     allowedPaths,
     hasQueries: false,
     queries: [],
-    moves: found.flatMap((each) => each.moves),
+    transfers: found.flatMap((each) => each.transfers),
     error: findBlockingError(result, found),
     isImmutable: errorOf(result)?.code === "immutable",
     isDriftUnknown: false,
-    claims: unionAll(found.map((each) => each.claims)),
+    unownedPaths: unionAll(found.map((each) => each.unownedPaths)),
     formerlyOwned: findFormerlyOwned(subject, dryRunApplied),
     byVersion,
     verified: matchesLastApplied
@@ -178,8 +178,8 @@ function errorOf(result: VerificationResult): WriteError | undefined {
 }
 
 /** Whether a write can revert the difference or restore our lost ownership. */
-export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
-  return concerns !== "ownership" && isRevertible;
+export function needsRevert({ category, isRevertible }: FoundDrift): boolean {
+  return category !== "ownership" && isRevertible;
 }
 
 /**
@@ -189,12 +189,12 @@ export function needsRevert({ concerns, isRevertible }: FoundDrift): boolean {
  * would loop.
  */
 function isReportable(
-  { concerns, drift }: FoundDrift,
+  { category, drift }: FoundDrift,
   object: { readonly isNew: boolean; readonly isVerified: boolean; readonly isSharedCrd: boolean },
 ): boolean {
   if (object.isNew && drift.class === "removed") return false;
   if (object.isNew && object.isSharedCrd && drift.path === "/spec/versions") return false;
-  return !(object.isVerified && concerns === "lost");
+  return !(object.isVerified && category === "lost");
 }
 
 /**
@@ -300,7 +300,7 @@ function driftInput(
     dryRunApplied,
     pending: item.wanted.body,
     rules,
-    neverTouched: neverTouchedOptionsOf(rules),
+    preservedPaths: preservedPathOptionsOf(rules),
     unmanaged: item.unmanaged.paths,
     fullDesired: item.wanted.created,
     atomicEdits: item.watchedEdits.edits.filter(isAtomicEdit),
@@ -440,7 +440,7 @@ export function chooseReceiptKind(
   if (manifest.hook?.isTask === true) return "none";
   const isPartlyOwned =
     drift.allowedPaths.length > 0 ||
-    drift.found.some(({ concerns, isRevertible }) => concerns !== "ownership" && !isRevertible) ||
+    drift.found.some(({ category, isRevertible }) => category !== "ownership" && !isRevertible) ||
     (history.receipt === "none" && dequal(history.verified, drift.verified));
   return isPartlyOwned ? "none" : receiptKindOf(item);
 }

@@ -66,13 +66,13 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
   // Leave out drift in ownership and in the last-applied annotation: taking over the fields of `kubectl apply`
   // would take over the edited fields too.
   const found = drift.found.filter(
-    (each) => each.concerns === "value" && !edits.includes(each) && !isLastApplied(each.drift.path),
+    (each) => each.category === "value" && !edits.includes(each) && !isLastApplied(each.drift.path),
   );
   return {
     ...drift,
     found,
-    moves: found.flatMap(({ moves }) => moves),
-    claims: EMPTY_SET,
+    transfers: found.flatMap(({ transfers }) => transfers),
+    unownedPaths: EMPTY_SET,
     allowedPaths: [...drift.allowedPaths, ...edits.map(({ parsedPath }) => parsedPath)],
   };
 }
@@ -82,7 +82,7 @@ function withoutEdits(drift: DriftDecision, edits: readonly FoundDrift[]): Drift
  * the watch saw a program make it.
  */
 function isEditByPerson(found: FoundDrift, item: ObjectState, { rules }: Snapshot): boolean {
-  if (found.concerns !== "value" || isToolMetadata(found)) return false;
+  if (found.category !== "value" || isToolMetadata(found)) return false;
   const { class: kind, manager, sharedWith } = attributeDrift(found, item);
   if (manager === "") return kind === "removed";
   return [manager, ...sharedWith].some((each) => isPersonLike(each, rules.people ?? []));

@@ -70,8 +70,8 @@ export function planRevert(
     write: { kind: "revert", desired: { ...desired, body }, isPartial: true },
     drift: {
       ...drift,
-      moves: drift.moves.filter(({ entry }) => entry.manager === scope.manager),
-      claims: EMPTY_SET,
+      transfers: drift.transfers.filter(({ entry }) => entry.manager === scope.manager),
+      unownedPaths: EMPTY_SET,
     },
   };
 }

@@ -4,7 +4,7 @@ import { textAt } from "../../model/object/json.ts";
 import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
 import { chooseRollback, type RollbackChoice } from "../inventory/rollback-target.ts";
-import type { Failure, StoredFailure } from "../inventory/stored-failure.ts";
+import type { StoredFailure, UnresolvedFailure } from "../inventory/stored-failure.ts";
 import type { StoredRollback } from "../inventory/stored-rollback.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { findDataLoss } from "../policy/data-loss.ts";
@@ -76,8 +76,8 @@ export function decideResponse(failed: FailedRollout, stored: StoredFailure): Fa
  */
 function describeRollout(
   { records, stalled }: FailedRollout,
-  storedFailure: Failure | undefined,
-): Failure {
+  storedFailure: UnresolvedFailure | undefined,
+): UnresolvedFailure {
   const [{ number, commit, subject, author, held, versions }] = records;
   const content = contentOf(records[0]);
   if (storedFailure?.content === content) {
@@ -96,7 +96,7 @@ function describeRollout(
 function describeChange(
   lastGood: RolloutRecord,
   undone: readonly RolloutRecord[],
-): Pick<Failure, "good" | "isInputsOnly" | "startedHooks"> {
+): Pick<UnresolvedFailure, "good" | "isInputsOnly" | "startedHooks"> {
   const isInputsOnly = undone.every(
     ({ trigger, commit }) => trigger !== "commit" || commit === lastGood.commit,
   );
@@ -147,7 +147,7 @@ function findNewData(
   { rollouts, members, rules }: FailedRollout["snapshot"],
   lastGood: RolloutRecord,
   undone: readonly RolloutRecord[],
-): Failure["newData"] {
+): UnresolvedFailure["newData"] {
   const startMs = Date.parse(undone.at(-1)?.start ?? "");
   const earliestMs = Math.max(Date.parse(lastGood.end ?? lastGood.start), startMs - CLOCK_SKEW_MS);
   // The API server rounds its times down to seconds.

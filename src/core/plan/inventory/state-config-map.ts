@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { utf8Size } from "../../model/base/encoding.ts";
 import { stackObjectName } from "../../model/base/stack-object-name.ts";
 import { hasTrailer } from "../../model/base/trailer.ts";
-import type { JobEnd } from "../../model/object/job-end.ts";
+import type { JobResult } from "../../model/object/job-result.ts";
 import { type JsonObject, textAt } from "../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../model/object/live-object.ts";
 import type { ObjectId, ObjectRef } from "../../model/object/object-id.ts";
@@ -45,7 +45,7 @@ export interface StoredState {
   /** Set while the stack is suspended. */
   readonly suspension: Suspension | undefined;
   /** The outcomes of finished Jobs, by object key. */
-  readonly endedJobs: ReadonlyMap<string, JobEnd>;
+  readonly endedJobs: ReadonlyMap<string, JobResult>;
   /** The revert history, from `renderFights`. It is empty if there is none. */
   readonly fights: string;
   /** The changes proposed in the pull request, serialized. It is empty if there are none. */
@@ -159,7 +159,7 @@ export function renderStateConfigMap(
       ...(state.confirmedPrune === "" ? {} : { confirmedPrune: state.confirmedPrune }),
       ...(state.requestedSync !== undefined && { requestedSync: state.requestedSync }),
       ...renderSuspension(state.suspension),
-      ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobEnds(state.endedJobs) }),
+      ...(state.endedJobs.size === 0 ? {} : { endedJobs: renderJobResults(state.endedJobs) }),
       ...(state.fights === "" ? {} : { fights: state.fights }),
       ...(state.offers === "" ? {} : { offers: state.offers }),
       ...(state.hooks === "" ? {} : { hooks: state.hooks }),
@@ -214,7 +214,7 @@ export function readStoredState(live: JsonObject): StoredState {
     status: text("status.json"),
     confirmedPrune: text("confirmedPrune"),
     suspension: readSuspension(text),
-    endedJobs: readJobEnds(text("endedJobs")),
+    endedJobs: readJobResults(text("endedJobs")),
     fights: text("fights"),
     offers: text("offers"),
     receipts: text("receipts"),
@@ -253,7 +253,7 @@ function splitList(text: string | undefined): readonly string[] {
 const JOB_ENDS_MAX = 1_000;
 
 /** One line for each Job: `Job.batch/shop/migrate complete 0123456789abcdef`. */
-function renderJobEnds(ends: ReadonlyMap<string, JobEnd>): string {
+function renderJobResults(ends: ReadonlyMap<string, JobResult>): string {
   return [...ends]
     .slice(0, JOB_ENDS_MAX)
     .map(([key, { outcome, desiredHash }]) => `${key} ${outcome} ${desiredHash}`)
@@ -262,8 +262,8 @@ function renderJobEnds(ends: ReadonlyMap<string, JobEnd>): string {
 }
 
 /** Parses the stored Job outcomes. Users can edit the ConfigMap, so invalid lines are skipped. */
-function readJobEnds(text: string): ReadonlyMap<string, JobEnd> {
-  const ends = text.split("\n").flatMap((line): [string, JobEnd][] => {
+function readJobResults(text: string): ReadonlyMap<string, JobResult> {
+  const ends = text.split("\n").flatMap((line): [string, JobResult][] => {
     const [, key = "", outcome, desiredHash = ""] = JOB_END_LINE.exec(line) ?? [];
     if (outcome !== "complete" && outcome !== "failed") return [];
     return [[key, { outcome, desiredHash }]];

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { parseJson } from "../../model/object/json.ts";
-import type { Published } from "../../report/documents/published-schemas.ts";
 import { rolloutRecordSchema } from "../../report/documents/rollout-record.ts";
+import type { ReadonlyOutput } from "../../report/documents/schema-types.ts";
 
 const failureSchema = rolloutRecordSchema
   .pick({ number: true, commit: true, subject: true, author: true, held: true, versions: true })
@@ -24,7 +24,7 @@ const failureSchema = rolloutRecordSchema
   });
 
 /** A failed rollout that the stack has not recovered from. */
-export type Failure = Published<typeof failureSchema>;
+export type UnresolvedFailure = ReadonlyOutput<typeof failureSchema>;
 
 const revertSchema = z.object({
   branch: z.string(),
@@ -42,7 +42,7 @@ const revertSchema = z.object({
 /**
  * The revert pull request of a configured stack. It covers the failures of that stack and of its descendants.
  */
-export type Revert = Published<typeof revertSchema>;
+export type Revert = ReadonlyOutput<typeof revertSchema>;
 
 const storedFailureSchema = z.object({
   failure: failureSchema.optional(),
@@ -52,7 +52,7 @@ const storedFailureSchema = z.object({
 });
 
 /** What `onFailure` has seen and done. */
-export type StoredFailure = Published<typeof storedFailureSchema>;
+export type StoredFailure = ReadonlyOutput<typeof storedFailureSchema>;
 
 const NO_STORED_FAILURE: StoredFailure = {};
 

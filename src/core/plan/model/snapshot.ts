@@ -10,7 +10,7 @@ import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { Digest } from "../../model/base/digest.ts";
 import type { Memos } from "../../model/base/memoize.ts";
 import type { Mode } from "../../model/base/mode.ts";
-import type { JobEnd } from "../../model/object/job-end.ts";
+import type { JobResult } from "../../model/object/job-result.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { idOf, labelOf } from "../../model/object/live-object.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../model/object/object-id.ts";
@@ -382,7 +382,7 @@ export interface ObjectHistory {
   /** Identifies the rollback's change (uid, revision and digest) that was rejected for an immutable field. */
   readonly immutableChangeId?: string;
   /** How a Job ended, and for which manifest. */
-  readonly ended: JobEnd | undefined;
+  readonly ended: JobResult | undefined;
   /**
    * The mode annotation of its last manifest in Git. `none`: it had no such annotation.
    * `undefined`: unknown.

@@ -1,10 +1,10 @@
-import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 
 /** What a stack leaves as it is, so that Flux or Argo CD can manage its objects again. */
 export interface ToolRules {
   /** The tools: `flux`, `argocd` or both. */
-  readonly names: readonly Conventions[];
+  readonly names: readonly ToolName[];
   /** Path patterns of the labels and annotations that Flux or Argo CD sets. */
   readonly toolTrackingPaths: readonly string[];
   /** Set for a HelmRelease. */

@@ -1,7 +1,7 @@
 import { hasPath } from "../../drift/ownership/fields/field-set.ts";
 import { readEntriesOf } from "../../drift/ownership/fields/manager-entry.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
-import type { Conventions } from "../../manifests/files/conventions.ts";
+import type { ToolName } from "../../manifests/files/conventions.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
@@ -164,7 +164,7 @@ interface OtherAgent {
 export function findOtherAgent(
   live: JsonObject,
   manifest: JsonObject,
-  ignoredTools: readonly Conventions[] = [],
+  ignoredTools: readonly ToolName[] = [],
 ): OtherAgent | undefined {
   const flux = ignoredTools.includes("flux")
     ? undefined

@@ -74,12 +74,12 @@ const NAMES_SHOWN_MAX = 8;
  * Whether a revert with this scope covers the drift. Only `all` covers drift with an unknown
  * manager.
  */
-export function isInScope({ drift, moves }: FoundDrift, scope: RevertScope): boolean {
+export function isInScope({ drift, transfers }: FoundDrift, scope: RevertScope): boolean {
   if (scope === "all") return true;
   const { manager } = scope;
   return (
     drift.manager === manager ||
     drift.sharedWith.includes(manager) ||
-    moves.some(({ entry }) => entry.manager === manager)
+    transfers.some(({ entry }) => entry.manager === manager)
   );
 }

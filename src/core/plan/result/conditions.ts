@@ -204,8 +204,8 @@ function unknownDriftConditions(
 
 function driftConditions(decision: Decision): readonly Condition[] {
   const valueDrifts = decision.drift.found.filter(
-    ({ concerns, drift }) =>
-      concerns === "value" && !isLastApplied(drift.path) && !isOwnAnnotation(drift),
+    ({ category, drift }) =>
+      category === "value" && !isLastApplied(drift.path) && !isOwnAnnotation(drift),
   );
   const [first] = valueDrifts;
   if (first === undefined) return [];

@@ -85,9 +85,9 @@ function isLeftByClientSideApply({ class: kind, manager, path }: Drift): boolean
  * Whether the only difference is the `managedFields` entry that marks a released object, on an object that is
  * in Git again. That is not drift.
  */
-function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
+function isReleaseMarker({ category, drift }: FoundDrift, { lastApplied }: ObjectState): boolean {
   return (
-    concerns === "lost" && drift.manager === RELEASE_MARKER_MANAGER && lastApplied.kind === "none"
+    category === "lost" && drift.manager === RELEASE_MARKER_MANAGER && lastApplied.kind === "none"
   );
 }
 
@@ -97,11 +97,11 @@ function isReleaseMarker({ concerns, drift }: FoundDrift, { lastApplied }: Objec
  * applied state.
  */
 function isAdopted(
-  { drift, parsedPath: path, concerns }: FoundDrift,
+  { drift, parsedPath: path, category }: FoundDrift,
   { step }: Decision,
   item: ObjectState,
 ): boolean {
-  if (concerns !== "value") return false;
+  if (category !== "value") return false;
   const applied = step?.why === "change" ? step.desired : undefined;
   const gitBody = findGitBaseline(item) ?? applied;
   return gitBody !== undefined && isJsonEqual(valueIn(gitBody, path), drift.live);
@@ -113,7 +113,7 @@ function isAdopted(
  */
 function compareWithGit(found: FoundDrift, item: ObjectState): FoundDrift {
   const gitBody = findGitBaseline(item);
-  if (found.concerns !== "value" || gitBody === undefined) return found;
+  if (found.category !== "value" || gitBody === undefined) return found;
   const { drift, parsedPath: path } = found;
   const desired = valueIn(gitBody, path);
   if (isJsonEqual(desired, drift.desired)) return found;
@@ -193,7 +193,7 @@ function isContested({ fight }: Decision, path: string): boolean {
 
 function isReverted(found: FoundDrift, { step, scope }: Decision): boolean {
   if (step === undefined || isBookkeeping(step) || !isInScope(found, scope)) return false;
-  return needsRevert(found) || found.moves.length > 0;
+  return needsRevert(found) || found.transfers.length > 0;
 }
 
 /** What the fights over one object add to its plan. */

@@ -12,7 +12,7 @@ import {
   type VersionStatus,
 } from "../../rollout/versions/running.ts";
 import type { PlanContext, Queried } from "../context/plan-context.ts";
-import { recordJobEnd } from "../desired/job-end.ts";
+import { recordJobResult } from "../desired/job-result.ts";
 import {
   holdsSecrets,
   type ObjectState,
@@ -153,7 +153,7 @@ function updateHistory(
     appliedDigest: readAppliedDigest(ownLive, item.history, rules),
     appliedRevision: appliedRevisionOf(item, rules),
     preflight: decision.preflight ?? item.history.preflight,
-    ended: recordJobEnd(item),
+    ended: recordJobResult(item),
     ownMode: modeInManifest(item.manifest.body) ?? "none",
     // A protection against deletion that is in Git, but not on the live object yet.
     unappliedMark: item.live && findUnappliedProtection(item.manifest.body, item.live),

@@ -20,18 +20,18 @@ export type KindActivity =
       readonly title: string;
       /** Names the controller that the user has to stop. */
       readonly controller: string;
-      readonly objects: ReadonlyMap<ObjectKey, ToolObject>;
+      readonly objects: ReadonlyMap<ObjectKey, LiveToolObject>;
     };
 
 /** A live Kustomization, HelmRelease, Application or ApplicationSet. */
-export interface ToolObject {
+export interface LiveToolObject {
   readonly id: ObjectId;
   readonly isSuspended: boolean;
   /** The repository folders that the object applies. */
   readonly paths: readonly string[];
 }
 
-export function readToolObject(live: JsonObject): ToolObject {
+export function readToolObject(live: JsonObject): LiveToolObject {
   const id = idOf(live);
   const sources = [valueAt(live, "spec", "source"), ...listAt(live, "spec", "sources")];
   const paths =
@@ -119,7 +119,7 @@ function findByPath(
 
 function describeRunning(
   { title, controller }: Extract<KindActivity, { state: "running" }>,
-  { id }: ToolObject,
+  { id }: LiveToolObject,
 ): OtherAgentStatus {
   const message = `${title} still reconciles ${id.kind} ${id.namespace}/${id.name}; to switch over, stop ${controller}`;
   return { state: "running", message };

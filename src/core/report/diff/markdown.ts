@@ -12,7 +12,7 @@ import { diffLines } from "./lines.ts";
 import {
   changeVerb,
   distinctFailures,
-  type Failure,
+  type PredictedFailure,
   type Review,
   summarizeReview,
 } from "./review.ts";
@@ -121,7 +121,7 @@ const FAILURE_TITLES: ReadonlyMap<string, string> = new Map([
   ["Deadlock", "Deadlock"],
 ]);
 
-function failureText({ where, code, message }: Failure, { name }: Review): string {
+function failureText({ where, code, message }: PredictedFailure, { name }: Review): string {
   const title = FAILURE_TITLES.get(code) ?? reasonInfo(code).failureTitle ?? "Cannot be applied";
   const mentionsLocation = code !== "validation" && message.includes(where);
   const locationText = mentionsLocation

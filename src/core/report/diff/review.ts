@@ -11,7 +11,7 @@ import { createObjectNamer, type ObjectNamer } from "../messages/objects.ts";
 import { describeMissingPermissions, isMissingPermission } from "../messages/permissions.ts";
 
 /** Something that would stop a sync, or a part of it. */
-export interface Failure {
+export interface PredictedFailure {
   /** An object's id, a location in a file, or empty for the whole stack. */
   readonly where: string;
   readonly code: string;
@@ -26,7 +26,7 @@ export interface Review {
   /** The objects that change, in rollout order. */
   readonly changes: readonly ObjectStatus[];
   readonly orphans: StackStatus["orphans"];
-  readonly failures: readonly Failure[];
+  readonly failures: readonly PredictedFailure[];
   /** Paragraphs of Markdown to show above the tables. */
   readonly notes: readonly string[];
   /** Text to show instead of the counts, if those are unknown. */
@@ -51,7 +51,7 @@ export function reviewPlan(status: StackStatus): Review {
   };
 }
 
-function findFailures(status: StackStatus): readonly Failure[] {
+function findFailures(status: StackStatus): readonly PredictedFailure[] {
   const name = createObjectNamer(status);
   // Every member of a cycle has an error that lists the whole cycle, so only the first is kept.
   const duplicateCycleIds = new Set(
@@ -102,7 +102,7 @@ function isFailing({ reason, to }: BlockerStatus, id: string): boolean {
  * The failures without duplicates. All members of a deadlock have the same error, and all missing
  * permissions are listed together.
  */
-export function distinctFailures({ failures, ref }: Review): readonly Failure[] {
+export function distinctFailures({ failures, ref }: Review): readonly PredictedFailure[] {
   const denials = describeMissingPermissions(failures, ref);
   return [
     ...denials.map((message) => ({ where: "", code: "missing-permission", message })),

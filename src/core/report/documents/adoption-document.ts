@@ -1,5 +1,5 @@
 import { z } from "zod";
-import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
+import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 import { stackSchema } from "./status-document.ts";
 
 const adopted = z.object({
@@ -35,7 +35,7 @@ const stackAdoption = z.object({
   /** Errors from the API server, Git or the forge. */
   refusals: stackSchema.shape.refusals,
 });
-export type StackAdoption = Published<typeof stackAdoption>;
+export type StackAdoption = ReadonlyOutput<typeof stackAdoption>;
 
 /** What `lockstep adopt --output json` prints. */
 export const adoptionDocumentSchema = z.object({
@@ -45,4 +45,4 @@ export const adoptionDocumentSchema = z.object({
   folder: z.string(),
   stacks: z.array(stackAdoption),
 });
-export type AdoptionDocument = Published<typeof adoptionDocumentSchema>;
+export type AdoptionDocument = ReadonlyOutput<typeof adoptionDocumentSchema>;

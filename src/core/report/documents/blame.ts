@@ -1,6 +1,6 @@
 import { z } from "zod";
 import { MODES } from "../../model/base/mode.ts";
-import { type Published, redactedValueSchema } from "./published-schemas.ts";
+import { type ReadonlyOutput, redactedValueSchema } from "./schema-types.ts";
 
 /**
  * How Lockstep regards an owner of a field.
@@ -28,12 +28,12 @@ const owner = z.object({
   /** Why the manager may own the field, or what Lockstep will do about it. */
   why: z.string(),
 });
-export type OwnerBlame = Published<typeof owner>;
+export type OwnerBlame = ReadonlyOutput<typeof owner>;
 
 const subresource = owner
   .omit({ named: true, standing: true, why: true })
   .extend({ fields: z.int() });
-export type SubresourceBlame = Published<typeof subresource>;
+export type SubresourceBlame = ReadonlyOutput<typeof subresource>;
 
 const field = z.object({
   /** A pointer, as in `DriftStatus`. */
@@ -48,7 +48,7 @@ const field = z.object({
   /** Lockstep's entry first, then newest first. Never empty. */
   owners: z.array(owner),
 });
-export type FieldBlame = Published<typeof field>;
+export type FieldBlame = ReadonlyOutput<typeof field>;
 
 const fieldValue = field.pick({ path: true, where: true, value: true });
 
@@ -57,7 +57,7 @@ const unowned = fieldValue.extend({
   /** The rule or controller that makes the path unmanaged. */
   why: z.string(),
 });
-export type UnownedBlame = Published<typeof unowned>;
+export type UnownedBlame = ReadonlyOutput<typeof unowned>;
 
 /**
  * What `lockstep blame` prints: the owners of each field of a live object, according to
@@ -86,4 +86,4 @@ export const blameSchema = z.object({
   /** True if the object has no `managedFields`: they were reset, or a proxy strips them. */
   isStripped: z.boolean(),
 });
-export type Blame = Published<typeof blameSchema>;
+export type Blame = ReadonlyOutput<typeof blameSchema>;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 const consumer = z.object({
   id: z.string(),
@@ -10,7 +10,7 @@ const consumer = z.object({
   /** What causes the effect, or why there is none. */
   why: z.string(),
 });
-export type Consumer = Published<typeof consumer>;
+export type Consumer = ReadonlyOutput<typeof consumer>;
 
 /** The workloads of one stack that use a Secret or ConfigMap. */
 const stackConsumers = z.object({
@@ -22,10 +22,10 @@ const stackConsumers = z.object({
   /** Sorted by object key. */
   consumers: z.array(consumer),
 });
-export type StackConsumers = Published<typeof stackConsumers>;
+export type StackConsumers = ReadonlyOutput<typeof stackConsumers>;
 
 /** What `lockstep consumers --output json` prints. */
 export const consumersSchema = z.object({
   stacks: z.array(stackConsumers),
 });
-export type ConsumersDocument = Published<typeof consumersSchema>;
+export type ConsumersDocument = ReadonlyOutput<typeof consumersSchema>;

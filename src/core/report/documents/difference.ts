@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 import { driftSchema, stackSchema } from "./status-document.ts";
 
 const explanation = z.object({
@@ -22,7 +22,7 @@ const difference = driftSchema.extend({
   /** The sentences that explain it. */
   words: explanation,
 });
-export type Difference = Published<typeof difference>;
+export type Difference = ReadonlyOutput<typeof difference>;
 
 const stack = stackSchema.shape;
 
@@ -46,10 +46,10 @@ const differences = z.object({
   /** Set if this is what the agent stored, not a new comparison with Git. */
   stored: z.object({ watch: stack.watch, notEnforcing: stack.notEnforcing }).exactOptional(),
 });
-export type StackDifferences = Published<typeof differences>;
+export type StackDifferences = ReadonlyOutput<typeof differences>;
 
 /** What `lockstep drift --output json` prints. */
 export const differencesSchema = z.object({
   stacks: z.array(differences),
 });
-export type DifferencesDocument = Published<typeof differencesSchema>;
+export type DifferencesDocument = ReadonlyOutput<typeof differencesSchema>;

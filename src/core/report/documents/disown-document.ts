@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 /**
  * The result of removing, for one stack's workloads, the ownerReferences that Wave (a controller
@@ -20,10 +20,10 @@ const stackDisown = z.object({
   /** Owners that Wave added and that stay, because they are not workloads of this stack. */
   kept: z.array(z.string()),
 });
-export type StackDisown = Published<typeof stackDisown>;
+export type StackDisown = ReadonlyOutput<typeof stackDisown>;
 
 /** What `lockstep disown --output json` prints. */
 export const disownDocumentSchema = z.object({
   stacks: z.array(stackDisown),
 });
-export type DisownDocument = Published<typeof disownDocumentSchema>;
+export type DisownDocument = ReadonlyOutput<typeof disownDocumentSchema>;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 import {
   blockerSchema,
   driftSchema,
@@ -13,7 +13,7 @@ const entry = driftSchema.extend({
   /** `open`: still present. `reverted`: reverted by Lockstep. `gone`: ended without a revert. */
   state: z.enum(["open", "reverted", "gone"]),
 });
-export type ReportEntry = Published<typeof entry>;
+export type ReportEntry = ReadonlyOutput<typeof entry>;
 
 const held = z.object({
   id: z.string(),
@@ -24,7 +24,7 @@ const held = z.object({
   /** The deadlock that the object is in, and how to resolve it. Absent if there is none. */
   deadlock: z.string().exactOptional(),
 });
-export type HeldObject = Published<typeof held>;
+export type HeldObject = ReadonlyOutput<typeof held>;
 
 /**
  * The drift report of one stack, redacted and bounded. It has no timestamp, so equal facts give
@@ -74,4 +74,4 @@ export const driftReportSchema = z.object({
   /** The objects of the graph, sorted by tier and id. */
   tiers: z.array(z.object({ id: z.string(), tier: z.int() })),
 });
-export type DriftReport = Published<typeof driftReportSchema>;
+export type DriftReport = ReadonlyOutput<typeof driftReportSchema>;

@@ -1,6 +1,6 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
 import { rolloutRecordSchema } from "./rollout-record.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 const rollout = rolloutRecordSchema.extend({
   /** The commit's page. Absent if the forge is unknown. */
@@ -8,7 +8,7 @@ const rollout = rolloutRecordSchema.extend({
   /** The page of the commits that it added, or that a rollback undid. */
   compareUrl: z.string().exactOptional(),
 });
-export type ListedRollout = Published<typeof rollout>;
+export type ListedRollout = ReadonlyOutput<typeof rollout>;
 
 const stackHistory = z.object({
   name: z.string(),
@@ -19,10 +19,10 @@ const stackHistory = z.object({
   /** Why older rollouts that were asked for are missing. */
   incomplete: z.object({ code: z.string(), message: z.string() }).exactOptional(),
 });
-export type StackHistory = Published<typeof stackHistory>;
+export type StackHistory = ReadonlyOutput<typeof stackHistory>;
 
 /** What `lockstep history --output json` prints. */
 export const historyDocumentSchema = z.object({
   stacks: z.array(stackHistory),
 });
-export type HistoryDocument = Published<typeof historyDocumentSchema>;
+export type HistoryDocument = ReadonlyOutput<typeof historyDocumentSchema>;

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 const pullRequestLink = z.object({ number: z.int(), url: z.string() });
 
@@ -19,7 +19,7 @@ export const rollbackSchema = z.object({
   /** For a child that follows the rollback of an ancestor, the ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
 });
-export type RollbackStatus = Published<typeof rollbackSchema>;
+export type RollbackStatus = ReadonlyOutput<typeof rollbackSchema>;
 
 /** A change that waits for a deployment window. */
 const windowHoldSchema = z.object({
@@ -34,7 +34,7 @@ const windowHoldSchema = z.object({
   /** For a child whose change is held together with that of an ancestor, the ancestor's name. */
   inheritedFrom: z.string().exactOptional(),
 });
-export type WindowHoldStatus = Published<typeof windowHoldSchema>;
+export type WindowHoldStatus = ReadonlyOutput<typeof windowHoldSchema>;
 
 /** An object whose manual edits stay live for a limited time. */
 const hotfixSchema = z.object({
@@ -51,7 +51,7 @@ const hotfixSchema = z.object({
   /** Why the hot-fix has no pull request, or which edits its pull request leaves out. */
   note: z.string().exactOptional(),
 });
-export type HotfixStatus = Published<typeof hotfixSchema>;
+export type HotfixStatus = ReadonlyOutput<typeof hotfixSchema>;
 
 /** A hot-fix that ended in the last hour. */
 export const endedHotfixSchema = hotfixSchema

@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 const releasedObject = z.object({
   id: z.string(),
@@ -11,7 +11,7 @@ const releasedObject = z.object({
   /** One sentence; empty for a released object. */
   message: z.string(),
 });
-export type ReleasedObject = Published<typeof releasedObject>;
+export type ReleasedObject = ReadonlyOutput<typeof releasedObject>;
 
 /** What `lockstep release --output json` prints. */
 export const releaseDocumentSchema = z.object({
@@ -21,4 +21,4 @@ export const releaseDocumentSchema = z.object({
   dryRun: z.boolean(),
   objects: z.array(releasedObject),
 });
-export type ReleaseDocument = Published<typeof releaseDocumentSchema>;
+export type ReleaseDocument = ReadonlyOutput<typeof releaseDocumentSchema>;

@@ -1,7 +1,7 @@
 import { z } from "zod";
 import { rollbackSchema } from "./incident-status.ts";
-import type { Published } from "./published-schemas.ts";
 import { rolloutRecordSchema } from "./rollout-record.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 import { stackSchema } from "./status-document.ts";
 
 const { versions } = rolloutRecordSchema.shape;
@@ -53,4 +53,4 @@ export const rollbackDocumentSchema = z.object({
   /** The stack's last status and, after a failure, that of up to five unfinished descendants. */
   stacks: z.array(stackSchema),
 });
-export type RollbackDocument = Published<typeof rollbackDocumentSchema>;
+export type RollbackDocument = ReadonlyOutput<typeof rollbackDocumentSchema>;

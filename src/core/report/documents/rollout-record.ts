@@ -1,5 +1,5 @@
 import { z } from "zod";
-import type { Published } from "./published-schemas.ts";
+import type { ReadonlyOutput } from "./schema-types.ts";
 
 /** In a record's `held` ids, the prefix of a child stack's name. */
 export const HELD_STACK_PREFIX = "Stack/";
@@ -42,7 +42,7 @@ export const rolloutRecordSchema = z.object({
   /** A commit trailer let it begin outside a window. */
   overrodeWindow: z.literal(true).exactOptional(),
 });
-export type RolloutRecord = Published<typeof rolloutRecordSchema>;
+export type RolloutRecord = ReadonlyOutput<typeof rolloutRecordSchema>;
 
 const SECRETS_MAX = 20;
 

@@ -4,7 +4,7 @@ import type { Json } from "../../model/object/json.ts";
 import { childrenSchema } from "./children-status.ts";
 import { healthCheckSchema } from "./health-check-status.ts";
 import { incidentFields } from "./incident-status.ts";
-import { type Published, redactedValueSchema, unadoptedReason } from "./published-schemas.ts";
+import { type ReadonlyOutput, redactedValueSchema, unadoptedReason } from "./schema-types.ts";
 
 /** How many reverted drifts `StackStatus.drift` keeps. */
 export const DRIFTS_KEPT_MAX = 100;
@@ -58,7 +58,7 @@ const fieldDiff = z.object({
   /** Absent if the field is removed. */
   after: diffValue.exactOptional(),
 });
-export type FieldDiff = Published<typeof fieldDiff>;
+export type FieldDiff = ReadonlyOutput<typeof fieldDiff>;
 
 const objectDiff = z.object({
   /** `server`: the live object against a dry run. `git`: one manifest against another. */
@@ -66,7 +66,7 @@ const objectDiff = z.object({
   isNew: z.literal(true).exactOptional(),
   fields: z.array(fieldDiff),
 });
-export type ObjectDiff = Published<typeof objectDiff>;
+export type ObjectDiff = ReadonlyOutput<typeof objectDiff>;
 
 const condition = z.object({
   type: z.enum([
@@ -101,7 +101,7 @@ const condition = z.object({
   since: z.string(),
   message: z.string(),
 });
-export type ConditionStatus = Published<typeof condition>;
+export type ConditionStatus = ReadonlyOutput<typeof condition>;
 
 export const skipSchema = z.object({
   label: z.string(),
@@ -114,7 +114,7 @@ export const skipSchema = z.object({
    */
   until: z.string(),
 });
-export type SkipStatus = Published<typeof skipSchema>;
+export type SkipStatus = ReadonlyOutput<typeof skipSchema>;
 
 export const blockerSchema = z.object({
   /** The id of the target. */
@@ -136,7 +136,7 @@ export const blockerSchema = z.object({
   unreportedVersion: z.enum(["pending", "recreated"]).exactOptional(),
   since: z.string(),
 });
-export type BlockerStatus = Published<typeof blockerSchema>;
+export type BlockerStatus = ReadonlyOutput<typeof blockerSchema>;
 
 const object = z.object({
   id: z.string(),
@@ -183,7 +183,7 @@ const object = z.object({
   releases: z.array(z.string()).exactOptional(),
   cause: z.object({ pod: z.string(), reason: z.string(), message: z.string() }).exactOptional(),
 });
-export type ObjectStatus = Published<typeof object>;
+export type ObjectStatus = ReadonlyOutput<typeof object>;
 
 /** A drift entry, shared by all documents. */
 export const driftSchema = z.object({
@@ -218,7 +218,7 @@ export const driftSchema = z.object({
   /** Why the live value cannot be adopted or proposed in a pull request. Absent if it can. */
   unadoptable: z.object({ reason: unadoptedReason, where: z.string() }).exactOptional(),
 });
-export type DriftStatus = Published<typeof driftSchema>;
+export type DriftStatus = ReadonlyOutput<typeof driftSchema>;
 
 /** A field that another manager changed again after a revert. */
 export const fightSchema = z.object({
@@ -259,7 +259,7 @@ export const fightSchema = z.object({
   /** While contested: the `ownership.allow` entries that would end it, as YAML, one for each manager. */
   allow: z.array(z.string()).exactOptional(),
 });
-export type FightStatus = Published<typeof fightSchema>;
+export type FightStatus = ReadonlyOutput<typeof fightSchema>;
 
 /** The workloads that one pass restarted for one Secret or ConfigMap. */
 export const restartSchema = z.object({
@@ -269,7 +269,7 @@ export const restartSchema = z.object({
   /** RFC 3339. */
   at: z.string(),
 });
-export type RestartStatus = Published<typeof restartSchema>;
+export type RestartStatus = ReadonlyOutput<typeof restartSchema>;
 
 export const orphanSchema = z.object({
   id: z.string(),
@@ -302,7 +302,7 @@ export const orphanSchema = z.object({
   /** The mode annotation in its last manifest; absent if it had none. */
   mode: mode.exactOptional(),
 });
-export type OrphanStatus = Published<typeof orphanSchema>;
+export type OrphanStatus = ReadonlyOutput<typeof orphanSchema>;
 
 const validationError = z.object({
   where: z.string(),
@@ -325,7 +325,7 @@ const apiError = z.object({
   /** Set if RBAC denied the stack's `serviceAccount`, to which `lockstep install` grants nothing. */
   tenant: z.literal(true).exactOptional(),
 });
-export type ErrorStatus = Published<typeof apiError>;
+export type ErrorStatus = ReadonlyOutput<typeof apiError>;
 
 /** Files that were skipped. */
 const leftOut = z.object({
@@ -336,7 +336,7 @@ const leftOut = z.object({
    */
   files: z.array(z.object({ where: z.string(), fault: z.string().nullable() })),
 });
-export type LeftOutStatus = Published<typeof leftOut>;
+export type LeftOutStatus = ReadonlyOutput<typeof leftOut>;
 
 /** The chart that `helm.chart` fetches from a Helm or OCI repository. */
 const chart = z.object({
@@ -349,7 +349,7 @@ const chart = z.object({
   /** A version that is chosen but not active, because it is being fetched or has errors. */
   pending: z.string().exactOptional(),
 });
-export type ChartStatus = Published<typeof chart>;
+export type ChartStatus = ReadonlyOutput<typeof chart>;
 
 const promotion = z.object({
   branch: z.string(),
@@ -362,7 +362,7 @@ const promotion = z.object({
   /** The pull request, with `proposed`. */
   url: z.string().exactOptional(),
 });
-export type PromotionStatus = Published<typeof promotion>;
+export type PromotionStatus = ReadonlyOutput<typeof promotion>;
 
 /** A pull request that Lockstep opened. */
 const pullRequest = z.object({
@@ -374,7 +374,7 @@ const pullRequest = z.object({
   /** Set if it was retargeted away from the synced branch. Lockstep then stops updating it. */
   base: z.string().exactOptional(),
 });
-export type PullRequestStatus = Published<typeof pullRequest>;
+export type PullRequestStatus = ReadonlyOutput<typeof pullRequest>;
 
 /** A drift whose pull request was closed without a merge, or merged into another branch. */
 const declined = z.object({
@@ -390,7 +390,7 @@ const declined = z.object({
    */
   until: z.string().exactOptional(),
 });
-export type DeclinedStatus = Published<typeof declined>;
+export type DeclinedStatus = ReadonlyOutput<typeof declined>;
 
 const suspension = z.object({
   reason: z.string(),
@@ -400,14 +400,14 @@ const suspension = z.object({
   /** Set if the stack only waits for `lockstep sync`, because of `apply.manual`. */
   manual: z.literal(true).exactOptional(),
 });
-export type SuspensionStatus = Published<typeof suspension>;
+export type SuspensionStatus = ReadonlyOutput<typeof suspension>;
 
 const otherAgent = z.object({
   /** `unknown`: its controllers or objects cannot be read. */
   state: z.enum(["running", "unknown"]),
   message: z.string(),
 });
-export type OtherAgentStatus = Published<typeof otherAgent>;
+export type OtherAgentStatus = ReadonlyOutput<typeof otherAgent>;
 
 /** Whether an agent is running for the stack, and when one was last active. */
 const watch = z.object({
@@ -421,7 +421,7 @@ const watch = z.object({
   /** The holder of the Lease; empty if there is none or it is unknown. */
   holder: z.string(),
 });
-export type WatchStatus = Published<typeof watch>;
+export type WatchStatus = ReadonlyOutput<typeof watch>;
 
 export const stackSchema = z.object({
   name: z.string(),
@@ -501,7 +501,7 @@ export const stackSchema = z.object({
   /** Only from `lockstep status`: how stale the other fields may be. */
   watch: watch.exactOptional(),
 });
-export type StackStatus = Published<typeof stackSchema>;
+export type StackStatus = ReadonlyOutput<typeof stackSchema>;
 
 /**
  * The redacted document in `--output json`, `/status.json` and the state ConfigMap's `status.json`.
@@ -511,4 +511,4 @@ export type StackStatus = Published<typeof stackSchema>;
 export const statusDocumentSchema = z.object({
   stacks: z.array(stackSchema),
 });
-export type StatusDocument = Published<typeof statusDocumentSchema>;
+export type StatusDocument = ReadonlyOutput<typeof statusDocumentSchema>;

@@ -3,7 +3,7 @@ import type { StackStatus } from "../documents/status-document.ts";
 import { withoutReady } from "../documents/status-predicates.ts";
 import { describeValidationError } from "../messages/errors.ts";
 import { type ChildState, childStateOf } from "../status/children.ts";
-import type { Progress } from "./observation.ts";
+import type { RolloutProgress } from "./observation.ts";
 
 export interface ChildRollout {
   readonly name: string;
@@ -90,10 +90,10 @@ export function findChildChanges(
 
 /** Adds the progress of the children to that of their parent's own objects. */
 export function withChildProgress(
-  ownProgress: Progress,
+  ownProgress: RolloutProgress,
   children: readonly ChildRollout[],
   records: readonly RolloutRecord[],
-): Progress {
+): RolloutProgress {
   const declarationsChangedAt = findDeclarationChangeTime(records);
   const all = [
     ownProgress,
@@ -115,7 +115,7 @@ export function withChildProgress(
 function assessChildWithOwnSource(
   child: ChildRollout,
   declarationsChangedAt: string | undefined,
-): Progress {
+): RolloutProgress {
   const { name, status } = child;
   if (declarationsChangedAt === undefined || status?.suspended !== undefined) {
     return { isDone: true, held: [] };
@@ -127,7 +127,7 @@ function assessChildWithOwnSource(
   return assessChild({ ...child, newest: { ...newest, trigger: "commit" } });
 }
 
-function assessChild({ name, status, newest }: ChildRollout): Progress {
+function assessChild({ name, status, newest }: ChildRollout): RolloutProgress {
   if (status === undefined) return { isDone: false, held: [] };
   if (status.suspended !== undefined) return { isDone: true, held: [] };
   const notAppliedReason = explainNotApplied(status);
@@ -152,7 +152,7 @@ function assessChild({ name, status, newest }: ChildRollout): Progress {
 function assessUnchanged(
   { name, isProgressing, isRolledOut }: ChildState,
   { objects, revision, rollout, tip }: StackStatus,
-): Progress {
+): RolloutProgress {
   if (isRolledOut) return { isDone: true, held: [] };
   const isHeld = withoutReady(objects).some(
     ({ blockers, mode }) => blockers.length > 0 && mode !== "observe",

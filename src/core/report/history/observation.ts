@@ -11,10 +11,10 @@ import { explainManualRepair } from "../messages/stack-state.ts";
 import type { StepResult } from "../status/summary.ts";
 
 /** What a rollout changes, as far as one plan or one child shows it. */
-export type Changes = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
+export type RolloutChanges = Pick<RolloutRecord, "versions" | "secrets" | "startedHooks">;
 
 /** The progress of a stack, or of one of its children, in rolling out the active revision. */
-export interface Progress {
+export interface RolloutProgress {
   readonly isDone: boolean;
   /** Set if it has failed. */
   readonly cause?: string | undefined;
@@ -63,7 +63,7 @@ function replacesData({ step }: ObjectPlan): boolean {
 }
 
 /** What the plan's writes change, and whether they start a hook. A held change counts once it is written. */
-export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Changes {
+export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): RolloutChanges {
   const { desired, observations, rules } = snapshot;
   function versionOf(body: JsonObject | undefined): string | null {
     return (body && declaredVersion(body, rules.versionPaths)) ?? null;
@@ -113,7 +113,7 @@ export function findChanges({ active, orphans }: Plan, snapshot: Snapshot): Chan
 export function assessProgress(
   status: StackStatus,
   results: ReadonlyMap<ObjectKey, StepResult> = new Map(),
-): Progress {
+): RolloutProgress {
   const unsettled = withoutReady(status.objects).filter(
     (each) => each.mode !== "observe" && !isSettled(each),
   );

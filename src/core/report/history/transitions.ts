@@ -2,7 +2,7 @@ import { dequal } from "dequal";
 import { maskCredentials } from "../../model/base/masking.ts";
 import { escapeInvisibleCharacters, truncate } from "../../model/base/text.ts";
 import { gatherSecrets, type RolloutRecord } from "../documents/rollout-record.ts";
-import type { Changes, Progress } from "./observation.ts";
+import type { RolloutChanges, RolloutProgress } from "./observation.ts";
 
 /** The maximum number of versions, and of held objects, in one record. */
 const LISTED_MAX = 20;
@@ -16,18 +16,18 @@ type Records = readonly RolloutRecord[];
 type Mask = (text: string) => string;
 
 /** What identifies the active revision of a stack, and why it is active. */
-export type Origin = Pick<
+export type RolloutOrigin = Pick<
   RolloutRecord,
   "trigger" | "commit" | "inputs" | "content" | "declarations" | "overrodeWindow"
 >;
 
 /** Whether the record is of this commit, rendered with these inputs. */
-export function isAt(record: RolloutRecord | undefined, origin: Origin): boolean {
+export function isAt(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
   return record?.commit === origin.commit && record.inputs === origin.inputs;
 }
 
 /** Whether the record's rollout leads to the same objects and declarations, perhaps at a later commit. */
-export function hasSameContent(record: RolloutRecord | undefined, origin: Origin): boolean {
+export function hasSameContent(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
   if (isAt(record, origin)) return true;
   return (
     (record?.content ?? null) === origin.content && record?.declarations === origin.declarations
@@ -37,7 +37,11 @@ export function hasSameContent(record: RolloutRecord | undefined, origin: Origin
 /** Adds a rollout in progress. One that was in progress is superseded. */
 export function beginRollout(
   records: Records,
-  details: Origin & { readonly message: string; readonly author: string; readonly now: string },
+  details: RolloutOrigin & {
+    readonly message: string;
+    readonly author: string;
+    readonly now: string;
+  },
   mask: Mask,
 ): Records {
   const { message, author, now, ...origin } = details;
@@ -61,7 +65,7 @@ export function beginRollout(
 /** Adds what the newest rollout changes. For each object, only the first version change is recorded. */
 export function addChanges(
   records: Records,
-  changes: readonly (Changes & Pick<RolloutRecord, "overrodeWindow">)[],
+  changes: readonly (RolloutChanges & Pick<RolloutRecord, "overrodeWindow">)[],
   mask: Mask,
 ): Records {
   const [newest, ...older] = records;
@@ -93,7 +97,7 @@ export function addChanges(
  */
 export function endRollout(
   records: Records,
-  { isDone, cause, held, now }: Progress & { readonly now: string },
+  { isDone, cause, held, now }: RolloutProgress & { readonly now: string },
   mask: Mask,
 ): Records {
   const [newest, ...older] = records;

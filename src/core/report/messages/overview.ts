@@ -47,7 +47,7 @@ export const GROUP_NAMES: Readonly<Record<StackGroup, string>> = {
 };
 
 /** A stack as an overview shows it. */
-export interface Assessment {
+export interface StackAssessment {
   readonly group: StackGroup;
   /** The stack's state in a sentence. */
   readonly state: string;
@@ -65,7 +65,7 @@ interface ListedStack {
 }
 
 /** Assigns a stack to a group of the overview, and finds the cause of its state. */
-export function assessStack(listedStack: ListedStack): Assessment {
+export function assessStack(listedStack: ListedStack): StackAssessment {
   const stack = listedStack.status;
   const { text: state, tone } = describeState(stack);
   if (isPaused(listedStack, tone)) return { group: "paused", state, cause: "" };

@@ -1,5 +1,5 @@
 import { countText, shortCommit } from "../../model/base/text.ts";
-import type { Failure } from "../../plan/inventory/stored-failure.ts";
+import type { UnresolvedFailure } from "../../plan/inventory/stored-failure.ts";
 import {
   commitText,
   markdownCode,
@@ -14,7 +14,7 @@ const ROWS_MAX = 15;
 const DETAILED_STACKS_MAX = 3;
 
 /** A failed stack whose files a pull request restores. */
-export interface RevertedStack extends Failure {
+export interface RevertedStack extends UnresolvedFailure {
   readonly stack: string;
   /** The last good commit. */
   readonly good: string;

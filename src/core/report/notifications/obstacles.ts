@@ -20,7 +20,7 @@ export interface Obstacle {
  * - `paused`: it is suspended, so it is unknown whether it could deploy.
  * - `unblocked`: it has nothing to do, or waits on purpose.
  */
-export type Assessment =
+export type ObstacleAssessment =
   | { readonly kind: "blocked"; readonly obstacles: readonly Obstacle[] }
   | { readonly kind: "progressing" | "waiting" | "paused" | "unblocked" };
 
@@ -36,7 +36,7 @@ export function assessObstacles({
   status,
   failingAncestorServices,
   isObserveMode,
-}: AssessedStack): Assessment {
+}: AssessedStack): ObstacleAssessment {
   const { refusals, suspended } = status;
   if (suspended !== undefined && suspended.manual !== true) return { kind: "paused" };
   // `refusals` are API errors. Those of the report branch and the forge do not keep a stack from deploying.

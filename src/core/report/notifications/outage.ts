@@ -2,11 +2,11 @@ import { shortCommit } from "../../model/base/text.ts";
 import type { Change } from "../documents/notification.ts";
 import type { StackStatus } from "../documents/status-document.ts";
 import type { Outage } from "./notified.ts";
-import type { Assessment, Obstacle } from "./obstacles.ts";
+import type { Obstacle, ObstacleAssessment } from "./obstacles.ts";
 
 interface Observation {
   readonly status: StackStatus;
-  readonly assessment: Assessment;
+  readonly assessment: ObstacleAssessment;
   readonly nowMs: number;
   readonly deadlineMs: number;
   /** When the rollout last advanced, if it was in progress until this pass. */

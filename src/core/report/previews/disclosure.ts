@@ -9,7 +9,7 @@ import { type Snapshot } from "../../plan/model/snapshot.ts";
 import { replacesPods } from "../../plan/result/pod-replacement.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { diffFields } from "../diff/fields.ts";
-import { type Failure, type Review, reviewPlan } from "../diff/review.ts";
+import { type PredictedFailure, type Review, reviewPlan } from "../diff/review.ts";
 import {
   type BlockerStatus,
   type ObjectStatus,
@@ -164,7 +164,7 @@ function filterFailures(
   const existingFailures = new Set(
     reviewPlan(current).failures.map(({ where, code }) => `${where} ${code}`),
   );
-  const failures: Failure[] = [];
+  const failures: PredictedFailure[] = [];
   const unverifiedNames: string[] = [];
   for (const failure of review.failures) {
     const { where, code, message } = failure;

@@ -22,12 +22,12 @@ import {
   type ManagerRole,
   managerRoleOf,
 } from "../../drift/ownership/rules/allow-rules.ts";
-import type { ManagedObject } from "../../drift/ownership/rules/controller-fields.ts";
+import type { LiveAndManifest } from "../../drift/ownership/rules/controller-fields.ts";
 import { isAttributable } from "../../drift/ownership/rules/field-managers.ts";
 import {
-  isNeverTouched,
-  neverTouchedOptionsOf,
-} from "../../drift/ownership/rules/never-touched.ts";
+  isPreservedPath,
+  preservedPathOptionsOf,
+} from "../../drift/ownership/rules/preserved-paths.ts";
 import { withLiveValues } from "../../drift/unmanaged/live-values.ts";
 import { replaceUnmanaged } from "../../drift/unmanaged/replacement.ts";
 import {
@@ -197,7 +197,7 @@ interface OwnedField {
   /** The rule or controller that makes the path unmanaged. */
   readonly unmanagedPath?: UnmanagedPath | undefined;
   readonly unmanaged: readonly UnmanagedPath[];
-  readonly object: ManagedObject;
+  readonly object: LiveAndManifest;
   readonly change: Mismatch;
 }
 
@@ -275,7 +275,7 @@ function explainOwn({ path, isSetByGit }: OwnedField): string {
 }
 
 function isIgnoredUnlessInGit({ id, path }: OwnedField, rules: StackRules): boolean {
-  return isNeverTouched(id, path, neverTouchedOptionsOf(rules));
+  return isPreservedPath(id, path, preservedPathOptionsOf(rules));
 }
 
 function explainForeign({ isSetByGit, isOwnedByLockstep }: OwnedField): string {

@@ -53,7 +53,7 @@ async function writesOfJob(stack: TestStack, mark: number): Promise<readonly str
   return entries.filter(({ code }) => code < 300).map(({ verb, code }) => `${verb} ${code}`);
 }
 
-function hasRecordedJobEnd(stack: TestStack): boolean {
+function hasRecordedJobResult(stack: TestStack): boolean {
   return [...stack.reconciler.planning.history.entries.values()].some(
     ({ ended }) => ended !== undefined,
   );
@@ -143,7 +143,7 @@ describeReal("Jobs", () => {
       const live = await admin().get(addressIn(stack.namespace, job));
       return conditionStatus(live, "Failed") === "True";
     });
-    await passUntil(stack, "the failure is recorded", () => hasRecordedJobEnd(stack));
+    await passUntil(stack, "the failure is recorded", () => hasRecordedJobResult(stack));
     await admin().delete(addressIn(stack.namespace, job));
     await untilGone(stack, job);
     await stack.sync();

@@ -11,10 +11,12 @@ describeReal("Restarts happen exactly once, and only where needed", () => {
       "random changes in stack %i with seeds %j",
       { timeout: 240_000 },
       async ([group, seeds], { onTestFinished }) => {
-        // `faults` are the violated expectations.
-        const { faults, trace } = await runScenario(generateScenario(group, seeds), onTestFinished);
+        const { violations, trace } = await runScenario(
+          generateScenario(group, seeds),
+          onTestFinished,
+        );
         // The trace is long, so it is printed only on failure.
-        if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));
+        if (violations.length > 0) throw new Error([...violations, ...trace].join("\n"));
         expect(trace.length).toBeGreaterThan(0);
       },
     );

@@ -16,10 +16,9 @@ describeReal("Random version scenarios", () => {
       "seed %i on the real server: %s",
       { timeout: 240_000 },
       async ([_seed, _brief, scenario], { onTestFinished }) => {
-        // `faults` are the violated expectations.
-        const { faults, checkedCount, trace } = await runScenario(scenario, onTestFinished);
+        const { violations, checkedCount, trace } = await runScenario(scenario, onTestFinished);
         // The trace is long, so it is printed only on failure.
-        if (faults.length > 0) throw new Error([...faults, ...trace].join("\n"));
+        if (violations.length > 0) throw new Error([...violations, ...trace].join("\n"));
         expect(checkedCount).toBeGreaterThan(0);
       },
     );

@@ -1,6 +1,6 @@
 import type { ClaimSample } from "../../recording.ts";
 import type { Evidence } from "../evidence/evidence.ts";
-import { nameOfLife } from "../evidence/journal.ts";
+import { nameOfProcess } from "../evidence/journal.ts";
 import type { Verdict, Violation } from "../verdict.ts";
 import { findDifference } from "./differences.ts";
 
@@ -30,12 +30,12 @@ export async function checkConvergence(
   let lastOutOfSyncMs = calmSinceMs;
   for await (const sample of samples) {
     if (sample.startMs < calmSinceMs) continue;
-    lastSamples.set(nameOfLife(sample), sample);
+    lastSamples.set(nameOfProcess(sample), sample);
     if (sample.inSync[run.parent] !== tip.id) lastOutOfSyncMs = sample.endMs;
   }
   const lives = new Map(starts.map(({ replica, life }) => [replica, { replica, life }]));
   for (const agent of lives.values()) {
-    const inSync = lastSamples.get(nameOfLife(agent))?.inSync ?? {};
+    const inSync = lastSamples.get(nameOfProcess(agent))?.inSync ?? {};
     const stacks = [...tip.stacks].filter((name) => inSync[name] === undefined);
     if (inSync[run.parent] !== tip.id) stacks.push(run.parent);
     const message = "is not shown as in sync";

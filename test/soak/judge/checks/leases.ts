@@ -1,8 +1,8 @@
-import type { Life } from "../../recording.ts";
+import type { ReplicaProcess } from "../../recording.ts";
 import type { Span, Write } from "../evidence/audit.ts";
 import { exists } from "../evidence/cluster.ts";
 import { type Evidence, stackOfState } from "../evidence/evidence.ts";
-import { faultsOf, nameOfLife } from "../evidence/journal.ts";
+import { faultsOf, nameOfProcess } from "../evidence/journal.ts";
 import { type Verdict, violationBy } from "../verdict.ts";
 
 /** A leader stops writing 8 seconds after its last renewal, and its requests have 5 more to arrive. */
@@ -50,20 +50,25 @@ export function checkLeases(evidence: Evidence): Verdict {
 }
 
 /** Only a holder writes its own identity into a Lease, so the author of the last write holds it. */
-function mayHold({ cluster, journal }: Evidence, agent: Life, lease: string, span: Span): boolean {
+function mayHold(
+  { cluster, journal }: Evidence,
+  agent: ReplicaProcess,
+  lease: string,
+  span: Span,
+): boolean {
   return cluster
     .changesDuring(journal.run.agentNamespace, `leases/${lease}`, span)
     .some(({ write, state }) => {
       const isHolder =
         write.agent !== undefined &&
-        nameOfLife(write.agent) === nameOfLife(agent) &&
+        nameOfProcess(write.agent) === nameOfProcess(agent) &&
         exists(state) &&
         Boolean(state.spec?.holderIdentity);
       return isHolder && span.startMs <= write.startMs + RENEWAL_VALID_MS;
     });
 }
 
-/** A renamed child takes over the objects and the state of its other names, so each of their Leases counts. */
+/** A renamed child takes over what it had under its old name, so the Lease of any of its names counts. */
 function leasesOf({ journal: { run }, repository }: Evidence, write: Write): readonly string[] {
   const stack = stackOfState(write, run);
   if (stack === run.parent) return [`lockstep-${stack}`];

@@ -1,5 +1,5 @@
 import type { ResourceSample } from "../../recording.ts";
-import { nameOfLife } from "../evidence/journal.ts";
+import { nameOfProcess } from "../evidence/journal.ts";
 import type { Verdict, Violation } from "../verdict.ts";
 
 /** In a shorter life, the warm-up of the heap and the caches looks like a leak. */
@@ -28,8 +28,8 @@ const RESOURCES = [
  */
 export function checkResources(samples: readonly ResourceSample[]): Verdict {
   const rule = "memory, open files, sockets and disk use level off";
-  const lives = [...new Set(samples.map(nameOfLife))]
-    .map((name) => thirdsOf(samples.filter((each) => nameOfLife(each) === name)))
+  const lives = [...new Set(samples.map(nameOfProcess))]
+    .map((name) => thirdsOf(samples.filter((each) => nameOfProcess(each) === name)))
     .filter((thirds) => thirds.every(({ length }) => length >= SAMPLES_MIN));
   const longLives = lives.filter((thirds) => minutesOf(thirds.flat()) >= LIFE_MIN_MINUTES);
   if (minutesOf(samples) < 2 * LIFE_MIN_MINUTES && longLives.length === 0) {
@@ -57,7 +57,7 @@ export function checkResources(samples: readonly ResourceSample[]): Verdict {
       return `${name} ${text}`;
     });
     notes.push(
-      `${nameOfLife(last)}, ${Math.round(minutesOf(thirds.flat()))} min: ${figures.join("; ")}`,
+      `${nameOfProcess(last)}, ${Math.round(minutesOf(thirds.flat()))} min: ${figures.join("; ")}`,
     );
   }
   const cases = { samples: samples.length, "long-lived processes": longLives.length };

@@ -1,4 +1,4 @@
-import type { Life, RunEntry } from "../../recording.ts";
+import type { ReplicaProcess, RunEntry } from "../../recording.ts";
 import type { KubeObject } from "./objects.ts";
 
 /** @see https://kubernetes.io/docs/reference/config-api/apiserver-audit.v1/ */
@@ -35,7 +35,7 @@ export interface Write extends Span {
   readonly namespace: string;
   readonly key: string;
   /** Absent unless a replica sent it. */
-  readonly agent: Life | undefined;
+  readonly agent: ReplicaProcess | undefined;
   /** `unknown`: the request timed out or the server failed, possibly after it stored the change. */
   readonly outcome: "stored" | "removed" | "not-found" | "rejected" | "unknown";
   /** With `stored`: the whole object. Absent if the response has only a part of it. */
@@ -82,7 +82,10 @@ function outcomeOf({ verb, responseStatus, responseObject }: AuditEvent): Write[
   return deletionGracePeriodSeconds === 0 && finalizers.length === 0 ? "removed" : "stored";
 }
 
-function agentOf({ auditID, user }: AuditEvent, { agentUser }: RunEntry): Life | undefined {
+function agentOf(
+  { auditID, user }: AuditEvent,
+  { agentUser }: RunEntry,
+): ReplicaProcess | undefined {
   if (user.username !== agentUser) return undefined;
   const pod = user.extra?.["authentication.kubernetes.io/pod-name"]?.[0] ?? "";
   const [, replica, life] = /^(.+)-(\d+)-\d+$/.exec(pod) ?? [];

@@ -1,4 +1,10 @@
-import type { FaultEntry, FaultKind, JournalEntry, Life, RunEntry } from "../../recording.ts";
+import type {
+  FaultEntry,
+  FaultKind,
+  JournalEntry,
+  ReplicaProcess,
+  RunEntry,
+} from "../../recording.ts";
 
 export interface Journal {
   readonly run: RunEntry;
@@ -25,14 +31,14 @@ export function parseJournal(entries: readonly JournalEntry[]): Journal {
   };
 }
 
-export function nameOfLife({ replica, life }: Life): string {
+export function nameOfProcess({ replica, life }: ReplicaProcess): string {
   return `${replica}-${life}`;
 }
 
 /** The faults of these kinds that hit the replica. */
 export function faultsOf(
   { faults }: Journal,
-  { replica }: Life,
+  { replica }: ReplicaProcess,
   kinds: readonly FaultKind[],
 ): readonly FaultEntry[] {
   return faults.filter(

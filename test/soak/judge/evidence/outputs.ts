@@ -1,6 +1,6 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Life, RECORDING_FILES } from "../../recording.ts";
+import { RECORDING_FILES, type ReplicaProcess } from "../../recording.ts";
 import { type AuditEvent, parseWrite } from "./audit.ts";
 import { stackOfState } from "./evidence.ts";
 import type { Journal } from "./journal.ts";
@@ -25,7 +25,7 @@ export interface Output {
   readonly text: string;
   readonly object: string;
   readonly atMs: number;
-  readonly agent: Life | undefined;
+  readonly agent: ReplicaProcess | undefined;
   readonly auditId: string | undefined;
 }
 

@@ -15,7 +15,7 @@ export interface ServerAddress {
 export interface WatchedNamespace {
   readonly history: History;
   /** Watch failures, which leave gaps in the history. */
-  readonly faults: readonly string[];
+  readonly violations: readonly string[];
   stop(): Promise<void>;
 }
 
@@ -40,10 +40,10 @@ export async function watchNamespace(
 ): Promise<WatchedNamespace> {
   const agent = new Agent({ connect: { ca: address.ca } });
   const history = new History();
-  const faults: string[] = [];
+  const violations: string[] = [];
   let isStopped = false;
   function recordFault(collection: string, cause: unknown): void {
-    if (!isStopped) faults.push(`the watch of ${collection} broke: ${String(cause)}`);
+    if (!isStopped) violations.push(`the watch of ${collection} broke: ${String(cause)}`);
   }
   function onLine(collection: string, line: string): void {
     try {
@@ -76,7 +76,7 @@ export async function watchNamespace(
   );
   return {
     history,
-    faults,
+    violations,
     async stop() {
       isStopped = true;
       await agent.destroy();

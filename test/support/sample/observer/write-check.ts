@@ -21,7 +21,7 @@ interface Write {
 
 /** The violations, and the number of checked writes that had a target or a dependent. */
 export interface CheckResult {
-  readonly faults: readonly string[];
+  readonly violations: readonly string[];
   readonly checkedCount: number;
 }
 
@@ -40,7 +40,7 @@ export interface CheckResult {
  */
 export function checkWrites(input: CheckInput): CheckResult {
   const { history } = input;
-  const faults: string[] = [];
+  const violations: string[] = [];
   let checkedCount = 0;
   for (const name of history.names()) {
     const observations = history.observationsOf(name);
@@ -50,17 +50,17 @@ export function checkWrites(input: CheckInput): CheckResult {
       const request = findRequest(input.requests, before, after);
       if (request === undefined) {
         if (!input.foreignRevisions.has(after.revision)) {
-          faults.push(`${describeWrite(after)}: no known writer`);
+          violations.push(`${describeWrite(after)}: no known writer`);
         }
         continue;
       }
       const findings = checkWrite({ before, after, request }, input);
       checkedCount += findings.length > 0 ? 1 : 0;
-      const violations = findings.filter((fault) => fault !== undefined);
-      faults.push(...violations.map((fault) => `${describeWrite(after)}: ${fault}`));
+      const found = findings.filter((violation) => violation !== undefined);
+      violations.push(...found.map((violation) => `${describeWrite(after)}: ${violation}`));
     }
   }
-  return { faults, checkedCount };
+  return { violations, checkedCount };
 }
 
 function findRequest(

@@ -4,12 +4,16 @@ import type { JsonObject } from "../../../../src/core/model/object/json.ts";
 import { resourceVersionOf, uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { objectKey } from "../../../../src/core/model/object/object-id.ts";
 import type { Observation } from "../../../../src/core/model/object/observation.ts";
-import type { ResourceWatch, Selection, WatchState } from "../../../../src/ports/cluster-port.ts";
+import type {
+  ObjectSelection,
+  ResourceWatch,
+  WatchState,
+} from "../../../../src/ports/cluster-port.ts";
 import { CONFIG_MAPS, configMapRef } from "../../../support/cluster/config-maps.ts";
 import { keyOf } from "../../../support/plan/snapshot-builder.ts";
 
 const REF = configMapRef("shop", "a");
-const SELECTION_BY_NAME: Selection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };
+const SELECTION_BY_NAME: ObjectSelection = { ...CONFIG_MAPS, namespace: "shop", name: "a" };
 
 /** The ConfigMap `a` at `<uid>@<resourceVersion>`, such as `u@7`. */
 function objectAt(version: string): JsonObject {

@@ -7,14 +7,14 @@ import { parseRollback } from "../../../../src/core/plan/inventory/stored-rollba
 import { describeState } from "../../../../src/core/report/messages/stack-state.ts";
 import { requestRollback, stateText } from "../../../support/agent/pins.ts";
 import { withStatus } from "../../../support/agent/server-side-apply.ts";
-import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 // The pod of a `workload` whose tag ends in 9 never becomes ready.
 test.each(["web", "prod"])(
   "a rollback of %s is unfinished while a pod has the bad revision, and names the command that deletes the pod",
   async (name) => {
-    const agent = await runWorkloadParent(
+    const agent = await runParentWithStatefulSets(
       { "apps/web/a.yaml": workload("db", "1.0.0") },
       { onFailure: {} },
     );

@@ -4,7 +4,7 @@ import { CHART, SOURCE_WITH_CHARTS } from "../../../support/agent/chart-renderer
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { FLUX_SOURCES, helmRelease } from "../../../support/agent/flux-inputs.ts";
-import { runWorkloadParent } from "../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets } from "../../../support/agent/workload-parent.ts";
 
 const HELM = { chart: CHART, releaseName: "a", valuesFiles: ["values.yaml"] };
 
@@ -34,7 +34,7 @@ test.each([
   },
 ])("a child's hot-fix is proposed in $what, and ends with the merge", async (row) => {
   const { id, path, text, files, settings } = row;
-  const agent = await runWorkloadParent(
+  const agent = await runParentWithStatefulSets(
     { ...files, [path]: text("git") },
     { source: SOURCE_WITH_CHARTS, ...settings },
   );

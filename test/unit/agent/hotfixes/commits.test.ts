@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
-import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 // The pod of a `workload` whose tag ends in 9 never becomes ready.
 const WEB_FILE = "apps/web/web.yaml";
 
 async function runWithHotfix() {
-  const agent = await runWorkloadParent({ [WEB_FILE]: workload("web", "1.0.0") });
+  const agent = await runParentWithStatefulSets({ [WEB_FILE]: workload("web", "1.0.0") });
   await agent.hotfix("web/web");
   await agent.setTag("web/web", "1.0.1");
   agent.notifications.length = 0;
@@ -15,7 +15,7 @@ async function runWithHotfix() {
 }
 
 test("environment variables that a hot-fix adds are proposed in their live order", async () => {
-  const agent = await runWorkloadParent({ [WEB_FILE]: workload("web", "1.0.0") });
+  const agent = await runParentWithStatefulSets({ [WEB_FILE]: workload("web", "1.0.0") });
   await agent.hotfix("web/web");
   const env = ["HOST", "DEBUG", "API_URL"].map((name) => ({ name, value: "x" }));
   const containers = [{ name: "main", image: "example/web:1.0.0", env }];
@@ -50,7 +50,7 @@ test("waiting for a dependency that is rolling out is not reported as blocked", 
     "clusters/prod/later.yaml": stackDocument("later", dependentSpec),
     "later/b.yaml": configMapText("b", "1"),
   };
-  const agent = await runWorkloadParent(files, { gates: { progressDeadline: "10m" } });
+  const agent = await runParentWithStatefulSets(files, { gates: { progressDeadline: "10m" } });
   await agent.deploy({
     [WEB_FILE]: workload("web", "1.0.9"),
     "later/b.yaml": configMapText("b", "2"),

@@ -5,7 +5,7 @@ import { emptyStatus } from "../../../../src/core/report/status/empty-status.ts"
 import { stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
-import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 // The pod of a `workload` whose tag ends in 9 never becomes ready.
 const WEB_FILE = "apps/web/web.yaml";
@@ -18,7 +18,7 @@ async function runShop(settings = {}) {
     source: { path: "later" },
     dependsOn: ["web"],
   });
-  const agent = await runWorkloadParent(
+  const agent = await runParentWithStatefulSets(
     {
       [WEB_FILE]: workload("web", "1.0.0"),
       "apps/web/a.yaml": configMapText("a", "1"),

@@ -4,7 +4,7 @@ import { textAt } from "../../../../src/core/model/object/json.ts";
 import { uidOf } from "../../../../src/core/model/object/live-object.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 import { requestRollback } from "../../../support/agent/pins.ts";
-import { runWorkloadParent, workload } from "../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets, workload } from "../../../support/agent/workload-parent.ts";
 
 const PATH = "apps/web/a.yaml";
 /** Denies rollouts from 00:18 to 00:28. The fake clock starts at 00:16:40. */
@@ -14,7 +14,7 @@ function manifest(x: string, w = "git"): string {
   return `apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: a\ndata:\n  x: ${x}\n  w: ${w}\n`;
 }
 
-type Agent = Awaited<ReturnType<typeof runWorkloadParent>>;
+type Agent = Awaited<ReturnType<typeof runParentWithStatefulSets>>;
 
 function newestProposal({ forge }: Agent) {
   const { branchTip, pulls } = [...forge.branches.values()].at(-1) ?? {};
@@ -34,7 +34,7 @@ describe("with version gates", () => {
   test.each(["", "@lockstep"])(
     "a target that a hot-fix returned to its old version holds its dependent (gate '%s')",
     async (gate) => {
-      const agent = await runWorkloadParent(gatedFiles("1.0.0", gate), { onFailure: {} });
+      const agent = await runParentWithStatefulSets(gatedFiles("1.0.0", gate), { onFailure: {} });
       await agent.deploy(gatedFiles("1.0.9", gate));
       await agent.hotfix("web/db");
       await agent.setTag("web/db", "1.0.0");
@@ -45,7 +45,9 @@ describe("with version gates", () => {
   );
 
   test("the end of a target's hot-fix does not downgrade it below a hot-fixed dependent", async () => {
-    const agent = await runWorkloadParent(gatedFiles("1.0.0", "@lockstep"), { onFailure: {} });
+    const agent = await runParentWithStatefulSets(gatedFiles("1.0.0", "@lockstep"), {
+      onFailure: {},
+    });
     for (const id of ["web/db", "web/api"]) {
       await agent.hotfix(id);
       await agent.setTag(id, "1.1.0");
@@ -59,7 +61,7 @@ describe("with version gates", () => {
 
 describe("while the stack is rolled back", () => {
   async function runRolledBack(stack = "web") {
-    const agent = await runWorkloadParent({ [PATH]: manifest("old") });
+    const agent = await runParentWithStatefulSets({ [PATH]: manifest("old") });
     const tip = await agent.deploy({ [PATH]: manifest("new") });
     requestRollback(agent.cluster, stack, agent.clock.now());
     await agent.hotfix("web/a");
@@ -94,7 +96,7 @@ describe("while the stack is rolled back", () => {
 
 test("a merged hot-fix stays live until the deployment window opens", async () => {
   const path = "clusters/prod/a.yaml";
-  const agent = await runWorkloadParent({ [path]: manifest("old") }, DENY_WINDOW);
+  const agent = await runParentWithStatefulSets({ [path]: manifest("old") }, DENY_WINDOW);
   await agent.wait(60_000);
   const tip = await agent.deploy({ [path]: manifest("new") });
   await agent.hotfix("shop/a", "2m");
@@ -118,7 +120,7 @@ test("a merged hot-fix stays live until the deployment window opens", async () =
 
 test("a recreate waits for the end of the hot-fix", async () => {
   const recreateAllowed = "{ lockstep.dev/recreate: allowed }";
-  const agent = await runWorkloadParent(
+  const agent = await runParentWithStatefulSets(
     { [PATH]: configMapText("a", "1", recreateAllowed) },
     { onFailure: {} },
   );

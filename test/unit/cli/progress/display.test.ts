@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { openProgress, type Progress } from "../../../../src/cli/progress/display.ts";
+import { openProgress, type ProgressDisplay } from "../../../../src/cli/progress/display.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import {
   ago,
@@ -22,7 +22,7 @@ const CURSOR_MOVES = /\u001B\[\d*[A-Z]|\r/g;
 function openDisplay(
   isTerminal: boolean,
   now = () => NOW_MS,
-): Progress & { takeOutput(): readonly string[] } {
+): ProgressDisplay & { takeOutput(): readonly string[] } {
   let text = "";
   const screen = {
     isTerminal,

@@ -4,8 +4,8 @@ import {
   driftLines,
   findDriftWithDefaults,
   formatDrift,
-  movedPaths,
   ownershipRules,
+  transferredPaths,
 } from "../../../support/drift/drift-finding.ts";
 import { foreignDeployment } from "../../../support/ownership/foreign-deployment.ts";
 
@@ -52,18 +52,16 @@ describe("findDrift on a Deployment with foreign changes, recorded from kube-api
 
   test("transfers an added item with its parent lists, but not the restart annotation", () => {
     const added = findDriftWithDefaults(web).found.filter(({ drift }) => drift.class === "added");
-    const transferredPaths = movedPaths(added);
-    expect(transferredPaths).toContain("/spec/template/spec/volumes");
-    expect(transferredPaths).toContain(
-      "/spec/template/spec/volumes/[name=cfg]/configMap/defaultMode",
-    );
-    expect(transferredPaths.filter((path) => path.includes("restartedAt"))).toEqual([]);
-    expect(transferredPaths).not.toContain("/spec/template/metadata/annotations");
+    const paths = transferredPaths(added);
+    expect(paths).toContain("/spec/template/spec/volumes");
+    expect(paths).toContain("/spec/template/spec/volumes/[name=cfg]/configMap/defaultMode");
+    expect(paths.filter((path) => path.includes("restartedAt"))).toEqual([]);
+    expect(paths).not.toContain("/spec/template/metadata/annotations");
   });
 
   test("reverts the restart annotation if ownership.revert lists it", () => {
     const revert = ["/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt"];
-    expect(driftLines({ ...web, neverTouched: { revert, labels: [] } })).toContain(
+    expect(driftLines({ ...web, preservedPaths: { revert, labels: [] } })).toContain(
       `added ${revert[0]} - → "2026" by kubectl-edit/Update (recorded) !`,
     );
   });

@@ -5,8 +5,8 @@ import {
   driftLines,
   findDriftWithDefaults,
   formatDrift,
-  movedPaths,
   ownershipRules,
+  transferredPaths,
 } from "../../../support/drift/drift-finding.ts";
 import { rawEntry, withManagedFields } from "../../../support/ownership/managed-object.ts";
 
@@ -103,7 +103,7 @@ describe("findDrift in keyed lists", () => {
     expect(found.map(formatDrift)).toEqual([
       `added /spec/ports/[port=81,protocol=TCP]/name - → "x" by kubectl-edit/Update (recorded) !`,
     ]);
-    expect(movedPaths(found)).toEqual(["/spec/ports/[port=81,protocol=TCP]/name"]);
+    expect(transferredPaths(found)).toEqual(["/spec/ports/[port=81,protocol=TCP]/name"]);
   });
 
   test("reordering Git's items is drift, but the position of other items is not", () => {
@@ -174,7 +174,7 @@ describe("findDrift in keyed lists", () => {
       `added /spec/security/user - → 1 by x/Update (recorded) !`,
     ]);
     // Without a schema, removing the map would also remove the allowed manager's field.
-    expect(movedPaths(found)).toEqual(["/spec/probe/port", "/spec/security/user"]);
+    expect(transferredPaths(found)).toEqual(["/spec/probe/port", "/spec/security/user"]);
   });
 
   test("a webhook's change to an added item in the dry run is not a second drift", () => {

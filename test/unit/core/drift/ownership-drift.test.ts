@@ -99,7 +99,7 @@ describe("findDrift for ownership drift", () => {
           rawEntry("ancient-changes", { "f:data": { "f:b": {} } }),
         ),
         desired,
-        neverTouched: { revert: ["/data/b"], labels: [] },
+        preservedPaths: { revert: ["/data/b"], labels: [] },
       },
       expected: [`added /data/b - → "2" by ancient-changes/Update (unknown) !`],
     },

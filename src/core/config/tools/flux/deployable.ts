@@ -12,7 +12,7 @@ import { FLUX_SYSTEM, GROUPS, stackNameOf } from "./names.ts";
 import { locateFolder } from "./sources.ts";
 import {
   type DeployableSpec,
-  type IgnoreRules,
+  type FluxIgnoreRules,
   KUSTOMIZATION_SPEC,
   type Overlay,
   readSpec,
@@ -140,7 +140,7 @@ export function overlayKeysOf(overlay: Overlay): JsonObject {
   });
 }
 
-export function ignoreKeysOf(rules: IgnoreRules): readonly JsonObject[] {
+export function ignoreKeysOf(rules: FluxIgnoreRules): readonly JsonObject[] {
   return rules.flatMap(({ paths, target }) =>
     paths.map((pointer) => withoutUnset({ pointer, target })),
   );

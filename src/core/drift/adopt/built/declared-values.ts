@@ -8,7 +8,7 @@ import {
   type JsonObject,
   listAt,
   objectAt,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../../model/object/json.ts";
@@ -22,7 +22,7 @@ import { editSource, parseSourceText, type SourceEdit, type SourceText } from ".
 export interface InlineValues {
   readonly object: ParsedManifest;
   /** The path of the values in the object. It leads to a map, or to a string of YAML that holds one. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   readonly values: JsonObject;
 }
 
@@ -50,7 +50,7 @@ export function findInlineValues(
   return isJsonObject(values) ? { object, steps, values } : undefined;
 }
 
-function locateInApplication({ id, body }: ParsedManifest, stack: string): readonly Step[] {
+function locateInApplication({ id, body }: ParsedManifest, stack: string): readonly PathSegment[] {
   const stackSources = splitIntoStacks({ id, body }).find(({ name }) => name === stack);
   const index = sourcesOf(body).indexOf(stackSources?.source ?? {});
   const usesSourcesList = listAt(body, "spec", "sources").length > 0;
@@ -146,7 +146,7 @@ function documentChanges(
 function haveSameListLengths(
   valuesInFile: Json | undefined,
   values: Json,
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
 ): boolean {
   const lists = steps.flatMap((step, depth) =>
     typeof step === "number" ? [steps.slice(0, depth)] : [],

@@ -3,7 +3,7 @@ import {
   isJsonList,
   isJsonObject,
   type Json,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../../model/object/json.ts";
 import { isEmptyValue } from "../../changes.ts";
@@ -24,7 +24,7 @@ export interface ChartValues {
 }
 
 interface ValueNode {
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
   readonly value: Json;
 }
 
@@ -67,7 +67,7 @@ export function* valuesChanges(
   }
 }
 
-function* nodesOf(value: Json, steps: readonly Step[]): Generator<ValueNode> {
+function* nodesOf(value: Json, steps: readonly PathSegment[]): Generator<ValueNode> {
   if (steps.length > 0) yield { steps, value };
   if (steps.length === DEPTH_MAX || typeof value !== "object" || value === null) return;
   for (const [step, member] of isJsonList(value) ? value.entries() : Object.entries(value)) {
@@ -120,7 +120,7 @@ function firstDifferingLeaves(
   to: Json | undefined,
 ): readonly (Json | undefined)[] {
   if (typeof from !== "object" || from === null) return [from, to];
-  const steps: readonly Step[] = isJsonList(from) ? [...from.keys()] : Object.keys(from);
+  const steps: readonly PathSegment[] = isJsonList(from) ? [...from.keys()] : Object.keys(from);
   const step = steps.find((each) => !isJsonEqual(valueAt(from, each), valueAt(to, each)));
   return step === undefined ? [] : firstDifferingLeaves(valueAt(from, step), valueAt(to, step));
 }

@@ -1,6 +1,6 @@
 import { withoutGeneratedValues } from "../../../manifests/inputs/generated/generated-fields.ts";
 import type { ParsedManifest } from "../../../manifests/manifest.ts";
-import { isJsonEqual, type Json, type Step, valueAt } from "../../../model/object/json.ts";
+import { isJsonEqual, type Json, type PathSegment, valueAt } from "../../../model/object/json.ts";
 import { type ObjectId, objectKey } from "../../../model/object/object-id.ts";
 import { isEmptyValue } from "../../changes.ts";
 import { type FieldPath, parsePath } from "../../ownership/fields/path.ts";
@@ -122,7 +122,7 @@ function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json>
  * Removes the value at `steps` and each of its parents if empty. A map that loses its last key may
  * be rendered as `{}`, as null or not at all.
  */
-function withoutEmpty(body: Json, steps: readonly Step[]): Json {
+function withoutEmpty(body: Json, steps: readonly PathSegment[]): Json {
   if (steps.length === 0) return body;
   const isEmpty = isEmptyValue(valueAt(body, ...steps));
   return withoutEmpty(

@@ -1,6 +1,6 @@
 import { CIPHERTEXT } from "../../../manifests/files/ciphertext.ts";
 import { locateNode } from "../../../manifests/yaml/document.ts";
-import { isJsonEqual, type Json, type Step } from "../../../model/object/json.ts";
+import { isJsonEqual, type Json, type PathSegment } from "../../../model/object/json.ts";
 import { type EditableText, parseEditableText } from "../text/document.ts";
 import { editText } from "../text/edits.ts";
 import { renderBlock } from "../text/rendering.ts";
@@ -22,7 +22,7 @@ export interface SourceEdit {
   readonly path: string;
   readonly text: string;
   readonly document: number;
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
 }
 
 /**

@@ -13,9 +13,9 @@ import {
   memberEnd,
   memberStart,
   memberTokensOf,
-  type Span,
   spanOf,
   startOf,
+  type TextRange,
 } from "./nodes.ts";
 import {
   defaultQuotesOf,
@@ -195,7 +195,7 @@ export function removeMember(
 }
 
 /** The text range and the index of a map member or list item. */
-interface Member extends Span {
+interface Member extends TextRange {
   readonly index: number;
 }
 
@@ -308,7 +308,7 @@ export function reorderItems(
 }
 
 /** Extends each span from the end of the previous item's line to the end of its own last line. */
-function extendToLines(text: string, spans: readonly Span[]): readonly Span[] {
+function extendToLines(text: string, spans: readonly TextRange[]): readonly TextRange[] {
   let previousEnd: number | undefined;
   return spans.map(({ start, end }) => {
     const from = previousEnd ?? firstItemStart(text, start);

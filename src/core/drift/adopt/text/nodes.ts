@@ -10,7 +10,7 @@ import {
   type YAMLSeq,
 } from "yaml";
 import { keyText, parseTaggedScalar } from "../../../manifests/yaml/scalars.ts";
-import type { Step } from "../../../model/object/json.ts";
+import type { PathSegment } from "../../../model/object/json.ts";
 import { beforeBreak, columnOf } from "./text-lines.ts";
 
 /** The syntax tokens around a map member (a key and its value) or a list item. */
@@ -22,7 +22,7 @@ interface MemberTokens {
 }
 
 /** The text range of a node's value, without its anchor, tag or trailing comment. */
-export interface Span {
+export interface TextRange {
   readonly start: number;
   readonly end: number;
 }
@@ -84,7 +84,7 @@ export function isBlockCollection(node: unknown): node is YAMLMap | YAMLSeq {
 }
 
 /** The text range of a node. Returns `undefined` for an implicit null, which has no text. */
-export function spanOf(text: string, node: unknown): Span | undefined {
+export function spanOf(text: string, node: unknown): TextRange | undefined {
   if (!isNode(node)) return undefined;
   const [start, end] = node.range ?? [0, 0];
   if (start === end) return undefined;
@@ -168,7 +168,7 @@ export type TracedNode =
   | ({ readonly kind: "merged"; readonly map: YAMLMap; readonly depth: number } & NodeInParent);
 
 /** Follows a path from the root of a document, without resolving aliases or merge keys. */
-export function traceNode(root: unknown, steps: readonly Step[]): TracedNode {
+export function traceNode(root: unknown, steps: readonly PathSegment[]): TracedNode {
   let current: NodeInParent = {
     node: root,
     tokens: undefined,
@@ -191,7 +191,7 @@ export function traceNode(root: unknown, steps: readonly Step[]): TracedNode {
 }
 
 /** The index of a key in `map.items`, or -1. */
-export function indexOfKey(map: YAMLMap, name: Step): number {
+export function indexOfKey(map: YAMLMap, name: PathSegment): number {
   return map.items.findIndex(({ key }) => !isMergeKey(key) && nameOf(key) === name);
 }
 
@@ -203,7 +203,7 @@ function isMergeKey(key: unknown): boolean {
   return isScalar(key) && key.value === "<<" && key.type === Scalar.PLAIN;
 }
 
-function childOf(current: NodeInParent, step: Step): NodeInParent | undefined {
+function childOf(current: NodeInParent, step: PathSegment): NodeInParent | undefined {
   const { node } = current;
   const isInFlow = current.isInFlow || isFlow(node);
   if (isMap(node)) {

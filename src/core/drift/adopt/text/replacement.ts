@@ -8,8 +8,8 @@ import {
   isFlow,
   type NodeInParent,
   prefixEnd,
-  type Span,
   spanOf,
+  type TextRange,
 } from "./nodes.ts";
 import {
   defaultQuotesOf,
@@ -79,7 +79,7 @@ export function overrideAlias(
 }
 
 interface OldNode extends NodeInParent {
-  readonly span: Span | undefined;
+  readonly span: TextRange | undefined;
   /** The offset after the node's colon or dash, anchor and tag. */
   readonly afterPrefix: number;
 }

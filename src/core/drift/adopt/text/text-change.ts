@@ -4,7 +4,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../../model/object/json.ts";
 
@@ -14,14 +14,14 @@ export type TextChange =
    * Sets a member or item, and creates any missing parent maps. An index equal to the list's length
    * appends.
    */
-  | { readonly kind: "set"; readonly steps: readonly Step[]; readonly value: Json }
+  | { readonly kind: "set"; readonly steps: readonly PathSegment[]; readonly value: Json }
   /** Inserts an item before the one at the index. */
-  | { readonly kind: "insert"; readonly steps: readonly Step[]; readonly value: Json }
-  | { readonly kind: "remove"; readonly steps: readonly Step[] }
+  | { readonly kind: "insert"; readonly steps: readonly PathSegment[]; readonly value: Json }
+  | { readonly kind: "remove"; readonly steps: readonly PathSegment[] }
   /** Reorders a list. `order` has the old index of each item. */
   | {
       readonly kind: "reorder";
-      readonly steps: readonly Step[];
+      readonly steps: readonly PathSegment[];
       readonly order: readonly number[];
     };
 
@@ -29,7 +29,7 @@ export function withChange(value: Json, change: TextChange): Json {
   return applyAt(value, change.steps, change);
 }
 
-function applyAt(value: Json | undefined, steps: readonly Step[], change: TextChange): Json {
+function applyAt(value: Json | undefined, steps: readonly PathSegment[], change: TextChange): Json {
   const [step, ...remainingSteps] = steps;
   if (step === undefined) return applyToValue(value, change);
   if (typeof step === "string") {
@@ -87,7 +87,7 @@ function withAppendIndex(change: TextChange, original: Json, current: Json): Tex
     : change;
 }
 
-function compareSteps(a: readonly Step[], b: readonly Step[]): number {
+function compareSteps(a: readonly PathSegment[], b: readonly PathSegment[]): number {
   const firstDifference = a.findIndex((step, index) => step !== b[index]);
   if (firstDifference < 0 || firstDifference >= b.length) return a.length - b.length;
   return Number(a[firstDifference]) - Number(b[firstDifference]) || 0;
@@ -113,7 +113,11 @@ export function splitChange(document: Json, change: TextChange): readonly TextCh
  * The smallest sequence of changes that turns `before` into `after`. Equal members and items are
  * not touched.
  */
-function diffValues(before: Json, after: Json, steps: readonly Step[]): readonly TextChange[] {
+function diffValues(
+  before: Json,
+  after: Json,
+  steps: readonly PathSegment[],
+): readonly TextChange[] {
   if (isJsonEqual(before, after)) return [];
   if (isJsonObject(before) && isJsonObject(after) && Object.keys(after).length > 0) {
     return diffMaps(before, after, steps);
@@ -127,7 +131,7 @@ function diffValues(before: Json, after: Json, steps: readonly Step[]): readonly
 function diffMaps(
   before: JsonObject,
   after: JsonObject,
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
 ): readonly TextChange[] {
   const changed = Object.entries(after).flatMap(([key, value]) => {
     const oldValue = valueAt(before, key);
@@ -146,7 +150,7 @@ function diffMaps(
 function diffLists(
   before: readonly Json[],
   after: readonly Json[],
-  steps: readonly Step[],
+  steps: readonly PathSegment[],
 ): readonly TextChange[] {
   const shorterLength = Math.min(before.length, after.length);
   const firstDifference = before.findIndex((item, index) => !isJsonEqual(item, after[index]));

@@ -11,7 +11,7 @@ import { elementKey, type FieldPath, type PathElement } from "./path.ts";
 import { defaultOfKey } from "./resolution.ts";
 
 /** One path at which two values differ. */
-export interface Difference {
+export interface FieldDifference {
   readonly path: FieldPath;
   /**
    * `order` means that a list's items were reordered. `before` and `after` are then the whole
@@ -30,16 +30,16 @@ export function diffJson(
   before: Json,
   after: Json,
   shape: MergeShape | undefined,
-): readonly Difference[] {
+): readonly FieldDifference[] {
   return diffAt({ path: [], before, after }, shape);
 }
 
-type ValuesAtPath = Omit<Difference, "kind">;
+type ValuesAtPath = Omit<FieldDifference, "kind">;
 
-function diffAt(pair: ValuesAtPath, shape: MergeShape | undefined): readonly Difference[] {
+function diffAt(pair: ValuesAtPath, shape: MergeShape | undefined): readonly FieldDifference[] {
   const { before, after } = pair;
   if (isJsonEqual(before, after)) return [];
-  const wholeDifference: readonly Difference[] = [
+  const wholeDifference: readonly FieldDifference[] = [
     { path: pair.path, kind: "value", before, after },
   ];
   if (shape?.isAtomic === true) return wholeDifference;
@@ -62,7 +62,7 @@ function diffLists(
   path: FieldPath,
   lists: { readonly before: readonly Json[]; readonly after: readonly Json[] },
   shape: MergeShape,
-): readonly Difference[] | undefined {
+): readonly FieldDifference[] | undefined {
   const before = itemsByKey(lists.before, shape);
   const after = itemsByKey(lists.after, shape);
   if (before === undefined || after === undefined) return undefined;

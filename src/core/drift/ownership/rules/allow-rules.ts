@@ -7,10 +7,10 @@ import { hasPath } from "../fields/field-set.ts";
 import { isOwnEntry, type ManagerEntry } from "../fields/manager-entry.ts";
 import { type FieldPath, fieldPath, formatPath } from "../fields/path.ts";
 import { matchesPattern } from "../fields/pattern.ts";
-import { explainAllowedAddition, type ManagedObject } from "./controller-fields.ts";
+import { explainAllowedAddition, type LiveAndManifest } from "./controller-fields.ts";
 import {
   compilePattern,
-  isProgram,
+  isAutomatedManager,
   type KnownManagers,
   type ManagerPattern,
   matchesManager,
@@ -110,7 +110,7 @@ export function findAllowRule(
   return (rules.isStrict === true ? STRICT_RULES : CATALOGUE_RULES).find(
     (rule) =>
       matchesRule(rule, entry, target) &&
-      (formatManagerPattern(rule.manager) !== "*" || isProgram(entry, rules)),
+      (formatManagerPattern(rule.manager) !== "*" || isAutomatedManager(entry, rules)),
   );
 }
 
@@ -135,7 +135,7 @@ export function findUnconditionalRule(
 export function inferAllowance(
   entry: ManagerEntry,
   path: FieldPath,
-  { object, rules }: { readonly object: ManagedObject; readonly rules: OwnershipRules },
+  { object, rules }: { readonly object: LiveAndManifest; readonly rules: OwnershipRules },
 ): string | undefined {
   return mayInferAllowance(entry, formatPath(path), rules)
     ? explainAllowedAddition(entry, path, object)
@@ -149,7 +149,7 @@ export function mayInferAllowance(
   rules: OwnershipRules,
 ): boolean {
   if (rules.isStrict === true || entry.subresource !== "") return false;
-  return isProgram(entry, rules) && !isAlwaysReverted(path, rules);
+  return isAutomatedManager(entry, rules) && !isAlwaysReverted(path, rules);
 }
 
 function isAlwaysReverted(path: string, { revertPaths = [] }: OwnershipRules): boolean {
@@ -228,7 +228,7 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
 ];
 
 /**
- * The catalogue's rules. There, the manager `*` matches any program, but not interactive tools such
+ * The catalogue's rules. There, the manager `*` matches any automated manager, but not interactive tools such
  * as kubectl.
  */
 const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>

@@ -19,7 +19,7 @@ import { resolvePath, setsPath } from "../fields/resolution.ts";
 import { isAttributable, isDeployTool } from "./field-managers.ts";
 
 /** A live object and its manifest. */
-export interface ManagedObject {
+export interface LiveAndManifest {
   readonly live: JsonObject;
   readonly git: JsonObject;
 }
@@ -35,7 +35,7 @@ const FINALIZERS = fieldPath(["metadata", "finalizers"]);
 export function explainAllowedAddition(
   entry: ManagerEntry,
   path: FieldPath,
-  object: ManagedObject,
+  object: LiveAndManifest,
 ): string | undefined {
   const pointer = formatPath(path);
   if (isDataKind(object.git) && isProgramWrittenData(entry, pointer)) {
@@ -115,7 +115,7 @@ type ControllerRole = "writes its status" | "holds a finalizer";
 /** The evidence that a program is the object's controller, if there is any. */
 export function findControllerRole(
   entry: ManagerEntry,
-  { live, git }: ManagedObject,
+  { live, git }: LiveAndManifest,
 ): ControllerRole | undefined {
   if (isDeployTool(entry) || !isAttributable(entry)) return undefined;
   const ownedFieldSets = readManagerEntries(live)

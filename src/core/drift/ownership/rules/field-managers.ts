@@ -83,7 +83,10 @@ export interface KnownManagers {
 }
 
 /** Whether the entry belongs to a program, such as a controller: neither to a person nor to Lockstep. */
-export function isProgram({ manager }: ManagerEntry, knownManagers: KnownManagers): boolean {
+export function isAutomatedManager(
+  { manager }: ManagerEntry,
+  knownManagers: KnownManagers,
+): boolean {
   const isLockstep =
     manager === knownManagers.manager || knownManagers.renamedFrom.includes(manager);
   return !isLockstep && !isPersonLike(manager, knownManagers.people ?? []);

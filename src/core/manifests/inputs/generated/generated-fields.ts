@@ -8,7 +8,7 @@ import {
   type Json,
   type JsonObject,
   listAt,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../../model/object/json.ts";
@@ -21,7 +21,7 @@ import {
 
 /** A field that a chart renders differently each time, such as a password, a certificate or a checksum of one. */
 export interface GeneratedField {
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   /** The fixed and generated parts of the string. Absent if the field is not a string. */
   readonly pattern?: TextPattern;
   /** Whether the field is base64. `pattern` then describes the decoded bytes. */
@@ -43,7 +43,7 @@ export function findGeneratedFields(
   first: JsonObject,
   second: JsonObject,
 ): readonly GeneratedField[] {
-  function compare(path: readonly Step[]): readonly GeneratedField[] {
+  function compare(path: readonly PathSegment[]): readonly GeneratedField[] {
     const [firstValue = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
     if (isJsonEqual(firstValue, other) || isReordered(firstValue, other)) return [];
     if (typeof firstValue === "string" && typeof other === "string") {
@@ -69,7 +69,7 @@ export function findGeneratedFields(
   return compare([]);
 }
 
-export function isBase64Field(body: JsonObject, path: readonly Step[]): boolean {
+export function isBase64Field(body: JsonObject, path: readonly PathSegment[]): boolean {
   return (body["kind"] === "Secret" && path[0] === "data") || path.at(-1) === "caBundle";
 }
 
@@ -160,7 +160,7 @@ export function findLiveField(
 export function findLiveValue(
   body: Json | undefined,
   live: Json | undefined,
-  [step, ...path]: readonly Step[],
+  [step, ...path]: readonly PathSegment[],
 ): Json | undefined {
   if (step === undefined) return live;
   // An item whose name is itself generated can be found only by its position.
@@ -188,13 +188,13 @@ function identityOf(items: readonly Json[], index: number): string | undefined {
 
 export function setField(
   body: JsonObject,
-  [key = "", ...remainder]: readonly Step[],
+  [key = "", ...remainder]: readonly PathSegment[],
   value: Json,
 ): JsonObject {
   return { ...body, [key]: setValue(valueAt(body, key), remainder, value) };
 }
 
-function setValue(target: Json | undefined, path: readonly Step[], value: Json): Json {
+function setValue(target: Json | undefined, path: readonly PathSegment[], value: Json): Json {
   const [step, ...remainder] = path;
   if (step === undefined) return value;
   if (!isJsonList(target)) return setField(isJsonObject(target) ? target : {}, path, value);

@@ -5,7 +5,7 @@ import { encodeBytes } from "../../../model/base/encoding.ts";
 import { groupBy } from "../../../model/base/group-by.ts";
 import type { Problem } from "../../../model/base/problem.ts";
 import { pathText } from "../../../model/base/text.ts";
-import { type JsonObject, type Step, textAt } from "../../../model/object/json.ts";
+import { type JsonObject, type PathSegment, textAt } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
 import {
@@ -43,7 +43,7 @@ interface Context {
 export interface KeptObject {
   readonly body: JsonObject;
   /** The fields whose live value must be replaced, each with that live value. */
-  readonly outdated: readonly { readonly path: readonly Step[]; readonly live: string }[];
+  readonly outdated: readonly { readonly path: readonly PathSegment[]; readonly live: string }[];
 }
 
 export interface KeptValues {
@@ -64,8 +64,8 @@ export async function keepValues(
   const withLiveValues = new Map(objects.map((each) => [each, keepLiveValues(toGenerated(each))]));
   const withListItems = [...withLiveValues]
     .flatMap(([object, result]) => toTexts(object, result))
-    .map((kept) =>
-      containsPemOrHash(kept.rendered) ? kept : keepListItems(kept, context.fixedTexts),
+    .map((text) =>
+      containsPemOrHash(text.rendered) ? text : keepListItems(text, context.fixedTexts),
     );
   const withSharedValues = propagateKeptValues(
     propagatePasswordEdits(withListItems, context.writerOf),
@@ -114,12 +114,8 @@ function toTexts(
 function toKeptObject(withLiveValues: JsonObject, texts: readonly GeneratedText[]): KeptObject {
   const textsToApply = texts.filter(({ holdReason }) => holdReason === undefined);
   const body = textsToApply.reduce(
-    (result, kept) =>
-      setField(
-        result,
-        kept.path,
-        kept.field.isBase64 === true ? encodeBytes(kept.text) : kept.text,
-      ),
+    (result, { path, field, text }) =>
+      setField(result, path, field.isBase64 === true ? encodeBytes(text) : text),
     withLiveValues,
   );
   const outdated = textsToApply.flatMap(({ path, live: liveText }) => {
@@ -164,7 +160,7 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   ],
   "list-order": [
     "is a list of generated values whose items may have moved, so it is unknown which to keep",
-    "the values set explicitly in the chart's values, or the live list and its names edited to the new order",
+    "the values set explicitly in the chart's values, or the live list and the list of names that it belongs to, such as user names, reordered to match Git",
   ],
   "copies-differ": [
     "shares a generated value with another field, but their live values differ",
@@ -176,10 +172,10 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   ],
   "certificate-holder": [
     "needs a new certificate together with an object that is not updated",
-    "all objects with the certificate or its CA enforced or deleted, or the certificate set explicitly in the chart's values",
+    "mode enforce for every object that contains the certificate or its CA, or those objects deleted, or the certificate set explicitly in the chart's values",
   ],
   "hash-input": [
-    "is a salted hash of a password that may have changed, and that the template computes",
+    "is a salted hash of a password that the template computes, and that password may have changed",
     `the hash set explicitly in the chart's values, or the annotation ${CONTROL_KEYS.hashInputs} removed to keep the live one`,
   ],
   "unknown-source": [
@@ -188,11 +184,13 @@ const HOLD_REASONS: Readonly<Record<HoldReason, readonly [what: string, expected
   ],
 };
 
-function describeHoldReason(kept: GeneratedText): readonly { key: ObjectKey; problem: Problem }[] {
-  if (kept.holdReason === undefined || kept.object.access === "unknown") return [];
-  const { id, location } = kept.object.manifest;
-  const [what, expected] = HOLD_REASONS[kept.holdReason];
-  const evidence = kept.evidence ?? [];
+function describeHoldReason(
+  generated: GeneratedText,
+): readonly { key: ObjectKey; problem: Problem }[] {
+  if (generated.holdReason === undefined || generated.object.access === "unknown") return [];
+  const { id, location } = generated.object.manifest;
+  const [what, expected] = HOLD_REASONS[generated.holdReason];
+  const evidence = generated.evidence ?? [];
   const evidenceFields = evidence.map(
     ({ object, path }) => `${objectKey(object.manifest.id)} ${pathText(path)}`,
   );
@@ -200,9 +198,9 @@ function describeHoldReason(kept: GeneratedText): readonly { key: ObjectKey; pro
     evidenceFields.length === 0 ? "" : ` (the names are in ${evidenceFields.join(", ")})`;
   const problem = {
     where: location.file,
-    what: `${objectKey(id)}: ${pathText(kept.path)} ${what}${suffix}`,
+    what: `${objectKey(id)}: ${pathText(generated.path)} ${what}${suffix}`,
     expected,
   };
-  const keys = new Set([kept, ...evidence].map(({ object }) => objectKey(object.manifest.id)));
+  const keys = new Set([generated, ...evidence].map(({ object }) => objectKey(object.manifest.id)));
   return [...keys].map((key) => ({ key, problem }));
 }

@@ -4,7 +4,7 @@ import {
   isJsonObject,
   type Json,
   type JsonObject,
-  type Step,
+  type PathSegment,
 } from "../../../model/object/json.ts";
 import type { Manifest } from "../../manifest.ts";
 import { type GeneratedField, isBase64Field } from "../generated/generated-fields.ts";
@@ -43,7 +43,7 @@ export type HoldReason =
 /** A string field of an object. Base64 is decoded. */
 export interface ObjectText {
   readonly object: RenderedObject;
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   readonly rendered: string;
 }
 
@@ -82,7 +82,7 @@ const SHORT_LENGTH_MAX = 4096;
 
 export function findFixedTexts({ body, rendering }: Manifest): FixedTexts {
   const generatedPaths = new Set(rendering?.generated.map(({ path }) => path.join("\n")));
-  function visit(value: Json, path: readonly Step[]): FixedTexts["short"] {
+  function visit(value: Json, path: readonly PathSegment[]): FixedTexts["short"] {
     if (isJsonList(value)) return value.flatMap((item, index) => visit(item, [...path, index]));
     if (isJsonObject(value)) {
       return Object.entries(value).flatMap(([key, item]) => visit(item, [...path, key]));
@@ -97,7 +97,7 @@ export function findFixedTexts({ body, rendering }: Manifest): FixedTexts {
   };
 }
 
-export function decodeField(body: JsonObject, path: readonly Step[], value: string): string {
+export function decodeField(body: JsonObject, path: readonly PathSegment[], value: string): string {
   return (isBase64Field(body, path) ? decodeBytes(value) : undefined) ?? value;
 }
 

@@ -3,7 +3,12 @@
 
 import type { Parsed, Problem } from "../../../model/base/problem.ts";
 import { withoutTrailing } from "../../../model/base/text.ts";
-import { isJsonObject, type Json, type JsonObject, type Step } from "../../../model/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  type JsonObject,
+  type PathSegment,
+} from "../../../model/object/json.ts";
 import type { HelmSettings, ValuesReference } from "../../render/settings.ts";
 import { parseYaml } from "../../yaml/parser.ts";
 import { type Assignment, formatSetPath, parseAssignments } from "./set-syntax.ts";
@@ -99,7 +104,11 @@ function assignAll(root: Mapping, path: string, referenced: ReferencedText): boo
 }
 
 /** Returns false where Helm fails, because the path leads through a value of another type. */
-function assign(parent: Mapping | Node[], [step, ...rest]: readonly Step[], value: Node): boolean {
+function assign(
+  parent: Mapping | Node[],
+  [step, ...rest]: readonly PathSegment[],
+  value: Node,
+): boolean {
   const [next] = rest;
   const emptyChild = typeof next === "number" ? [] : new Map<string, Node>();
   let child: Node | undefined;
@@ -133,10 +142,10 @@ function toMapping(values: JsonObject, onValue?: ReferencedText["onValue"]): Map
  */
 function toObject(
   mapping: Mapping,
-  parentPath: readonly Step[],
-  onInteger: (path: readonly Step[], integer: bigint) => void,
+  parentPath: readonly PathSegment[],
+  onInteger: (path: readonly PathSegment[], integer: bigint) => void,
 ): JsonObject {
-  function toJson(node: Node, path: readonly Step[]): Json {
+  function toJson(node: Node, path: readonly PathSegment[]): Json {
     if (node instanceof Map) return toObject(node, path, onInteger);
     if (Array.isArray(node)) return node.map((item, index) => toJson(item, [...path, index]));
     if (typeof node !== "bigint") return node;

@@ -1,13 +1,13 @@
 // The syntax of Helm's `--set`. Helm cannot parse it for us, because Flux sets values between merges.
 // See https://github.com/helm/helm/blob/v4.2.0/pkg/strvals/parser.go
 
-import type { Step } from "../../../model/object/json.ts";
+import type { PathSegment } from "../../../model/object/json.ts";
 
 /** An integer is a `bigint`, because templates print Helm's `int64` and `float64` differently. */
 type SetScalar = string | boolean | bigint | null;
 
 export interface Assignment {
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
   readonly value: SetScalar | readonly SetScalar[];
 }
 
@@ -54,7 +54,7 @@ export function parseAssignments(
 }
 
 /** Writes a path as the key of `--set`. */
-export function formatSetPath(path: readonly Step[]): string {
+export function formatSetPath(path: readonly PathSegment[]): string {
   return path
     .map((step) => (typeof step === "number" ? `[${step}]` : `.${escapeSetText(step)}`))
     .join("")

@@ -1,5 +1,5 @@
 /** The value of a variable; `undefined` when it is not set. */
-export type Lookup = (name: string, hasDefault: boolean) => string | undefined;
+export type VariableLookup = (name: string, hasDefault: boolean) => string | undefined;
 
 interface Options {
   readonly depth?: number;
@@ -33,7 +33,7 @@ const ESCAPE_HINT = "$${…} to keep the text as it is";
  */
 export function expand(
   template: string,
-  lookup: Lookup,
+  lookup: VariableLookup,
   { depth = 0, onExpression }: Options = {},
 ): Expansion {
   const parts: Expansion[] = [];
@@ -70,7 +70,7 @@ function findClosingBrace(template: string, start: number): number | undefined {
   return undefined;
 }
 
-function evaluate(expression: string, lookup: Lookup, depth: number): Expansion {
+function evaluate(expression: string, lookup: VariableLookup, depth: number): Expansion {
   if (depth > DEPTH_MAX) return invalid(`variables are nested more than ${DEPTH_MAX} levels deep`);
   const [, name, operation = ""] = /^([A-Za-z_]\w*)(.*)$/s.exec(expression) ?? [];
   if (name === undefined) return invalid("a variable expression has no valid name");

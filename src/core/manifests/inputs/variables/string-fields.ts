@@ -1,6 +1,12 @@
 // Which fields keep a substituted value as a string. Everywhere else it is read as YAML, as in Flux.
 
-import { isJsonObject, type Json, type Step, textAt, valueAt } from "../../../model/object/json.ts";
+import {
+  isJsonObject,
+  type Json,
+  type PathSegment,
+  textAt,
+  valueAt,
+} from "../../../model/object/json.ts";
 
 /**
  * Path suffixes at which Kubernetes types, and custom resources that embed them, accept only
@@ -26,7 +32,7 @@ const STRING_FIELDS: readonly (readonly string[])[] = [
 ].map((pattern) => pattern.split("."));
 
 /** Structured fields of a label or node selector, which `*` must not match as map keys. */
-const SELECTOR_FIELDS: ReadonlySet<Step> = new Set([
+const SELECTOR_FIELDS: ReadonlySet<PathSegment> = new Set([
   "matchLabels",
   "matchExpressions",
   "nodeSelectorTerms",
@@ -39,7 +45,7 @@ const SELECTOR_FIELDS: ReadonlySet<Step> = new Set([
 const FREE_FORM = /^(?:values|valuesObject|helmValues|openAPIV3Schema)$/;
 
 /** Whether Kubernetes takes only a string at this path of an object. */
-export function isStringField(object: Json, path: readonly Step[]): boolean {
+export function isStringField(object: Json, path: readonly PathSegment[]): boolean {
   // A whole object inside another one, such as a chart's extra ConfigMap, has its own rules.
   for (let depth = path.length - 1; depth > 0; depth -= 1) {
     const inner = valueAt(object, ...path.slice(0, depth));
@@ -57,7 +63,7 @@ export function isStringField(object: Json, path: readonly Step[]): boolean {
   );
 }
 
-function matches(part: string, step: Step | undefined): boolean {
+function matches(part: string, step: PathSegment | undefined): boolean {
   if (part === "[]") return typeof step === "number";
   return part === "*" ? typeof step === "string" && !SELECTOR_FIELDS.has(step) : part === step;
 }

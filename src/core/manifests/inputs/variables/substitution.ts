@@ -5,14 +5,14 @@ import {
   type Json,
   type JsonObject,
   objectAt,
-  type Step,
+  type PathSegment,
   valueAt,
 } from "../../../model/object/json.ts";
 import { annotationOf, labelOf } from "../../../model/object/live-object.ts";
 import type { SecretField } from "../../manifest.ts";
 import { parseYaml } from "../../yaml/parser.ts";
 import { parseScalar } from "../../yaml/scalars.ts";
-import { type Expansion, expand, type Lookup } from "./expansion.ts";
+import { type Expansion, expand, type VariableLookup } from "./expansion.ts";
 import { isStringField } from "./string-fields.ts";
 import {
   describeUnintendedChanges,
@@ -34,7 +34,7 @@ export interface Variables {
   readonly isIncomplete?: boolean;
 }
 
-type Path = readonly Step[];
+type Path = readonly PathSegment[];
 
 interface Substitution {
   readonly value: JsonObject;
@@ -42,8 +42,10 @@ interface Substitution {
   readonly usesSecret: boolean;
   readonly secretFields?: readonly SecretField[];
   /** The fields that got a placeholder for an unknown variable. */
-  readonly placeholderFields?: readonly (readonly Step[])[];
-  readonly errors: readonly (Expansion["errors"][number] & { readonly path: readonly Step[] })[];
+  readonly placeholderFields?: readonly (readonly PathSegment[])[];
+  readonly errors: readonly (Expansion["errors"][number] & {
+    readonly path: readonly PathSegment[];
+  })[];
   readonly warnings: ReturnType<typeof describeUnintendedChanges>;
 }
 
@@ -59,7 +61,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     hasDefault: boolean,
     path: Path,
     template: string,
-  ): ReturnType<Lookup> {
+  ): ReturnType<VariableLookup> {
     if (variables.multilineNames?.includes(name)) {
       unintendedChanges.push({ cause: "line-break", path });
     }
@@ -72,7 +74,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     if (isScript(template, path)) unintendedChanges.push({ cause: "shell-variable", path });
     return undefined;
   }
-  function expandString(template: string, path: readonly Step[]): string {
+  function expandString(template: string, path: readonly PathSegment[]): string {
     if (!template.includes("$")) return template;
     const { secrets, ...expansion } = expandWithSecrets(template, variables, (name, hasDefault) =>
       lookup(name, hasDefault, path, template),
@@ -86,7 +88,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
     flags.isChanged ||= expansion.text !== template;
     return expansion.text;
   }
-  function visitObject(value: JsonObject, path: readonly Step[]): JsonObject {
+  function visitObject(value: JsonObject, path: readonly PathSegment[]): JsonObject {
     return Object.fromEntries(
       Object.entries(value).map(([key, member]) => [
         expandString(key, [...path, key]),
@@ -94,7 +96,7 @@ export function substitute(object: JsonObject, variables: Variables): Substituti
       ]),
     );
   }
-  function visit(value: Json, path: readonly Step[]): Json {
+  function visit(value: Json, path: readonly PathSegment[]): Json {
     if (isJsonList(value)) {
       return value.map((item, index) => visit(item, [...path, index]));
     }
@@ -134,7 +136,7 @@ function isOptedOut(object: JsonObject): boolean {
 function expandWithSecrets(
   template: string,
   { secretNames }: Variables,
-  lookup: Lookup,
+  lookup: VariableLookup,
 ): Expansion & { readonly secrets: readonly string[] } {
   const secrets: string[] = [];
   let isSecret = false;
@@ -153,7 +155,7 @@ function expandWithSecrets(
 export function findSubstituted(
   original: Json | undefined,
   substituted: Json,
-): readonly (readonly Step[])[] {
+): readonly (readonly PathSegment[])[] {
   if (original === substituted) return [];
   if (typeof original !== "object" || typeof substituted !== "object" || substituted === null) {
     return [[]];

@@ -2,7 +2,7 @@
 
 import { groupBy } from "../../../model/base/group-by.ts";
 import { pathText } from "../../../model/base/text.ts";
-import type { Json, Step } from "../../../model/object/json.ts";
+import type { Json, PathSegment } from "../../../model/object/json.ts";
 
 export const OPT_OUT_KEY = "kustomize.toolkit.fluxcd.io/substitute";
 
@@ -22,7 +22,7 @@ const MESSAGES = {
 
 export interface UnintendedChange {
   readonly cause: keyof typeof MESSAGES;
-  readonly path: readonly Step[];
+  readonly path: readonly PathSegment[];
 }
 
 const FIELDS_MAX = 10;
@@ -30,7 +30,7 @@ const FIELDS_MAX = 10;
 /** One warning for each cause, located at the first affected field. */
 export function describeUnintendedChanges(
   unintendedChanges: readonly UnintendedChange[],
-): readonly { readonly path: readonly Step[]; readonly what: string }[] {
+): readonly { readonly path: readonly PathSegment[]; readonly what: string }[] {
   return Array.from(
     groupBy(unintendedChanges, ({ cause }) => cause),
     ([cause, group]) => {
@@ -59,7 +59,7 @@ export function losesDollar(template: string, isSecret: boolean): boolean {
 export function isChangedByParsing(
   text: string,
   parsedValue: Json,
-  path: readonly Step[],
+  path: readonly PathSegment[],
 ): boolean {
   if (typeof parsedValue !== "number" && typeof parsedValue !== "boolean") return false;
   return (
@@ -72,7 +72,7 @@ export function isChangedByParsing(
  * Whether the field looks like a shell script, where `${NAME:-default}` with an unknown name is
  * probably meant for the shell.
  */
-export function isScript(template: string, path: readonly Step[]): boolean {
+export function isScript(template: string, path: readonly PathSegment[]): boolean {
   const [parentKey, key] = path.slice(-2);
   if (parentKey === "command" || parentKey === "args") return /\s/.test(template);
   return template.startsWith("#!") || String(key).endsWith(".sh");

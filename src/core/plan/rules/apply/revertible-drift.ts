@@ -7,8 +7,7 @@ import type { ApplyCheck, RecreateSubject } from "./subject.ts";
  * to delete. After the revert, a later pass checks whether Git's change is still rejected.
  */
 export function checkRevertibleDrift({ item, drift }: RecreateSubject): ApplyCheck {
-  // `moves` are the transfers of field ownership that a revert needs.
-  const hasForeignFields = drift.moves.length > 0 && drift.found.some(needsRevert);
+  const hasForeignFields = drift.transfers.length > 0 && drift.found.some(needsRevert);
   const canRevert = item.lastApplied.kind === "known" && !drift.isImmutable;
   return hasForeignFields && canRevert ? holdWith({}, "event") : PASS;
 }

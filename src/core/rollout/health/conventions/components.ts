@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
   numberAt,
-  type Step,
+  type PathSegment,
 } from "../../../model/object/json.ts";
 import { readCountsOfComponent } from "./counts.ts";
 import {
@@ -31,7 +31,7 @@ const EMPTY_VALUES: ReadonlySet<Json> = new Set([null, false, 0, ""]);
 interface Component {
   readonly body: Json;
   /** The keys and indexes of its path under `status`. */
-  readonly steps: readonly Step[];
+  readonly steps: readonly PathSegment[];
 }
 
 /** The components, grouped by the status field that contains them. */

@@ -4,7 +4,7 @@ import {
   type JsonObject,
   numberAt,
   objectAt,
-  type Step,
+  type PathSegment,
 } from "../../../model/object/json.ts";
 import type { RolloutStatus } from "../../rollout-status.ts";
 import { hasReadyCondition } from "./conditions.ts";
@@ -59,7 +59,7 @@ export function readCounts({ object, facts }: RolloutStatus): readonly Signal[] 
  */
 export function readCountsOfComponent(
   component: JsonObject,
-  parentPath: readonly Step[],
+  parentPath: readonly PathSegment[],
   object: JsonObject,
 ): readonly Signal[] {
   const omitsZeroReadyCount =
@@ -81,7 +81,7 @@ function specReplicasOf(object: JsonObject): number | undefined {
 
 function compareCounts(
   parent: JsonObject,
-  parentPath: readonly Step[],
+  parentPath: readonly PathSegment[],
   specReplicas: number | undefined,
 ): readonly Signal[] {
   const counts = countsIn(parent);

@@ -5,7 +5,7 @@ import {
   type Json,
   type JsonObject,
   listAt,
-  type Step,
+  type PathSegment,
   textAt,
   valueAt,
 } from "../../../model/object/json.ts";
@@ -53,7 +53,7 @@ export function keysAboutPresent(parent: JsonObject): readonly string[] {
   return Object.keys(parent).filter((key) => !PAST_OR_DESIRED_KEY.test(key));
 }
 
-export function statusPath(...steps: readonly Step[]): string {
+export function statusPath(...steps: readonly PathSegment[]): string {
   return pathText(["status", ...steps]);
 }
 
@@ -153,7 +153,7 @@ function waitingSignal(status: JsonObject, key: string): Signal {
   return { meaning: "waiting", message: `${statusPath(key)} is ${quoted(messageAt(status, key))}` };
 }
 
-export function unexpectedTypeSignal(...steps: readonly Step[]): Signal {
+export function unexpectedTypeSignal(...steps: readonly PathSegment[]): Signal {
   return { meaning: "waiting", message: `${statusPath(...steps)} has an unexpected type` };
 }
 

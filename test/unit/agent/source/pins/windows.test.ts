@@ -9,7 +9,7 @@ import { runFakeManager } from "../../../../support/agent/fake-manager.ts";
 import { configMapText, openFakeStack } from "../../../../support/agent/fake-stack.ts";
 import { liveValue, requestRollback, stateText } from "../../../../support/agent/pins.ts";
 import { withStatus } from "../../../../support/agent/server-side-apply.ts";
-import { runWorkloadParent, workload } from "../../../../support/agent/workload-parent.ts";
+import { runParentWithStatefulSets, workload } from "../../../../support/agent/workload-parent.ts";
 
 /** The fake clock starts at 00:16:40. */
 const DENY_WINDOW = { kind: "deny", schedule: "20 0 * * *", duration: "5m", allowOverride: true };
@@ -291,7 +291,7 @@ describe("the children of a parent in a deny window", () => {
 
   test("finish their parent's failed rollout in a closed window once the cause is gone", async () => {
     const files = { ...FILES, "apps/db/db.yaml": workload("db", "1") };
-    const agent = await runWorkloadParent(files, { windows: [DENY_WINDOW], onFailure: {} });
+    const agent = await runParentWithStatefulSets(files, { windows: [DENY_WINDOW], onFailure: {} });
     // The pod of a workload whose tag ends in 9 does not become ready.
     await agent.deploy({ ...bothChildrenWith("2"), "apps/db/db.yaml": workload("db", "9") });
     await agent.clock.advance(CLOSES_AT_MS - agent.clock.now());

@@ -7,7 +7,7 @@ import {
 import { EMPTY_SET, isEmptySet } from "../../../../../src/core/drift/ownership/fields/field-set.ts";
 import { formatFieldSet } from "../../../../../src/core/drift/ownership/fields/fields-v1.ts";
 import { readManagerEntries } from "../../../../../src/core/drift/ownership/fields/manager-entry.ts";
-import type { Move } from "../../../../../src/core/drift/ownership/transfer.ts";
+import type { FieldTransfer } from "../../../../../src/core/drift/ownership/transfer.ts";
 import type { JsonObject } from "../../../../../src/core/model/object/json.ts";
 import {
   entryOf,
@@ -61,10 +61,10 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptiedCollections: EMPTY_SET,
       rules,
     });
-    expect(formatMoves(found.moves)).toEqual([
+    expect(formatTransfers(found.transfers)).toEqual([
       `kubectl-edit {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{"f:emptyDir":{"f:sizeLimit":{}}}}}}`,
     ]);
-    expect(formatMoves(found.retainedPaths)).toEqual([
+    expect(formatTransfers(found.retainedPaths)).toEqual([
       `operator {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
       `reporter {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{}}}}`,
     ]);
@@ -85,7 +85,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptiedCollections: EMPTY_SET,
       rules,
     });
-    expect([formatMoves(found.moves), formatMoves(found.retainedPaths)]).toEqual([
+    expect([formatTransfers(found.transfers), formatTransfers(found.retainedPaths)]).toEqual([
       [`peer {"f:spec":{"f:volumes":{"k:{\\"name\\":\\"cfg\\"}":{".":{},"f:name":{}}}}}`],
       [],
     ]);
@@ -96,28 +96,28 @@ describe("findRemovedPaths and findCoOwners", () => {
       what: "a map that would be left empty is taken from a foreign co-owner",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       coOwner: rawEntry("kubectl-create", { "f:spec": { ".": {}, "f:rules": { ".": {} } } }),
-      moves: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
+      transfers: [`kubectl-create {"f:spec":{".":{},"f:rules":{}}}`],
       collectionsToStopOwning: {},
     },
     {
       what: "a map that would be left empty is taken from an allowed manager that owns nothing in it",
       owned: { "f:spec": { "f:rules": { "f:a": {} } } },
       coOwner: rawEntry("operator", { "f:spec": { "f:rules": {}, "f:size": {} } }),
-      moves: [`operator {"f:spec":{"f:rules":{}}}`],
+      transfers: [`operator {"f:spec":{"f:rules":{}}}`],
       collectionsToStopOwning: {},
     },
     {
       what: "Lockstep gives up ownership of a map with an allowed manager's field, so that the field remains",
       owned: { "f:spec": { "f:rules": { ".": {}, "f:a": {} } } },
       coOwner: rawEntry("operator", { "f:spec": { "f:rules": { ".": {}, "f:tuned": {} } } }),
-      moves: [],
+      transfers: [],
       collectionsToStopOwning: { "f:spec": { "f:rules": {} } },
     },
     {
       what: "replicas that a user scaled to the same number are taken over",
       owned: { "f:spec": { "f:replicas": {} } },
       coOwner: rawEntry("kubectl", { "f:spec": { "f:replicas": {} } }, { subresource: "scale" }),
-      moves: [`kubectl {"f:spec":{"f:replicas":{}}}`],
+      transfers: [`kubectl {"f:spec":{"f:replicas":{}}}`],
       collectionsToStopOwning: {},
     },
     {
@@ -128,10 +128,10 @@ describe("findRemovedPaths and findCoOwners", () => {
         { "f:spec": { "f:replicas": {} } },
         { subresource: "scale" },
       ),
-      moves: [],
+      transfers: [],
       collectionsToStopOwning: {},
     },
-  ])("$what", ({ owned, coOwner, moves, collectionsToStopOwning }) => {
+  ])("$what", ({ owned, coOwner, transfers, collectionsToStopOwning }) => {
     const live = withManagedFields({}, [rawEntry("lockstep/Apply", owned), coOwner]);
     const { fields } = entryOf(live, "lockstep/Apply");
     const found = findCoOwners({
@@ -141,7 +141,7 @@ describe("findRemovedPaths and findCoOwners", () => {
       emptiedCollections: findEmptiedCollections(fields, {}),
       rules,
     });
-    expect(formatMoves(found.moves)).toEqual(moves);
+    expect(formatTransfers(found.transfers)).toEqual(transfers);
     expect(formatFieldSet(found.collectionsToStopOwning)).toEqual(collectionsToStopOwning);
   });
 
@@ -153,8 +153,8 @@ describe("findRemovedPaths and findCoOwners", () => {
   });
 });
 
-function formatMoves(moves: readonly Move[]): readonly string[] {
-  return moves.map(
+function formatTransfers(transfers: readonly FieldTransfer[]): readonly string[] {
+  return transfers.map(
     ({ entry, paths }) => `${entry.manager} ${JSON.stringify(formatFieldSet(paths))}`,
   );
 }

@@ -51,12 +51,12 @@ function formatEntries(plan: TransferPlan, before: JsonObject): readonly string[
   });
 }
 
-function transfer(live: JsonObject, moves: readonly (readonly [string, Json])[]): TransferPlan {
+function transfer(live: JsonObject, transfers: readonly (readonly [string, Json])[]): TransferPlan {
   return planTransfer({
     live,
     manager: "lockstep",
     apiVersion: "v1",
-    moves: moves.map(([writer, fields]) => ({
+    transfers: transfers.map(([writer, fields]) => ({
       entry: entryOf(live, writer),
       paths: fieldSet(fields),
     })),
@@ -67,13 +67,13 @@ describe("planTransfer", () => {
   test.each<{
     what: string;
     entries: readonly JsonObject[];
-    moves: readonly (readonly [string, Json])[];
+    transfers: readonly (readonly [string, Json])[];
     expected: readonly string[];
   }>([
     {
       what: "moves only the given path, and leaves other entries unchanged",
       entries: [lockstepEntry, peerEntry, editEntry],
-      moves: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
+      transfers: [["kubectl-edit/Update", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
         `peer/Apply {"f:data":{"f:b":{}}} (unchanged)`,
@@ -83,7 +83,7 @@ describe("planTransfer", () => {
     {
       what: "drops an entry that has no fields left",
       entries: [lockstepEntry, editEntry, peerEntry],
-      moves: [["peer/Apply", { "f:data": { "f:b": {} } }]],
+      transfers: [["peer/Apply", { "f:data": { "f:b": {} } }]],
       expected: [
         `lockstep/Apply {"f:data":{"f:a":{},"f:b":{}}}`,
         `kubectl-edit/Update {"f:data":{".":{},"f:b":{},"f:c":{}}} (unchanged)`,
@@ -92,7 +92,7 @@ describe("planTransfer", () => {
     {
       what: "moves paths from several entries at once",
       entries: [peerEntry, lockstepEntry, editEntry],
-      moves: [
+      transfers: [
         ["kubectl-edit/Update", { "f:data": { "f:b": {} } }],
         ["peer/Apply", { "f:data": { "f:b": {} } }],
         ["kubectl-edit/Update", { "f:data": { "f:c": {} } }],
@@ -105,24 +105,24 @@ describe("planTransfer", () => {
     {
       what: "creates Lockstep's entry if it is missing",
       entries: [editEntry],
-      moves: [["kubectl-edit/Update", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } }]],
+      transfers: [["kubectl-edit/Update", { "f:data": { ".": {}, "f:b": {}, "f:c": {} } }]],
       expected: [`lockstep/Apply {"f:data":{".":{},"f:b":{},"f:c":{}}}`],
     },
     {
       what: "ignores a path that the entry does not own",
       entries: [lockstepEntry, editEntry],
-      moves: [["kubectl-edit/Update", { "f:data": { "f:nope": {} } }]],
+      transfers: [["kubectl-edit/Update", { "f:data": { "f:nope": {} } }]],
       expected: [],
     },
     {
       what: "returns no patch without moves",
       entries: [lockstepEntry, editEntry],
-      moves: [],
+      transfers: [],
       expected: [],
     },
-  ])("$what", ({ entries, moves, expected }) => {
+  ])("$what", ({ entries, transfers, expected }) => {
     const live = withManagedFields(body, entries);
-    expect(formatEntries(transfer(live, moves), live)).toEqual(expected);
+    expect(formatEntries(transfer(live, transfers), live)).toEqual(expected);
   });
 
   test("is one patch guarded by the resourceVersion that was read", () => {
@@ -168,20 +168,20 @@ describe("planTransfer", () => {
       ["v1beta1", { ...live, data: { a: "1", b: "2", c: "another" } }],
     ]);
     const entry = entryOf(live, "kubectl-edit/Update");
-    const moves = [{ entry, paths: fieldSet({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
-    const input = { live, manager: "lockstep", apiVersion: "v1", moves };
+    const transfers = [{ entry, paths: fieldSet({ "f:data": { ".": {}, "f:b": {}, "f:c": {} } }) }];
+    const input = { live, manager: "lockstep", apiVersion: "v1", transfers };
     const plan = planTransfer({ ...input, byVersion });
     expect(formatEntries(plan, live)).toEqual([
       `lockstep/Apply {"f:data":{".":{},"f:a":{},"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
     ]);
-    expect(plan.skipped).toEqual(moves);
+    expect(plan.skipped).toEqual(transfers);
     expect(planTransfer(input).patch).toEqual([]);
   });
 
   test("removes the paths that Lockstep gives up from its entry, even those that were just transferred", () => {
     const live = withManagedFields(body, [lockstepEntry, editEntry]);
-    const moves = [
+    const transfers = [
       {
         entry: entryOf(live, "kubectl-edit/Update"),
         paths: fieldSet({ "f:data": { ".": {}, "f:b": {} } }),
@@ -189,7 +189,7 @@ describe("planTransfer", () => {
     ];
     // `releases` are the paths whose ownership Lockstep gives up.
     const releases = fieldSet({ "f:data": { ".": {}, "f:a": {} } });
-    const input = { live, manager: "lockstep", apiVersion: "v1", moves, releases };
+    const input = { live, manager: "lockstep", apiVersion: "v1", transfers, releases };
     expect(formatEntries(planTransfer(input), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:b":{}}}`,
       `kubectl-edit/Update {"f:data":{"f:c":{}}}`,
@@ -205,7 +205,7 @@ describe("planTransfer", () => {
       live: withManagedFields(body, [lockstepEntry]),
       manager: "lockstep",
       apiVersion: "v1",
-      moves: [move],
+      transfers: [move],
     });
     expect([plan.patch.length, plan.skipped.length]).toEqual([0, 1]);
   });
@@ -250,8 +250,8 @@ describe("planTransfer", () => {
   });
 
   test("claims unowned paths, except on an object without any entry", () => {
-    const claims = fieldSet({ "f:data": { "f:z": {} } });
-    const input = { manager: "lockstep", apiVersion: "v1", moves: [], claims };
+    const unownedPaths = fieldSet({ "f:data": { "f:z": {} } });
+    const input = { manager: "lockstep", apiVersion: "v1", transfers: [], unownedPaths };
     const live = withManagedFields(body, [peerEntry]);
     expect(formatEntries(planTransfer({ ...input, live }), live)).toEqual([
       `lockstep/Apply {"f:data":{"f:z":{}}}`,

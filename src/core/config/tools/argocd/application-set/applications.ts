@@ -11,7 +11,7 @@ import {
 } from "../../../../model/object/json.ts";
 import type { ClusterMetadata, StackConfig } from "../../../agent-config.ts";
 import { Generators, mappingListSchema, templateOf } from "./generators.ts";
-import type { Repository } from "./git.ts";
+import type { GeneratorCommit } from "./git.ts";
 import { GeneratorError, mergeDeeply, type Parameters, readAs, readYaml } from "./parameters.ts";
 import { type GoEngine, Templates } from "./templates.ts";
 
@@ -34,7 +34,7 @@ const specSchema = z.object({
 type Spec = z.output<typeof specSchema>;
 
 interface GeneratorContext {
-  readonly repository: Repository;
+  readonly repository: GeneratorCommit;
   readonly cluster: ClusterMetadata | undefined;
   readonly engine: GoEngine;
 }

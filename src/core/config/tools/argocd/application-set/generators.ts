@@ -8,7 +8,7 @@ import {
 } from "../../../../model/object/json.ts";
 import { isSelected } from "../../../../model/object/label-index.ts";
 import type { ClusterMetadata } from "../../../agent-config.ts";
-import { GitGenerators, gitSchema, type Repository } from "./git.ts";
+import { type GeneratorCommit, GitGenerators, gitSchema } from "./git.ts";
 import {
   flatten,
   GeneratorError,
@@ -89,7 +89,11 @@ export class Generators {
   readonly #cluster: ClusterMetadata | undefined;
   #parameterSetCount = 0;
 
-  constructor(templates: Templates, repository: Repository, cluster: ClusterMetadata | undefined) {
+  constructor(
+    templates: Templates,
+    repository: GeneratorCommit,
+    cluster: ClusterMetadata | undefined,
+  ) {
     this.git = new GitGenerators(repository, templates.isGo);
     this.#templates = templates;
     this.#cluster = cluster;

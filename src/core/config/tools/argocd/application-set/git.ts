@@ -27,7 +27,7 @@ export const gitSchema = z.object({
 type GitGeneratorSpec = z.output<typeof gitSchema>;
 
 /** The commit that the Git generators of an ApplicationSet read. */
-export interface Repository {
+export interface GeneratorCommit {
   readonly entries: readonly TreeEntry[];
   readonly readText: (entry: TreeEntry) => Promise<string>;
   /** Whether a generator's repository and revision are those of the commit. */
@@ -38,7 +38,7 @@ export interface Repository {
 export class GitGenerators {
   /** The paths that the generators read: each pattern up to its first wildcard. */
   readonly footprint = new Set<string>();
-  readonly #repository: Repository;
+  readonly #repository: GeneratorCommit;
   readonly #usesGoTemplates: boolean;
   /** All folders of the commit, except hidden ones, which Argo CD skips. */
   readonly #folders = once(() => {
@@ -50,7 +50,7 @@ export class GitGenerators {
       .toSorted();
   });
 
-  constructor(repository: Repository, usesGoTemplates: boolean) {
+  constructor(repository: GeneratorCommit, usesGoTemplates: boolean) {
     this.#repository = repository;
     this.#usesGoTemplates = usesGoTemplates;
   }

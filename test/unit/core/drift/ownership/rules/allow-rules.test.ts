@@ -7,7 +7,7 @@ import {
   managerRoleOf,
   type OwnershipRules,
 } from "../../../../../../src/core/drift/ownership/rules/allow-rules.ts";
-import { isNeverTouched } from "../../../../../../src/core/drift/ownership/rules/never-touched.ts";
+import { isPreservedPath } from "../../../../../../src/core/drift/ownership/rules/preserved-paths.ts";
 import { parseObjectId } from "../../../../../../src/core/model/object/object-id.ts";
 
 /** Parses `manager/operation[/subresource]` as a managedFields entry. */
@@ -133,7 +133,7 @@ describe("isAllowed", () => {
   });
 });
 
-describe("isNeverTouched", () => {
+describe("isPreservedPath", () => {
   test.each([
     { kind: "Deployment.apps", path: '/metadata/finalizers/[="x"]', expected: true },
     { kind: "Deployment.apps", path: "/metadata/ownerReferences/[uid=1]/name", expected: true },
@@ -213,14 +213,14 @@ describe("isNeverTouched", () => {
       expected: true,
     },
     { kind: "APIService.apiregistration.k8s.io", path: "/spec/caBundle", expected: true },
-  ])("$path of a $kind is never touched: $expected", ({ kind, path, expected }) => {
+  ])("$path of a $kind is preserved: $expected", ({ kind, path, expected }) => {
     const options = { revert: [], labels: ["team-skip"] };
-    expect(isNeverTouched(id(`${kind}/x`), path, options)).toBe(expected);
+    expect(isPreservedPath(id(`${kind}/x`), path, options)).toBe(expected);
   });
 
-  test("ownership.revert overrides the never-touched paths", () => {
+  test("ownership.revert overrides the preserved paths", () => {
     const path = "/spec/template/metadata/annotations/kubectl.kubernetes.io~1restartedAt";
-    expect(isNeverTouched(id("Deployment.apps/web"), path, { revert: [path], labels: [] })).toBe(
+    expect(isPreservedPath(id("Deployment.apps/web"), path, { revert: [path], labels: [] })).toBe(
       false,
     );
   });

@@ -10,7 +10,7 @@ export const redactedValueSchema = z.json().transform(redactStored);
 export const unadoptedReason = z.enum(UNADOPTED_REASONS);
 
 /** The output type of a schema, deeply read-only. */
-export type Published<Schema extends z.ZodType> = Immutable<z.output<Schema>>;
+export type ReadonlyOutput<Schema extends z.ZodType> = Immutable<z.output<Schema>>;
 
 /**
  * A deeply read-only type. JSON values are read-only already, and redacted values must keep their

@@ -1,5 +1,5 @@
 /** How long the simulated operations take, in milliseconds. */
-export interface Pace {
+export interface Timings {
   /** The time from scheduled to ready. The pods of one owner start one after another. */
   readonly podStartMs: number;
   /** The time from a pod's deletion request to its removal, capped by its grace period. */
@@ -16,7 +16,7 @@ export interface Pace {
 }
 
 /** The default durations, which are slow enough for a person to follow on screen. */
-export const HUMAN_PACE: Pace = {
+export const DEFAULT_TIMINGS: Timings = {
   podStartMs: 1_600,
   podStopMs: 1_000,
   jobRunMs: 2_500,

@@ -1,6 +1,6 @@
 import type { Manifest } from "../../manifests/manifest.ts";
 import type { Digest } from "../../model/base/digest.ts";
-import type { JobEnd } from "../../model/object/job-end.ts";
+import type { JobResult } from "../../model/object/job-result.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { uidOf } from "../../model/object/live-object.ts";
 import { kindKey } from "../../model/object/object-id.ts";
@@ -18,7 +18,7 @@ interface JobState {
   readonly manifest: Manifest;
   readonly live: JsonObject | undefined;
   readonly isPending: boolean;
-  readonly jobOutcome: JobEnd["outcome"] | undefined;
+  readonly jobOutcome: JobResult["outcome"] | undefined;
   readonly wanted: DesiredObject;
   readonly history: ObjectHistory;
 }
@@ -30,7 +30,7 @@ interface JobState {
 export function findDeletedJobOutcome(
   desiredHash: string,
   job: { readonly isGone: boolean; readonly history: ObjectHistory },
-): JobEnd["outcome"] | undefined {
+): JobResult["outcome"] | undefined {
   const { ended } = job.history;
   const ranCurrentManifest = ended?.desiredHash === desiredHash.slice(0, HASH_LENGTH);
   return job.isGone && ranCurrentManifest ? ended.outcome : undefined;
@@ -71,25 +71,28 @@ export function recordDeletedJob(
  *
  * @see https://kubernetes.io/docs/concepts/workloads/controllers/job/#terminal-job-conditions
  */
-export function recordJobEnd({
+export function recordJobResult({
   manifest,
   live,
   isPending,
   jobOutcome,
   wanted,
   history,
-}: JobState): JobEnd | undefined {
+}: JobState): JobResult | undefined {
   if (kindKey(manifest.id) !== JOB) return undefined;
   const matchesGit = live !== undefined && !isPending && jobOutcome === undefined;
   const outcome = matchesGit ? outcomeOf(live) : undefined;
-  return outcome === undefined ? history.ended : asJobEnd(wanted, outcome);
+  return outcome === undefined ? history.ended : asJobResult(wanted, outcome);
 }
 
-export function asJobEnd({ createdHash }: DesiredObject, outcome: JobEnd["outcome"]): JobEnd {
+export function asJobResult(
+  { createdHash }: DesiredObject,
+  outcome: JobResult["outcome"],
+): JobResult {
   return { desiredHash: createdHash.slice(0, HASH_LENGTH), outcome };
 }
 
-/** Whether the outcome of the manifest is recorded as a `JobEnd`. A hook has a record of its runs instead. */
+/** Whether the outcome of the manifest is recorded as a `JobResult`. A hook has a record of its runs instead. */
 export function isPlainJob({ id, hook }: Manifest): boolean {
   return kindKey(id) === JOB && hook === undefined;
 }
@@ -98,11 +101,11 @@ export function isPlainJob({ id, hook }: Manifest): boolean {
  * Converts another stack's record of a finished Job into a record of this stack; `undefined` if the record is
  * for another manifest. The hashes of the two stacks differ, because they cover the stack's labels.
  */
-export function translateJobEnd(
-  end: JobEnd,
+export function translateJobResult(
+  end: JobResult,
   manifest: Manifest,
   { from, to, digest }: Readonly<Record<"from" | "to", StackRules> & { digest: Digest }>,
-): JobEnd | undefined {
+): JobResult | undefined {
   function hashFor(rules: StackRules): string {
     const { createdHash } = hashBody(manifest.body, manifest.digest, rules, digest);
     return createdHash.slice(0, HASH_LENGTH);
@@ -110,7 +113,7 @@ export function translateJobEnd(
   return end.desiredHash === hashFor(from) ? { ...end, desiredHash: hashFor(to) } : undefined;
 }
 
-function outcomeOf(job: JsonObject): JobEnd["outcome"] | undefined {
+function outcomeOf(job: JsonObject): JobResult["outcome"] | undefined {
   if (conditionStatus(job, "Complete") === "True") return "complete";
   return conditionStatus(job, "Failed") === "True" ? "failed" : undefined;
 }

@@ -5,7 +5,7 @@ import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";
 import { matchesPattern } from "../fields/pattern.ts";
 
 /** The user's adjustments to the list of paths that are never reverted. */
-export interface NeverTouchedOptions {
+export interface PreservedPathOptions {
   /** `ownership.revert`: path patterns that are reverted even though they are in the list. */
   readonly revert: readonly string[];
   /** `skipLabels`: extra labels that users set on live objects to pause reconciliation. */
@@ -17,11 +17,11 @@ export interface NeverTouchedOptions {
   readonly toolTrackingPaths?: readonly string[] | undefined;
 }
 
-export function neverTouchedOptionsOf(rules: {
+export function preservedPathOptionsOf(rules: {
   readonly revertPaths: readonly string[];
   readonly skipLabels: readonly string[];
-  readonly tools?: Pick<NeverTouchedOptions, "toolTrackingPaths">;
-}): NeverTouchedOptions {
+  readonly tools?: Pick<PreservedPathOptions, "toolTrackingPaths">;
+}): PreservedPathOptions {
   return {
     revert: rules.revertPaths,
     labels: rules.skipLabels,
@@ -33,7 +33,11 @@ export function neverTouchedOptionsOf(rules: {
  * Whether a path is preserved when Git does not set it. The server allocates such a field, a
  * controller depends on it, or reverting it would break something.
  */
-export function isNeverTouched(id: ObjectId, path: string, options: NeverTouchedOptions): boolean {
+export function isPreservedPath(
+  id: ObjectId,
+  path: string,
+  options: PreservedPathOptions,
+): boolean {
   if (options.revert.some((pattern) => matchesPattern(pattern, path))) return false;
   const patterns = (PATTERNS_BY_KIND.get(kindKey(id)) ?? COMMON_PATTERNS).get(rootOf(path)) ?? [];
   return (
@@ -44,14 +48,14 @@ export function isNeverTouched(id: ObjectId, path: string, options: NeverTouched
 }
 
 /**
- * The first segment of a path, such as `spec`. No pattern in `NEVER_TOUCHED` has a wildcard there.
+ * The first segment of a path, such as `spec`. No pattern in `PRESERVED_PATHS` has a wildcard there.
  */
 function rootOf(path: string): string {
   const end = path.indexOf("/", 1);
   return path.slice(1, end < 0 ? path.length : end);
 }
 
-interface NeverTouchedEntry {
+interface PreservedPathEntry {
   /** The kinds that the paths apply to. The default is every kind. */
   readonly kinds?: readonly string[];
   readonly paths: readonly string[];
@@ -84,7 +88,7 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their keys
  * and are not in their Git. So the first sync removes the keys, and the status names the other tool.
  * The exception is a stack that syncs a Flux or Argo CD repository as it is. Its objects are still in
- * the tool's Git, so the keys are preserved through `NeverTouchedOptions.toolTrackingPaths`.
+ * the tool's Git, so the keys are preserved through `PreservedPathOptions.toolTrackingPaths`.
  *
  * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
  * by a webhook and so without an owner.
@@ -92,7 +96,7 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * @see https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/
  */
-const NEVER_TOUCHED: readonly NeverTouchedEntry[] = [
+const PRESERVED_PATHS: readonly PreservedPathEntry[] = [
   // Identity fields. The server never tracks them, so only a forged entry can own one.
   // https://github.com/kubernetes/apimachinery/blob/master/pkg/util/managedfields/internal/stripmeta.go
   {
@@ -271,16 +275,18 @@ function inPodTemplates(path: string): readonly string[] {
 }
 
 /**
- * `NEVER_TOUCHED` indexed by kind and first path segment, because every path of every object is
+ * `PRESERVED_PATHS` indexed by kind and first path segment, because every path of every object is
  * looked up.
  */
 const PATTERNS_BY_KIND = new Map(
-  NEVER_TOUCHED.flatMap(({ kinds = [] }) => kinds).map((kind) => [kind, patternsByRoot(kind)]),
+  PRESERVED_PATHS.flatMap(({ kinds = [] }) => kinds).map((kind) => [kind, patternsByRoot(kind)]),
 );
 const COMMON_PATTERNS = patternsByRoot("");
 
 function patternsByRoot(kind: string): ReadonlyMap<string, readonly string[]> {
-  const entries = NEVER_TOUCHED.filter(({ kinds }) => kinds === undefined || kinds.includes(kind));
+  const entries = PRESERVED_PATHS.filter(
+    ({ kinds }) => kinds === undefined || kinds.includes(kind),
+  );
   return groupBy(
     entries.flatMap(({ paths }) => paths),
     rootOf,
