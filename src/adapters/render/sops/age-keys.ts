@@ -7,7 +7,8 @@ import type { SecretOptions } from "../../http/server-secrets.ts";
 const IDENTITY = /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/;
 
 /**
- * The age identities in a Secret's `*.agekey` entries, one on each line. `undefined` without a cluster.
+ * The age identities in a Secret's `*.agekey` entries, one on each line. Comments are skipped, as age
+ * skips them. `undefined` without a cluster.
  *
  * @throws {SourceError}
  */
@@ -18,13 +19,20 @@ export async function readAgeKeys(
   const secretUse = { key: "decryption.secretRef", ref };
   const data = await readSecret?.(secretUse);
   if (data === undefined) return undefined;
-  const identities = [...data]
+  const lines = [...data]
     .filter(([name]) => name.endsWith(".agekey"))
-    .flatMap(([, text]) => text.split(/\s+/).filter((each) => IDENTITY.test(each)));
-  maskSecrets?.(identities);
+    .flatMap(([, text]) => text.split("\n"));
+  maskSecrets?.(lines.flatMap(identitiesIn));
+  const identities = lines
+    .filter((line) => !line.trimStart().startsWith("#"))
+    .flatMap(identitiesIn);
   if (identities.length > 0) return identities.join("\n");
   throw new SourceError(
     "not-found",
     `${describeSecretUse(secretUse)} has no age key in an entry named *.agekey; PGP keys and credentials for Vault or a KMS are not read from a Secret`,
   );
+}
+
+function identitiesIn(line: string): readonly string[] {
+  return line.split(/\s+/).filter((each) => IDENTITY.test(each));
 }
