@@ -45,7 +45,8 @@ function replaceInDocuments(
   replace: (ciphertext: string) => string | number | boolean,
 ): string {
   const documents = parseSyntaxTrees(text, { schema: "core" });
-  // The ciphertext stays, and is reported when the file is parsed. sops itself writes no aliases.
+  // Invalid YAML stays as it is, and so do aliases, which sops never writes. The manifest parser then reports
+  // the ciphertext.
   if (documents.some((each) => each.errors.length > 0 || hasAlias(each))) return text;
   const texts = documents.map((document, index) => {
     if (document.has("sops")) document.delete("sops");
@@ -54,12 +55,12 @@ function replaceInDocuments(
     );
     if (!identityFields.includes(undefined) && identityFields.some(isEncrypted)) {
       // The object's apiVersion, kind or name is encrypted, so a Secret named after the file stands
-      // in for it.
+      // in for it. The hash keeps apart the paths that end alike.
       const file = path
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, "-")
         .slice(-40);
-      const metadata = { name: `encrypted-${file}-${index + 1}` };
+      const metadata = { name: `encrypted-${file}-${sha256Hex(path).slice(0, 8)}-${index + 1}` };
       return `${JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata, data: { content: replace(String(document)) } })}\n`;
     }
     visit(document, {
