@@ -172,7 +172,7 @@ export const PAGE_SCRIPTS = [
   "web/page/page.js",
   "web/page/follow-events.js",
   "web/page/filter-objects.js",
-  "web/page/keep-ages.js",
+  "web/page/age-updates.js",
   "web/page/patch-element.js",
   "web/page/show-edges.js",
   "core/model/base/text.js",

@@ -3,7 +3,7 @@ import type { ForgePort, PullRequest, PullRequestQuery } from "../../ports/forge
 import type { ForgeClient } from "./client.ts";
 import { PULL_REQUESTS_PER_PAGE, readPages } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
-import { createReposForge } from "./repos-api.ts";
+import { createGitHubStyleForge } from "./repos-api.ts";
 
 const LABEL_COLOR = "#0e8a16";
 
@@ -20,7 +20,7 @@ export function createGiteaForge(
   target: { readonly api: string; readonly repository: string },
 ): ForgePort {
   const root = `/repos/${target.repository}`;
-  return createReposForge({
+  return createGitHubStyleForge({
     http,
     api: target.api,
     root,
@@ -30,7 +30,7 @@ export function createGiteaForge(
     filePathPrefix: "src/branch",
     pageSizeParameter: "limit",
     find: async (criteria, parse) => await findPullRequest({ http, root, parse }, criteria),
-    chooseLabels: async (names, action) => {
+    resolveLabels: async (names, action) => {
       const labelIds = await readLabelIdsByName(http, root, action);
       const ids: number[] = [];
       for (const name of names) {

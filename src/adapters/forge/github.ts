@@ -3,7 +3,7 @@ import type { ForgePort } from "../../ports/forge-port.ts";
 import type { ForgeClient } from "./client.ts";
 import { PULL_REQUESTS_PER_PAGE } from "./pagination.ts";
 import { searchPullRequests } from "./pull-request.ts";
-import { createReposForge } from "./repos-api.ts";
+import { createGitHubStyleForge } from "./repos-api.ts";
 
 /** @see https://docs.github.com/en/rest/about-the-rest-api/api-versions */
 const API_VERSION = "2022-11-28";
@@ -23,7 +23,7 @@ export function createGitHubForge(
 ): ForgePort {
   const root = `/repos/${target.repository}`;
   const [owner = ""] = target.repository.split("/");
-  return createReposForge({
+  return createGitHubStyleForge({
     http,
     api: target.api,
     root,
@@ -49,7 +49,7 @@ export function createGitHubForge(
       );
     },
     // GitHub takes label names, and creates missing labels.
-    chooseLabels: async (names) => await Promise.resolve(names),
+    resolveLabels: async (names) => await Promise.resolve(names),
   });
 }
 

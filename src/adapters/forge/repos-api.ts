@@ -31,7 +31,7 @@ export interface ReposDialect {
     parse: (json: Json) => PullRequest,
   ) => Promise<PullRequest | undefined>;
   /** The value of a request's `labels` field: names for GitHub, ids for Gitea. */
-  readonly chooseLabels: (names: readonly string[], action: string) => Promise<Json>;
+  readonly resolveLabels: (names: readonly string[], action: string) => Promise<Json>;
 }
 
 /**
@@ -51,7 +51,7 @@ const NOT_OPEN_STATUSES = new Set([409, 412, 422]);
  * @see https://docs.github.com/en/rest/pulls/pulls
  * @see https://docs.gitea.com/api/next/
  */
-export function createReposForge(dialect: ReposDialect): ForgePort {
+export function createGitHubStyleForge(dialect: ReposDialect): ForgePort {
   const { http, api, root, limits } = dialect;
   return {
     limits,
@@ -68,7 +68,7 @@ export function createReposForge(dialect: ReposDialect): ForgePort {
     },
     async addLabels(number, names) {
       const action = `label pull request ${number}`;
-      const body = { labels: await dialect.chooseLabels(names, action) };
+      const body = { labels: await dialect.resolveLabels(names, action) };
       await http.request({ method: "POST", path: `${root}/issues/${number}/labels`, body, action });
     },
     async comment(number, body) {

@@ -117,12 +117,12 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
     return remove({ ref, ...preconditions, ...propagation }, cluster);
   }
   // True once the ownership transfer is written and only the apply remains.
-  let isHalfDone = false;
+  let isOwnershipTransferred = false;
   try {
     if (why === "release" || transfer.length > 0) {
       live = await cluster.patchMetadata({ ref, patch: transfer, mayWrite });
       if (why === "release") return { kind: "written", object: live };
-      isHalfDone = true;
+      isOwnershipTransferred = true;
     }
     const createBody = step.isOnlyIfAbsent === true ? withAbsencePrecondition(desired) : desired;
     const { object } = await cluster.apply({
@@ -133,7 +133,7 @@ async function execute(step: Step, { cluster, mayWrite }: StepOptions): Promise<
     });
     return { kind: "written", object };
   } catch (error) {
-    const failure = { ...toFailureOutcome(error), isHalfDone };
+    const failure = { ...toFailureOutcome(error), isOwnershipTransferred };
     return failure.kind === "refused" && live === undefined
       ? { ...failure, error: asCreateError(failure.error) }
       : failure;
@@ -187,5 +187,8 @@ export function countWrites(step: Step, outcome: Outcome): number {
   if (outcome.kind === "written") {
     return "why" in step && step.why !== "release" && step.transfer.length > 0 ? 2 : 1;
   }
-  return outcome.kind === "deleted" || ("isHalfDone" in outcome && outcome.isHalfDone) ? 1 : 0;
+  return outcome.kind === "deleted" ||
+    ("isOwnershipTransferred" in outcome && outcome.isOwnershipTransferred)
+    ? 1
+    : 0;
 }

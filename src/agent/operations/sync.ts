@@ -3,7 +3,7 @@ import type { StackStatus } from "../../core/report/documents/status-document.ts
 import { isTipRejected, withoutReady } from "../../core/report/documents/status-predicates.ts";
 import { explainCause } from "../../core/report/messages/blockers.ts";
 import { explainNotEnforcing } from "../../core/report/messages/stack-state.ts";
-import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { isQuiescent } from "../../core/report/status/quiescence.ts";
 import type { LeasePort } from "../../ports/lease-port.ts";
 import type { SchedulePort } from "../../ports/schedule-port.ts";
 import { runStack } from "../manager/loop.ts";
@@ -222,7 +222,7 @@ async function readHolderStatus(
     hasRenewedLease &&
     !isManualSyncPending &&
     !isOutdated &&
-    isAtRest(status) &&
+    isQuiescent(status) &&
     !isConfirmationPending(stack, status, options) &&
     (await describesTip(stack, status));
   return isDone ? status : undefined;

@@ -6,8 +6,8 @@ import type { Snapshot } from "../../core/plan/model/snapshot.ts";
 import { Planner } from "../../core/plan/planner.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
 import { withoutReady } from "../../core/report/documents/status-predicates.ts";
-import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { healthOfStatus, passOutcomeOf } from "../../core/report/status/health.ts";
+import { isQuiescent } from "../../core/report/status/quiescence.ts";
 import type { StatusSummarizer } from "../../core/report/status/summary.ts";
 import { findAwaitedStacks } from "../../core/report/status/waits.ts";
 import type { StackHealth } from "../../ports/metrics-port.ts";
@@ -242,7 +242,7 @@ export class Reconciler {
     return (
       source.wantedCommit !== "" &&
       (status.revision === source.wantedCommit || source.isTipRejected) &&
-      isAtRest(status)
+      isQuiescent(status)
     );
   }
 

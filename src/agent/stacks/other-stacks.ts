@@ -8,8 +8,8 @@ import type { LoadProblem, StackWithLoadProblem } from "../../core/plan/stacks/p
 import type { Dependency } from "../../core/plan/stacks/rollout.ts";
 import { descendsFrom } from "../../core/plan/stacks/stack-set.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isAtRest } from "../../core/report/status/at-rest.ts";
 import { emptyStatus } from "../../core/report/status/empty-status.ts";
+import { isQuiescent } from "../../core/report/status/quiescence.ts";
 import { scopeOfKey } from "../runtime/selections.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 import type { Checkout } from "../source/checkout.ts";
@@ -153,7 +153,7 @@ export class OtherStacks {
     }
     const status = await this.plan(stack);
     const needsWrites = status.objects.some(({ writes }) => writes !== undefined);
-    return { status, hasAgent: localStack !== undefined || !(needsWrites || isAtRest(status)) };
+    return { status, hasAgent: localStack !== undefined || !(needsWrites || isQuiescent(status)) };
   }
 
   /** Compares the stack's tip with the cluster, and writes nothing. */

@@ -4,7 +4,7 @@ import { Index, setOrDelete } from "../../core/model/base/collections.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
 import type { OtherStack } from "../../core/plan/model/snapshot.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
-import { isAtRest } from "../../core/report/status/at-rest.ts";
+import { isQuiescent } from "../../core/report/status/quiescence.ts";
 import type { ClockPort } from "../../ports/clock-port.ts";
 import type { ClusterCache } from "../cache/cluster-cache.ts";
 import { ChildStacks } from "../children/child-stacks.ts";
@@ -212,7 +212,7 @@ export class StackRegistry {
       source.tip,
       status.revision,
       status.rollout,
-      isAtRest(status),
+      isQuiescent(status),
       cache.version,
       ...currentWaits.orphans,
     ]);

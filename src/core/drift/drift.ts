@@ -4,7 +4,8 @@ import type { ObjectId } from "../model/object/object-id.ts";
 /**
  * A field was `changed`, `added` or `removed`, or the whole object is `missing`. Otherwise
  * only ownership differs: a field is also owned by another manager (`coowned`), or by a
- * client-side apply or an earlier name of Lockstep (`legacy`).
+ * client-side apply or an earlier name of Lockstep (`legacy`). The loss of Lockstep's own
+ * `managedFields` entry is `legacy` too.
  */
 export type DriftClass = "changed" | "added" | "removed" | "missing" | "coowned" | "legacy";
 

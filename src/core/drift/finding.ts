@@ -11,7 +11,7 @@ import { findOwnershipDrift, findUnownedAdditions, isOwnEntryLost } from "./owne
 export interface DriftFinding {
   /** The drifts, sorted by `compareDrifts`. */
   readonly found: readonly FoundDrift[];
-  /** Allowed changes. They are not drift, and applies for other reasons preserve them. */
+  /** Allowed changes. They are not drift, and a later apply keeps them. */
   readonly allowed: readonly AllowedChange[];
   /** Differences at ignored paths, which are reported but not reverted. */
   readonly ignored: readonly Drift[];

@@ -167,7 +167,7 @@ function recordTransferred(
 /** Whether the ownership transfer succeeded and the apply failed. */
 function isTransferredButNotApplied(outcome: StepResult | undefined): boolean {
   const isFailure = outcome?.kind === "conflict" || outcome?.kind === "refused";
-  return isFailure && outcome.isHalfDone === true;
+  return isFailure && outcome.isOwnershipTransferred === true;
 }
 
 /**

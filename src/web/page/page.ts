@@ -1,6 +1,6 @@
+import { startAgeUpdates } from "./age-updates.ts";
 import { startFilters } from "./filter-objects.ts";
 import { watchEvents } from "./follow-events.ts";
-import { startAgeUpdates } from "./keep-ages.ts";
 import { patchMain } from "./patch-element.ts";
 import { startEdgeHighlighting } from "./show-edges.ts";
 

@@ -13,14 +13,14 @@ export function planLines(plan: Plan): readonly string[] {
 }
 
 /**
- * Formats a query as `ask <type> <id>`. The type is `preflight` for the dry run of a change, and
+ * Formats a query as `query <type> <id>`. The type is `preflight` for the dry run of a change, and
  * `dry-run` for a drift check.
  */
 export function formatQuery(query: Query): string {
   const id = withoutElasticGroups(objectKey(query.ref.id));
   const isPreflight = query.type === "dry-run" && query.key.startsWith("preflight");
   const commit = query.type === "manifest-at" ? ` ${query.commit.slice(0, 7)}` : "";
-  return `ask ${isPreflight ? "preflight" : query.type} ${id}${commit}`;
+  return `query ${isPreflight ? "preflight" : query.type} ${id}${commit}`;
 }
 
 /**

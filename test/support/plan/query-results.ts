@@ -28,7 +28,7 @@ export interface QueryResults {
   /** Objects as the uncached read before a gated write finds them, where they differ from the cache. */
   readonly freshReads?: readonly JsonObject[];
   /**
-   * The error code of each rejected dry run, keyed by `formatQuery`, such as `ask preflight
+   * The error code of each rejected dry run, keyed by `formatQuery`, such as `query preflight
    * ConfigMap/shop/a`.
    */
   readonly rejections?: Readonly<Record<string, string>>;

@@ -11,7 +11,7 @@ const SYNC_TIMEOUT_MS = 90_000;
  * Commits these objects, and drops those of the previous call. The ConfigMap `kept` is in every
  * commit.
  */
-export async function commitOnly(
+export async function commitExactly(
   stack: TestStack,
   ...objects: readonly JsonObject[]
 ): Promise<void> {
@@ -19,9 +19,12 @@ export async function commitOnly(
   await stack.commit({ "all.yaml": documents.join("\n---\n") });
 }
 
-/** Commits as `commitOnly` does, and expects one `sync` to bring the objects in sync. */
-export async function syncOnly(stack: TestStack, ...objects: readonly JsonObject[]): Promise<void> {
-  await commitOnly(stack, ...objects);
+/** Commits as `commitExactly` does, and expects one `sync` to bring the objects in sync. */
+export async function commitExactlyAndSync(
+  stack: TestStack,
+  ...objects: readonly JsonObject[]
+): Promise<void> {
+  await commitExactly(stack, ...objects);
   // `problems` are errors in the commit, and `refusals` are rejected writes.
   const {
     inSync,

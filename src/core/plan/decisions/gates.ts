@@ -8,7 +8,7 @@ import { evaluateEdges, type GatedWrite } from "../gates/edges.ts";
 import { requestExternals } from "../gates/external.ts";
 import { originText } from "../model/mode.ts";
 import { earliest } from "../model/plan.ts";
-import { CONFIRMATION_RULES, GATE_RULES } from "../rules/apply/order.ts";
+import { FRESH_READ_RULES, GATE_RULES } from "../rules/apply/order.ts";
 import { checkStackDependencies } from "../rules/apply/stack-dependencies.ts";
 import { runRules } from "../rules/rule.ts";
 
@@ -40,7 +40,7 @@ const WAITING_FOR_STACK_QUERIES: GateDecision = {
   untilMs: undefined,
 };
 
-/** Runs `GATE_RULES` for one write, and `CONFIRMATION_RULES` if no gate blocks it. */
+/** Runs `GATE_RULES` for one write, and `FRESH_READ_RULES` if no gate blocks it. */
 export function decideGates(
   item: ObjectState,
   context: PlanContext,
@@ -58,7 +58,7 @@ export function decideGates(
   const subject = { item, write, edges, context };
   const gateResult = runRules(GATE_RULES, subject);
   const isHeld = gateResult.holds.some(({ blockers }) => blockers !== undefined);
-  const results = isHeld ? [gateResult] : [gateResult, runRules(CONFIRMATION_RULES, subject)];
+  const results = isHeld ? [gateResult] : [gateResult, runRules(FRESH_READ_RULES, subject)];
   const holds = results.flatMap((each) => each.holds);
   const allBlockers = holds.flatMap((each) => each.blockers ?? []);
   const blockers =

@@ -21,7 +21,7 @@ import type { ChosenMode } from "./mode.ts";
 import type { Skip } from "./skip.ts";
 import type { ObjectHistory, PodUser, WriteError } from "./snapshot.ts";
 
-/** A read that the planner needs before it can finish the plan. */
+/** A read that the planner needs before it can finish the plan. Its result is stored under `key`, if it has one. */
 export type Query =
   /** A fresh GET by name. */
   | { readonly type: "object"; readonly ref: ObjectRef }
@@ -64,7 +64,7 @@ export type Query =
   | ({ readonly type: "external" } & ExternalTarget)
   /** A fresh GET of a Secret or ConfigMap that a workload uses. */
   | { readonly type: "source"; readonly ref: ObjectRef }
-  /** The object's manifest at an earlier commit; with `digest`, as the inputs of that time rendered it. */
+  /** The object's manifest at an earlier commit, rendered with the stored inputs that match `digest` if that is set. */
   | {
       readonly type: "manifest-at";
       readonly ref: ObjectRef;
@@ -82,14 +82,14 @@ export interface WriteStep {
    * - `recreate`: a delete. A later pass creates the object.
    * - `release`: gives up ownership of unmanaged paths, without an apply.
    * - `restart`: a Secret or ConfigMap changed, and Git did not.
-   * - `record`: writes restart marks outside the pod template.
+   * - `record`: stores the digests of a workload's Secrets and ConfigMaps, without a restart.
    */
   readonly why: "create" | "change" | "revert" | "recreate" | "release" | "restart" | "record";
   /** The create fails with a conflict if someone else has created the object in the meantime. */
   readonly isOnlyIfAbsent?: true;
   /** The body to apply, without uid and resourceVersion. */
   readonly desired: JsonObject;
-  /** The body plus the live values at unmanaged paths. */
+  /** The object as it should be after the apply: `desired` plus the live values at unmanaged paths. */
   readonly expected: JsonObject;
   readonly desiredHash: string;
   readonly revision: string;
@@ -114,7 +114,7 @@ export interface WriteStep {
   readonly keepsPods?: boolean;
 }
 
-/** Removes the annotations of fulfilled requests, after the object's step if there is one. */
+/** Removes a user's revert or hot-fix annotation that was acted on, after the object's step if there is one. */
 export interface AcknowledgeStep {
   readonly ref: ObjectRef;
   /** The live object that the decision was made on. */
@@ -129,6 +129,7 @@ export interface PendingChange {
   readonly live: JsonObject | undefined;
   /** The last applied body, if it is known. */
   readonly applied: JsonObject | undefined;
+  /** The body that Git declares now. */
   readonly wanted: JsonObject;
   readonly isSensitive: boolean;
   readonly generated: readonly GeneratedField[];
@@ -248,14 +249,14 @@ export interface OrphanPlan {
    * before taking it over.
    */
   readonly movingTo?: string;
-  /** Set if the agent must do more than keep the orphan: record the Secret as kept, or release the object. */
+  /**
+   * - `possible-password`: a Secret that may hold the password of retained data. The agent records it.
+   * - `flux-or-argo-cd-object`: the agent releases it.
+   */
   readonly keptAs?: "possible-password" | "flux-or-argo-cd-object";
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
-  /**
-   * Set with `confirm`: the part of `reason` that asks for the commit trailer, without the alternative
-   * command.
-   */
+  /** Set with `confirm`: `reason` without its hint to run `lockstep sync --confirm-prune`. */
   readonly trailerRequest?: string;
   /** The orphan has a deletion timestamp. */
   readonly terminating?: true;
@@ -276,7 +277,7 @@ export interface OrphanPlan {
   readonly waits?: readonly ObjectKey[];
   /** The pod or workload that still uses the orphan, and so holds the prune. */
   readonly user?: PodUser;
-  /** The pod that uses the orphan is terminating, or is kept by its operator for a limited time. */
+  /** The hold ends without user action, for example when a terminating pod or a running Job is gone. */
   readonly endsByItself?: boolean;
   /** The orphan is kept, and is a hook Job or Pod that has not finished. */
   readonly isActiveHook?: boolean;
@@ -293,7 +294,7 @@ export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs">;
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";
 
-/** Whether the step only gives up ownership or records restart marks. */
+/** Whether the step only gives up ownership of fields, or stores digests of Secrets and ConfigMaps. */
 export function isBookkeeping({ why }: Pick<WriteStep, "why">): boolean {
   return why === "release" || why === "record";
 }

@@ -55,7 +55,7 @@ export function findUnfinishedRollout(
   const podOwners = context
     .findPlans(mayRunPods)
     .filter((plan) => hasOwnPods(plan, context) && !plansAwaitingDelete.has(plan));
-  const rollingOut = podOwners.filter((plan) => !isAtRest(plan, context));
+  const rollingOut = podOwners.filter((plan) => !isQuiescent(plan, context));
   const unreadyPlans = podOwners.filter(
     (plan) => isUnreadyButUpToDate(plan, context) && mayRunOutdatedSpec(plan, context),
   );
@@ -131,7 +131,7 @@ function mayRunPods({ ref }: ObjectPlan): boolean {
   return workloadFamilyOf(body) !== undefined || !isBuiltInKind(body);
 }
 
-function isAtRest(plan: ObjectPlan, context: PlanContext): boolean {
+function isQuiescent(plan: ObjectPlan, context: PlanContext): boolean {
   if (isInObserveMode(plan)) return isLiveRolledOut(plan.ref.id, context);
   if (plan.step !== undefined) return false;
   return ["Ready", "Done", "Skipped"].includes(plan.phase) || isUnreadyButUpToDate(plan, context);

@@ -5,7 +5,7 @@ import { findHold } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
 import { isSettled, withoutReady } from "../../report/documents/status-predicates.ts";
 import { createObjectNamer } from "../../report/messages/objects.ts";
-import { isAtRest } from "../../report/status/at-rest.ts";
+import { isQuiescent } from "../../report/status/quiescence.ts";
 import type { Graph } from "../../rollout/graph/model/edge.ts";
 import { reasonInfo } from "../../rollout/reasons.ts";
 import { type ReasonCode, STACK_ORIGIN } from "../../rollout/verdict.ts";
@@ -126,7 +126,7 @@ function explainUnfinished({ status, tip, hasAgent, isVisible }: Dependency): Ex
   const detail =
     first === undefined || !isVisible ? "" : `; see ${createObjectNamer(status)(first.id)}`;
   // A stored status that is too large lists no objects.
-  if ((status.objects.length > 0 || status.healthChecks !== undefined) && isAtRest(status)) {
+  if ((status.objects.length > 0 || status.healthChecks !== undefined) && isQuiescent(status)) {
     return ["Stalled", `its rollout of ${commit} is making no progress${detail}`];
   }
   if (!hasAgent) {

@@ -1,6 +1,6 @@
 import { isPinned } from "../../report/documents/holds.ts";
 import type { StackStatus } from "../../report/documents/status-document.ts";
-import { isAtRest } from "../../report/status/at-rest.ts";
+import { isQuiescent } from "../../report/status/quiescence.ts";
 import type { StackWait } from "../model/snapshot.ts";
 import type { Dependency } from "./rollout.ts";
 
@@ -24,7 +24,7 @@ export function limitWaveWait(
   const hasCurrentRolloutState =
     (status.revision === tip || isPinned(status)) && status.rollout !== undefined;
   const isStuck =
-    isInvalidOrUnreadable || (reason !== "Cycle" && hasCurrentRolloutState && isAtRest(status));
+    isInvalidOrUnreadable || (reason !== "Cycle" && hasCurrentRolloutState && isQuiescent(status));
   if ((isStuck && isInstalled(waitingStatus)) || (isInvalidOrUnreadable && isInstalled(status))) {
     return undefined;
   }

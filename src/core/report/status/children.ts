@@ -4,7 +4,7 @@ import type { Problem } from "../../model/base/problem.ts";
 import { type ChildrenStatus, LISTED_CHILDREN_MAX } from "../documents/children-status.ts";
 import { findHold, type Hold, isPinned } from "../documents/holds.ts";
 import type { StackStatus } from "../documents/status-document.ts";
-import { isAtRest } from "./at-rest.ts";
+import { isQuiescent } from "./quiescence.ts";
 
 /** The part of a child's status that its parent's status depends on. */
 export interface ChildState {
@@ -45,7 +45,8 @@ export function childStateOf(name: string, status: StackStatus | undefined): Chi
     isRolledOut: isAssessed && hasRolledOutTip(status),
     // A removed child counts as pruning, except during a rollback, which keeps a child that has data.
     isPruning: rollout === "pruning" || (status.removed === true && status.rollback === undefined),
-    isProgressing: !inSync && !isFailing && hold === undefined && !(isAssessed && isAtRest(status)),
+    isProgressing:
+      !inSync && !isFailing && hold === undefined && !(isAssessed && isQuiescent(status)),
     // The deepest come first, because they are why the stacks above them are not in sync.
     unsyncedDescendants: (status.children?.notInSync ?? [])
       .flatMap((each) => [...(each.below ?? []), each.name])

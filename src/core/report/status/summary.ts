@@ -56,9 +56,12 @@ import { ObjectStatuses, type ObjectSummary } from "./object-statuses.ts";
 export type StepResult =
   /** `object` is the server's response to a write. */
   | { readonly kind: "written" | "deleted" | "skipped"; readonly object?: JsonObject | undefined }
-  /** `isHalfDone`: the ownership transfer succeeded before the apply failed. */
-  | { readonly kind: "conflict"; readonly isHalfDone?: boolean }
-  | { readonly kind: "refused"; readonly error: WriteError; readonly isHalfDone?: boolean };
+  | { readonly kind: "conflict"; readonly isOwnershipTransferred?: boolean }
+  | {
+      readonly kind: "refused";
+      readonly error: WriteError;
+      readonly isOwnershipTransferred?: boolean;
+    };
 
 export interface PassResult {
   readonly plan: Plan;

@@ -20,12 +20,12 @@ export interface RestartRules {
   /** The maximum number of workloads that restart at the same time. */
   readonly rollAtOnce: number;
   /**
-   * How many restarts one Secret or ConfigMap may cause before they are delayed. They are counted
-   * over the same time window as reverts in a fight, not over `windowMs`.
+   * How many restarts one Secret or ConfigMap may cause within the window of `fights`. Further restarts are
+   * delayed.
    */
   readonly budget: number;
   /**
-   * Whether a change during a rollout restarts the pods at once, or waits for the rollout to
+   * Whether a change during a rollout restarts the pods immediately, or waits for the rollout to
    * finish.
    */
   readonly duringRollout: "restart" | "wait";

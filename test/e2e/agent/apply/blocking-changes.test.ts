@@ -15,7 +15,11 @@ import {
   writesSince,
 } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 const WITH_RECREATE_STRATEGY = deployment("web", { spec: { strategy: { type: "Recreate" } } });
 
@@ -72,18 +76,24 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, deployment("web"), deployment("api"), statefulSet({}), withVolume({}));
+    await commitExactlyAndSync(
+      stack,
+      deployment("web"),
+      deployment("api"),
+      statefulSet({}),
+      withVolume({}),
+    );
     const uid = textAt(await findLive(stack, WITH_RECREATE_STRATEGY), "metadata", "uid");
     const onDelete = statefulSet({ updateStrategy: { type: "OnDelete" } });
     const withNull = deployment("api", {
       spec: { strategy: { type: "Recreate", rollingUpdate: null } },
     });
-    await syncOnly(
+    await commitExactlyAndSync(
       stack,
       WITH_RECREATE_STRATEGY,
       withNull,
       onDelete,
-      // `syncOnly` adds the ConfigMap `kept` to every commit.
+      // `commitExactlyAndSync` adds the ConfigMap `kept` to every commit.
       withVolume({ configMap: { name: "kept" } }),
     );
     expect(await findLive(stack, WITH_RECREATE_STRATEGY)).toMatchObject({
@@ -102,7 +112,7 @@ describeReal("Changes that could block a rollout forever", () => {
     await admin().create(deployment("web", { metadata: { namespace: stack.namespace } }), {
       fieldManager: "helm",
     });
-    await syncOnly(stack, WITH_RECREATE_STRATEGY);
+    await commitExactlyAndSync(stack, WITH_RECREATE_STRATEGY);
     expect(objectAt(await findLive(stack, WITH_RECREATE_STRATEGY), "spec", "strategy")).toEqual({
       type: "Recreate",
     });
@@ -112,8 +122,12 @@ describeReal("Changes that could block a rollout forever", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, ACCOUNT, deployment("web", { pod: { serviceAccountName: "robot" } }));
-    await syncOnly(stack, deployment("web"));
+    await commitExactlyAndSync(
+      stack,
+      ACCOUNT,
+      deployment("web", { pod: { serviceAccountName: "robot" } }),
+    );
+    await commitExactlyAndSync(stack, deployment("web"));
     expect(await findLive(stack, deployment("web"))).not.toHaveProperty(
       "spec.template.spec.serviceAccountName",
     );
@@ -127,7 +141,7 @@ describeReal("Changes that could block a rollout forever", () => {
       stack.namespace,
       "WaitForFirstConsumer",
     );
-    await syncOnly(stack, storageClass, claim, volume, CLAIM_CONSUMER);
+    await commitExactlyAndSync(stack, storageClass, claim, volume, CLAIM_CONSUMER);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Bound" } });
   });
 
@@ -137,7 +151,7 @@ describeReal("Changes that could block a rollout forever", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = classClaimAndVolume(stack.namespace, "WaitForFirstConsumer");
     await admin().create(storageClass);
-    await syncOnly(stack, claim);
+    await commitExactlyAndSync(stack, claim);
     expect(await findLive(stack, claim)).toMatchObject({ status: { phase: "Pending" } });
   });
 
@@ -146,7 +160,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [storageClass, claim] = classClaimAndVolume(stack.namespace, "Immediate");
-    await commitOnly(stack, storageClass, claim, CLAIM_CONSUMER);
+    await commitExactly(stack, storageClass, claim, CLAIM_CONSUMER);
     await stack.pass();
     await passUntil(stack, "the claim is pending", () =>
       blockersOf(stack, idIn(stack.namespace, CLAIM_CONSUMER)).join().includes("not Bound"),
@@ -160,9 +174,9 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const mark = await auditMark();
-    await commitOnly(stack, TOKEN);
+    await commitExactly(stack, TOKEN);
     await runPasses(stack, 2);
-    await syncOnly(stack, TOKEN, ACCOUNT);
+    await commitExactlyAndSync(stack, TOKEN, ACCOUNT);
     const written = (await writesSince(stack, mark)).map(({ name }) => name);
     expect(written).toEqual(["kept", "robot", "token"]);
   });
@@ -172,7 +186,7 @@ describeReal("Changes that could block a rollout forever", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const annotations = { "lockstep.dev/after": "APIService.apiregistration.k8s.io/v1.apps@ready" };
-    await syncOnly(stack, configMapManifest("late", {}, { annotations }));
+    await commitExactlyAndSync(stack, configMapManifest("late", {}, { annotations }));
     expect(await findLive(stack, configMapManifest("late", {}))).toBeDefined();
   });
 
@@ -190,7 +204,7 @@ describeReal("Changes that could block a rollout forever", () => {
         },
       },
     };
-    await syncOnly(stack, job);
+    await commitExactlyAndSync(stack, job);
     expect(await findLive(stack, job)).toBeUndefined();
     expect(JSON.stringify(stack.reconciler.status)).toMatch(/uninstall.*post-delete/);
   });

@@ -9,7 +9,7 @@ import {
   type RegisterCleanup,
   type TestStack,
 } from "../../../support/stack/test-stack.ts";
-import { commitOnly, syncOnly } from "../../../support/stack/whole-commits.ts";
+import { commitExactly, commitExactlyAndSync } from "../../../support/stack/whole-commits.ts";
 
 /** The webhook's Service. It is headless, so calls to it fail without any network traffic. */
 const SERVICE = service("policy", { clusterIP: "None", ports: [{ port: 443 }] });
@@ -59,7 +59,7 @@ async function openWithDeadWebhook(
   type?: string,
 ): Promise<TestStack> {
   const stack = await openTestStack({ registerCleanup });
-  await syncOnly(stack, SERVICE, backend("1.0.0"), webhook(stack, overrides, type));
+  await commitExactlyAndSync(stack, SERVICE, backend("1.0.0"), webhook(stack, overrides, type));
   return stack;
 }
 
@@ -88,7 +88,7 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
     "one sync applies a webhook change ($what) together with the backend fix",
     async ({ type, repair }, { onTestFinished }) => {
       const stack = await openWithDeadWebhook(onTestFinished, {}, type);
-      await syncOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
+      await commitExactlyAndSync(stack, SERVICE, backend("2.0.0"), webhook(stack, repair, type));
       expect(await imageOf(stack)).toBe("policy:2.0.0");
     },
   );
@@ -97,13 +97,13 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
     onTestFinished,
   }) => {
     const stack = await openWithDeadWebhook(onTestFinished, {});
-    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, {}));
+    await commitExactly(stack, SERVICE, backend("2.0.0"), webhook(stack, {}));
     const advice = [expect.stringContaining("in Git, exempt the backend in Validating")];
     expect(deadlockMessages(await stack.preview())).toEqual(advice);
     expect(deadlockMessages(await stack.sync())).toEqual(advice);
     expect(await imageOf(stack)).toBe("policy:1.0.0");
 
-    await syncOnly(stack, SERVICE, backend("2.0.0"));
+    await commitExactlyAndSync(stack, SERVICE, backend("2.0.0"));
     expect(await imageOf(stack)).toBe("policy:2.0.0");
   });
 
@@ -113,10 +113,10 @@ describeReal("A webhook that is down and intercepts its own backend", () => {
     const podRules = rulesFor("", "pods", "CREATE");
     const stack = await openWithDeadWebhook(onTestFinished, podRules);
     stack.start();
-    await commitOnly(stack, SERVICE, backend("2.0.0"), webhook(stack, podRules));
+    await commitExactly(stack, SERVICE, backend("2.0.0"), webhook(stack, podRules));
     await stack.until("the deadlock is reported", (status) => deadlockMessages(status).length > 0);
 
-    await commitOnly(
+    await commitExactly(
       stack,
       SERVICE,
       backend("2.0.0"),

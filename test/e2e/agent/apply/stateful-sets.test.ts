@@ -11,7 +11,11 @@ import {
   type RegisterCleanup,
   type TestStack,
 } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 function withClaims({ namespace }: TestStack, storage: string): JsonObject {
   const spec = {
@@ -57,7 +61,7 @@ async function openWithVolumes(
       },
     });
   }
-  await syncOnly(stack, withClaims(stack, "1Gi"));
+  await commitExactlyAndSync(stack, withClaims(stack, "1Gi"));
   return stack;
 }
 
@@ -85,7 +89,7 @@ describeReal("StatefulSets that need a manual step", () => {
     const stack = await openWithVolumes(onTestFinished, true);
     const pods = await podUids(stack);
     const larger = withClaims(stack, "2Gi");
-    await commitOnly(stack, larger);
+    await commitExactly(stack, larger);
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain("kubectl patch pvc data-db-0 data-db-1 ");
 
@@ -102,7 +106,7 @@ describeReal("StatefulSets that need a manual step", () => {
   }) => {
     const stack = await openWithVolumes(onTestFinished, false);
     const pods = await podUids(stack);
-    await commitOnly(stack, withClaims(stack, "2Gi"));
+    await commitExactly(stack, withClaims(stack, "2Gi"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain("does not allow expansion");
 
@@ -124,10 +128,10 @@ describeReal("StatefulSets that need a manual step", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, withImage("1.0.0"));
-    await commitOnly(stack, withImage("broken-2"));
+    await commitExactlyAndSync(stack, withImage("1.0.0"));
+    await commitExactly(stack, withImage("broken-2"));
     await stack.sync();
-    await commitOnly(stack, withImage("1.0.0"));
+    await commitExactly(stack, withImage("1.0.0"));
     expect(await stack.sync()).toMatchObject({ inSync: false });
     expect(statusMessages(stack)).toContain(`kubectl delete pod db-1 -n ${stack.namespace}`);
 
@@ -143,8 +147,8 @@ describeReal("StatefulSets that need a manual step", () => {
     requireFeature("StatefulSetAutoDeletePVC", skip);
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const policy = { persistentVolumeClaimRetentionPolicy: { whenDeleted: "Delete" } };
-    await syncOnly(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
-    await commitOnly(stack);
+    await commitExactlyAndSync(stack, withImage("1.0.0", policy), statefulSet("retained", {}));
+    await commitExactly(stack);
     const { orphans } = await stack.preview();
     expect(orphans.map(({ dataLoss }) => dataLoss)).toEqual([
       expect.stringContaining("PersistentVolumeClaims would be deleted"),

@@ -4,7 +4,11 @@ import { freshGroup } from "../../../support/cluster/custom-kinds.ts";
 import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { configMapManifest, deployment } from "../../../support/manifests/kube-manifests.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 function withEnv(variable: JsonObject, metadata: JsonObject = {}): JsonObject {
   const containers = [{ name: "web", image: "web:1.0.0", env: [{ name: "MODE", ...variable }] }];
@@ -47,10 +51,10 @@ describeReal("Problems reported against other tools", () => {
     await admin().create(withEnv({ value: "a" }, { namespace: stack.namespace }), {
       fieldManager: "helm",
     });
-    await syncOnly(stack, withEnv({ value: "a" }));
-    // `syncOnly` adds the ConfigMap `kept` to every commit.
+    await commitExactlyAndSync(stack, withEnv({ value: "a" }));
+    // `commitExactlyAndSync` adds the ConfigMap `kept` to every commit.
     const changed = withEnv({ valueFrom: { configMapKeyRef: { name: "kept", key: "mode" } } });
-    await syncOnly(stack, changed);
+    await commitExactlyAndSync(stack, changed);
     expect(await findLive(stack, changed)).toMatchObject(changed);
   });
 
@@ -65,11 +69,11 @@ describeReal("Problems reported against other tools", () => {
       metadata: { name: "limits", ...HELD },
       spec: { limits: [{ type: "Container", default: { cpu: "1m" } }] },
     };
-    await commitOnly(stack, range, deployment("web"));
+    await commitExactly(stack, range, deployment("web"));
     await stack.pass();
     expect(await findLive(stack, deployment("web"))).toBeUndefined();
-    await syncOnly(stack, range, deployment("web"), configMapManifest("go", {}));
-    await syncOnly(stack, deployment("web"));
+    await commitExactlyAndSync(stack, range, deployment("web"), configMapManifest("go", {}));
+    await commitExactlyAndSync(stack, deployment("web"));
   });
 
   // https://github.com/fluxcd/flux/issues/2157
@@ -84,11 +88,11 @@ describeReal("Problems reported against other tools", () => {
       roleRef: { apiGroup: "rbac.authorization.k8s.io", kind: "ClusterRole", name: "view" },
       subjects: [{ kind: "ServiceAccount", name: "default" }],
     };
-    await commitOnly(stack, binding, deployment("web"));
+    await commitExactly(stack, binding, deployment("web"));
     await stack.pass();
     expect(await findLive(stack, deployment("web"))).toBeUndefined();
-    await syncOnly(stack, binding, deployment("web"), configMapManifest("go", {}));
-    await syncOnly(stack, deployment("web"));
+    await commitExactlyAndSync(stack, binding, deployment("web"), configMapManifest("go", {}));
+    await commitExactlyAndSync(stack, deployment("web"));
   });
 
   // https://github.com/fluxcd/flux2/issues/5715
@@ -101,9 +105,9 @@ describeReal("Problems reported against other tools", () => {
       v1: { port: STRING_SCHEMA },
       v2: { port: STRING_SCHEMA, policy: { ...STRING_SCHEMA, default: "deny" } },
     });
-    await syncOnly(stack, crd, server(`${group}/v1`, { port: "a" }));
-    await syncOnly(stack, crd, server(`${group}/v2`, { port: "a" }));
-    await syncOnly(stack, crd, server(`${group}/v2`, { port: "b" }));
+    await commitExactlyAndSync(stack, crd, server(`${group}/v1`, { port: "a" }));
+    await commitExactlyAndSync(stack, crd, server(`${group}/v2`, { port: "a" }));
+    await commitExactlyAndSync(stack, crd, server(`${group}/v2`, { port: "b" }));
     expect(await findLive(stack, server(`${group}/v2`, {}))).toMatchObject({
       spec: { port: "b", policy: "deny" },
     });
@@ -113,13 +117,13 @@ describeReal("Problems reported against other tools", () => {
   test.concurrent("one commit adds a field to a CRD and uses it", async ({ onTestFinished }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const group = freshGroup();
-    await syncOnly(
+    await commitExactlyAndSync(
       stack,
       serverCrd(group, { v1: { port: STRING_SCHEMA } }),
       server(`${group}/v1`, { port: "a" }),
     );
     const changed = server(`${group}/v1`, { port: "a", host: "b" });
-    await syncOnly(
+    await commitExactlyAndSync(
       stack,
       serverCrd(group, { v1: { port: STRING_SCHEMA, host: STRING_SCHEMA } }),
       changed,

@@ -23,7 +23,7 @@ import { eventually } from "../../../support/runner/eventually.ts";
 import { parseTable } from "../../../support/runner/parse-table.ts";
 import { blockersOf, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly } from "../../../support/stack/whole-commits.ts";
+import { commitExactly } from "../../../support/stack/whole-commits.ts";
 
 /**
  * Columns: dependent kind, its spec, kind of the target `main`, and the target's ready conditions
@@ -123,11 +123,11 @@ describeReal("Operators' references and versions", () => {
     }));
     const dependents = rows.map(({ dependent }) => dependent);
     const targets = rows.map(({ target }) => target);
-    await commitOnly(stack, ...dependents, ...targets);
+    await commitExactly(stack, ...dependents, ...targets);
     await runPasses(stack, 3);
     expect(await findLive(stack, dependents)).toEqual([]);
 
-    await commitOnly(stack, ...dependents, ...targets, configMapManifest("go", {}));
+    await commitExactly(stack, ...dependents, ...targets, configMapManifest("go", {}));
     const dependentsOfStatuslessTargets = rows
       .filter(({ status }) => status === "")
       .map(({ dependent }) => dependent);
@@ -179,7 +179,7 @@ describeReal("Operators' references and versions", () => {
         );
       }
     }
-    await commitOnly(stack, ...targets, ...dependents);
+    await commitExactly(stack, ...targets, ...dependents);
     await expectExactlyLive(stack, targets);
     await reportRunningVersion("16.1.0");
     await eventually("every gate names the old version", async () => {

@@ -14,7 +14,11 @@ import { applyOwnedWorkload, writeStatus } from "../../../support/rollout/operat
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 function ingressTo(name: string): JsonObject {
   return {
@@ -49,14 +53,14 @@ describeReal("Pruning that could deadlock", () => {
     const consumer = withMetadata(deployment("consumer"), {
       annotations: { "lockstep.dev/after": `${idIn(stack.namespace, queue)}@exists` },
     });
-    await syncOnly(stack, queue, role, deployment("operator"), consumer);
+    await commitExactlyAndSync(stack, queue, role, deployment("operator"), consumer);
     const target = addressIn(stack.namespace, queue);
     await admin().patch(
       target,
       { merge: { metadata: { finalizers: ["example.org/drain"] } } },
       { fieldManager: "queue-operator" },
     );
-    await commitOnly(stack);
+    await commitExactly(stack);
     stack.start();
     await stack.until("the Queue's deletion waits for its finalizer", ({ orphans }) =>
       orphans.some(({ reason }) => reason.includes("example.org/drain")),
@@ -78,8 +82,8 @@ describeReal("Pruning that could deadlock", () => {
 
   test.concurrent("one sync moves a node port to a renamed Service", async ({ onTestFinished }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, nodePortService("web", 30_071));
-    await syncOnly(stack, nodePortService("shop", 30_071));
+    await commitExactlyAndSync(stack, nodePortService("web", 30_071));
+    await commitExactlyAndSync(stack, nodePortService("shop", 30_071));
     expect(await findLive(stack, service("shop"))).toMatchObject({
       spec: { ports: [{ nodePort: 30_071 }] },
     });
@@ -89,10 +93,10 @@ describeReal("Pruning that could deadlock", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, nodePortService("web", 30_072), ingressTo("web"));
-    await commitOnly(stack, nodePortService("shop", 30_072, 99_999), ingressTo("shop"));
+    await commitExactlyAndSync(stack, nodePortService("web", 30_072), ingressTo("web"));
+    await commitExactly(stack, nodePortService("shop", 30_072, 99_999), ingressTo("shop"));
     expect((await stack.sync()).orphans).toMatchObject([{ action: "hold" }]);
-    await syncOnly(stack, nodePortService("shop", 30_072), ingressTo("shop"));
+    await commitExactlyAndSync(stack, nodePortService("shop", 30_072), ingressTo("shop"));
     expect(await findLive(stack, ingressTo("shop"))).toMatchObject(ingressTo("shop"));
   });
 
@@ -100,14 +104,14 @@ describeReal("Pruning that could deadlock", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await commitOnly(stack, UNSCHEDULABLE, ingressTo("admin"));
+    await commitExactly(stack, UNSCHEDULABLE, ingressTo("admin"));
     await stack.pass();
     await passUntil(
       stack,
       "the Ingress is applied",
       () => stack.object(idIn(stack.namespace, ingressTo("admin")))?.phase === "Ready",
     );
-    await commitOnly(stack, UNSCHEDULABLE);
+    await commitExactly(stack, UNSCHEDULABLE);
     await passUntil(stack, "the Ingress is pruned", ({ orphans }) => orphans.length === 0);
     expect(await findLive(stack, ingressTo("admin"))).toBeUndefined();
   });
@@ -126,7 +130,7 @@ describeReal("Pruning that could deadlock", () => {
       );
       const droppedObjects = [...configMaps, service("backend"), ingressTo("admin")];
       const keptConfigMaps = ["a", "b", "c", "d"].map((name) => configMapManifest(name, {}));
-      await commitOnly(
+      await commitExactly(
         stack,
         queue("orders", { config: "named" }),
         ...droppedObjects,
@@ -146,7 +150,7 @@ describeReal("Pruning that could deadlock", () => {
       }
       // The part after `|` lists the status conditions.
       await writeStatus(stack, changedQueue, "| Ready=False");
-      await commitOnly(stack, changedQueue, ...keptConfigMaps);
+      await commitExactly(stack, changedQueue, ...keptConfigMaps);
       await passUntil(
         stack,
         "the orphans that are not held are pruned",

@@ -13,7 +13,11 @@ import {
 import { eventually } from "../../../support/runner/eventually.ts";
 import { passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 const CONTAINERS = [{ name: "web", image: "web:1.0.0" }];
 const UNSCHEDULABLE = { nodeSelector: { pool: "none" } };
@@ -53,11 +57,11 @@ describeReal("Pruning objects that pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, cronJob("one"), configMapManifest("one", {}));
+    await commitExactlyAndSync(stack, cronJob("one"), configMapManifest("one", {}));
     const metadata = { name: "run", namespace };
     const job = { apiVersion: "batch/v1", kind: "Job", metadata };
     await admin().create({ ...job, spec: { ...jobSpec("one"), suspend: true } });
-    await commitOnly(stack, cronJob("two"), configMapManifest("two", {}));
+    await commitExactly(stack, cronJob("two"), configMapManifest("two", {}));
     await untilOrphanHeld(stack, `waits for Job.batch/${namespace}/run, whose next pod uses it`);
 
     await admin().patch(addressIn(namespace, job), { merge: { spec: { suspend: false } } });
@@ -84,14 +88,14 @@ describeReal("Pruning objects that pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, deployment("web"), configMapManifest("shared", {}));
+    await commitExactlyAndSync(stack, deployment("web"), configMapManifest("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
       metadata: { name: "debug", namespace },
       spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
-    await commitOnly(stack, deployment("web"));
+    await commitExactly(stack, deployment("web"));
     const status = await untilOrphanHeld(stack, `waits for Pod/${namespace}/debug, which uses it`);
     expect(status.inSync).toBe(false);
     await runPasses(stack, 3);
@@ -109,7 +113,7 @@ describeReal("Pruning objects that pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const { namespace } = stack;
-    await syncOnly(stack, deployment("web"), configMapManifest("shared", {}));
+    await commitExactlyAndSync(stack, deployment("web"), configMapManifest("shared", {}));
     const pod = await admin().create({
       apiVersion: "v1",
       kind: "Pod",
@@ -117,7 +121,7 @@ describeReal("Pruning objects that pods use", () => {
       spec: { containers: CONTAINERS, ...configMapVolume("shared") },
     });
     await admin().delete(addressIn(namespace, pod));
-    await commitOnly(stack, deployment("web"));
+    await commitExactly(stack, deployment("web"));
     const syncPromise = stack.sync();
     await stack.until("the prune is held", ({ orphans }) => orphans[0]?.action === "hold");
     await admin().patch(addressIn(namespace, pod), { merge: { metadata: { finalizers: null } } });
@@ -129,8 +133,8 @@ describeReal("Pruning objects that pods use", () => {
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const [mounted, unused] = [configMapManifest("mounted", {}), configMapManifest("unused", {})];
-    await syncOnly(stack, web("web", configMapVolume("mounted")), mounted, unused);
-    await commitOnly(stack, web("web", UNSCHEDULABLE));
+    await commitExactlyAndSync(stack, web("web", configMapVolume("mounted")), mounted, unused);
+    await commitExactly(stack, web("web", UNSCHEDULABLE));
     await passUntil(stack, "one orphan is left", ({ orphans }) => orphans.length === 1);
     await runPasses(stack, 2);
     expect(await findLive(stack, mounted)).toBeDefined();
@@ -143,8 +147,8 @@ describeReal("Pruning objects that pods use", () => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
     const spec = { hard: { pods: "1" } };
     const quota = { apiVersion: "v1", kind: "ResourceQuota", metadata: { name: "pods" }, spec };
-    await syncOnly(stack, web("web"), quota);
-    await commitOnly(stack, web("web", { terminationGracePeriodSeconds: 1 }));
+    await commitExactlyAndSync(stack, web("web"), quota);
+    await commitExactly(stack, web("web", { terminationGracePeriodSeconds: 1 }));
     await passUntil(stack, "the rollout completes", ({ inSync }) => inSync);
     expect(await findLive(stack, quota)).toBeUndefined();
   });
@@ -155,12 +159,12 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     onTestFinished,
   }) => {
     const stack = await openTestStack({ registerCleanup: onTestFinished });
-    await syncOnly(stack, service("web"), web("web"));
-    await commitOnly(stack, service("web"), web("shop-web", UNSCHEDULABLE));
+    await commitExactlyAndSync(stack, service("web"), web("web"));
+    await commitExactly(stack, service("web"), web("shop-web", UNSCHEDULABLE));
     await untilOrphanHeld(stack, `its successor Deployment.apps/${stack.namespace}/shop-web`);
     await runPasses(stack, 3);
     expect(await findLive(stack, web("web"))).not.toHaveProperty("metadata.deletionTimestamp");
-    await syncOnly(stack, service("web"), web("shop-web"));
+    await commitExactlyAndSync(stack, service("web"), web("shop-web"));
     expect(await findLive(stack, web("web"))).toBeUndefined();
   });
 
@@ -174,14 +178,14 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     const namespace = `${stack.namespace}-new`;
     const objects = [service("web"), web("web")];
     const moved = objects.map((each) => ({ ...each, metadata: { name: "moved", namespace } }));
-    await syncOnly(stack, ...objects);
-    await commitOnly(stack, ...moved);
+    await commitExactlyAndSync(stack, ...objects);
+    await commitExactly(stack, ...moved);
     await untilOrphanHeld(stack, `its successor Deployment.apps/${namespace}/moved`);
     await runPasses(stack, 3);
     for (const each of objects) {
       expect(await findLive(stack, each)).not.toHaveProperty("metadata.deletionTimestamp");
     }
-    await syncOnly(stack, ...moved, {
+    await commitExactlyAndSync(stack, ...moved, {
       apiVersion: "v1",
       kind: "Namespace",
       metadata: { name: namespace },
@@ -196,8 +200,8 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     const pod = {
       containers: [{ ...CONTAINERS[0], ports: [{ containerPort: 80, hostPort: 9471 }] }],
     };
-    await syncOnly(stack, service("web"), web("web", pod));
-    await syncOnly(stack, service("web"), web("shop-web", pod));
+    await commitExactlyAndSync(stack, service("web"), web("web", pod));
+    await commitExactlyAndSync(stack, service("web"), web("shop-web", pod));
     expect(await findLive(stack, web("web"))).toBeUndefined();
   });
 
@@ -212,8 +216,8 @@ describeReal("Pruning objects that are replaced under a new name", () => {
     };
     const node = { apiVersion: "v1", kind: "Node", name: "fake" };
     await admin().patch(node, { merge: { metadata: { labels: { "test/node": "fake" } } } });
-    await syncOnly(stack, service("web"), web("web", pod));
-    await commitOnly(stack, service("web"), web("shop-web", pod));
+    await commitExactlyAndSync(stack, service("web"), web("web", pod));
+    await commitExactly(stack, service("web"), web("shop-web", pod));
     const { objects } = await untilOrphanHeld(
       stack,
       `kubectl delete deployment.apps web --namespace ${namespace}`,

@@ -15,7 +15,7 @@ import { suiteSize } from "../../../support/runner/soak.ts";
 import { interpose } from "../../../support/stack/interpose.ts";
 import { runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack, type TestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly } from "../../../support/stack/whole-commits.ts";
+import { commitExactly } from "../../../support/stack/whole-commits.ts";
 
 const SEEDS = Array.from({ length: suiteSize({ sample: 1, soak: 80 }) }, (_, seed) => seed);
 const COMMIT_COUNT = 5;
@@ -137,7 +137,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
         webHash: HASHES[0],
         jobHash: HASHES[0],
       };
-      await commitOnly(stack, ...manifestsOf(commit));
+      await commitExactly(stack, ...manifestsOf(commit));
       await stack.sync();
       for (let remainingCommits = COMMIT_COUNT; remainingCommits > 0; remainingCommits -= 1) {
         if (random.chance(0.6)) await startCronJobRun(stack);
@@ -145,7 +145,7 @@ describeReal("Random histories with crashing and pending pods, renames and hashe
           ...nextCommit(commit, random),
           ...(remainingCommits === 1 && { health: "healthy" }),
         };
-        await commitOnly(stack, ...manifestsOf(commit));
+        await commitExactly(stack, ...manifestsOf(commit));
         await runPasses(stack, 1 + random.int(6));
       }
       await eventually("the stack is in sync", async () => (await stack.pass()).inSync, {

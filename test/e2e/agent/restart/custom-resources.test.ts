@@ -8,7 +8,11 @@ import { admin, describeReal } from "../../../support/cluster/real-cluster.ts";
 import { addressIn, idIn } from "../../../support/manifests/kube-manifests.ts";
 import { writesSince } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive, syncOnly } from "../../../support/stack/whole-commits.ts";
+import {
+  commitExactly,
+  commitExactlyAndSync,
+  findLive,
+} from "../../../support/stack/whole-commits.ts";
 
 function portalSecret(note: string): JsonObject {
   return {
@@ -27,10 +31,10 @@ describeReal("Secrets named by custom resources", () => {
     const stack = await openTestStack({ config: ["secrets: { window: 0s }"] });
     const { namespace } = stack;
     const initialMark = await auditMark();
-    await commitOnly(stack, gateway, portalSecret("one"));
+    await commitExactly(stack, gateway, portalSecret("one"));
     await stack.pass();
     expect(
-      // `commitOnly` always adds the ConfigMap `kept`.
+      // `commitExactly` always adds the ConfigMap `kept`.
       (await writesSince(stack, initialMark))
         .map(({ name }) => name)
         .filter((name) => name !== "kept"),
@@ -61,14 +65,14 @@ describeReal("Secrets named by custom resources", () => {
     });
 
     const mark = await auditMark();
-    await syncOnly(stack, gateway, portalSecret("two"));
+    await commitExactlyAndSync(stack, gateway, portalSecret("two"));
     expect((await writesSince(stack, mark)).map(({ name }) => name)).toEqual(["portal"]);
 
-    await commitOnly(stack, gateway);
+    await commitExactly(stack, gateway);
     expect((await stack.sync()).orphans).toMatchObject([
       { action: "hold", reason: expect.stringContaining("APIcast") },
     ]);
-    await syncOnly(stack, apicast("edge", { replicas: 1 }));
+    await commitExactlyAndSync(stack, apicast("edge", { replicas: 1 }));
     expect(await findLive(stack, portalSecret(""))).toBeUndefined();
     expect(await findLive(stack, gateway)).not.toHaveProperty(["metadata", "labels", label]);
   });

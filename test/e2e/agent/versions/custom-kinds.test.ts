@@ -7,7 +7,7 @@ import { applyOwnedWorkload } from "../../../support/rollout/operator-kinds.ts";
 import { sampleRows } from "../../../support/runner/soak.ts";
 import { blockersOf, passUntil, runPasses } from "../../../support/stack/stack-helpers.ts";
 import { openTestStack } from "../../../support/stack/test-stack.ts";
-import { commitOnly, findLive } from "../../../support/stack/whole-commits.ts";
+import { commitExactly, findLive } from "../../../support/stack/whole-commits.ts";
 
 function deploymentAt(name: string, tag: string, after?: string): JsonObject {
   const metadata = after === undefined ? {} : { annotations: { "lockstep.dev/after": after } };
@@ -35,7 +35,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
       const stack = await openTestStack({ registerCleanup: onTestFinished, config });
       const id = idIn(stack.namespace, deployment("api"));
       async function commit(version: string): Promise<void> {
-        await commitOnly(
+        await commitExactly(
           stack,
           database("main", { [field]: prefix + version }),
           // `@lockstep` waits until the target runs at least the dependent's version.
@@ -90,7 +90,7 @@ describeReal("Version gates on custom kinds outside the catalogue", () => {
       topic("a", {}, { labels: { "example.org/cluster": "main" } }),
       topic("b", { parentRef: { kind: "Broker", name: "main" } }),
     ];
-    await commitOnly(stack, broker("main", {}), ...topics);
+    await commitExactly(stack, broker("main", {}), ...topics);
     await runPasses(stack, 3);
     for (const each of topics) expect(await findLive(stack, each)).toBeUndefined();
     await reportReady(addressIn(stack.namespace, broker("main", {})));

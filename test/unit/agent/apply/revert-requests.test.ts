@@ -71,7 +71,7 @@ test.each<[string, Options, string]>([
   ],
   [
     "the annotation stays after a conflict, so the revert is repeated",
-    { outcome: () => ({ kind: "conflict", isHalfDone: false }) },
+    { outcome: () => ({ kind: "conflict", isOwnershipTransferred: false }) },
     "",
   ],
   ["the annotation stays once writes are no longer allowed", { mayWrite: false }, "skipped"],

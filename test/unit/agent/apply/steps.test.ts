@@ -42,15 +42,16 @@ async function execute(
 
 /**
  * Formats a step's outcome, such as `a written`, `b refused forbidden` (an API error) or `c
- * written in 2 requests`. "half done" means that field ownership was transferred, but the apply failed.
+ * written in 2 requests`. "after the transfer" means that field ownership was transferred, but the apply failed.
  */
 function formatOutcome(step: WriteStep, outcome: Outcome | undefined): string {
   if (outcome === undefined) return "no outcome";
   const { name } = step.ref.id;
-  const isHalfDone = "isHalfDone" in outcome && outcome.isHalfDone;
-  const halfDoneSuffix = isHalfDone ? ", half done" : "";
-  if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${halfDoneSuffix}`;
-  if (outcome.kind === "conflict") return `${name} conflict${halfDoneSuffix}`;
+  const isOwnershipTransferred =
+    "isOwnershipTransferred" in outcome && outcome.isOwnershipTransferred;
+  const transferSuffix = isOwnershipTransferred ? ", after the transfer" : "";
+  if (outcome.kind === "refused") return `${name} refused ${outcome.error.code}${transferSuffix}`;
+  if (outcome.kind === "conflict") return `${name} conflict${transferSuffix}`;
   const hasSeveralWrites = outcome.kind === "written" && countWrites(step, outcome) > 1;
   return `${name} ${outcome.kind}${hasSeveralWrites ? ` in ${countWrites(step, outcome)} requests` : ""}`;
 }
@@ -202,7 +203,7 @@ describe("executeSteps, existing objects", () => {
       title: "between the transfer and the apply",
       line: "apply ConfigMap/shop/a",
       patch: "data: {y: '2'}",
-      outcome: "a conflict, half done",
+      outcome: "a conflict, after the transfer",
     },
   ])(
     "another client writes $title: the step ends in a conflict and overwrites nothing",
@@ -220,12 +221,12 @@ describe("executeSteps, existing objects", () => {
     },
   );
 
-  test("an apply that fails after the transfer is reported as half done", async () => {
+  test("an apply that fails after the transfer is reported as after the transfer", async () => {
     const cluster = clusterRejecting("apply ConfigMap/shop/a", "webhook-failed");
     const edited = editObject(live, "kubectl-edit", yaml("data: {y: '2'}"));
     cluster.put(edited);
     expect(await execute([revertStep(edited)], { cluster })).toEqual([
-      "a refused webhook-failed, half done",
+      "a refused webhook-failed, after the transfer",
     ]);
   });
 

@@ -21,7 +21,7 @@ import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./
  * are found unable to roll back. Meanwhile the gates from those dependents to the workload are open
  * (`isDowngradeHeld`).
  */
-export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
+export function checkDependentsRolledBack(subject: GateSubject): ApplyCheck {
   const { item, edges, context } = subject;
   if (edges.skew.blockers.some(({ reason }) => reason === "VersionAhead")) return PASS;
   const blocker = mayWaitForDependents(subject)
@@ -31,7 +31,7 @@ export function checkDependentsFirst(subject: GateSubject): ApplyCheck {
 }
 
 /** Confirms with fresh reads that the direct dependents have been rolled back. */
-export function checkDependentsRead(subject: GateSubject): ApplyCheck {
+export function recheckDependentsRolledBack(subject: GateSubject): ApplyCheck {
   if (!mayWaitForDependents(subject)) return PASS;
   const { item, context } = subject;
   const edges =

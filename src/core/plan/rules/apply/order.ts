@@ -2,7 +2,7 @@ import type { RuleList } from "../rule.ts";
 import { checkWriteBackoff } from "./backoff.ts";
 import { checkClaimTemplates } from "./claim-templates.ts";
 import { checkDependencyGates } from "./dependency-gates.ts";
-import { checkDependentsFirst, checkDependentsRead } from "./dependents-first.ts";
+import { checkDependentsRolledBack, recheckDependentsRolledBack } from "./dependents-first.ts";
 import { checkEarlierRuns } from "./earlier-runs.ts";
 import { checkFreshReads } from "./fresh-reads.ts";
 import { checkHookName } from "./hook-name.ts";
@@ -12,7 +12,7 @@ import { checkKindServed } from "./kind-served.ts";
 import { checkManifest } from "./manifest.ts";
 import { checkModeOff } from "./mode-off.ts";
 import { checkOwner } from "./owner.ts";
-import { checkPendingSources } from "./pending-sources.ts";
+import { checkPendingConfigSources } from "./pending-sources.ts";
 import { checkReadable } from "./readable.ts";
 import { checkReplacement } from "./replacement.ts";
 import { checkRestartLimit } from "./restart-limit.ts";
@@ -28,7 +28,7 @@ import type {
 } from "./subject.ts";
 import { checkTerminating } from "./terminating.ts";
 import { checkUnknownDependents } from "./unknown-dependents.ts";
-import { checkUnreadableSources } from "./unreadable-sources.ts";
+import { checkUnreadableConfigSources } from "./unreadable-sources.ts";
 import { checkVersionSkew } from "./version-skew.ts";
 
 /** Checked first. A hold here stops every write of the object, and its drift check. */
@@ -68,17 +68,17 @@ export const GATE_RULES: RuleList<GateSubject, ApplyHold> = {
     checkStackDependencies,
     checkDependencyGates,
     checkVersionSkew,
-    checkDependentsFirst,
+    checkDependentsRolledBack,
     checkRestartLimit,
-    checkUnreadableSources,
-    checkPendingSources,
+    checkUnreadableConfigSources,
+    checkPendingConfigSources,
   ],
 };
 
 /** Checked once no gate blocks the write. Each costs requests, so it runs only after the one before it has passed. */
-export const CONFIRMATION_RULES: RuleList<GateSubject, ApplyHold> = {
+export const FRESH_READ_RULES: RuleList<GateSubject, ApplyHold> = {
   stopAt: ["hold", "needs"],
-  rules: [checkFreshReads, checkDependentsRead, checkUnknownDependents],
+  rules: [checkFreshReads, recheckDependentsRolledBack, checkUnknownDependents],
 };
 
 /** Checked before an object is deleted to be recreated, once the gates of its create are open. */

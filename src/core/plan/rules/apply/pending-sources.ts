@@ -6,7 +6,10 @@ import type { ApplyCheck, GateSubject } from "./subject.ts";
  * ConfigMaps, and the new content is not known yet. The workload's restart marks need the digest of that
  * content. A revert keeps the old marks, so it need not wait.
  */
-export function checkPendingSources({ item: { live, restart }, write }: GateSubject): ApplyCheck {
+export function checkPendingConfigSources({
+  item: { live, restart },
+  write,
+}: GateSubject): ApplyCheck {
   const isDeferred = (write.kind === "change" || live === undefined) && restart.waitsForConfigWrite;
   return isDeferred ? holdWith({ waitsForNextPass: true }, "event") : PASS;
 }

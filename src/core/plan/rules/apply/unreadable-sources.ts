@@ -7,7 +7,7 @@ import { PASS } from "../rule.ts";
 import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
 
 /** Holds a restart while a Secret or ConfigMap that causes it cannot be read. A change from Git does not wait for that. */
-export function checkUnreadableSources(subject: GateSubject): ApplyCheck {
+export function checkUnreadableConfigSources(subject: GateSubject): ApplyCheck {
   return isPlainRestart(subject)
     ? blockWith(findUnreadableSources(subject.item, subject.context), "event")
     : PASS;

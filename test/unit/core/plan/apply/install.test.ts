@@ -14,7 +14,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
 // lines, a blocker is `<target> <reason> actual<required`. `refused <code>` is a rejected write or
 // dry run.
 
@@ -36,7 +36,7 @@ const MISSING_TARGET = { "ConfigMap/shop/other": { kind: "absent" } } as const;
 const WITH_PREFLIGHT = { isPreflighted: true } as const;
 
 /** The drift check of the Namespace, which matches Git but has not been verified in an earlier pass. */
-const namespaceDriftCheck = ["ask dry-run Namespace/shop"];
+const namespaceDriftCheck = ["query dry-run Namespace/shop"];
 
 /** A snapshot with its expected queries and plan lines, in the format of `planLines`. */
 interface Row {
@@ -50,9 +50,9 @@ interface Row {
 describe("objects that do not exist yet", () => {
   test("every object is read once before anything is decided", () => {
     expect(planLines(planPass(snapshotOf({ git: [b, a, shop] })))).toEqual([
-      "ask object ConfigMap/shop/b",
-      "ask object ConfigMap/shop/a",
-      "ask object Namespace/shop",
+      "query object ConfigMap/shop/b",
+      "query object ConfigMap/shop/a",
+      "query object Namespace/shop",
     ]);
   });
 
@@ -79,7 +79,7 @@ describe("objects that do not exist yet", () => {
         rules: WITH_PREFLIGHT,
         absent: ["ConfigMap/shop/a", "Namespace/shop"],
       },
-      queries: ["ask preflight Namespace/shop"],
+      queries: ["query preflight Namespace/shop"],
       lines: [
         "apply Namespace/shop create [Pending]",
         "apply ConfigMap/shop/a create after Namespace/shop [Pending]",
@@ -95,8 +95,8 @@ describe("objects that do not exist yet", () => {
       },
       queries: [
         ...namespaceDriftCheck,
-        "ask rollout Namespace/shop",
-        "ask preflight ConfigMap/shop/a",
+        "query rollout Namespace/shop",
+        "query preflight ConfigMap/shop/a",
       ],
       lines: ["keep Namespace/shop [Ready]", "apply ConfigMap/shop/a create [Pending]"],
     },
@@ -108,7 +108,7 @@ describe("objects that do not exist yet", () => {
         absent: [BOAT_CRD_ID],
         observations: { "Boat.sea.example/shop/b": { kind: "not-served" } },
       },
-      queries: [`ask preflight ${BOAT_CRD_ID}`],
+      queries: [`query preflight ${BOAT_CRD_ID}`],
       lines: [
         `apply ${BOAT_CRD_ID} create [Pending]`,
         `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} NotServed the cluster does not serve this kind yet<sea.example/v1 [DelayingChanges]`,
@@ -121,7 +121,7 @@ describe("objects that do not exist yet", () => {
         rules: WITH_PREFLIGHT,
         absent: [BOAT_CRD_ID, "Boat.sea.example/shop/b"],
       },
-      queries: [`ask preflight ${BOAT_CRD_ID}`],
+      queries: [`query preflight ${BOAT_CRD_ID}`],
       lines: [
         `apply ${BOAT_CRD_ID} create [Pending]`,
         `hold Boat.sea.example/shop/b: ${BOAT_CRD_ID} RollingOut applied just now; not observed yet<ready [DelayingChanges]`,
@@ -130,14 +130,14 @@ describe("objects that do not exist yet", () => {
     {
       title: "a cached absence is confirmed by a GET before a create",
       snapshot: { git: [c], observations: { "ConfigMap/shop/c": { kind: "absent" } } },
-      queries: ["ask object ConfigMap/shop/c"],
+      queries: ["query object ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c create [Pending]"],
     },
     {
       title: "an unlabelled object that the GET finds is taken over, not created",
       snapshot: { git: [c], observations: { "ConfigMap/shop/c": { kind: "absent" } } },
       queryResults: { live: [applyObject(undefined, c.body, "kubectl")] },
-      queries: ["ask object ConfigMap/shop/c", "ask rollout ConfigMap/shop/c"],
+      queries: ["query object ConfigMap/shop/c", "query rollout ConfigMap/shop/c"],
       lines: ["apply ConfigMap/shop/c change: takes over from kubectl [ApplyingChanges]"],
     },
     {
@@ -148,7 +148,7 @@ describe("objects that do not exist yet", () => {
         absent: ["ConfigMap/shop/late"],
         observations: MISSING_TARGET,
       },
-      queries: ["ask preflight ConfigMap/shop/late"],
+      queries: ["query preflight ConfigMap/shop/late"],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
       ],
@@ -161,7 +161,7 @@ describe("objects that do not exist yet", () => {
         absent: ["ConfigMap/shop/late", WEBHOOK_ID],
         observations: MISSING_TARGET,
       },
-      queries: [`ask preflight ${WEBHOOK_ID}`],
+      queries: [`query preflight ${WEBHOOK_ID}`],
       lines: [
         "hold ConfigMap/shop/late: ConfigMap/shop/other TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
         `apply ${WEBHOOK_ID} create [Pending]`,
@@ -178,14 +178,14 @@ describe("objects that do not exist yet", () => {
 
 describe("dry runs before a change", () => {
   const absent = ["ConfigMap/shop/a", "ConfigMap/shop/b", "ConfigMap/shop/c"];
-  const preflights = ["a", "c"].map((name) => `ask preflight ConfigMap/shop/${name}`);
+  const preflights = ["a", "c"].map((name) => `query preflight ConfigMap/shop/${name}`);
 
   test.each<Row>([
     {
       title: "a rejection holds only the object and its dependents",
       snapshot: { git: [a, b, c], rules: WITH_PREFLIGHT, absent },
-      queryResults: { rejections: { "ask preflight ConfigMap/shop/a": "invalid" } },
-      queries: [...preflights, "ask preflight ConfigMap/shop/b"],
+      queryResults: { rejections: { "query preflight ConfigMap/shop/a": "invalid" } },
+      queries: [...preflights, "query preflight ConfigMap/shop/b"],
       lines: [
         "hold ConfigMap/shop/a: refused invalid [Stalled]",
         "apply ConfigMap/shop/c create [Pending]",
@@ -195,8 +195,8 @@ describe("dry runs before a change", () => {
     {
       title: "a webhook that does not answer dry runs holds nothing",
       snapshot: { git: [a], rules: WITH_PREFLIGHT, absent },
-      queryResults: { rejections: { "ask preflight ConfigMap/shop/a": "webhook-failed" } },
-      queries: ["ask preflight ConfigMap/shop/a"],
+      queryResults: { rejections: { "query preflight ConfigMap/shop/a": "webhook-failed" } },
+      queries: ["query preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
     {
@@ -222,7 +222,7 @@ describe("dry runs before a change", () => {
           "ConfigMap/shop/a": { preflight: { desiredHash: hashOf(c), outcome: "passed" } },
         }),
       },
-      queries: ["ask preflight ConfigMap/shop/a"],
+      queries: ["query preflight ConfigMap/shop/a"],
       lines: ["apply ConfigMap/shop/a create [Pending]"],
     },
   ])("$title", ({ snapshot, queryResults, queries, lines }) => {

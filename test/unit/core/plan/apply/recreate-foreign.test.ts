@@ -17,12 +17,12 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const ID = "Service/shop/x";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
-const PREFLIGHT = `ask preflight ${ID}`;
-const DRIFT_CHECK = `ask dry-run ${ID}`;
+const PREFLIGHT = `query preflight ${ID}`;
+const DRIFT_CHECK = `query dry-run ${ID}`;
 
 /** Plans a change of an immutable field, after another client has labelled the live object. */
 function planImmutableChange(
@@ -106,7 +106,7 @@ describe("an existing object that this stack never applied", () => {
     expect(object?.error?.message).toContain(
       "Lockstep will not recreate it: there is no record that this stack applied it",
     );
-    expect(queries).not.toContain(`ask dry-run-create ${ID}`);
+    expect(queries).not.toContain(`query dry-run-create ${ID}`);
   });
 });
 
@@ -170,7 +170,7 @@ test.each([
       rules: { isPreflighted: true, isForced },
     });
     const { plan } = planWithQueryResults(snapshot, {
-      rejections: { [`ask preflight ${id}`]: "immutable" },
+      rejections: { [`query preflight ${id}`]: "immutable" },
     });
     expect(plan.objects[0]?.step?.why).toBe(step);
   },

@@ -22,12 +22,12 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const SERVICE = "Service/shop/web";
-const IMMUTABLE_REJECTION = { [`ask preflight ${SERVICE}`]: "immutable" };
+const IMMUTABLE_REJECTION = { [`query preflight ${SERVICE}`]: "immutable" };
 
 function service(tag: string): ReturnType<typeof manifest> {
   return manifest(SERVICE, { annotations: RECREATE_ALLOWED, spec: `{tag: '${tag}'}` });
@@ -127,14 +127,14 @@ describe("an object that cannot be recreated yet", () => {
       before: [old],
       live: [stalledTarget, runningAt(old, OLD_COMMIT, "9.0.0")],
     };
-    const queryResults = { rejections: { "ask preflight Kibana/shop/kb": "immutable" } };
+    const queryResults = { rejections: { "query preflight Kibana/shop/kb": "immutable" } };
     const first = planWithQueryResults(snapshotOf(options), queryResults);
     const history = historyAfterPass(first.plan, new Map(), first.snapshot);
     const second = planWithQueryResults(snapshotOf({ ...options, history }), queryResults);
     const queries = [first, second].map((each) =>
       each.queries.filter((line) => line.includes("preflight")),
     );
-    expect(queries).toEqual([["ask preflight Kibana/shop/kb"], []]);
+    expect(queries).toEqual([["query preflight Kibana/shop/kb"], []]);
     const held = second.plan.objects.find(({ ref }) => ref.id.kind === "Kibana");
     expect([held?.action, held?.phase]).toEqual(["hold", "DelayingChanges"]);
   });

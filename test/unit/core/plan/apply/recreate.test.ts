@@ -17,13 +17,13 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const ID = "Job.batch/shop/migrate";
 const RECREATE_ALLOWED = { "lockstep.dev/recreate": "allowed" };
 const before = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '1'}" });
 const after = manifest(ID, { annotations: RECREATE_ALLOWED, spec: "{tag: '2'}" });
-const PREFLIGHT = `ask preflight ${ID}`;
+const PREFLIGHT = `query preflight ${ID}`;
 
 /** Plans a change of the Job whose dry run fails on an immutable field. */
 function planImmutableChange(dryRunCreate?: DryRunCreateResult): PlanningResult {
@@ -44,9 +44,9 @@ describe("a Job that may be recreated", () => {
   test("is deleted once a dry run accepts its replacement", () => {
     const { queries, plan } = planImmutableChange();
     expect(queries).toEqual([
-      `ask dry-run ${ID}`,
-      `ask dry-run-create ${ID}`,
-      `ask preflight ${ID}`,
+      `query dry-run ${ID}`,
+      `query dry-run-create ${ID}`,
+      `query preflight ${ID}`,
     ]);
     expect(plan.objects[0]?.step?.why).toBe("recreate");
   });
@@ -102,7 +102,7 @@ describe("a Job that may be recreated", () => {
       "revert",
       undefined,
     ]);
-    expect(queries).not.toContain(`ask dry-run-create ${ID}`);
+    expect(queries).not.toContain(`query dry-run-create ${ID}`);
   });
 });
 
@@ -145,8 +145,9 @@ function planRejectedChange(row: Row): {
   const live = editObject(appliedAt(old, OLD_COMMIT), "kubectl-edit", livePatch);
   const rules = { isPreflighted: true, neverRecreate: row.neverRecreate };
   const snapshot = snapshotOf({ git: [next], before: [old], live: [live], rules });
-  const [object] = planWithQueryResults(snapshot, { rejections: { [`ask preflight ${id}`]: code } })
-    .plan.objects;
+  const [object] = planWithQueryResults(snapshot, {
+    rejections: { [`query preflight ${id}`]: code },
+  }).plan.objects;
   const parts = [object?.action, object?.phase, object?.error?.code];
   const summary = parts.filter((part) => part !== undefined).join(" ");
   return { summary, message: object?.cause?.message ?? "" };
@@ -255,7 +256,7 @@ describe("a change that the API server rejects", () => {
       rules: { isPreflighted: true },
     });
     const { plan } = planWithQueryResults(snapshot, {
-      rejections: { "ask preflight Service/shop/x": "immutable" },
+      rejections: { "query preflight Service/shop/x": "immutable" },
     });
     expect(plan.objects[0]?.error?.code).toBe("invalid");
   });

@@ -145,14 +145,14 @@ test.each<[string, string, SnapshotOptions]>([
   expect(outcomeOf(options)).toBe(outcome);
 });
 
-test("a held upgrade is not replaced by a revert that narrows the CRD", () => {
+test("a held upgrade is not replaced by a revert that would remove a version of the CRD", () => {
   const snapshot = snapshotOf({
     git: [crd(4)],
     before: [crdWithTwoVersions],
     live: [editedTo(crdWithThreeVersions)],
   });
   const rules = { ...snapshot.rules, isPreflighted: true };
-  const rejections = { [`ask preflight ${KIND}/routes.example.org`]: "invalid" };
+  const rejections = { [`query preflight ${KIND}/routes.example.org`]: "invalid" };
   expect(planWithQueryResults({ ...snapshot, rules }, { rejections }).plan.objects).toMatchObject([
     { action: "hold", step: undefined },
   ]);

@@ -10,7 +10,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, OLD_COMMIT, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check.
 
 const before = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1', y: '2'}" });
 const after = manifest("ConfigMap/shop/a", { extraFields: "data: {x: '1'}" });
@@ -80,7 +80,7 @@ describe("a field that Git drops is removed", () => {
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
     const atVersion = { kind: "present", object: { ...object, apiVersion: "v0" } } as const;
     expect(planWithQueryResults(snapshot, { atVersion }).queries).toContain(
-      "ask at-version ConfigMap/shop/a",
+      "query at-version ConfigMap/shop/a",
     );
     expect(dataAfterApply(object, { atVersion })).toEqual({ x: "1" });
     expect(dataAfterApply(object, { atVersion: { kind: "not-served" } })).toEqual({
@@ -92,7 +92,7 @@ describe("a field that Git drops is removed", () => {
   test("although the dry run is rejected while co-owners keep the field", () => {
     const object = withManagedFields((ourEntry) => [ourEntry, { ...ourEntry, manager: "peer" }]);
     const snapshot = snapshotOf({ git: [after], before: [before], live: [object] });
-    const rejections = { "ask dry-run ConfigMap/shop/a": "invalid" } as const;
+    const rejections = { "query dry-run ConfigMap/shop/a": "invalid" } as const;
     const [plan] = planWithQueryResults(snapshot, { rejections }).plan.objects;
     expect([plan?.step?.why, plan?.step?.transfer.length]).toEqual(["change", 2]);
   });

@@ -18,7 +18,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check, and
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check, and
 // `dry-run-create` finds the defaults that a new object would get.
 // In plan lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome,
 // as in `changed <path> by <manager> reverted`. `with transfer` means that managedFields is patched
@@ -42,8 +42,8 @@ interface Row {
   readonly lines: readonly string[];
 }
 
-const driftCheck = ["ask dry-run ConfigMap/shop/a"];
-const driftCheckAndDryRunCreate = [...driftCheck, "ask dry-run-create ConfigMap/shop/a"];
+const driftCheck = ["query dry-run ConfigMap/shop/a"];
+const driftCheckAndDryRunCreate = [...driftCheck, "query dry-run-create ConfigMap/shop/a"];
 
 describe("drift of one object", () => {
   test.each<Row>([
@@ -97,16 +97,16 @@ describe("drift of one object", () => {
       snapshot: { git: [a], live: [editWithKubectl()] },
       queryResults: {
         live: [editWithKubectl()],
-        rejections: { "ask dry-run ConfigMap/shop/a": "conflict" },
+        rejections: { "query dry-run ConfigMap/shop/a": "conflict" },
       },
-      queries: [...driftCheck, "ask object ConfigMap/shop/a", ...driftCheck],
+      queries: [...driftCheck, "query object ConfigMap/shop/a", ...driftCheck],
       lines: ["keep ConfigMap/shop/a, unsettled [Ready]"],
     },
     {
       title:
         "if the dry run is rejected, a field of ours that another manager owns counts as changed",
       snapshot: { git: [a], live: [editWithKubectl()] },
-      queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
+      queryResults: { rejections: { "query dry-run ConfigMap/shop/a": "invalid" } },
       queries: driftCheck,
       lines: ["revert ConfigMap/shop/a: changed /data/x by kubectl-edit reverted [Ready]"],
     },
@@ -131,7 +131,7 @@ describe("drift of one object", () => {
     {
       title: "a rejected dry run of the last applied state is reported as the object's error",
       snapshot: { git: [a], live: [live] },
-      queryResults: { rejections: { "ask dry-run ConfigMap/shop/a": "invalid" } },
+      queryResults: { rejections: { "query dry-run ConfigMap/shop/a": "invalid" } },
       queries: driftCheck,
       lines: ["hold ConfigMap/shop/a: refused invalid [Stalled]"],
     },
@@ -189,7 +189,7 @@ describe("drift of one object", () => {
 
   test("the manifest at the last applied commit is queried once for each object", () => {
     expect(planLines(planPass(snapshotOf({ git: [changedA], live: [liveAtOldCommit] })))).toEqual([
-      "ask manifest-at ConfigMap/shop/a 1111111",
+      "query manifest-at ConfigMap/shop/a 1111111",
     ]);
   });
 });

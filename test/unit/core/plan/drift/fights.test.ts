@@ -156,7 +156,7 @@ describe("which outcomes count as a revert", () => {
     { what: "a successful write counts", result: { kind: "written" }, count: 6 },
     {
       what: "an ownership transfer counts even if the apply after it conflicts",
-      result: { kind: "conflict", isHalfDone: true },
+      result: { kind: "conflict", isOwnershipTransferred: true },
       count: 6,
     },
     { what: "a conflict does not count", result: { kind: "conflict" }, count: 5 },

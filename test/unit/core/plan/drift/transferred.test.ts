@@ -19,10 +19,9 @@ const ID = "ConfigMap/shop/a";
 const a = manifest(ID, { extraFields: "data: {x: '1'}" });
 const edited = editObject(appliedAt(a, NEW_COMMIT), "kubectl-edit", yaml("data: {y: '2'}"));
 
-// `isHalfDone`: the patch of managedFields (the transfer) succeeded before the apply failed.
 const REJECTED_APPLY: StepResult = {
   kind: "refused",
-  isHalfDone: true,
+  isOwnershipTransferred: true,
   error: { code: "webhook-failed", message: "no", retry: "after-wait" },
 };
 
@@ -47,7 +46,10 @@ function writeAsAnna(live: JsonObject): JsonObject {
 }
 
 test.each<[string, StepResult]>([
-  ["another client wrote between transfer and apply", { kind: "conflict", isHalfDone: true }],
+  [
+    "another client wrote between transfer and apply",
+    { kind: "conflict", isOwnershipTransferred: true },
+  ],
   ["the apply after the transfer was rejected", REJECTED_APPLY],
 ])("%s: the transferred field is still attributed to its previous manager", (_, result) => {
   expect(linesAfter(result)).toEqual([
@@ -56,7 +58,7 @@ test.each<[string, StepResult]>([
 });
 
 test("a manager that writes the field after the transfer is named instead", () => {
-  expect(linesAfter({ kind: "conflict", isHalfDone: true }, writeAsAnna)).toEqual([
+  expect(linesAfter({ kind: "conflict", isOwnershipTransferred: true }, writeAsAnna)).toEqual([
     `revert ${ID} with transfer: added /data/y by anna reverted [Ready]`,
   ]);
 });

@@ -19,7 +19,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
 const KIND = "Elasticsearch.elasticsearch.k8s.elastic.co";
@@ -32,7 +32,7 @@ const SECRET = yaml(
 );
 // The result for a target that has not been queried yet, or whose Secret cannot be read.
 const UNPOLLED = { kind: "unpolled" } as const;
-const EXTERNAL_QUERY = "ask external Secret/shop/cloud";
+const EXTERNAL_QUERY = "query external Secret/shop/cloud";
 const APPLIED_LINE = "apply Kibana/shop/kb change [ApplyingChanges]";
 const UNAUTHORIZED_MESSAGE = EXTERNAL_ERRORS.unauthorized;
 

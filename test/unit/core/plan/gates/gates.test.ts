@@ -14,7 +14,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
 describe("only a fresh read opens a gate", () => {
@@ -27,8 +27,8 @@ describe("only a fresh read opens a gate", () => {
 
   test("if the cache shows it open, both ends are read once and nothing is written yet", () => {
     expect(planLines(planPass(snapshotOf({ ...options, history })))).toEqual([
-      "ask rollout Elasticsearch/shop/es",
-      "ask rollout Kibana/shop/kb",
+      "query rollout Elasticsearch/shop/es",
+      "query rollout Kibana/shop/kb",
     ]);
   });
 
@@ -67,7 +67,7 @@ describe("only a fresh read opens a gate", () => {
     };
     const freshObjects = [runningAt(kb("9.1.0"), OLD_COMMIT, "9.1.0")];
     const { queries, lines } = planWithQueryResults(snapshotOf(downgrade), { live: freshObjects });
-    expect(queries).toContain("ask object Kibana/shop/kb");
+    expect(queries).toContain("query object Kibana/shop/kb");
     expect(lines[0]).toBe(
       "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]",
     );
@@ -82,7 +82,7 @@ describe("only a fresh read opens a gate", () => {
     const { queries, lines } = planWithQueryResults(bothChanged, {
       freshReads: [runningAt(elasticsearchWithCount(1), OLD_COMMIT, "8.19.2")],
     });
-    expect(queries).toContain("ask rollout Elasticsearch/shop/es");
+    expect(queries).toContain("query rollout Elasticsearch/shop/es");
     expect(lines).toEqual([
       "apply Elasticsearch/shop/es change [ApplyingChanges]",
       "hold Deployment.apps/shop/web: Elasticsearch/shop/es VersionOutOfRange 8.19.2<>=9.1 [DelayingChanges]",

@@ -4,7 +4,7 @@ import { manifest } from "../../../../support/plan/graph-builders.ts";
 import { planWithQueryResults } from "../../../../support/plan/query-results.ts";
 import { appliedAt, snapshotOf } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const ABSENT = { kind: "absent" } as const;
 
@@ -22,7 +22,7 @@ describe("a long chain of exists gates is planned in one pass", () => {
       const { plan, queries } = planWithQueryResults(snapshotOf({ git, observations, rules }));
       expect(plan.queries).toEqual([]);
       expect(plan.objects.filter(({ step }) => step?.why === "create")).toHaveLength(CHAIN_LENGTH);
-      expect(queries.filter((each) => each.startsWith("ask object"))).toHaveLength(CHAIN_LENGTH);
+      expect(queries.filter((each) => each.startsWith("query object"))).toHaveLength(CHAIN_LENGTH);
     },
   );
 

@@ -28,7 +28,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const BEAT = "Beat/shop/b";
 /** The spec of `BEAT`, with a version above Elasticsearch's in Git. */
@@ -102,7 +102,7 @@ describe("no deadlock is reported", () => {
     {
       title: "if the API server rejects a cycle member's dry run",
       snapshot: deadlockSnapshot({}, { rules: { isPreflighted: true } }),
-      queryResults: { rejections: { [`ask preflight ${KB}`]: "invalid" } },
+      queryResults: { rejections: { [`query preflight ${KB}`]: "invalid" } },
     },
     {
       title: "if a deleted cycle member is restored once another object changes",

@@ -14,7 +14,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
 const DOWNGRADE: SnapshotOptions = {
@@ -77,12 +77,12 @@ describe("a downgrade waits for live dependents in other stacks", () => {
     {
       title: "a dependent whose cached version is low enough is read first",
       lines: planDowngrade([oldKibana], { freshReads: [oldKibana] }),
-      expected: ["ask rollout Kibana/shop/kb", APPLIED_LINE],
+      expected: ["query rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
       title: "a dependent holds the downgrade if a fresh read shows a higher version",
       lines: planDowngrade([oldKibana], { freshReads: [newKibana] }),
-      expected: ["ask rollout Kibana/shop/kb", HELD_LINE],
+      expected: ["query rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "without a dependent, the downgrade is applied",

@@ -12,7 +12,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { beat, es, kb, runningPair } from "../../../../support/rollout/elastic-pair.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`. Drift is shown with its outcome (`open`: not reverted yet).
 // `refused <code>` is a rejected write or dry run.
 
@@ -86,7 +86,7 @@ describe("one commit changes both ends of a lockstep edge", () => {
         ],
         rules: { isPreflighted: true },
       },
-      queryResults: { rejections: { "ask preflight Kibana/shop/kb": "invalid" } },
+      queryResults: { rejections: { "query preflight Kibana/shop/kb": "invalid" } },
       lines: [
         "apply Elasticsearch/shop/es change [ApplyingChanges]",
         "hold Kibana/shop/kb: Elasticsearch/shop/es RollingOut applied just now; not observed yet<8.18.0 + refused invalid + changed /spec/version by kubectl-edit open [Stalled]",

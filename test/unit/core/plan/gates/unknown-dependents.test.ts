@@ -17,7 +17,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { es, kb } from "../../../../support/rollout/elastic-pair.ts";
 
-// `ask <type> <id>` is a query that the planner sends. In plan lines, a blocker is
+// `query <type> <id>` is a query that the planner sends. In plan lines, a blocker is
 // `<target> <reason> actual<required`.
 
 const DOWNGRADE: SnapshotOptions = {
@@ -26,7 +26,7 @@ const DOWNGRADE: SnapshotOptions = {
   live: [runningAt(es("9.1.0"), OLD_COMMIT, "9.1.0")],
 };
 
-const DEPENDENTS_QUERY = "ask dependents Elasticsearch/shop/es";
+const DEPENDENTS_QUERY = "query dependents Elasticsearch/shop/es";
 const APPLIED_LINE = "apply Elasticsearch/shop/es change [ApplyingChanges]";
 const HELD_LINE =
   "hold Elasticsearch/shop/es: Kibana/shop/kb VersionAhead 9.1.0<8.19.2 [DelayingChanges]";
@@ -76,17 +76,17 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
     {
       title: "another agent's object with a higher version holds the downgrade",
       found: { objects: [appliedByOtherAgent(newKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
+      expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "an object that was created by hand holds the downgrade",
       found: { objects: [createdByHand(newKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
+      expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "a dependent whose version is low enough does not hold the downgrade",
       found: { objects: [appliedByOtherAgent(oldKibana)] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", APPLIED_LINE],
+      expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", APPLIED_LINE],
     },
     {
       title: "@none in an annotation that another agent applied disables the reference",
@@ -96,7 +96,7 @@ describe("before a downgrade, the cluster is searched for dependents", () => {
     {
       title: "@none in an annotation that was set by hand is ignored",
       found: { objects: [createdByHand(kibanaWithGate("none"))] },
-      expected: [DEPENDENTS_QUERY, "ask rollout Kibana/shop/kb", HELD_LINE],
+      expected: [DEPENDENTS_QUERY, "query rollout Kibana/shop/kb", HELD_LINE],
     },
     {
       title: "a kind that the agent is forbidden to list holds the downgrade",

@@ -10,7 +10,7 @@ import type {
 import { explainBlocker } from "../../../../../src/core/report/messages/blockers.ts";
 import { describeValidationError } from "../../../../../src/core/report/messages/errors.ts";
 import { explainOrphan } from "../../../../../src/core/report/messages/outcomes.ts";
-import { isAtRest } from "../../../../../src/core/report/status/at-rest.ts";
+import { isQuiescent } from "../../../../../src/core/report/status/quiescence.ts";
 import {
   blockerStatus,
   objectStatus,
@@ -39,7 +39,7 @@ test.each([
 ])(
   "a stack held by an old Unreadable blocker with %j can make no more progress by itself: %s",
   (have, expected) => {
-    expect(isAtRest(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
+    expect(isQuiescent(storeAndReadHeld({ reason: "Unreadable", have }))).toBe(expected);
   },
 );
 

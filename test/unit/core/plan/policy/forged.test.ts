@@ -12,7 +12,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
+// `query <type> <id>` is a query that the planner sends. Its type `dry-run` is a drift check. In plan
 // lines, a blocker is `<target> <reason> actual<required`. Drift is shown with its outcome, as in
 // `changed <path> by <manager> reverted`.
 
@@ -26,7 +26,7 @@ const withoutManagedFields = applyJsonPatch(live, [
 ]);
 const withForgedRevision = editAsEve(`annotations: {lockstep.dev/revision: "${OLD_COMMIT}"}`);
 const appliedHistory = { appliedRevision: NEW_COMMIT };
-const driftCheck = ["ask dry-run ConfigMap/shop/a"];
+const driftCheck = ["query dry-run ConfigMap/shop/a"];
 
 function editAsEve(metadata: string): typeof live {
   return editObject(live, "eve", yaml(`metadata: {${metadata}}`));
@@ -72,7 +72,7 @@ describe("tampering with Lockstep's labels, annotations and managedFields", () =
         observations: { "ConfigMap/shop/none": { kind: "absent" } },
         history: historyOf({ "ConfigMap/shop/a": { appliedRevision: OLD_COMMIT } }),
       },
-      queries: ["ask dry-run ConfigMap/shop/a"],
+      queries: ["query dry-run ConfigMap/shop/a"],
       lines: [
         "revert ConfigMap/shop/a: ConfigMap/shop/none TargetNotFound it is neither in the cluster nor in Git<exists [DelayingChanges]",
       ],

@@ -17,7 +17,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 import { parseTable } from "../../../../support/runner/parse-table.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const ID = "ConfigMap/shop/a";
 const FLUX = "kustomize.toolkit.fluxcd.io";
@@ -238,7 +238,7 @@ test.each([
     rules: { isPreflighted: true },
   });
   const [object] = planWithQueryResults(snapshot, {
-    rejections: { [`ask preflight ${ID}`]: "immutable" },
+    rejections: { [`query preflight ${ID}`]: "immutable" },
   }).plan.objects;
   expect(object).toMatchObject({
     step: undefined,

@@ -16,7 +16,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
@@ -110,7 +110,7 @@ test("the fresh reads before a prune are sent in one round, and none without a p
     const { queries, lines } = planWithQueryResults(
       snapshotOf({ git: workloads, live: [...running, orphan] }),
     );
-    const reads = queries.filter((line) => line.startsWith("ask rollout"));
+    const reads = queries.filter((line) => line.startsWith("query rollout"));
     return [...reads, ...lines.filter((line) => line.includes("orphan "))];
   }
   expect(readsAndOrphanLines(liveOrphan)).toHaveLength(15 + 1);

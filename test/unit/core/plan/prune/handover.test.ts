@@ -13,7 +13,7 @@ import {
 } from "../../../../support/plan/snapshot-builder.ts";
 
 // A dropped object is one that Git no longer has, and its successor is the new object that takes over
-// its traffic. `ask <type> <id>` is a query that the planner sends.
+// its traffic. `query <type> <id>` is a query that the planner sends.
 
 function workload(name: string, labels: object, pod: object = {}, kind = "Deployment") {
   const template = { metadata: { labels }, spec: pod };
@@ -192,7 +192,7 @@ test.each([
     const history = historyOf({ [keyOf(oldWorkload.body)]: { ownMode: "enforce" } });
     const rules = { ...snapshot.rules, modes: new Map([["Deployment.apps", "observe"]]) };
     expect(planWithQueryResults({ ...snapshot, rollouts, history, rules }).queries).toContain(
-      `ask rollout ${key}`,
+      `query rollout ${key}`,
     );
   },
 );

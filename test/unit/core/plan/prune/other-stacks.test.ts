@@ -13,7 +13,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const settings = manifest("ConfigMap/shop/settings", { extraFields: "data: {x: '1'}" });
 const manifestInGit = manifest("ConfigMap/shop/other", { extraFields: "data: {x: '1'}" });
@@ -30,13 +30,13 @@ const live = [appliedAt(manifestInGit, NEW_COMMIT), settingsLive];
 function linesOf(snapshot: SnapshotOptions, queryResults: QueryResults = {}): readonly string[] {
   const { queries, lines } = planWithQueryResults(snapshotOf(snapshot), queryResults);
   return [
-    ...queries.filter((line) => line.startsWith("ask other-stacks")),
+    ...queries.filter((line) => line.startsWith("query other-stacks")),
     ...lines.filter((line) => line.includes("orphan ")),
   ];
 }
 
 const DELETED_LINE = `delete orphan ${SETTINGS}: removed from Git`;
-const QUERY_LINE = `ask other-stacks ${SETTINGS}`;
+const QUERY_LINE = `query other-stacks ${SETTINGS}`;
 const NOT_LOADED_LINE = `hold orphan ${SETTINGS}: it may be moving to stack billing, whose manifests are not loaded yet`;
 
 // `keys` holds the objects that another stack has in Git, and is undefined until its manifests are

@@ -105,7 +105,7 @@ describe("a rollback", () => {
         live: [appliedAt(database("b"))],
         rules: { isPreflighted: true },
       });
-      const rejections = { "ask preflight StatefulSet.apps/shop/db": "immutable" };
+      const rejections = { "query preflight StatefulSet.apps/shop/db": "immutable" };
       const first = planWithQueryResults({ ...snapshot, isRollback }, { rejections }).plan;
       expect(first.objects[0]?.step?.why).toBe(isRollback ? undefined : "recreate");
       if (!isRollback) return;

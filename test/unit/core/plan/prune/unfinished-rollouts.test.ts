@@ -14,7 +14,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends. Drift is shown with its outcome, as in
+// `query <type> <id>` is a query that the planner sends. Drift is shown with its outcome, as in
 // `changed <path> by <manager> reverted`. `refused <code>` is a rejected write or dry run.
 
 const workloads = ["a", "b", "c"].map((name) =>
@@ -30,7 +30,7 @@ function planWithSlowKibana(live: JsonObject): readonly string[] {
   const running = workloads.map((each) => runningAt(each, NEW_COMMIT, "9.1.0"));
   const snapshot = snapshotOf({ git: [...workloads, slow], live: [...running, live, orphan] });
   const { queries, lines } = planWithQueryResults(snapshot);
-  return [...queries.filter((line) => line.startsWith("ask rollout")), lines.at(-1) ?? ""];
+  return [...queries.filter((line) => line.startsWith("query rollout")), lines.at(-1) ?? ""];
 }
 
 test("while the cache shows an unfinished rollout, no workload is read", () => {
@@ -42,7 +42,7 @@ test("while the cache shows an unfinished rollout, no workload is read", () => {
 
 test("once the cache shows no unfinished rollout, all workloads that this commit changed are read before the prune", () => {
   expect(planWithSlowKibana(runningAt(slow, NEW_COMMIT, "9.1.0"))).toEqual([
-    ...["a", "b", "c", "slow"].map((name) => `ask rollout Kibana/shop/${name}`),
+    ...["a", "b", "c", "slow"].map((name) => `query rollout Kibana/shop/${name}`),
     "delete orphan ConfigMap/shop/settings: removed from Git",
   ]);
 });

@@ -11,7 +11,7 @@ import {
   snapshotOf,
 } from "../../../../support/plan/snapshot-builder.ts";
 
-// `ask <type> <id>` is a query that the planner sends.
+// `query <type> <id>` is a query that the planner sends.
 
 const DB = "StatefulSet.apps/shop/db";
 
@@ -53,7 +53,7 @@ function planOf(
   const rollouts = new Map([
     [keyOf(live), { ...rolloutStatusOf(live, "fresh"), related: claimsAndClasses }],
   ]);
-  const rejections = { [`ask preflight ${DB}`]: "immutable" };
+  const rejections = { [`query preflight ${DB}`]: "immutable" };
   return planWithQueryResults({ ...snapshot, rollouts }, { rejections }).plan.objects[0];
 }
 

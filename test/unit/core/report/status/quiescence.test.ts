@@ -4,7 +4,7 @@ import type {
   Phase,
   StackStatus,
 } from "../../../../../src/core/report/documents/status-document.ts";
-import { isAtRest } from "../../../../../src/core/report/status/at-rest.ts";
+import { isQuiescent } from "../../../../../src/core/report/status/quiescence.ts";
 import {
   blockerStatus,
   driftStatus,
@@ -42,7 +42,7 @@ function objectFrom(text: string): ObjectStatus {
   return objectStatus(name, { phase, blockers, ...mode });
 }
 
-describe("isAtRest: whether a stack will make no more progress by itself", () => {
+describe("isQuiescent: whether a stack will make no more progress by itself", () => {
   test.each<{
     readonly objects: readonly string[];
     readonly expected: boolean;
@@ -154,8 +154,8 @@ describe("isAtRest: whether a stack will make no more progress by itself", () =>
       overrides: { drift: [driftStatus("a", { action: "observed" })] },
       expected: true,
     },
-  ])("$objects with $overrides is at rest: $expected", ({ objects, expected, overrides }) => {
-    expect(isAtRest(stackStatus({ objects: objects.map(objectFrom), ...overrides }))).toBe(
+  ])("$objects with $overrides is quiescent: $expected", ({ objects, expected, overrides }) => {
+    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom), ...overrides }))).toBe(
       expected,
     );
   });
@@ -163,12 +163,12 @@ describe("isAtRest: whether a stack will make no more progress by itself", () =>
   test("an object of a kind that the server is about to serve is waited for", () => {
     const crd = "CustomResourceDefinition.apiextensions.k8s.io/boats";
     const objects = [`${crd} Ready`, `b DelayingChanges behind ${crd} NotServed`];
-    expect(isAtRest(stackStatus({ objects: objects.map(objectFrom) }))).toBe(false);
+    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom) }))).toBe(false);
   });
 
   test("an object whose CRD is stalled is not waited for", () => {
     const crd = "CustomResourceDefinition.apiextensions.k8s.io/boats";
     const objects = [`${crd} Stalled`, `b DelayingChanges behind ${crd} NotServed`];
-    expect(isAtRest(stackStatus({ objects: objects.map(objectFrom) }))).toBe(true);
+    expect(isQuiescent(stackStatus({ objects: objects.map(objectFrom) }))).toBe(true);
   });
 });

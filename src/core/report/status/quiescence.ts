@@ -10,7 +10,7 @@ import { indexStatuses } from "./object-statuses.ts";
  * Skipped, rejected, only observed, deadlocked, or held behind such an object. A target outside the
  * stack may still progress.
  */
-export function isAtRest(status: StackStatus): boolean {
+export function isQuiescent(status: StackStatus): boolean {
   if (status.suspended !== undefined) return true;
   if (status.reconciling === true || (status.children?.progressing ?? 0) > 0) return false;
   if (status.healthChecks?.some((each) => each.isProgressing) === true) return false;
@@ -43,7 +43,7 @@ function areAllStuck(heldObjects: readonly ObjectStatus[], { objects }: StackSta
   const byId = once(() => indexStatuses(objects.filter(({ id }) => targets.has(id))));
   const notProvenStuck = new Map(heldObjects.map((each) => [each.id, each]));
   const targetStates: TargetStates = {
-    isAtRest: (id) => !notProvenStuck.has(id) && byId().has(id),
+    isQuiescent: (id) => !notProvenStuck.has(id) && byId().has(id),
     isReady: (id) => byId().get(id)?.phase === "Ready",
   };
   for (let previousSize = -1; previousSize !== notProvenStuck.size; ) {
@@ -75,7 +75,7 @@ function isOnlyObserved({ mode, phase }: ObjectStatus): boolean {
 }
 
 interface TargetStates {
-  isAtRest(id: string): boolean;
+  isQuiescent(id: string): boolean;
   isReady(id: string): boolean;
 }
 
@@ -102,6 +102,6 @@ function isStuck(
   const isReasonConclusive = blocker.reason !== "NotServed" || blocker.to === object.id;
   return (
     (isReasonConclusive && reasonInfo(blocker.reason).endsBy === "user") ||
-    targetStates.isAtRest(blocker.to)
+    targetStates.isQuiescent(blocker.to)
   );
 }
