@@ -29,7 +29,7 @@ interface NarratorOptions {
   readonly pause: (delayMs: number) => Promise<void>;
 }
 
-/** The reading time for each word, which suits a slow reader. */
+/** The pause for each word of narration. */
 const WORD_MS = 130;
 const LABEL_COLUMNS = 7;
 const TIME_COLUMNS = 7;

@@ -42,7 +42,11 @@ export class FamilyMember {
     if (previewedPrunes !== undefined) return { ...previewedPrunes, keptSecrets };
     const mayPrune = hasOrphans || config.parent?.isRemoved === true;
     if (!mayPrune || !this.#hasFamily) return undefined;
-    return { ...this.#deps.totals.describe(config), keptSecrets, waitsUntilSecretsStored: true };
+    return {
+      ...this.#deps.totals.familyPrunesOf(config),
+      keptSecrets,
+      waitsUntilSecretsStored: true,
+    };
   }
 
   isPruneConfirmed(revision: string): boolean {

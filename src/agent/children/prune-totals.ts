@@ -16,7 +16,7 @@ import {
 import { explainUnreadyReplacement, findReplacements } from "./replacements.ts";
 import type { RunningStack } from "./running-stack.ts";
 
-/** What a stack's last complete plan counts towards the prune limit of its root (its top-level ancestor). */
+/** The counts from a stack's last complete plan. They are summed for the prune limit of its top-level ancestor. */
 interface PruneCount {
   readonly revision: string;
   readonly orphans: number;
@@ -55,14 +55,14 @@ export class PruneTotals {
   }
 
   /**
-   * Describes the prunes of the other stacks under the same root. It visits all of them, so call it only
+   * The prunes of the other stacks under the same root. It visits all of them, so call it only
    * for a stack that may prune.
    */
-  describe(config: StackConfig): FamilyPrunes {
+  familyPrunesOf(config: StackConfig): FamilyPrunes {
     if (config.parent?.isRemoved === true) {
       this.#replacements.set(config, findReplacements(config, this.#lookup));
     }
-    return this.#describeWithTotals(config, this.#sum(rootNameOf(config)));
+    return this.#familyPrunesFromTotals(config, this.#sum(rootNameOf(config)));
   }
 
   /**
@@ -116,7 +116,7 @@ export class PruneTotals {
         const isConfirmed = this.isConfirmed(config, plannedCount.revision);
         const fingerprint = this.#fingerprintOf(
           waiter,
-          this.#describeWithTotals(config, totals),
+          this.#familyPrunesFromTotals(config, totals),
           isConfirmed,
         );
         if (fingerprint !== waiter.fingerprint) stack.queue.requestPass();
@@ -143,7 +143,7 @@ export class PruneTotals {
     ]);
   }
 
-  #describeWithTotals(config: StackConfig, totals: Totals): FamilyPrunes {
+  #familyPrunesFromTotals(config: StackConfig, totals: Totals): FamilyPrunes {
     const ownCount = this.#countOf(config);
     const lineage = [config, ...ancestorsOf(config, this.#lookup.tree())];
     return {

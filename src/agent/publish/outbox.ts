@@ -44,7 +44,7 @@ export class Outbox {
   }
 
   add(notifications: readonly Notification[]): void {
-    // An unsent hot-fix message gets the link to a new pull request, so that needs no second message.
+    // Drop a duplicate of a queued hot-fix message, which gets the link to its pull request when it is sent.
     const added = notifications.filter((each) => !this.#unsent.some(isSameHotfixMessage(each)));
     const all = [...this.#unsent, ...added].slice(-PENDING_MAX);
     // A pending failure notification will link to the same pull request, so mark `revert-proposed` as a
@@ -130,7 +130,8 @@ export class Outbox {
       return { isExpected, url: hotfix?.pullRequest?.url };
     }
     if (!FAILURE_EVENTS.has(event)) return { isExpected: false, url };
-    // The revert pull request opens `onFailure.after` a failure, at the same time as an automatic rollback.
+    // The revert pull request opens, and an automatic rollback starts, once a failure has lasted for
+    // `onFailure.after`.
     const { pullRequest, after = Infinity } = config.onFailure ?? {};
     const opensSoon =
       event === "stalled" ? after < PULL_REQUEST_WAIT_MS : rollback?.automatic === true;

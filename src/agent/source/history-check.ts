@@ -78,7 +78,8 @@ export class HistoryCheck {
       return await this.#checkRewrite(recordedRevision, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      // The recorded commit may have been signed with a key that has since been removed.
+      // A mirror may not have the recorded commit yet. A signature error is not lag: the key may have been
+      // removed since, so waiting would not help.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
       if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {
@@ -92,8 +93,8 @@ export class HistoryCheck {
   }
 
   /**
-   * Warns if history was rewritten, or returns an error if a mirror may be lagging. @throws
-   * {SourceError} if the recorded revision cannot be read.
+   * Warns if history was rewritten, or returns an error if a mirror may be lagging.
+   * @throws {SourceError} if the recorded revision cannot be read.
    */
   async #checkRewrite(recordedRevision: string, commit: string): Promise<SourceError | undefined> {
     const { config, ports } = this.#setup;
@@ -136,8 +137,8 @@ const REWRITE_DESCRIPTIONS = {
 type Rewrite = keyof typeof REWRITE_DESCRIPTIONS;
 
 /**
- * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite. @throws
- * {SourceError}
+ * Classifies how history was rewritten. Returns `undefined` if nothing suggests a rewrite.
+ * @throws {SourceError}
  */
 async function findRewrite(
   source: SourcePort,

@@ -35,8 +35,8 @@ export function secretUsesOf(section: string, url: string, refs: SecretRefs): re
 
 /**
  * Sets the service account with which the stack's Secrets are read: the parent's for a child, and the
- * stack's own for a top-level stack. An inherited Secret reference keeps the account that it already
- * has.
+ * stack's own for a top-level stack. It overwrites every account, so call it before inherited
+ * settings are merged in.
  */
 export function withSecretAccount(stack: StackConfig, account: SecretRef["account"]): StackConfig {
   if (listSecretUses(stack).length === 0) return stack;

@@ -49,7 +49,7 @@ export class Cluster {
       metadata: { name: pod, namespace },
       spec: {
         serviceAccountName: account,
-        // A pod without a node is deleted at once.
+        // The pod stays unscheduled, so that deleting it skips the grace period and revokes the token.
         schedulerName: "none",
         containers: [{ name: "lockstep", image: "lockstep" }],
       },

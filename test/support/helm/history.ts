@@ -28,7 +28,7 @@ export interface Step {
   readonly source: Source;
   readonly lookedUpObjects: LookedUpObjects;
   /** Whether Helm installs or upgrades in this step. */
-  readonly isRelease: boolean;
+  readonly createsRevision: boolean;
   /** The tool that runs the step for the release under test. Helm runs the reference release. */
   readonly runner: "Helm" | "Lockstep";
   /** Whether this is Lockstep's first step, after steps that Helm ran. */
@@ -62,9 +62,12 @@ export function generateHistory(seed: number, length: number): readonly Step[] {
   return Array.from({ length }, (_, index): Step => {
     const runner = index < helmStepCount ? "Helm" : "Lockstep";
     const isTakeOver = index > 0 && index === helmStepCount;
-    const isRelease = index === 0 || runner === "Helm" || random.chance(isTakeOver ? 0.5 : 0.7);
+    const createsRevision =
+      index === 0 || runner === "Helm" || random.chance(isTakeOver ? 0.5 : 0.7);
     let action: Action =
-      index === 0 ? "install" : random.pick(isRelease ? UPGRADE_ACTIONS : NON_UPGRADE_ACTIONS);
+      index === 0
+        ? "install"
+        : random.pick(createsRevision ? UPGRADE_ACTIONS : NON_UPGRADE_ACTIONS);
     if (action === "revert" && previousSource === source) action = "change values";
     if (action === "revert") [previousSource, source] = [source, previousSource];
     if (action === "bump") [previousSource, source] = [source, withNextMinorVersion(source)];
@@ -77,13 +80,13 @@ export function generateHistory(seed: number, length: number): readonly Step[] {
     if (action === "add a peer") {
       lookedUpObjects = { ...lookedUpObjects, peerCount: lookedUpObjects.peerCount + 1 };
     }
-    return { action, source, lookedUpObjects, isRelease, runner, isTakeOver };
+    return { action, source, lookedUpObjects, createsRevision, runner, isTakeOver };
   });
 }
 
 /** Names a step in a failure message, such as `take over, bump`. */
-export function describeStep({ action, runner, isTakeOver, isRelease }: Step): string {
-  if (isTakeOver) return isRelease ? `take over, ${action}` : "take over";
+export function describeStep({ action, runner, isTakeOver, createsRevision }: Step): string {
+  if (isTakeOver) return createsRevision ? `take over, ${action}` : "take over";
   return runner === "Helm" ? `${action} with Helm` : action;
 }
 

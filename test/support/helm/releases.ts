@@ -48,10 +48,10 @@ export class Release {
   }
 
   /** Runs `helm upgrade --install` if the step installs or upgrades, and observes the namespace. */
-  async runHelm({ source, lookedUpObjects, isRelease }: Step): Promise<Observation> {
+  async runHelm({ source, lookedUpObjects, createsRevision }: Step): Promise<Observation> {
     await this.#applyLookedUpObjects(lookedUpObjects);
     const mark = await auditMark();
-    if (isRelease) {
+    if (createsRevision) {
       for (const [name, text] of Object.entries(await filesOf(source))) {
         await mkdir(dirname(join(this.#folder, name)), { recursive: true });
         await writeFile(join(this.#folder, name), text);

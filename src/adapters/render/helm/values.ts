@@ -7,7 +7,7 @@ import { unpackChart } from "../build/archive.ts";
 import type { BuildInputs } from "../build/inputs.ts";
 import type { CommitFileSystem, TreeFile } from "../build/tree.ts";
 
-/** Starts the path of a file inside the chart. */
+/** Marks a path as inside the chart, as in `chart:values-prod.yaml`. */
 const CHART_PREFIX = "chart:";
 
 interface Context {
@@ -16,12 +16,12 @@ interface Context {
   readonly inputs: BuildInputs;
   /** The folder of the repository that paths are relative to. */
   readonly folder: string;
-  /** The chart's folder in the build. */
+  /** The chart's folder in the temporary directory where Helm runs. */
   readonly buildPath: string;
 }
 
 interface Values {
-  /** The paths of the values files in the build. */
+  /** The paths of the values files in that directory. */
   readonly paths: readonly string[];
   readonly args: readonly string[];
 }

@@ -73,8 +73,8 @@ export async function readCurrentState(stack: StackToRelease): Promise<JsonObjec
 }
 
 /**
- * Reads the state ConfigMap of an earlier name, unless it belongs to another stack. @throws
- * {ClusterError} if it cannot be read.
+ * Reads the state ConfigMap of an earlier name, unless it belongs to another stack.
+ * @throws {ClusterError} if it cannot be read.
  */
 async function readEarlierState(
   stack: StackToRelease,

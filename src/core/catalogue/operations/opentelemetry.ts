@@ -23,8 +23,6 @@ export const OPENTELEMETRY: Integration = {
   ],
   secrets: {
     references: [
-      // Lockstep does not label these with their Secrets' uids, because the operator copies labels
-      // to its pod templates.
       {
         kinds: [
           "OpenTelemetryCollector.opentelemetry.io",
@@ -46,6 +44,7 @@ export const OPENTELEMETRY: Integration = {
           "spec.**.configMapKeyRef",
           "spec.**.envFrom.configMapRef",
         ],
+        // The operator copies labels to its pod templates, so a label with a Secret's uid would restart the pods.
         uidLabel: false,
       },
     ],

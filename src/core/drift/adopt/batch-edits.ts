@@ -57,7 +57,7 @@ interface SplicedEdit {
 function splicedEditOf(editable: EditableText, edit: DocumentEdit): SplicedEdit | undefined {
   const document = editable.documents[edit.document];
   if (document === undefined) return undefined;
-  const change = findChange(document.value, edit.manifestSteps, withoutOldValueCheck(edit));
+  const change = findChange(document.value, edit.manifestPath, withoutOldValueCheck(edit));
   if (typeof change === "string" || isNearAnchor(editable, document, change)) return undefined;
   const changes = splitChange(document.value, change);
   const splices = findDisjointSplices(editable, document, changes);
@@ -141,8 +141,8 @@ function hasLiveValues(
     ({ body }, index) => !isJsonEqual(body, before[index]?.body ?? null),
   );
   const editedObjects = new Set(
-    splicedEdits.map(({ edit: { document, manifestSteps } }) =>
-      JSON.stringify([document, manifestSteps]),
+    splicedEdits.map(({ edit: { document, manifestPath } }) =>
+      JSON.stringify([document, manifestPath]),
     ),
   );
   return (

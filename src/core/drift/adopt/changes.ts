@@ -27,7 +27,7 @@ export interface DocumentEdit extends FieldEdit {
   /** The 0-based index of the YAML document in the file. */
   readonly document: number;
   /** The path of the manifest within the document. It is not empty for an item of a `List`. */
-  readonly manifestSteps: readonly PathSegment[];
+  readonly manifestPath: readonly PathSegment[];
 }
 
 /**
@@ -42,17 +42,17 @@ export function withoutOldValueCheck<Each extends FieldEdit>(edit: Each): Each {
  * The document change that performs an edit, or the reason why there is none. `already` means that
  * Git has the live value, and `git-moved` that its value changed after the drift was detected.
  *
- * @param manifestSteps The path of the manifest within the document.
+ * @param manifestPath The path of the manifest within the document.
  */
 export function findChange(
   document: Json,
-  manifestSteps: readonly PathSegment[],
+  manifestPath: readonly PathSegment[],
   edit: FieldEdit,
 ): TextChange | UnadoptedReason {
-  const resolved = followPath(valueAt(document, ...manifestSteps) ?? null, edit.path);
+  const resolved = followPath(valueAt(document, ...manifestPath) ?? null, edit.path);
   const [next] = resolved.unresolved;
   if (next !== undefined && !canContain(resolved.value, next)) return "unclear-path";
-  const steps = [...manifestSteps, ...resolved.steps];
+  const steps = [...manifestPath, ...resolved.steps];
   return resolved.unresolved.length === 0
     ? changeExisting(resolved.value, steps, edit)
     : changeMissing(resolved, steps, edit);

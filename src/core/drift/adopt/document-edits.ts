@@ -154,11 +154,11 @@ function areOthersUnchanged(
 function locateManifest(
   editable: EditableText,
   location: Pick<ManifestLocation, "line" | "column">,
-): Pick<DocumentEdit, "document" | "manifestSteps"> | undefined {
+): Pick<DocumentEdit, "document" | "manifestPath"> | undefined {
   const offset = editable.offsetOfLine(location.line) + location.column - 1;
   for (const [document, { root }] of editable.documents.entries()) {
-    const manifestSteps = stepsToOffset(root, offset);
-    if (manifestSteps !== undefined) return { document, manifestSteps };
+    const manifestPath = stepsToOffset(root, offset);
+    if (manifestPath !== undefined) return { document, manifestPath };
   }
   return undefined;
 }
@@ -184,10 +184,10 @@ function containsOffset(range: readonly number[] | null | undefined, offset: num
 /** The offset of the edited field in the text, or of its nearest parent that is written there. */
 function offsetOfEdit(
   { documents }: EditableText,
-  { document, manifestSteps, path }: DocumentEdit,
+  { document, manifestPath, path }: DocumentEdit,
 ): number {
   const editableDocument = documents[document];
   if (editableDocument === undefined) return 0;
-  const resolved = followPath(valueAt(editableDocument.value, ...manifestSteps) ?? null, path);
-  return locateNode(editableDocument.root, [...manifestSteps, ...resolved.steps]);
+  const resolved = followPath(valueAt(editableDocument.value, ...manifestPath) ?? null, path);
+  return locateNode(editableDocument.root, [...manifestPath, ...resolved.steps]);
 }

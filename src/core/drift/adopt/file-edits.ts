@@ -105,7 +105,7 @@ function isRetryable(outcome: Outcome | undefined): boolean {
 /** Why an edit cannot be applied to the original text, or `undefined` if it can be tried. */
 function findInitialObstacle(editable: EditableText, edit: DocumentEdit): Outcome | undefined {
   const value = editable.documents[edit.document]?.value;
-  const change = value === undefined ? "no-manifest" : findChange(value, edit.manifestSteps, edit);
+  const change = value === undefined ? "no-manifest" : findChange(value, edit.manifestPath, edit);
   return typeof change === "string" ? change : undefined;
 }
 
@@ -121,7 +121,7 @@ function newlyApplied(
 function isApplied(editable: EditableText, edit: DocumentEdit): boolean {
   const value = editable.documents[edit.document]?.value ?? null;
   return (
-    findChange(value, edit.manifestSteps, withoutOldValueCheck(edit)) ===
+    findChange(value, edit.manifestPath, withoutOldValueCheck(edit)) ===
     (edit.live === undefined ? "not-in-file" : "already")
   );
 }
@@ -136,7 +136,7 @@ function applyEdit(source: ParsedSource, request: EditAttempt): ParsedSource | U
   const { edit, budget } = request;
   const document = source.editable.documents[edit.document];
   if (document === undefined) return "no-manifest";
-  const change = findChange(document.value, edit.manifestSteps, edit);
+  const change = findChange(document.value, edit.manifestPath, edit);
   if (typeof change === "string") return change;
   let reason: UnadoptedReason = "no-safe-edit";
   for (const { changes, editable } of strategiesFor(source.editable, document.value, change)) {
@@ -223,7 +223,7 @@ function withSharedAnchorEdits(
 ): readonly Json[] {
   return otherPendingEdits.reduce((expected, other) => {
     const value = expected[other.document] ?? null;
-    const change = findChange(value, other.manifestSteps, withoutOldValueCheck(other));
+    const change = findChange(value, other.manifestPath, withoutOldValueCheck(other));
     return typeof change === "string" || !isApplied(edited, other)
       ? expected
       : expected.with(other.document, withChange(value, change));

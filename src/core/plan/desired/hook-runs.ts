@@ -75,8 +75,8 @@ export function advanceRuns(snapshot: Snapshot, states: ObjectStates): HookState
 }
 
 /**
- * The hook state to record for a revision without hooks. An empty record is kept to show that the stack
- * once had hooks, because a chart may render its install hooks only for an install.
+ * The hook state to record for a revision without hooks. An empty record shows that the stack once had
+ * hooks. A chart may render its install hooks only for an install, and a reinstall must still run them.
  */
 export function findStateWithoutHooks(
   snapshot: Snapshot,
@@ -138,8 +138,8 @@ export function provesInstall(key: ObjectKey, snapshot: Snapshot): boolean {
   if (object === undefined) return false;
   if (isProtectedKind(idOf(object)) || hookEventsOf(object).length > 0) return false;
   if (mayHaveOutlivedRemoval(idOf(object), snapshot)) return false;
-  // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it proves no
-  // install.
+  // For a HelmRelease, Lockstep sets Helm's release-name annotation itself, so on a member it is not
+  // evidence of an earlier install.
   const isAnnotatedByLockstep =
     snapshot.rules.tools?.helmRelease !== undefined && snapshot.members.has(key);
   if (annotationOf(object, "meta.helm.sh/release-name") !== undefined && !isAnnotatedByLockstep) {
@@ -195,8 +195,8 @@ function findDueRun(
       : undefined;
   if (keptRun !== undefined) return keptRun;
   if (isReadOnly(item) && !context.states.hasNonHookChange) return undefined;
-  // The id is derived from the previous run's id, so that it differs when Git returns to earlier content.
-  // After a reinstall, or a revision without this hook, that run is not recorded, so use its task's uid.
+  // Hash the previous run's id into the new one, so that a return to earlier content gets a new id. If no
+  // previous run is recorded, as after a reinstall, use the uid of its Job or Pod.
   const task = context.recordedState && (item.live ?? snapshot.deletedJobs.get(item.key));
   const previousRunId = lastRun?.id ?? (task && uidOf(task));
   const id = shortDigest(snapshot, `${previousRunId} ${contentDigest}`);

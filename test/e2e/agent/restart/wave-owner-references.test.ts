@@ -83,7 +83,10 @@ async function createUnrelatedOwner(stack: TestStack): Promise<JsonObject> {
  * Gives the Secret three owner references: two from Wave (to the stack's workload and to another
  * workload), and an unrelated one.
  */
-async function openOwned(): Promise<{ readonly stack: TestStack; readonly others: JsonObject[] }> {
+async function openSecretWithOwners(): Promise<{
+  readonly stack: TestStack;
+  readonly others: JsonObject[];
+}> {
   const stack = await openInSync([WEB], SECRETS, { asAdminBecause });
   await create(stack, deployment("unmanaged"));
   const unmanagedOwner = await waveOwnerReference(stack, deployment("unmanaged"));
@@ -95,7 +98,7 @@ async function openOwned(): Promise<{ readonly stack: TestStack; readonly others
 
 describeReal("A Secret with Wave's owner references", () => {
   test("lockstep disown removes only Wave's references to the stack's workloads, in one write", async () => {
-    const { stack, others } = await openOwned();
+    const { stack, others } = await openSecretWithOwners();
     const before = await readSecret(stack, "db");
     const mark = await auditMark();
     await stack.pass();
@@ -128,7 +131,7 @@ describeReal("A Secret with Wave's owner references", () => {
   });
 
   test("a concurrent change of the owner references is not overwritten", async () => {
-    const { stack, others } = await openOwned();
+    const { stack, others } = await openSecretWithOwners();
     const web = await waveOwnerReference(stack, WEB);
     const concurrentOwners = [...others.toReversed(), web];
     let hasRaced = false;

@@ -117,7 +117,7 @@ describeReal("a chart under Helm and under Lockstep", () => {
         if (step.isTakeOver && before !== undefined) {
           droppedAtTakeOver = keysOf(before.objects).filter((id) => !expected.objects.has(id));
         }
-        isAtHelmRevision = (isAtHelmRevision || step.isTakeOver) && !step.isRelease;
+        isAtHelmRevision = (isAtHelmRevision || step.isTakeOver) && !step.createsRevision;
         const circumstances = { step, before, droppedAtTakeOver, isAtHelmRevision };
         const differences = differencesOf(expected, actual).filter(
           (each) => !isIntended(each, circumstances),
@@ -125,11 +125,11 @@ describeReal("a chart under Helm and under Lockstep", () => {
         // If Lockstep takes over an unchanged release, Helm runs no hook in that step. Lockstep keeps the
         // revision number but runs the upgrade hooks once, so those are expected instead.
         const jobs =
-          step.isTakeOver && !step.isRelease
+          step.isTakeOver && !step.createsRevision
             ? await helmRelease.recordedUpgradeHooks()
             : expected.jobs;
         const needlessWrites =
-          step.isRelease || step.isTakeOver ? [] : actual.writes.map(summarizeEntry);
+          step.createsRevision || step.isTakeOver ? [] : actual.writes.map(summarizeEntry);
         const stepsSoFar = history
           .slice(0, index + 1)
           .map(describeStep)

@@ -1,5 +1,5 @@
 import { CATALOGUE } from "../../../catalogue/catalogue.ts";
-import { ECK } from "../../../catalogue/data/eck.ts";
+import { ECK } from "../../../catalogue/datastores/eck.ts";
 import type { JsonObject } from "../../../model/object/json.ts";
 import { annotationOf } from "../../../model/object/live-object.ts";
 import { kindKey, type ObjectId } from "../../../model/object/object-id.ts";

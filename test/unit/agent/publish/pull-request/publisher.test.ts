@@ -35,7 +35,7 @@ describe("the drift pull request", () => {
   test.each([
     ["is being committed", []],
     ["is not due yet", ["earlier"]],
-  ])("has the change in its copy of a report that %s", async (_, earlierNames) => {
+  ])("includes the newest drift in its copy of a report that %s", async (_, earlierNames) => {
     const fake = await openProposalStack();
     const { reports } = fake.reconciler;
     reports.publish(revertedDrifts(...earlierNames));
@@ -73,9 +73,9 @@ describe("the drift pull request", () => {
     await fake.clock.advance(REPORT_INTERVAL_MS);
     await publishObserved(fake, proposedDrift("x"));
     // The branch still has this edit, so the push is left out.
-    expect(fake.forge.writes.slice(4)).toEqual(
-      ["push a.yaml", "create 2: Adopt 1 change made in demo into stack shop"].slice(1),
-    );
+    expect(fake.forge.writes.slice(4)).toEqual([
+      "create 2: Adopt 1 change made in demo into stack shop",
+    ]);
   });
 
   test("after a user closes it, the same drift opens no new one, but another value does", async () => {
@@ -150,7 +150,7 @@ describe("the drift pull request", () => {
     expect(fake.forge.writes.slice(2)).toEqual(["push a.yaml"]);
   });
 
-  test("an edit of an older commit is not pushed onto a tip that arrives meanwhile", async () => {
+  test("pushes no edits that were computed from an older commit if the base branch moves during the update", async () => {
     const fake = await openProposalStack();
     fake.forge.onRequest = async (name) => {
       if (name !== "tip") return;

@@ -114,7 +114,7 @@ test("a chart child can be rolled back on its own, until its declaration changes
   expect([agent.values()[0], agent.statusOf("prod")?.inSync]).toEqual(["2.0.1", true]);
 });
 
-test("a pull request's preview compares commits, also while the stacks are rolled back", async () => {
+test("during a rollback, a preview compares with the base commit, not the rolled-back revision", async () => {
   const agent = await runPreviewedParent();
   await agent.advanceBase({ "apps/a/a.yaml": configMapText("a", "bad") });
   requestRollback(agent.cluster, "prod", agent.clock.now());
