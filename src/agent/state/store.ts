@@ -1,3 +1,4 @@
+import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { chooseRecord, describeAppliedSettings } from "../../core/config/children/record.ts";
 import { ClusterError } from "../../core/model/base/errors.ts";
 import type { JsonObject } from "../../core/model/object/json.ts";
@@ -132,7 +133,8 @@ export class StateStore {
         changes.revision === undefined
           ? current.content.target
           : describeAppliedSettings(this.#setup.config) || undefined;
-      const content = { ...current.content, ...changes, child, target: appliedSettings };
+      const firstPath = current.content.firstPath ?? describeSourcePath(this.#setup.config);
+      const content = { ...current.content, ...changes, child, target: appliedSettings, firstPath };
       if (current.live !== undefined && isSameStoredState(content, current.content)) return false;
       // Callers return no changes once they have lost the Lease.
       if (Object.keys(changes).length === 0) return false;

@@ -58,6 +58,14 @@ export interface ClusterConfig extends Without<ConfigFile["cluster"], "embedded"
 /** What the cluster generator of an ApplicationSet sees. */
 export type ClusterMetadata = Pick<ClusterConfig, "labels" | "annotations">;
 
+/** The settings that choose a commit's files: `source.path`, and the globs of `source.directory`. */
+export function describeSourcePath({ source }: Pick<StackConfig, "source">): string {
+  const { include, exclude } = source.directory ?? {};
+  return [source.path, include && `include ${include}`, exclude && `exclude ${exclude}`]
+    .filter(Boolean)
+    .join(", ");
+}
+
 export interface StackConfig
   extends NormalisedStackKeys,
     Without<ConfigFileStack, keyof NormalisedStackKeys & keyof ConfigFileStack> {}

@@ -7,6 +7,7 @@ import type { Drift } from "./drift.ts";
 const OBJECT_ANNOTATIONS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
+  CONTROL_KEYS.sourcePath,
   CONTROL_KEYS.filledBy,
   CONTROL_KEYS.shared,
 ]);

@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers/promises";
+import { describeSourcePath } from "../../../core/config/agent-config.ts";
 import { RETRY_KEY } from "../../../core/manifests/hooks/state.ts";
 import type { Manifest } from "../../../core/manifests/manifest.ts";
 import { setOrDelete } from "../../../core/model/base/collections.ts";
@@ -253,7 +254,8 @@ export class PlannerState {
     options: PlanOptions,
   ): Promise<Snapshot & Pick<PlannedPass, "index">> {
     const { cache, family, otherStacks, requests, state } = this.#deps;
-    const { ports, stacks } = this.#setup;
+    const { config, ports, stacks } = this.#setup;
+    const path = describeSourcePath(config);
     const { isRollback } = this.#deps.source.pins;
     const rules = await this.otherAgent.beginPass();
     const { desired, unknownKinds } = active;
@@ -304,6 +306,7 @@ export class PlannerState {
       isSuspended: state.suspension !== undefined,
       hotfixes: this.#deps.hotfixes.beginPlan(liveOrphans),
       isRollback,
+      sourcePaths: { first: content.firstPath ?? path, current: path },
       otherStacks: otherStacks.describe(cache.orphans),
       stackWaits: this.#deps.dependencies.beginPass(desired, isRollback),
       family: family.describePrunes(cache.orphans.size > 0),

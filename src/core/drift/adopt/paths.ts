@@ -60,6 +60,7 @@ const LIVE_CONTROL_KEYS: ReadonlySet<string> = new Set([
   CONTROL_KEYS.stack,
   CONTROL_KEYS.revision,
   CONTROL_KEYS.rendered,
+  CONTROL_KEYS.sourcePath,
   CONTROL_KEYS.filledBy,
   CONTROL_KEYS.partOf,
   CONTROL_KEYS.skip,

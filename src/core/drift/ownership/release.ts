@@ -57,6 +57,7 @@ function isLockstepAnnotation(key: string): boolean {
   return (
     key === CONTROL_KEYS.revision ||
     key === CONTROL_KEYS.rendered ||
+    key === CONTROL_KEYS.sourcePath ||
     key.startsWith(CONTROL_PREFIXES.seen)
   );
 }

@@ -82,6 +82,7 @@ const STRIPPED_PREFIXES: readonly {
   ...[
     { field: ["metadata", "annotations"], prefix: CONTROL_PREFIXES.seen },
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.rendered },
+    { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.sourcePath },
     { field: ["metadata", "annotations"], prefix: CONTROL_KEYS.filledBy },
     { field: ["metadata", "labels"], prefix: CONTROL_PREFIXES.source },
   ].map((each) => ({ ...each, why: "is reserved for Lockstep" })),

@@ -21,6 +21,8 @@ export const CONTROL_KEYS = {
    * manifest.
    */
   rendered: "lockstep.dev/rendered",
+  /** Annotation on an object of a stack whose `source.path` has changed: the path that it was applied from. */
+  sourcePath: "lockstep.dev/source-path",
   /**
    * Annotation on an object that holds a salted hash of a password that Lockstep does not know. Its value is a
    * hash of the chart's inputs.

@@ -51,6 +51,7 @@ import {
 } from "./desired-object.ts";
 import type { HookProgress } from "./hook-progress.ts";
 import { findDeletedJobOutcome, recordDeletedJob } from "./job-result.ts";
+import { wasAppliedFromOtherPath, withSourcePath } from "./source-path.ts";
 import { type DesiredWithoutUnmanaged, withoutUnmanagedPaths } from "./unmanaged-paths.ts";
 
 /** What Lockstep last applied to the object. */
@@ -58,7 +59,7 @@ export type LastApplied =
   /** Lockstep never applied it, or it is absent and has no history. */
   | { readonly kind: "none" }
   | { readonly kind: "known"; readonly desired: DesiredObject }
-  /** The applied commit is not available, or has the object in another API version. */
+  /** The applied commit is not available, was read at another path, or has the object in another API version. */
   | { readonly kind: "lost"; readonly revision: string }
   /** The repository is unreachable, and the applied commit may be newer than the active revision. */
   | { readonly kind: "unreachable"; readonly revision: string };
@@ -187,7 +188,7 @@ export function buildObjectState(
   );
   const revision = findAppliedRevision({ live, owner, history: storedHistory }, snapshot);
   const digest = readAppliedDigest(live, storedHistory, snapshot.rules);
-  const applied = findAppliedManifest(manifest, { revision, digest }, snapshot);
+  const applied = findAppliedManifest(manifest, { live, revision, digest }, snapshot);
   const { wanted, lastApplied, unmanaged, warnings, ownsUnmanagedPaths } = buildDesiredObjects(
     { manifest, applied, live, sharedCrd },
     snapshot,
@@ -279,9 +280,11 @@ function buildDesiredObjects(
   object: Pick<ObjectState, "manifest" | "live" | "sharedCrd"> & {
     readonly applied: AppliedManifest | undefined;
   },
-  { rules, desired: { revision }, digest, memos }: Snapshot,
+  snapshot: Snapshot,
   inputs: UnmanagedPathInputs,
 ): DesiredObjects {
+  const { rules, digest, memos } = snapshot;
+  const { revision } = snapshot.desired;
   const { manifest, applied, live, sharedCrd } = object;
   const needsSharedMark = sharedCrd?.isMarked === true;
   const appliedBody = applied?.kind === "known" ? applied.manifest.body : undefined;
@@ -297,7 +300,10 @@ function buildDesiredObjects(
     { live, unmanaged },
   );
   const fromGit = {
-    wanted: withSharedMark(withDataWriters(desired, dataWriters), needsSharedMark),
+    wanted: withSharedMark(
+      withDataWriters(withSourcePath(desired, manifest, snapshot), dataWriters),
+      needsSharedMark,
+    ),
     unmanaged,
     warnings: sharedCrd === undefined ? warnings : [...warnings, ...sharedCrd.warnings],
     ownsUnmanagedPaths,
@@ -315,7 +321,10 @@ function buildDesiredObjects(
     lastApplied: {
       kind: "known",
       desired: withSharedMark(
-        withDataWriters(lastAppliedObject.desired, readDataWriters(live)),
+        withDataWriters(
+          withSourcePath(lastAppliedObject.desired, applied.manifest, snapshot),
+          readDataWriters(live),
+        ),
         needsSharedMark,
       ),
     },
@@ -399,6 +408,7 @@ function findAppliedRevision(observed: OwnedObject, { rules }: Snapshot): string
 function findAppliedManifest(
   manifest: Manifest,
   observed: {
+    readonly live: JsonObject | undefined;
     readonly revision: string;
     readonly digest: string | undefined;
   },
@@ -406,6 +416,9 @@ function findAppliedManifest(
 ): AppliedManifest | undefined {
   const { revision } = observed;
   if (revision === "") return { kind: "none" };
+  if (observed.digest === undefined && wasAppliedFromOtherPath(observed.live, snapshot)) {
+    return { kind: "lost", revision };
+  }
   const key = objectKey(manifest.id);
   const isCurrent =
     observed.digest === undefined

@@ -24,6 +24,7 @@ const OPTIONAL_TEXT_KEYS = [
   "failure",
   "hotfixes",
   "notified",
+  "firstPath",
 ] as const;
 
 /** The content of a stack's state ConfigMap, which is also its ApplySet parent. */
@@ -67,6 +68,8 @@ export interface StoredState {
   readonly child?: ChildRecord | undefined;
   /** For a child stack, the namespace, mode and path that `revision` was applied with (`describeAppliedSettings`). */
   readonly target?: string | undefined;
+  /** The path from which the objects without `lockstep.dev/source-path` were applied (`describeSourcePath`). */
+  readonly firstPath?: string | undefined;
   /**
    * The keys of the Secrets that are not pruned, because they may hold the passwords of data that a child has
    * left in the cluster.

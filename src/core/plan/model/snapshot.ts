@@ -222,6 +222,8 @@ export interface Snapshot {
   readonly isSuspended?: boolean;
   /** The revision is a rollback: it runs no hooks, and deletes nothing that holds data. */
   readonly isRollback?: boolean;
+  /** The stack's path now, and when it first stored its state (`describeSourcePath`). */
+  readonly sourcePaths?: { readonly first: string; readonly current: string };
   readonly hotfixes?: HotfixView;
   /** The stacks of `dependsOn` that have not rolled out. `unread` until a `stacks` query is answered. */
   readonly stackWaits?: readonly StackWait[] | "unread";

@@ -61,6 +61,7 @@ const AGENT_KEYS: readonly (readonly [field: string, key: string])[] = [
   ["labels", CONTROL_KEYS.partOf],
   ["annotations", CONTROL_KEYS.revision],
   ["annotations", CONTROL_KEYS.rendered],
+  ["annotations", CONTROL_KEYS.sourcePath],
   ["annotations", CONTROL_KEYS.filledBy],
 ];
 

@@ -1,0 +1,45 @@
+// An object's revision annotation does not say which files of that commit it came from. After a change of
+// `source.path`, the new files would pass for the last applied state, and be applied as a revert, without gates.
+// So a stack that has left its first path names the current one on each object that it applies.
+
+import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
+import type { Manifest } from "../../manifests/manifest.ts";
+import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
+import type { JsonObject } from "../../model/object/json.ts";
+import { annotationOf } from "../../model/object/live-object.ts";
+import { findOwners, metadataPath } from "../inventory/membership.ts";
+import type { Snapshot } from "../model/snapshot.ts";
+import { type DesiredObject, withMetadata } from "./desired-object.ts";
+
+const ANNOTATION_PATH = metadataPath("annotations", CONTROL_KEYS.sourcePath);
+
+export function wasAppliedFromOtherPath(
+  live: JsonObject | undefined,
+  { rules, sourcePaths }: Snapshot,
+): boolean {
+  if (live === undefined || annotationOf(live, CONTROL_KEYS.revision) === undefined) return false;
+  const annotated = annotationOf(live, CONTROL_KEYS.sourcePath);
+  const isOurs =
+    annotated !== undefined &&
+    findOwners(live, ANNOTATION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
+  return (
+    sourcePaths !== undefined && (isOurs ? annotated : sourcePaths.first) !== sourcePaths.current
+  );
+}
+
+/** Adds the annotation without changing the hash. A manifest with a digest is identified by that instead. */
+export function withSourcePath(
+  desired: DesiredObject,
+  { digest, isImplicit }: Manifest,
+  { sourcePaths }: Snapshot,
+): DesiredObject {
+  if (sourcePaths === undefined || sourcePaths.first === sourcePaths.current) return desired;
+  if (digest !== undefined || isImplicit === true) return desired;
+  const annotations = { [CONTROL_KEYS.sourcePath]: sourcePaths.current };
+  return {
+    ...desired,
+    body: withMetadata(desired.body, "annotations", annotations),
+    created: withMetadata(desired.created, "annotations", annotations),
+    expected: withMetadata(desired.expected, "annotations", annotations),
+  };
+}
