@@ -1,4 +1,5 @@
 import pLimit from "p-limit";
+import { describeSourcePath } from "../../core/config/agent-config.ts";
 import { declaresChildren } from "../../core/config/children/tree.ts";
 import { SourceError } from "../../core/model/base/errors.ts";
 import { Memos } from "../../core/model/base/memoize.ts";
@@ -34,6 +35,7 @@ import {
   endRollout,
   findFirstFailure,
   hasSameContent,
+  hasSameSettings,
   isAt,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
@@ -220,13 +222,15 @@ export class RolloutRecorder {
 
   /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): RolloutOrigin {
-    const { digest } = this.#deps.setup.ports;
+    const { config, ports } = this.#deps.setup;
+    const { digest } = ports;
     const { active, inputs, pins } = this.#deps.source;
     const declarations =
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.id !== undefined && { inputs: inputs.id }),
+      location: { namespace: config.namespace, path: describeSourcePath(config) },
       ...(pins.overrodeWindow && { overrodeWindow: true }),
       content: this.#memos.call(digestContent, desired.manifests, digest),
       ...(declarations !== undefined && { declarations }),
@@ -234,7 +238,7 @@ export class RolloutRecorder {
     if (isRollback === true) return { trigger: "rollback", ...revision };
     const [newest] = this.records;
     const isKnownCommit = [this.#rolledOutCommit, newest?.commit].includes(revision.commit);
-    const hasNewInputs = isKnownCommit && newest?.inputs !== revision.inputs;
+    const hasNewInputs = isKnownCommit && !hasSameSettings(newest, revision);
     return { trigger: hasNewInputs ? "inputs" : "commit", ...revision };
   }
 

@@ -6,6 +6,7 @@ import { lockstep, startLockstep } from "../../support/cli/run-lockstep.ts";
 import { openWorkspace } from "../../support/cli/workspace.ts";
 import { admin, describeReal } from "../../support/cluster/real-cluster.ts";
 import { startGitServer } from "../../support/git/git-server.ts";
+import { configMapManifest } from "../../support/manifests/kube-manifests.ts";
 import { pathWith } from "../../support/real/programs.ts";
 import { eventually } from "../../support/runner/eventually.ts";
 
@@ -65,5 +66,41 @@ describeReal("a rollback of a parent", () => {
     await run("rollback shop --timeout 20s");
     await eventually("the rollback is applied", async () => (await readLogin())[1] !== "2 bad");
     expect(await readLogin()).toEqual([password, "3 good"]);
+  }, 120_000);
+
+  test("undoes a child's change of path, which a rollback of the child alone refuses", async () => {
+    const workspace = await openWorkspace();
+    onTestFinished(async () => workspace.close());
+    const { folder, namespace } = workspace;
+    await workspace.configure({
+      source: { path: "prod" },
+      stack: { children: { from: ["lockstep"] } },
+    });
+    async function run(commandLine: string) {
+      return lockstep(commandLine.split(" "), { folder });
+    }
+    for (const path of ["blue", "green"]) {
+      await workspace.commit({
+        "blue/sky.yaml": JSON.stringify(configMapManifest("sky", { colour: "blue" })),
+        "green/sky.yaml": JSON.stringify(configMapManifest("sky", { colour: "green" })),
+        "prod/sky.yaml": stackDocument("sky", { source: { path } }),
+      });
+      expect(await run("sync --timeout 30s")).toMatchObject({
+        code: 0,
+        stdout: expect.not.stringContaining("drift"),
+      });
+    }
+    expect(await run("rollback sky")).toMatchObject({
+      code: 2,
+      stderr: expect.stringMatching(/from blue to green.*"lockstep rollback shop"/s),
+    });
+
+    startLockstep(["run"], { folder });
+    await run("rollback shop --timeout 20s");
+    const sky = { apiVersion: "v1", kind: "ConfigMap", namespace, name: "sky" };
+    await eventually(
+      "the child is back at its earlier path",
+      async () => textAt(await admin().get(sky), "data", "colour") === "blue",
+    );
   }, 120_000);
 });

@@ -12,7 +12,11 @@ import {
 import type { Reconciler } from "../../../agent/reconcile/reconciler.ts";
 import { declaresChildren } from "../../../core/config/children/tree.ts";
 import type { Problem } from "../../../core/model/base/problem.ts";
-import { chooseRollback } from "../../../core/plan/inventory/rollback-target.ts";
+import {
+  type ChosenRollback,
+  chooseRollback,
+  explainMove,
+} from "../../../core/plan/inventory/rollback-target.ts";
 import { parseRollouts } from "../../../core/plan/inventory/rollout-history.ts";
 import {
   parseRollback,
@@ -84,6 +88,8 @@ async function rollBack(
     const where = command.to === undefined ? "" : "--to";
     return showValidationErrors(command, [{ where, what: choice.message, expected: "" }], context);
   }
+  const moveProblem = choice.kind === "chosen" ? findMoveProblem(stack, choice) : undefined;
+  if (moveProblem !== undefined) return showValidationErrors(command, [moveProblem], context);
   const { rollback } = choice;
   // A configuration that came from the installed agent is not used to read Git, so there is no plan.
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
@@ -157,6 +163,21 @@ function findRollbackProblem(
   if (mode === "enforce" || hasEnforcedKind) return undefined;
   const what = `stack ${name} has mode ${mode}, so Lockstep would change none of its objects`;
   return { where: "", what, expected: "a stack in mode enforce" };
+}
+
+function findMoveProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
+  const { name, parent } = setup.config;
+  const move = explainMove(choice);
+  if (move === undefined) return undefined;
+  const advice =
+    parent === undefined
+      ? "restore that setting in the configuration, and revert in Git"
+      : `revert its declaration in Git, or run "lockstep rollback ${parent.name}"`;
+  return {
+    where: "",
+    what: `stack ${name} cannot be rolled back, because ${move}; ${advice}`,
+    expected: "",
+  };
 }
 
 /**

@@ -3,7 +3,7 @@ import type { JsonObject } from "../../model/object/json.ts";
 import { textAt } from "../../model/object/json.ts";
 import { gatherSecrets, type RolloutRecord } from "../../report/documents/rollout-record.ts";
 import type { ObjectStatus } from "../../report/documents/status-document.ts";
-import { chooseRollback, type RollbackChoice } from "../inventory/rollback-target.ts";
+import { type ChosenRollback, chooseRollback, explainMove } from "../inventory/rollback-target.ts";
 import type { StoredFailure, UnresolvedFailure } from "../inventory/stored-failure.ts";
 import type { StoredRollback } from "../inventory/stored-rollback.ts";
 import type { Snapshot } from "../model/snapshot.ts";
@@ -35,8 +35,6 @@ interface FailureResponse {
   readonly stored: StoredFailure;
   readonly rollback?: StoredRollback;
 }
-
-type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
 
 /** Describes a failed rollout, and decides whether to roll the stack back. */
 export function decideResponse(failed: FailedRollout, stored: StoredFailure): FailureResponse {
@@ -136,7 +134,9 @@ function findObstacle(
     return "too many rollouts have failed to tell whether a hook has started";
   }
   const hasStartedHooks = undone.some(({ startedHooks }) => startedHooks);
-  return hasStartedHooks ? "a hook has started, and its work may not be reversible" : undefined;
+  return hasStartedHooks
+    ? "a hook has started, and its work may not be reversible"
+    : explainMove({ target, undone });
 }
 
 /**

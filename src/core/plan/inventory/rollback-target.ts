@@ -45,6 +45,8 @@ export type RollbackChoice =
   | { readonly kind: "unchanged"; readonly rollback: StoredRollback }
   | Refusal;
 
+export type ChosenRollback = Extract<RollbackChoice, { kind: "chosen" }>;
+
 /** Chooses the rollout to return to, and builds the rollback record that the leader acts on. */
 export function chooseRollback(request: RollbackRequest): RollbackChoice {
   const { records, current, to, stack, comparesContent } = request;
@@ -85,6 +87,24 @@ export function chooseRollback(request: RollbackRequest): RollbackChoice {
     ...(from.inputs !== undefined && { fromInputs: from.inputs }),
   };
   return { kind: "chosen", rollback, target, undone };
+}
+
+/**
+ * Why a stack cannot return to `target` by itself. A rollback renders the old commit with the current
+ * namespace and path, so after a move it would apply what no commit declared, and prune what `target` ran.
+ */
+export function explainMove({
+  target,
+  undone,
+}: Pick<ChosenRollback, "target" | "undone">): string | undefined {
+  const [before, now] = [target.location, undone[0]?.location];
+  if (before === undefined || now === undefined) return undefined;
+  const key = (["namespace", "path"] as const).find((each) => before[each] !== now[each]);
+  const setting = key === "path" ? "source.path" : key;
+  return (
+    key &&
+    `its ${setting} has changed from ${before[key]} to ${now[key]} since ${shortCommit(target.commit)}`
+  );
 }
 
 function findRolloutOfCommit(

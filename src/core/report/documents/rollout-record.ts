@@ -16,6 +16,8 @@ export const rolloutRecordSchema = z.object({
   commit: z.string(),
   /** Identifies the entry of the inputs Secret that the commit was rendered with. */
   inputs: z.string().exactOptional(),
+  /** The stack's `namespace` and `source.path`, which a rollback does not restore. */
+  location: z.object({ namespace: z.string(), path: z.string() }).exactOptional(),
   /** A digest of what the commit renders to. It reveals no secret. */
   content: z.string().exactOptional(),
   /** A digest of the declarations of child stacks, if there are any. It reveals no secret. */

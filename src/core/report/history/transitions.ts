@@ -18,12 +18,19 @@ type Mask = (text: string) => string;
 /** What identifies the active revision of a stack, and why it is active. */
 export type RolloutOrigin = Pick<
   RolloutRecord,
-  "trigger" | "commit" | "inputs" | "content" | "declarations" | "overrodeWindow"
+  "trigger" | "commit" | "inputs" | "location" | "content" | "declarations" | "overrodeWindow"
 >;
 
-/** Whether the record is of this commit, rendered with these inputs. */
+/** Whether the record is of this commit, rendered with these inputs at this location. */
 export function isAt(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
-  return record?.commit === origin.commit && record.inputs === origin.inputs;
+  return record?.commit === origin.commit && hasSameSettings(record, origin);
+}
+
+export function hasSameSettings(
+  record: RolloutRecord | undefined,
+  { inputs, location }: Pick<RolloutOrigin, "inputs" | "location">,
+): boolean {
+  return record?.inputs === inputs && dequal(record?.location ?? location, location);
 }
 
 /** Whether the record's rollout leads to the same objects and declarations, perhaps at a later commit. */

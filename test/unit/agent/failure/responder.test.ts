@@ -234,3 +234,31 @@ test("a health check that misses the deadline fails the rollout, despite unrelat
   expect(agent.pulls()).toMatchObject([{ body: expect.stringMatching(/outside` stalled/) }]);
   expect(describeState(agent.statusOf("prod") ?? assert.fail()).text).toContain("rolling back");
 });
+
+test.each([
+  [{ namespace: "two" }, "its namespace has changed from one to two"],
+  [{ source: { path: "shop/v2" } }, "its source.path has changed from shop/v1 to shop/v2"],
+])(
+  "a child that fails with %j is not rolled back alone, but gets a revert pull request",
+  async (change, reason) => {
+    const spec = { namespace: "one", createNamespace: true, source: { path: "shop/v1" } };
+    const files = {
+      "shop/v1/a.yaml": configMapText("a", "1"),
+      "shop/v2/a.yaml": configMapText("a", "2"),
+    };
+    const agent = await runFailingParent({
+      ...files,
+      "clusters/prod/shop.yaml": stackDocument("shop", spec),
+    });
+    await agent.clock.advance(10_000);
+    await agent.pushAndWait({
+      "clusters/prod/shop.yaml": stackDocument("shop", { ...spec, ...change }),
+      "shop/v1/a.yaml": configMapText("a", "bad"),
+      "shop/v2/a.yaml": configMapText("a", "bad"),
+    });
+    await agent.clock.advance(60_000);
+    expect(agent.statusOf("shop")?.rollback).toBeUndefined();
+    expect(agent.statusOf("shop")?.onFailure?.noRollback).toContain(reason);
+    expect(Object.keys(agent.proposed())).toContain("clusters/prod/shop.yaml");
+  },
+);
