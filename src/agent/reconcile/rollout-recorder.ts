@@ -34,8 +34,8 @@ import {
   beginRollout,
   endRollout,
   findFirstFailure,
+  hasMoved,
   hasSameContent,
-  hasSameSettings,
   isAt,
   type RolloutOrigin,
 } from "../../core/report/history/transitions.ts";
@@ -100,7 +100,9 @@ export class RolloutRecorder {
     const children = this.#deps.children.listRollouts(this.#deps.setup.config);
     const ownChanges = hasChanges(plan) ? [findChanges(plan, snapshot)] : [];
     const mayBeginWithoutWrites =
-      snapshot.isRollback === true || declaresChildren(this.#deps.setup.config);
+      snapshot.isRollback === true ||
+      declaresChildren(this.#deps.setup.config) ||
+      hasMoved(records[0], this.#location);
     if (ownChanges.length === 0 && !mayBeginWithoutWrites) return undefined;
     const origin = this.#origin(snapshot);
     const continuesNewestRollout = hasSameContent(records[0], origin);
@@ -222,15 +224,14 @@ export class RolloutRecorder {
 
   /** What is being rolled out, and what triggered it. */
   #origin({ desired, isRollback }: Pick<Snapshot, "desired" | "isRollback">): RolloutOrigin {
-    const { config, ports } = this.#deps.setup;
-    const { digest } = ports;
+    const { digest } = this.#deps.setup.ports;
     const { active, inputs, pins } = this.#deps.source;
     const declarations =
       active?.declarations && this.#memos.call(digestDeclarations, active.declarations, digest);
     const revision: Omit<RolloutOrigin, "trigger"> = {
       commit: desired.revision,
       ...(inputs.id !== undefined && { inputs: inputs.id }),
-      location: { namespace: config.namespace, path: describeSourcePath(config) },
+      location: this.#location,
       ...(pins.overrodeWindow && { overrodeWindow: true }),
       content: this.#memos.call(digestContent, desired.manifests, digest),
       ...(declarations !== undefined && { declarations }),
@@ -238,7 +239,8 @@ export class RolloutRecorder {
     if (isRollback === true) return { trigger: "rollback", ...revision };
     const [newest] = this.records;
     const isKnownCommit = [this.#rolledOutCommit, newest?.commit].includes(revision.commit);
-    const hasNewInputs = isKnownCommit && !hasSameSettings(newest, revision);
+    const hasNewInputs =
+      isKnownCommit && (newest?.inputs !== revision.inputs || hasMoved(newest, revision.location));
     return { trigger: hasNewInputs ? "inputs" : "commit", ...revision };
   }
 
@@ -253,6 +255,8 @@ export class RolloutRecorder {
     if (isAt(newest, origin)) return false;
     if (findChildRollouts(childRollouts, origin, newest).length > 0) return true;
     if (newest === undefined || ["observe", "off"].includes(setup.config.mode)) return false;
+    // A move gets a record, because a rollback cannot return to a rollout from before it.
+    if (hasMoved(newest, origin.location)) return true;
     // A changed declaration begins a rollout by itself: it takes effect without a write, and its child may
     // follow another repository.
     if (newest.declarations !== origin.declarations) return true;
@@ -296,6 +300,11 @@ export class RolloutRecorder {
     if (setup.config.reports.history !== true) return serializeRollouts(records);
     const reportedRollouts = state.current?.content.reportedRollouts;
     return serializeRollouts(records, countUnreported(records, reportedRollouts));
+  }
+
+  get #location(): NonNullable<RolloutRecord["location"]> {
+    const { config } = this.#deps.setup;
+    return { namespace: config.namespace, path: describeSourcePath(config) };
   }
 
   get #now(): string {

@@ -23,14 +23,19 @@ export type RolloutOrigin = Pick<
 
 /** Whether the record is of this commit, rendered with these inputs at this location. */
 export function isAt(record: RolloutRecord | undefined, origin: RolloutOrigin): boolean {
-  return record?.commit === origin.commit && hasSameSettings(record, origin);
+  return (
+    record?.commit === origin.commit &&
+    record.inputs === origin.inputs &&
+    !hasMoved(record, origin.location)
+  );
 }
 
-export function hasSameSettings(
+/** Whether the stack has left the record's namespace or path. */
+export function hasMoved(
   record: RolloutRecord | undefined,
-  { inputs, location }: Pick<RolloutOrigin, "inputs" | "location">,
+  location: RolloutRecord["location"],
 ): boolean {
-  return record?.inputs === inputs && dequal(record?.location ?? location, location);
+  return record?.location !== undefined && !dequal(record.location, location);
 }
 
 /** Whether the record's rollout leads to the same objects and declarations, perhaps at a later commit. */

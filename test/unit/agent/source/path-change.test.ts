@@ -66,3 +66,17 @@ describe.each([
     expect(agent.statusOf("shop")?.drift).toMatchObject([{ action: "reverted" }]);
   });
 });
+
+test("the first commit that fails after a folder has moved is rolled back to the move", async () => {
+  function declareAt(path: string) {
+    return {
+      "clusters/prod/shop.yaml": stackDocument("shop", { namespace: "shop", source: { path } }),
+    };
+  }
+  const db = workload("db", "1.0.0");
+  const agent = await runParentWithStatefulSets({ "old/db.yaml": db, ...declareAt("old") });
+  const move = await agent.deploy({ "old/db.yaml": null, "new/db.yaml": db, ...declareAt("new") });
+  await agent.deploy({ "new/db.yaml": workload("db", "2.0.9") });
+  await agent.wait(60_000);
+  expect([agent.statusOf("shop")?.rollback?.to, agent.tagOf("shop/db")]).toEqual([move, "1.0.0"]);
+});
