@@ -16,6 +16,8 @@ export interface ScriptedApi {
   readonly client: ApiClient;
   /** How often credentials were loaded. */
   credentialLoadCount(): number;
+  /** Refuses connections while `work` runs. */
+  whileStopped(work: () => Promise<unknown>): Promise<void>;
 }
 
 export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => void;
@@ -40,7 +42,14 @@ export async function startScriptedApi(handler: RequestHandler): Promise<Scripte
     server.closeAllConnections();
     server.close();
   });
-  return { url, requests, client, credentialLoadCount: () => credentialLoadCount };
+  async function whileStopped(work: () => Promise<unknown>): Promise<void> {
+    const port = portOf(server);
+    server.closeAllConnections();
+    await once(server.close(), "close");
+    await work();
+    await once(server.listen(port, "127.0.0.1"), "listening");
+  }
+  return { url, requests, client, credentialLoadCount: () => credentialLoadCount, whileStopped };
 }
 
 export function sendJson(

@@ -6,6 +6,7 @@ import { ClusterError } from "../../../core/model/base/errors.ts";
 import type { Json } from "../../../core/model/object/json.ts";
 import type { CredentialCache } from "../credentials/cache.ts";
 import type { Credentials } from "../credentials/credentials.ts";
+import { RestartGuard } from "./restart-guard.ts";
 import {
   type ApiResponse,
   type ApiStream,
@@ -40,6 +41,7 @@ interface ApiClientOptions {
 interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
   readonly closeController: AbortController;
+  readonly restartGuard: RestartGuard;
   transport?: ApiTransport;
 }
 
@@ -85,6 +87,7 @@ export class ApiClient {
     this.#connection = derivedOptions?.connection ?? {
       counts: { reads: 0, writes: 0, watches: 0 },
       closeController: new AbortController(),
+      restartGuard: new RestartGuard(),
     };
     this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
     this.#impersonatedUser = derivedOptions?.user;
@@ -156,10 +159,9 @@ export class ApiClient {
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;
-    const stream = await transport.open(
-      this.#toHttpRequest({ method: "GET", path }, credentials),
-      signal,
-      idleMs,
+    const stream = await this.#connection.restartGuard.check(
+      transport.open(this.#toHttpRequest({ method: "GET", path }, credentials), signal, idleMs),
+      (each) => (each.kind === "refused" ? each.response.status : 200),
     );
     if (stream.kind === "refused" && stream.response.status === 401) {
       this.#options.credentials.drop(credentials);
@@ -199,7 +201,10 @@ export class ApiClient {
   async #sendOnce(request: ApiRequest, credentials: Credentials): Promise<ApiResponse> {
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts[isRead(request) ? "reads" : "writes"] += 1;
-    return transport.send(this.#toHttpRequest(request, credentials), request);
+    return this.#connection.restartGuard.check(
+      transport.send(this.#toHttpRequest(request, credentials), request),
+      ({ status }) => status,
+    );
   }
 
   #toHttpRequest(

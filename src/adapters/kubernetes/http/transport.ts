@@ -268,6 +268,14 @@ function translateConnectionError(error: unknown, server: string): ClusterError 
   });
 }
 
+export function isConnectionRefused(error: unknown): boolean {
+  return (
+    error instanceof ClusterError &&
+    error.cause instanceof Error &&
+    codeOf(error.cause) === "ECONNREFUSED"
+  );
+}
+
 function codeOf(error: Error): string | undefined {
   if ("code" in error && typeof error.code === "string") return error.code;
   return error.cause instanceof Error ? codeOf(error.cause) : undefined;

@@ -1,6 +1,7 @@
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
+import { eventually } from "../../../../support/runner/eventually.ts";
 
 const GET = { method: "GET", path: "/api" } as const;
 const WRITE = { method: "PATCH", path: "/api/v1/namespaces/a", body: {} } as const;
@@ -24,6 +25,39 @@ describe("ApiClient", () => {
     expect((await api.client.send(GET)).status).toBe(401);
     expect([api.requests.length, api.credentialLoadCount()]).toEqual([2, 2]);
   });
+
+  test.each([
+    ["request", async (client) => (await client.send(GET)).status],
+    [
+      "watch",
+      async (client) => {
+        const { signal } = new AbortController();
+        return (await client.open({ path: "/api", idleMs: 60_000, signal })).response.status;
+      },
+    ],
+  ])(
+    "a 403 for a %s counts as an outage only just after a restart of the server",
+    async (_, statusOf) => {
+      const now = vi.spyOn(Date, "now").mockReturnValue(0);
+      onTestFinished(() => now.mockRestore());
+      const api = await startScriptedApi((__, response) =>
+        sendJson(response, { status: 403, body: {} }),
+      );
+      const tenantClient = api.client.impersonating("tenant");
+      expect(await statusOf(api.client)).toBe(403);
+      await api.whileStopped(async () =>
+        eventually("the connection is refused", async () =>
+          statusOf(api.client).catch((error) => error.message.includes("ECONNREFUSED")),
+        ),
+      );
+      for (const nowMs of [60_000, 64_999]) {
+        now.mockReturnValue(nowMs);
+        await expect(statusOf(tenantClient)).rejects.toMatchObject({ code: "unreachable" });
+      }
+      now.mockReturnValue(65_000);
+      expect(await statusOf(api.client)).toBe(403);
+    },
+  );
 
   test("concurrent requests share one load of the credentials", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));

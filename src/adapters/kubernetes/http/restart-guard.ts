@@ -1,0 +1,34 @@
+import { ClusterError } from "../../../core/model/base/errors.ts";
+import { isConnectionRefused } from "./transport.ts";
+
+/** Counted from the first response after a refused connection. Roles load much sooner, even on a busy server. */
+const STARTUP_MS = 5_000;
+
+/**
+ * A restarted API server may deny requests until it has loaded its roles. Callers remember a 403: they stop
+ * sharing watches, or watch single namespaces from then on. So an early 403 counts as part of the outage.
+ */
+export class RestartGuard {
+  #isDown = false;
+  #startupEndMs = 0;
+
+  /** @throws {ClusterError} `unreachable` for an early 403, or the request's own error. */
+  async check<Result>(
+    request: Promise<Result>,
+    statusOf: (result: Result) => number,
+  ): Promise<Result> {
+    const result = await request.catch((error: unknown) => {
+      this.#isDown ||= isConnectionRefused(error);
+      throw error;
+    });
+    if (this.#isDown) this.#startupEndMs = Date.now() + STARTUP_MS;
+    this.#isDown = false;
+    if (statusOf(result) === 403 && Date.now() < this.#startupEndMs) {
+      throw new ClusterError(
+        "unreachable",
+        "the API server has just restarted, and may not have loaded its roles yet",
+      );
+    }
+    return result;
+  }
+}
