@@ -20,7 +20,7 @@ interface Reader {
  * inputs, then with earlier ones, until each object has the wanted digest.
  * @param commit Untrusted, because it comes from an annotation.
  * @param wantedDigests By object; `undefined` accepts any digest.
- * @returns `lost` if Git no longer has the commit, and `unreachable` during an outage.
+ * @returns `lost` if Git no longer has the commit, and `unreachable` during an outage or with a full disk.
  */
 export async function readEarlierManifests(
   commit: string,
@@ -57,7 +57,8 @@ export async function readEarlierManifests(
     if (!isInGit && (await lacksStackPath(setup, commit, error))) return "lost";
     // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone
     // permanently, and must not block the commit that replaces it.
-    const result = error.retry === "after-wait" && !isInGit ? "unreachable" : "lost";
+    const isOutage = error.code === "no-work-folder" || (error.retry === "after-wait" && !isInGit);
+    const result = isOutage ? "unreachable" : "lost";
     const cause = isInGit
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
       : explainLostCommit(commit, result);

@@ -118,7 +118,7 @@ export function explainLostCommit(commit: string, cause: "unreachable" | "lost")
   const what = `commit ${shortCommit(commit)}, which objects in the cluster were last applied from,`;
   switch (cause) {
     case "unreachable":
-      return `${what} cannot be read: these objects are held until the repository is reachable`;
+      return `${what} cannot be read: these objects are held until it can be`;
     case "lost":
       return `${what} is not in the repository: drift on these objects cannot be distinguished from changes in Git, so held ones keep their edits and the others are reapplied; this is expected after a sync from a folder; if the commit was removed from Git, push it again to have the drift reported`;
   }

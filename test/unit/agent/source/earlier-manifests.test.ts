@@ -21,3 +21,17 @@ test.each([
     expect(fake.warnings).toHaveLength(warnings);
   },
 );
+
+test.each(["fetch", "render"])(
+  "a commit is not lost if a full disk prevents its %s",
+  async (step) => {
+    const fake = openFakeStack();
+    const { setup, source } = fake.reconciler;
+    const commit = fake.source.commit({});
+    const fail = vi.fn().mockRejectedValue(new SourceError("no-work-folder", "the disk is full"));
+    if (step === "fetch") vi.spyOn(setup.ports.source, "readTree").mockImplementation(fail);
+
+    const reader = { setup, inputs: source.inputs, readManifests: fail };
+    expect(await readEarlierManifests(commit, new Map(), reader)).toBe("unreachable");
+  },
+);

@@ -3,7 +3,7 @@ import { explainLostCommit } from "../../../../../src/core/report/messages/error
 
 test.each([
   ["lost", /^commit 1a2b3c4, .* is not in the repository: .* reapplied; /],
-  ["unreachable", /^commit 1a2b3c4, .* cannot be read: .* held until the repository is reachable$/],
+  ["unreachable", /^commit 1a2b3c4, .* cannot be read: .* held until it can be$/],
 ] as const)("explains the effect of a commit that is %s", (cause, sentence) => {
   expect(explainLostCommit("1a2b3c4d5e6f", cause)).toMatch(sentence);
 });
