@@ -32,7 +32,7 @@ import { NO_REPORT_BRANCH, openReportBranch } from "./adapters/git/branches/repo
 import { openDemoEnvironment } from "./adapters/git/example/demo-environment.ts";
 import { checkPushAccess, locateSource } from "./adapters/git/locator.ts";
 import { chooseCommitter } from "./adapters/git/signing/commit-signer.ts";
-import { type GitSourceOptions, resolveSourceOptions, seedExample } from "./adapters/git/source.ts";
+import { resolveSourceOptions, type SourceOptions, seedExample } from "./adapters/git/source.ts";
 import { SourcePool } from "./adapters/git/source-pool.ts";
 import { connectKubernetes } from "./adapters/kubernetes/connection.ts";
 import { ClusterPins, chooseCredentials } from "./adapters/kubernetes/credentials/credentials.ts";
@@ -328,11 +328,7 @@ function homeFolder(): string {
 const workingTreeCache = new WorkingTreeCache();
 
 /** Opens a stack's source. `preview` holds the command line's overrides, such as a folder or commit. */
-function sourceOf(
-  stack: StackConfig,
-  options: GitSourceOptions,
-  preview: PreviewSource,
-): SourcePort {
+function sourceOf(stack: StackConfig, options: SourceOptions, preview: PreviewSource): SourcePort {
   const { source } = stack;
   if (stack.parent?.isRemoved === true) return sources.openForRemoval(source, options);
   const { adHoc } = preview.byStack?.get(stack.name) ?? preview;
@@ -421,7 +417,7 @@ function openPreviewPorts(
   forge: PullRequestConfig,
 ): PublisherPorts {
   const { workDir } = sourceOptionsOf(config, stack, configFolder);
-  function isolatedOptions(each: StackConfig): GitSourceOptions {
+  function isolatedOptions(each: StackConfig): SourceOptions {
     const { readSecret, ...options } = sourceOptionsOf(config, each, configFolder);
     return {
       ...options,
@@ -571,7 +567,7 @@ function sourceOptionsOf(
   config: AgentConfig,
   stack: StackConfig,
   configFolder: string,
-): GitSourceOptions {
+): SourceOptions {
   // An `installed` configuration was read from the cluster, so the files, variables and hosts that
   // it names must not be used here. Every such use goes through this function.
   if (config.installed !== undefined) throw noCredentialsError();

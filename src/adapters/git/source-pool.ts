@@ -4,7 +4,7 @@ import pLimit from "p-limit";
 import type { SourceConfig } from "../../core/config/agent-config.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 import { FolderSource, overlayFolder } from "../files/folder-source.ts";
-import { type GitSourceOptions, openSource } from "./source.ts";
+import { openSource, type SourceOptions } from "./source.ts";
 
 const COMMIT = /^[0-9a-f]{40}$/;
 
@@ -13,7 +13,7 @@ export interface RepositorySource extends SourcePort {
   readTree(commit: string, path?: string): ReturnType<SourcePort["readTree"]>;
 }
 
-type RepositoryOpener = (config: SourceConfig, options: GitSourceOptions) => RepositorySource;
+type RepositoryOpener = (config: SourceConfig, options: SourceOptions) => RepositorySource;
 
 /**
  * The settings that must be equal for stacks to share a clone. Every setting counts, except those
@@ -43,7 +43,7 @@ export class SourcePool {
     this.#openRepository = openRepository;
   }
 
-  open(config: SourceConfig, options: GitSourceOptions): SourcePort {
+  open(config: SourceConfig, options: SourceOptions): SourcePort {
     const key = JSON.stringify([
       sharedSettingsOf(config),
       { ...options, workDir: undefined, clock: undefined },
@@ -57,7 +57,7 @@ export class SourcePool {
    * Opens the source of a child stack that is being removed. Closing it also deletes the stack's
    * work folder, unless that folder has a clone that other stacks still use.
    */
-  openForRemoval(config: SourceConfig, options: GitSourceOptions): SourcePort {
+  openForRemoval(config: SourceConfig, options: SourceOptions): SourcePort {
     const source = this.open(config, options);
     const { workDir } = options;
     return {
@@ -76,7 +76,7 @@ export class SourcePool {
    * settings, in use by other stacks. The new clone then goes into a subfolder, so that no clone
    * has two writers or two sets of credentials.
    */
-  #openShared(key: string, config: SourceConfig, options: GitSourceOptions): SharedRepository {
+  #openShared(key: string, config: SourceConfig, options: SourceOptions): SharedRepository {
     let { workDir } = options;
     for (let count = 2; this.#usedFolders.has(workDir); count += 1) {
       workDir = join(options.workDir, `clone-${count}`);
@@ -97,7 +97,7 @@ export class SourcePool {
    */
   openForPreview(
     config: SourceConfig,
-    options: GitSourceOptions,
+    options: SourceOptions,
     preview: { readonly ref?: string; readonly folder?: string },
   ): SourcePort {
     const { ref, folder } = preview;

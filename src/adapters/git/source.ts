@@ -9,7 +9,7 @@ import { locateRepository } from "./remote/location.ts";
 import { RemoteRepository } from "./remote/repository.ts";
 import { CommitVerifier } from "./signing/commit-verifier.ts";
 
-export interface GitSourceOptions extends RepositoryOptions {
+export interface SourceOptions extends RepositoryOptions {
   readonly clock: ClockPort;
   /**
    * Set only for the example repository: the folder of manifests from which the first start creates
@@ -27,7 +27,7 @@ export interface GitSourceOptions extends RepositoryOptions {
  */
 export function openSource(
   config: SourceConfig,
-  options: GitSourceOptions,
+  options: SourceOptions,
 ): LocalRepository | RemoteRepository {
   const { workDir, configFolder, searchPath, clock, seedFolder } = options;
   const { path, verify } = config;
@@ -59,8 +59,8 @@ export function resolveSourceOptions(
     readonly stack: StackConfig;
     readonly configFolder: string;
   },
-  base: Omit<GitSourceOptions, "workDir" | "configFolder" | "seedFolder">,
-): GitSourceOptions {
+  base: Omit<SourceOptions, "workDir" | "configFolder" | "seedFolder">,
+): SourceOptions {
   const { config, stack, configFolder } = target;
   const workDir = join(resolve(configFolder, config.agent.workDir), "stacks", stack.name);
   const seedFolder = locateExample(config, stack, configFolder)?.manifests;

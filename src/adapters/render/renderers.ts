@@ -10,7 +10,7 @@ import type {
 } from "../../core/manifests/render/settings.ts";
 import type { Renderer } from "../../ports/renderer.ts";
 import { sha256Hex } from "../digest/digests.ts";
-import type { GitSourceOptions } from "../git/source.ts";
+import type { SourceOptions } from "../git/source.ts";
 import { Builder } from "./build/builder.ts";
 import { HELM } from "./helm/program.ts";
 import { withRepositoryHost } from "./helm/published.ts";
@@ -38,7 +38,7 @@ const SHARED_MEMORY = "/dev/shm";
 /** The renderers of one stack. Nothing is started or read yet. */
 export function openRenderers(
   stack: StackConfig,
-  options: GitSourceOptions & {
+  options: SourceOptions & {
     readonly isUnmerged?: boolean;
     readonly resolveHost?: HostResolver;
     readonly onDeniedHost?: RemoteAccess["onDenied"];

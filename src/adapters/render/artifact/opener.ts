@@ -1,5 +1,5 @@
 import type { SourceConfig } from "../../../core/config/agent-config.ts";
-import { type GitSourceOptions, openSource } from "../../git/source.ts";
+import { openSource, type SourceOptions } from "../../git/source.ts";
 import type { RepositorySource } from "../../git/source-pool.ts";
 import type { EnvironmentVariables } from "../process/program.ts";
 import { describeServer, RemoteAccess } from "../remote/access.ts";
@@ -13,7 +13,7 @@ const TIMEOUT_MS = 60_000;
 /** Opens a stack's OCI artifact, or else its Git repository. Sends no request. */
 export function openArtifactOrRepository(
   config: SourceConfig,
-  options: GitSourceOptions,
+  options: SourceOptions,
   variables: EnvironmentVariables,
 ): RepositorySource {
   const { artifact, path } = config;

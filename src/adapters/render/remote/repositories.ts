@@ -5,7 +5,7 @@ import { checkTag } from "../../../core/config/values/git.ts";
 import { RenderError } from "../../../core/manifests/render/error.ts";
 import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
-import { type GitSourceOptions, openSource } from "../../git/source.ts";
+import { openSource, type SourceOptions } from "../../git/source.ts";
 import { CommitFileSystem } from "../build/tree.ts";
 import { invalidUrlError, type RemoteAccess } from "./access.ts";
 import type { DownloadCache } from "./cache.ts";
@@ -25,7 +25,7 @@ interface RepositoriesOptions {
    * The stack's own source. Its SSH key is used for all hosts, and its token only for its own host.
    */
   readonly source: SourceConfig;
-  readonly sourceOptions: GitSourceOptions;
+  readonly sourceOptions: SourceOptions;
   readonly access: RemoteAccess;
   readonly cache: DownloadCache;
 }
@@ -107,7 +107,7 @@ export class Repositories {
   #openClone(
     { url, ...refSelector }: Location,
     server: URL,
-    cloneOptions: Pick<GitSourceOptions, "workDir" | "token">,
+    cloneOptions: Pick<SourceOptions, "workDir" | "token">,
   ): SourcePort {
     const { source, sourceOptions: options, access } = this.#options;
     const stackSourceOnSameServer = serverOf(source.url)?.href === server.href ? source : undefined;

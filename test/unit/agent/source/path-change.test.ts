@@ -55,7 +55,8 @@ describe.each([
         "annotations",
         "lockstep.dev/source-path",
       );
-      expect(path).toEqual(tag === "1.0.0" ? undefined : expect.stringContaining(tag));
+      // Objects from the first path need no annotation.
+      expect(path?.includes(tag)).toBe(tag === "1.0.0" ? undefined : true);
     }
     expect(agent.stackOf("shop")?.rollouts.records).toHaveLength(4);
 
@@ -67,12 +68,13 @@ describe.each([
   });
 });
 
+function declareAt(path: string) {
+  return {
+    "clusters/prod/shop.yaml": stackDocument("shop", { namespace: "shop", source: { path } }),
+  };
+}
+
 test("the first commit that fails after a folder has moved is rolled back to the move", async () => {
-  function declareAt(path: string) {
-    return {
-      "clusters/prod/shop.yaml": stackDocument("shop", { namespace: "shop", source: { path } }),
-    };
-  }
   const db = workload("db", "1.0.0");
   const agent = await runParentWithStatefulSets({ "old/db.yaml": db, ...declareAt("old") });
   const move = await agent.deploy({ "old/db.yaml": null, "new/db.yaml": db, ...declareAt("new") });
