@@ -52,6 +52,9 @@ async function openTwoStacks(
       wrapCluster: (cluster) =>
         interpose(cluster, {
           beforeCreate: async ({ id }) => (id.kind === "Secret" ? waitAtBarrier() : undefined),
+          // Otherwise one agent could create the namespace before the other has failed on it.
+          beforeApply: async ({ ref }) =>
+            ref.id.kind === "Namespace" ? waitAtBarrier() : undefined,
         }),
     });
     await create(stack, secret("db", { a: "one" }));
@@ -75,7 +78,7 @@ describeReal("the digest keys that two agents share", () => {
     sampleRows(
       [
         // Both agents fail on the missing namespace, create it, and retry.
-        { what: "and their missing namespace", pairCount: 2, hasNamespace: false },
+        { what: "and their missing namespace", pairCount: 3, hasNamespace: false },
         { what: "in an existing namespace", pairCount: 1, hasNamespace: true },
       ],
       ({ hasNamespace }) => !hasNamespace,
