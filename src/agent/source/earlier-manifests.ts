@@ -55,10 +55,7 @@ export async function readEarlierManifests(
   } catch (error) {
     if (!(error instanceof SourceError)) throw error;
     if (!isInGit && (await lacksStackPath(setup, commit, error))) return "lost";
-    // A failed render counts as `lost`. A registry that only the earlier commit uses may be gone
-    // permanently, and must not block the commit that replaces it.
-    const isOutage = error.code === "no-work-folder" || (error.retry === "after-wait" && !isInGit);
-    const result = isOutage ? "unreachable" : "lost";
+    const result = isOutage(error, isInGit) ? "unreachable" : "lost";
     const cause = isInGit
       ? `cannot render the previously applied commit ${shortCommit(commit)}: ${error.message}`
       : explainLostCommit(commit, result);
@@ -72,6 +69,14 @@ export async function readEarlierManifests(
     });
     return result;
   }
+}
+
+/**
+ * Unless the disk is full, a failed render is not an outage. A registry that only the earlier commit uses may be gone
+ * permanently, and must not block the commit that replaces it.
+ */
+function isOutage({ code, retry }: SourceError, isInGit: boolean): boolean {
+  return code === "no-work-folder" || (retry === "after-wait" && !isInGit);
 }
 
 /** The revision of an OCI artifact is a SHA-256 digest, and that of a Git source is a commit id. */

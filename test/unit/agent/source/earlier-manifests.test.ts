@@ -28,7 +28,9 @@ test.each(["fetch", "render"])(
     const fake = openFakeStack();
     const { setup, source } = fake.reconciler;
     const commit = fake.source.commit({});
-    const fail = vi.fn().mockRejectedValue(new SourceError("no-work-folder", "the disk is full"));
+    const fail = vi
+      .fn<() => Promise<never>>()
+      .mockRejectedValue(new SourceError("no-work-folder", "the disk is full"));
     if (step === "fetch") vi.spyOn(setup.ports.source, "readTree").mockImplementation(fail);
 
     const reader = { setup, inputs: source.inputs, readManifests: fail };
