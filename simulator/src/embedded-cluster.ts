@@ -24,7 +24,7 @@ interface EmbeddedClusterOptions {
   readonly listen: { readonly host: string; readonly port: number };
   /** Path of the kubeconfig to write. */
   readonly kubeconfig?: string;
-  /** How long simulated operations, such as a pod start, take. The default is `HUMAN_PACE`. */
+  /** How long simulated operations, such as a pod start, take. The default is `DEFAULT_TIMINGS`. */
   readonly timings?: Timings;
   /**
    * Which controllers run: only those inside kube-apiserver (`api-server`), or all of them
