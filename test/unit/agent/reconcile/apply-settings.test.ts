@@ -192,6 +192,8 @@ describe("gates.healthChecks", () => {
   const outsideCheck = { apiVersion: "v1", kind: "ConfigMap", name: "outside" };
 
   test("until a checked object passes its health rule, dependent stacks wait, but the stack's own writes do not", async () => {
+    // The agent loads this module on demand, and the fake clock would not wait for that.
+    await import("../../../../src/core/rollout/health/cel.ts");
     const health = [{ kind: "ConfigMap", cel: { current: "data.value != 'starting'" } }];
     const agent = await runParent({
       ...child("db", { ...withHealthChecks(outsideCheck), health }),
@@ -245,6 +247,8 @@ describe("gates.healthChecks", () => {
   });
 
   test("an invalid CEL expression holds its stack with a validation error", async () => {
+    // The agent loads this module on demand, and the fake clock would not wait for that.
+    await import("../../../../src/core/rollout/health/cel.ts");
     const health = [{ kind: "ConfigMap", cel: { current: "data.value ==" } }];
     const agent = await runParent(child("db", { health }));
     expect(agent.statusOf("db")?.problems[0]?.what).toContain("cel.current is not valid CEL");
