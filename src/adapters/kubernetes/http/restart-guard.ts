@@ -1,7 +1,7 @@
 import { ClusterError } from "../../../core/model/base/errors.ts";
 import { isConnectionRefused } from "./transport.ts";
 
-/** Counted from the first response after a refused connection. Roles load much sooner, even on a busy server. */
+/** The time allowed for loading roles, from the first response after a refused connection. */
 const STARTUP_MS = 5_000;
 
 /**

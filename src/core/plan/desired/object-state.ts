@@ -1,4 +1,3 @@
-import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import { wasReleased } from "../../drift/ownership/release.ts";
 import { readDataWriters } from "../../drift/ownership/rules/controller-fields.ts";
 import {
@@ -22,7 +21,7 @@ import {
 } from "../../model/object/object-id.ts";
 import type { Observation } from "../../model/object/observation.ts";
 import { findSharedCrd, type SharedCrd } from "../crds/sharing.ts";
-import { findOwners, isMember, metadataPath } from "../inventory/membership.ts";
+import { isMember, isOwnPath, metadataPath } from "../inventory/membership.ts";
 import { type ChosenMode, modeOf, NO_SELF_HEAL } from "../model/mode.ts";
 import type { Query } from "../model/plan.ts";
 import { findSkip, type SkipFinding } from "../model/skip.ts";
@@ -460,7 +459,7 @@ export function readWrittenRevision(
   if (annotatedValue === undefined || storedRevision === "" || annotatedValue === storedRevision) {
     return annotatedValue;
   }
-  const isOurs = findOwners(live, REVISION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
+  const isOurs = isOwnPath(live, REVISION_PATH, rules.manager);
   return isOurs ? annotatedValue : undefined;
 }
 
@@ -481,7 +480,7 @@ export function readAppliedDigest(
     return appliedDigest;
   }
   const isTrusted =
-    findOwners(live, RENDERED_PATH).some((entry) => isOwnEntry(entry, rules.manager)) ||
+    isOwnPath(live, RENDERED_PATH, rules.manager) ||
     (appliedDigest === undefined &&
       readWrittenRevision(live, appliedRevision, rules) !== undefined);
   return isTrusted ? annotatedValue : appliedDigest;

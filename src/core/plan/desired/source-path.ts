@@ -2,12 +2,11 @@
 // `source.path`, the new files would pass for the last applied state, and be applied as a revert, without gates.
 // So a stack that has left its first path names the current one on each object that it applies.
 
-import { isOwnEntry } from "../../drift/ownership/fields/manager-entry.ts";
 import type { Manifest } from "../../manifests/manifest.ts";
 import { CONTROL_KEYS } from "../../model/base/control-keys.ts";
 import type { JsonObject } from "../../model/object/json.ts";
 import { annotationOf } from "../../model/object/live-object.ts";
-import { findOwners, metadataPath } from "../inventory/membership.ts";
+import { isOwnPath, metadataPath } from "../inventory/membership.ts";
 import type { Snapshot } from "../model/snapshot.ts";
 import { type DesiredObject, withMetadata } from "./desired-object.ts";
 
@@ -19,9 +18,7 @@ export function wasAppliedFromOtherPath(
 ): boolean {
   if (live === undefined || annotationOf(live, CONTROL_KEYS.revision) === undefined) return false;
   const annotated = annotationOf(live, CONTROL_KEYS.sourcePath);
-  const isOurs =
-    annotated !== undefined &&
-    findOwners(live, ANNOTATION_PATH).some((entry) => isOwnEntry(entry, rules.manager));
+  const isOurs = annotated !== undefined && isOwnPath(live, ANNOTATION_PATH, rules.manager);
   return (
     sourcePaths !== undefined && (isOurs ? annotated : sourcePaths.first) !== sourcePaths.current
   );

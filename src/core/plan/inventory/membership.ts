@@ -50,3 +50,8 @@ export function findOwners(live: JsonObject, path: FieldPath): readonly ManagerE
 export function ownEntryOf(live: JsonObject, manager: string): ManagerEntry | undefined {
   return readManagerEntries(live).entries.find((each) => isOwnEntry(each, manager));
 }
+
+/** Whether our Apply entry owns the path, so that no other client has overwritten its value. */
+export function isOwnPath(live: JsonObject, path: FieldPath, manager: string): boolean {
+  return findOwners(live, path).some((entry) => isOwnEntry(entry, manager));
+}
