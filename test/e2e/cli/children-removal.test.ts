@@ -15,6 +15,12 @@ kind: Secret
 metadata: { name: "{{ .Release.Name }}" }
 stringData: { password: "{{ randAlphaNum 24 }}" }
 `,
+  "db/templates/token.yaml": `{{- $live := lookup "v1" "Secret" .Release.Namespace "token" }}
+apiVersion: v1
+kind: Secret
+metadata: { name: token }
+data: { token: {{ dig "data" "token" (randAlphaNum 24 | b64enc) $live | quote }} }
+`,
   "db/templates/hook.yaml": `apiVersion: v1
 kind: ConfigMap
 metadata: { name: hook, annotations: { helm.sh/hook: "pre-install,pre-upgrade" } }

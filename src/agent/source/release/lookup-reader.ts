@@ -60,9 +60,9 @@ export class LookupReader {
    * it from such an object, as with pods and their claims.
    */
   isOwn(object: JsonObject): boolean {
-    const { name, renamedFrom, namespace, helm } = this.#stack;
+    const { name, renamedFrom, parent, namespace, helm } = this.#stack;
     const stack = labelOf(object, CONTROL_KEYS.stack);
-    if (stack !== undefined) return [name, ...renamedFrom].includes(stack);
+    if (stack !== undefined) return [name, ...renamedFrom, parent?.formerName].includes(stack);
     const id = idOf(object);
     const isDerived =
       labelOf(object, "app.kubernetes.io/instance") === helm.releaseName &&
