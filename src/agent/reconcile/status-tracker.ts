@@ -248,9 +248,8 @@ export class StatusTracker {
   /** Whether the plan of this revision covered every object, and nothing newer is waiting. */
   #isUpToDate(revision: string): boolean {
     const { planning, source } = this.#deps;
-    // Before its first fetch, a new leader cannot know whether a closed window is holding a newer commit.
-    if (source.tip === "" && source.pins.areWindowsClosed) return false;
     return (
+      !source.mayBeOutdatedUntilFetch(revision) &&
       !source.pins.isBehind &&
       !source.awaitsParentCommit &&
       !source.chart.isProvisional &&

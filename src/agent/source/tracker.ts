@@ -95,6 +95,8 @@ export class SourceTracker {
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
   #areLookupsDue = false;
   #tip = "";
+  /** Like `#tip`, but not forgotten by `reset`. */
+  #lastSeenTip = "";
   #fetchedAtMs: number | undefined;
   #active: LoadedRevision | undefined;
   /** The last valid revision. It is the active one, unless another is pinned. */
@@ -184,6 +186,14 @@ export class SourceTracker {
     return this.#deps.awaitsParentCommit();
   }
 
+  /** Whether a new leader has yet to fetch, and may have to apply another commit than this revision. */
+  mayBeOutdatedUntilFetch(revision: string): boolean {
+    if (this.#tip !== "") return false;
+    // A closed window may be holding a newer commit.
+    if (this.pins.areWindowsClosed) return true;
+    return !this.pins.isPinned && !["", revision].includes(this.#lastSeenTip);
+  }
+
   /** Whether a revision may still be applied. A newer tip supersedes it, unless that tip is invalid or unreadable. */
   isCurrent(revision: string): boolean {
     if (this.desired?.revision !== revision || this.isRendering) return false;
@@ -266,6 +276,7 @@ export class SourceTracker {
     const level = config.parent !== undefined && this.#tip === "" ? "debug" : "info";
     ports.log[level]("the source points to a new commit", { stack: config.name, commit });
     this.#tip = commit;
+    this.#lastSeenTip = commit;
     this.#deps.onTipMoved();
     this.#deps.queue.requestPass();
     return true;

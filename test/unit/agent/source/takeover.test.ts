@@ -64,6 +64,26 @@ test("a pass that began before the Lease was acquired writes nothing", async () 
   expect(standby.reconciler.state.current?.content.revision).toBe(standby.recordedCommit);
 });
 
+test("a new leader that has seen a newer commit is not in sync at the recorded one", async () => {
+  const { reconciler, source } = openFakeStack();
+  source.commit(OLD_FILES);
+  await sync({ reconciler });
+  setLeader(reconciler, false);
+  source.commit({ "x.yaml": configMapText("x", "2") });
+  await reconciler.source.fetch();
+  setLeader(reconciler, true);
+  expect((await reconciler.pass()).status).toMatchObject({ tip: "", inSync: false });
+});
+
+test("a new leader that has seen only the recorded commit stays in sync until it fetches", async () => {
+  const { reconciler, source } = openFakeStack();
+  source.commit(OLD_FILES);
+  await sync({ reconciler });
+  setLeader(reconciler, false);
+  setLeader(reconciler, true);
+  expect((await reconciler.pass()).status).toMatchObject({ tip: "", inSync: true });
+});
+
 test("a tip that was fetched before the Lease was acquired is dropped", async () => {
   const { source, reconciler } = await openReplicas();
   source.onRequest = () => setLeader(reconciler, true);
