@@ -19,7 +19,6 @@ import { isBookkeeping, type ObjectPlan, type Query } from "../model/plan.ts";
 import { type FoundDependents, type Snapshot } from "../model/snapshot.ts";
 import { findLockstepEdgesTo } from "./live-edges.ts";
 import { type PlanContext } from "./plan-context.ts";
-import { isUnlistedKind } from "./unlisted-kind.ts";
 
 /**
  * Describes one end of an edge, including the decisions of this plan so far. An existing object
@@ -221,7 +220,7 @@ function observedKind(snapshot: Snapshot, key: ObjectKey): Observation["kind"] |
 /** Whether the object's downgrade waits for a dependent to be downgraded first. */
 function isDowngradeHeld(context: PlanContext, plan: ObjectPlan): boolean {
   if (plan.blockers.length === 0) return false;
-  if (plan.blockers.some(isUnlistedKind) || waitsForRollback(plan)) return true;
+  if (waitsForRollback(plan)) return true;
   const blockingKeys = new Set(plan.blockers.map((each) => objectKey(each.to)));
   return findLockstepEdgesTo(context, objectKey(plan.ref.id)).some((edge) =>
     blockingKeys.has(objectKey(edge.dependent)),

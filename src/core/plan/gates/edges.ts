@@ -136,13 +136,15 @@ export function findOverrides(item: ObjectState, context: PlanContext): Override
 
 /**
  * The `lockstep` edges to the object. Finding live dependents reads every other stack, so only the edges in
- * Git are returned if the write cannot lower a version.
+ * Git are returned if the write cannot lower a version. A hook task never waits for its dependents: it runs
+ * no lasting version, and holding it would let the rollout go ahead without it.
  */
 function findDependentEdges(
-  { key }: ObjectState,
+  { key, manifest }: ObjectState,
   context: PlanContext,
   write: GatedWrite & { readonly self: EdgeEndpoint },
 ): readonly Edge[] {
+  if (manifest.hook?.isTask === true) return [];
   const versionPaths = context.snapshot.rules.versionPaths;
   const hasVersion =
     write.self.observation !== "absent" && declaredVersion(write.body, versionPaths) !== undefined;

@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
+import { ClusterError } from "../../../../src/core/model/base/errors.ts";
 import { type JsonObject, objectAt } from "../../../../src/core/model/object/json.ts";
 import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
@@ -209,3 +210,19 @@ test("the overview names the pod of a hook whose image cannot be pulled", async 
     /migrate-a: ImagePullBackOff/,
   );
 });
+
+test.each(["2.0.0", "1.0.0"])(
+  "a hook that runs again at version %s does not wait for a search for its dependents",
+  async (tag) => {
+    const stack = new FakeHookStack();
+    stack.commit(hookJob("migrate", PRE_SYNC, { tag: "2.0.0" }), app(1));
+    await stack.sync();
+    const list = stack.cluster.list.bind(stack.cluster);
+    stack.cluster.list = async (selection) => {
+      if (selection.labelSelector !== "applyset.kubernetes.io/id") return list(selection);
+      throw new ClusterError("unreachable", "503");
+    };
+    stack.commit(hookJob("migrate", PRE_SYNC, { tag }), app(2));
+    expect(await stack.sync()).toEqual(RERUN_WRITES);
+  },
+);

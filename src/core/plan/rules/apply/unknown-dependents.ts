@@ -10,12 +10,12 @@ const LIST_RETRY_MS = 30_000;
 
 /**
  * Before a downgrade, lists the cluster for dependents that the cache does not hold. Those found become edges for
- * `checkVersionSkew`. A kind that cannot be listed holds the write.
+ * `checkVersionSkew`. A kind that cannot be listed holds the write. Hook tasks are exempt: see `findDependentEdges`.
  */
 export function checkUnknownDependents({ item, write, edges, context }: GateSubject): ApplyCheck {
   const paths = context.snapshot.rules.versionPaths;
   const change = { self: edges.self, ...write };
-  if (!mayBeLower(change, paths)) return PASS;
+  if (item.manifest.hook?.isTask === true || !mayBeLower(change, paths)) return PASS;
   const queries = findFreshQueries(context, [item.ref]);
   if (queries.length > 0 || !lowersMinVersion(change, paths)) return needs(queries);
   const dependentSearch = context.snapshot.dependents.get(item.key);

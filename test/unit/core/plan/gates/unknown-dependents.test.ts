@@ -153,3 +153,12 @@ test("a failed list is retried after 30 s, and an unmanaged dependent that holds
     findUnmanagedBlockers(plan, snapshot).map(({ id, apiVersion }) => [id.name, apiVersion]),
   ).toEqual([["kb", "kibana.k8s.elastic.co/v1"]]);
 });
+
+test("while a failed list holds a write, the objects that follow it wait too", () => {
+  const after = `Elasticsearch.${GROUP}/shop/es@rolled-out`;
+  const git = [...DOWNGRADE.git, manifest("ConfigMap/shop/settings", { after })];
+  const { lines } = planWithQueryResults(snapshotOf({ ...DOWNGRADE, git }), {
+    dependents: { objects: [], listFailed: [{ ...LIST_FAILURE, isForbidden: false }] },
+  });
+  expect(lines[1]).toMatch(/^hold ConfigMap\/shop\/settings: Elasticsearch\/shop\/es /);
+});
