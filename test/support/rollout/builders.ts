@@ -186,7 +186,8 @@ export function edgeBetween(
   overrides: Partial<Edge> = {},
 ): Edge {
   const { dependent, target, gate } = ends;
-  return makeEdge({ dependent: dependent.id, target: target.id, gate, origin: "test" }, overrides);
+  const { origin = "test" } = overrides;
+  return makeEdge({ dependent: dependent.id, target: target.id, gate, origin }, overrides);
 }
 
 /** A verdict on one line: `ok`, `RollingOut: 2 of 3 pods updated`, `failed: …`. */

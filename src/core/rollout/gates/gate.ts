@@ -54,10 +54,14 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
 /**
  * Whether waiting is pointless: the target is a finished Job, or its downgrade is held until a
  * dependent is downgraded. A range gate still waits for a held downgrade, because it checks the
- * running version.
+ * running version. So does a post hook, which would not run again after the downgrade.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
-  if (endpoint.isFinishedJob === true || edge.gate.kind === "range") {
+  if (
+    endpoint.isFinishedJob === true ||
+    edge.gate.kind === "range" ||
+    edge.origin === "hook:post"
+  ) {
     return endpoint.isFinishedJob === true;
   }
   return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";

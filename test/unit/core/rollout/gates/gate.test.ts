@@ -63,6 +63,13 @@ const esWithHeldDowngrade: EdgeEndpoint = {
   isDowngradeHeld: true,
 };
 
+test("a post hook waits for a target whose downgrade is held", () => {
+  const edgeOverrides = { origin: "hook:post" };
+  expect(formatGateResult("rolled-out", esWithHeldDowngrade, { edgeOverrides })).toMatch(
+    /^TargetNotApplied/,
+  );
+});
+
 describe("evaluateGate", () => {
   // Columns: the state of the target, the gate, the target, and the gate's result: `open` or
   // `<reason>, wants <value>, has <value or explanation>`. `change: "sent"` means applied earlier
