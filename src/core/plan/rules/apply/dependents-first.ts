@@ -1,6 +1,7 @@
 import { groupBy } from "../../../model/base/group-by.ts";
 import { isBuiltInKind, ROLLING_KINDS } from "../../../model/object/kind-family.ts";
 import { kindKey, type ObjectKey, objectKey } from "../../../model/object/object-id.ts";
+import { declaredVersion } from "../../../rollout/graph/declared-version.ts";
 import type { Edge } from "../../../rollout/graph/model/edge.ts";
 import { mayRunOlderSpec } from "../../../rollout/pods/revisions.ts";
 import { reasonInfo } from "../../../rollout/reasons.ts";
@@ -42,7 +43,7 @@ export function recheckDependentsRolledBack(subject: GateSubject): ApplyCheck {
   return needs(
     findFreshQueries(
       context,
-      dependents.filter(isWorkload).map(({ ref }) => ref),
+      dependents.filter((each) => isWorkload(each, context)).map(({ ref }) => ref),
     ),
   );
 }
@@ -55,22 +56,24 @@ function mayWaitForDependents(subject: GateSubject): boolean {
   const { item, write, context } = subject;
   if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
   const rollout = context.snapshot.rollouts.get(item.key);
-  if (rollout === undefined || !isWorkload(item) || isPlainRestart(subject)) return false;
+  if (rollout === undefined || !isWorkload(item, context) || isPlainRestart(subject)) return false;
   return phaseOfRollout(item, rollout, context).phase !== "Stalled";
 }
 
 /**
- * Whether a rollback reverses the order for this object. Other objects, such as a ConfigMap, keep the normal
+ * Whether a rollback reverses the order for this object. Other objects, such as a ConfigMap or a SealedSecret, keep the normal
  * order, because the rolled-back pods need the rolled-back content.
  */
-function isWorkload({ live, manifest }: ObjectState): boolean {
+function isWorkload({ key, live, manifest }: ObjectState, { snapshot }: PlanContext): boolean {
   if (live === undefined || manifest.hook !== undefined) return false;
-  return ROLLING_KINDS.has(kindKey(manifest.id)) || !isBuiltInKind(live);
+  if (isBuiltInKind(live)) return ROLLING_KINDS.has(kindKey(manifest.id));
+  const ownsPods = (snapshot.rollouts.get(key)?.owned?.objects.length ?? 0) > 0;
+  return ownsPods || declaredVersion(live, snapshot.rules.versionPaths) !== undefined;
 }
 
 /**
- * The gates whose order a rollback reverses. `lockstep` is included because the downgrade rule does not order
- * a dependent whose bad image tag is not a version.
+ * The gates whose order a rollback reverses. `lockstep` is included because the downgrade rule compares
+ * versions. It cannot make the target wait if the dependent's current image tag is not a version number.
  */
 const REVERSED_GATES: ReadonlySet<string> = new Set(["rolled-out", "lockstep"]);
 
@@ -117,7 +120,7 @@ function findRollingBackDependents(context: PlanContext): ReadonlyMap<ObjectKey,
  */
 function describeUnfinishedRollback(item: ObjectState, context: PlanContext): string | undefined {
   const { memos, rollouts } = context.snapshot;
-  if (!isWorkload(item) || isObservedOrSkipped(item)) return undefined;
+  if (!isWorkload(item, context) || isObservedOrSkipped(item)) return undefined;
   if (hasChange(item, memos)) {
     return item.history.isRollbackStuck === true ? undefined : "it is not applied yet";
   }

@@ -138,6 +138,18 @@ describe("a rollback", () => {
     expect(rollBack(threeTiers, { isRollback: false })).toBe("db . api . web");
   });
 
+  test("restores a custom resource that runs nothing before the workload that follows it", () => {
+    const synced = { login: { conditions: [{ type: "Synced", status: "True" }] } };
+    const passes = rollBack(
+      (v) => [
+        manifest("SealedSecret.bitnami.com/shop/login", { ...wave(0), spec: `{data: "${v}"}` }),
+        app("web", v, wave(1)),
+      ],
+      { initialStatuses: synced, finalStatuses: synced },
+    );
+    expect(passes).toBe("login . web");
+  });
+
   test.each<[string, StackAtVersion, string]>([
     [
       "keeps that order with lockstep gates",
