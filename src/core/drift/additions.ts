@@ -313,10 +313,18 @@ function isFullyAdded(value: Json, node: FieldNode): boolean {
   });
 }
 
+/** The field managers that create or replace an object without server-side apply. */
+const WHOLE_OBJECT_WRITERS: ReadonlySet<string> = new Set([
+  "kubectl-client-side-apply",
+  "kubectl-create",
+  "kubectl-replace",
+  "helm",
+]);
+
 /**
  * Whether an addition is certainly not a default, for use when no dry-run create is available.
  *
- * `kubectl-client-side-apply`, Helm 3 and `before-first-apply` also own defaults. Their fields count
+ * The writers of whole objects and `before-first-apply` also own defaults. Their fields count
  * only if the last-applied annotation has them. For kubectl and Helm, labels and annotations count
  * too, because those have no defaults.
  */
@@ -325,7 +333,7 @@ export function isCertainlyAdded({ drift, parsedPath }: FoundDrift, live: JsonOb
   if (lastApplied !== undefined && setsPath(lastApplied, parsedPath)) return true;
   if (drift.attribution === "unknown" || isCrdDefault(drift, live)) return false;
   const isMetadata = drift.path.startsWith("/metadata/");
-  return isMetadata || !["kubectl-client-side-apply", "helm"].includes(drift.manager);
+  return isMetadata || !WHOLE_OBJECT_WRITERS.has(drift.manager);
 }
 
 /**

@@ -60,6 +60,12 @@ test.each([
     lastApplied: '{"spec":{"explicit":1}}',
     paths: ["/spec/explicit"],
   },
+  ...["kubectl-create", "kubectl-replace"].map((manager) => ({
+    what: `for ${manager}, only labels are certain`,
+    manager,
+    lastApplied: undefined,
+    paths: ["/metadata/labels/a"],
+  })),
   {
     what: "for any other manager, all its fields are certain",
     manager: "k9s",
