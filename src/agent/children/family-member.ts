@@ -62,10 +62,14 @@ export class FamilyMember {
   /**
    * The recorded hook runs of a removed or invalid child that ran one of this stack's hooks, so that a
    * renamed child does not run them again. Empty if there is none.
+   *
+   * @param isNew Whether the stack has not recorded a revision yet. A suspended stack records one before it
+   * takes over any object.
    */
-  findEarlierHooks({ graph, manifests }: DesiredState): string {
+  findEarlierHooks({ graph, manifests }: DesiredState, isNew: boolean): string {
     const { lookup, setup } = this.#deps;
     if (setup.config.parent === undefined || graph.hooks === undefined) return "";
+    if (!isNew && setup.config.parent.formerName === undefined) return "";
     const hookKeys = manifests.flatMap(({ id, hook }) => (hook === undefined ? [] : objectKey(id)));
     const hookStateTexts = (lookup.index().byRoot.get(rootNameOf(setup.config)) ?? [])
       .filter(({ parent }) => (parent?.isRemoved ?? parent?.invalid) !== undefined)

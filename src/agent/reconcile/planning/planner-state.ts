@@ -316,7 +316,7 @@ export class PlannerState {
           ? desired.revision
           : await this.#fetchIfNewConfirmation(content.confirmedPrune),
       hooks: {
-        state: content.hooks || (content.revision === "" ? family.findEarlierHooks(desired) : ""),
+        state: content.hooks || family.findEarlierHooks(desired, content.revision === ""),
         retry: live && annotationOf(live, RETRY_KEY),
       },
       hasReceipt: this.receipts.createCheck(

@@ -4,6 +4,7 @@ import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stack
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
 
 const FILES = {
@@ -89,5 +90,21 @@ test("a suspended child stays suspended after a rename, until its former name is
   await agent.setSuspension("db");
   await agent.clock.advance(10_000);
   expect(agent.values()).toEqual(["2", "2", "2"]);
+  expect(agent.statusOf("prod")?.inSync).toBe(true);
+});
+
+test("a child that is renamed while it is suspended does not run its hook again", async () => {
+  const agent = await runParentWithChildren();
+  const hook = hookJob("migrate", argoHook("PreSync", "HookSucceeded"));
+  await agent.push({ "db/job.yaml": JSON.stringify(hook) });
+  const job = agent.cluster.objects.get(keyFrom("Job.batch/shop/migrate"));
+  const status = { conditions: [{ type: "Complete", status: "True" }] };
+  agent.cluster.put({ ...job, metadata: { ...job.metadata, resourceVersion: "1000000" }, status });
+  await agent.clock.advance(10_000);
+  await agent.setSuspension("db", SUSPENSION);
+  await agent.push({ "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });
+  await agent.setSuspension("db");
+  await agent.clock.advance(10_000);
+  expect(agent.has("Job.batch/shop/migrate")).toBe(false);
   expect(agent.statusOf("prod")?.inSync).toBe(true);
 });
