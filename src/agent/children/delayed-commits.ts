@@ -44,7 +44,7 @@ export class DelayedCommits {
 
   async #addWaitingStacks(parent: string, waiting: Set<string>, source: SourcePort): Promise<void> {
     const relay = this.#lookup.relayOf(parent);
-    const tip = this.#lookup.running(parent)?.source.tip ?? "";
+    const tip = this.#lookup.running(parent)?.source.lastSeenTip ?? "";
     if (relay?.isBehind !== true || tip === "") return;
     const { changes } = await relay.readChanges(tip, source);
     for (const name of this.#findAffected(parent, changes)) waiting.add(name);

@@ -194,10 +194,13 @@ export class Reconciler {
         cache.relist();
         queue.requestPass();
       },
-      onChange(change) {
+      onChange: (change) => {
         // Another leader may have applied a newer commit and changed the stored state.
         if (change !== "resumed") state.invalidate();
-        if (change === "acquired") source.reset();
+        if (change === "acquired") {
+          const { inSync, revision } = this.ownStatus;
+          source.reset({ isTipApplied: inSync && revision === source.tip });
+        }
         queue.requestPass();
       },
     });

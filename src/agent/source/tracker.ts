@@ -95,7 +95,6 @@ export class SourceTracker {
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
   #areLookupsDue = false;
   #tip = "";
-  /** Like `#tip`, but not forgotten by `reset`. */
   #lastSeenTip = "";
   #fetchedAtMs: number | undefined;
   #active: LoadedRevision | undefined;
@@ -138,6 +137,11 @@ export class SourceTracker {
   /** The newest fetched commit. Empty until the first successful fetch. */
   get tip(): string {
     return this.#tip;
+  }
+
+  /** Like `tip`, but `reset` keeps it unless it was applied. */
+  get lastSeenTip(): string {
+    return this.#lastSeenTip;
   }
 
   /** The commit that the stack should be at: the pinned one, or else the tip. */
@@ -210,8 +214,9 @@ export class SourceTracker {
    * Forgets the tip and the active revision. A replica that becomes the leader may have fetched an older
    * commit than the previous leader applied.
    */
-  reset(): void {
+  reset({ isTipApplied = false } = {}): void {
     this.#epoch += 1;
+    if (isTipApplied) this.#lastSeenTip = "";
     this.#tip = "";
     this.#historyCheck.reset();
     this.#deactivate();

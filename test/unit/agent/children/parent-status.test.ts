@@ -3,6 +3,7 @@ import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
+import { setLeader } from "../../../support/agent/leadership.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
 
@@ -102,6 +103,27 @@ test.each([
     expect(shownInSync(agent)).toHaveLength(4);
   },
 );
+
+test("a child is not in sync if its parent takes over before it has passed on a commit", async () => {
+  const agent = await runParent(WITH_APP);
+  await hangPass(agent, "prod");
+  agent.commit({ "apps/a/a.yaml": configMapText("a", "2") });
+  await agent.stackOf("prod")?.source.fetch();
+  agent.repository("prod").findTip = async () => new Promise(() => undefined);
+  agent.stackOf("prod")?.source.reset();
+  await agent.clock.advance(10_000);
+  expect(shownInSync(agent)).not.toContain("a");
+});
+
+test("a child that is in sync at a later commit than it has stored stays in sync on takeover", async () => {
+  const agent = await runParent(WITH_APP);
+  await agent.restart({ "README.md": "text" });
+  const child = agent.stackOf("a");
+  agent.repository("prod").findTip = async () => new Promise(() => undefined);
+  setLeader(child, false);
+  setLeader(child, true);
+  expect((await child.pass()).status).toMatchObject({ tip: "", inSync: true });
+});
 
 test("a child whose pass hangs too is not in sync while its parent delays a commit", async () => {
   const agent = await runParent(WITH_APP);
