@@ -159,7 +159,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...sourceOf(command, values),
         ...(values["output"] === "markdown" ? { isMarkdown: true } : {}),
         ...(values["showContent"] === true ? { showsContent: true } : {}),
-        ...fromOptionsOf(values),
+        ...toolOptionsOf(values),
       };
     case "check":
       return {
@@ -223,7 +223,7 @@ export function toolOf(values: OptionValues): ToolName | undefined {
   return CONVENTIONS.find((each) => each === values["from"]);
 }
 
-function fromOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "allowedHosts"> {
+function toolOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "allowedHosts"> {
   const from = toolOf(values);
   return from === undefined ? {} : { from, allowedHosts: repeatedOption(values, "allowHost") };
 }

@@ -168,7 +168,7 @@ function chooseObjectsToEdit({ commits, random, server }: SimEnvironment): reado
  *
  * @returns whether there was such a pair.
  */
-export function rollBackPair(environment: SimEnvironment): boolean {
+export function rollBackDependentAndTarget(environment: SimEnvironment): boolean {
   const { commits, random, trace, server } = environment;
   const pairs = server.objects.flatMap((object) => {
     const edges = commits.at(-1)?.specs[object.identity.index]?.edges ?? [];

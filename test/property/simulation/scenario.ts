@@ -13,7 +13,7 @@ import {
   isWritten,
   matchesGit,
   randomObject,
-  rollBackPair,
+  rollBackDependentAndTarget,
   runAllOperators,
   runRandomOperatorSteps,
   type SimEnvironment,
@@ -93,7 +93,7 @@ export class Scenario {
     this.#faultInjector = new FaultInjector(this.#random);
     this.#server = new SimServer(drawIdentities(this.#random), () => ({
       hasFinalizer: this.#random.chance(0.25),
-      reportsEarly: this.#random.chance(0.4),
+      updatesObservedGenerationEarly: this.#random.chance(0.4),
     }));
     this.#monitor = new WriteMonitor(this.#server);
     const policy = seed % INCIDENT_SEED_INTERVAL === 0 ? drawPolicy(this.#random) : undefined;
@@ -360,7 +360,8 @@ export class Scenario {
    * versions in Git.
    */
   async #rollBackManually(): Promise<void> {
-    if (this.#monitor.violations.length > 0 || !rollBackPair(this.#environment)) return;
+    if (this.#monitor.violations.length > 0 || !rollBackDependentAndTarget(this.#environment))
+      return;
     for (let step = 0; step < 6; step += 1) {
       await this.#passIfTriggered();
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);

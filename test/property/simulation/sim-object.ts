@@ -36,12 +36,12 @@ export interface SimObject {
    * Its operator updates `status.observedGeneration` at once, but keeps reporting the old health and
    * version until the new version runs.
    */
-  readonly reportsEarly: boolean;
+  readonly updatesObservedGenerationEarly: boolean;
 }
 
 export function newObject(
   identity: ObjectIdentity,
-  traits: Pick<SimObject, "hasFinalizer" | "reportsEarly">,
+  traits: Pick<SimObject, "hasFinalizer" | "updatesObservedGenerationEarly">,
 ): SimObject {
   return {
     identity,

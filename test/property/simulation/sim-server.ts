@@ -32,7 +32,7 @@ export class SimServer {
 
   constructor(
     identities: readonly ObjectIdentity[],
-    drawTraits: () => Pick<SimObject, "hasFinalizer" | "reportsEarly">,
+    drawTraits: () => Pick<SimObject, "hasFinalizer" | "updatesObservedGenerationEarly">,
   ) {
     this.objects = identities.map((identity) => newObject(identity, drawTraits()));
     this.#keyedObjects = this.objects.map((each) => [objectKey(objectIdOf(each.identity)), each]);

@@ -10,7 +10,7 @@ import { hasHiddenPods, type LiveSpec, readSpec, versionText } from "./desired-s
 import { podsMatchSpec, podsOf, type SimObject, type SimPod } from "./sim-object.ts";
 
 /**
- * Writes the status from the operator's view, which may be stale. With `reportsEarly`, the status
+ * Writes the status from the operator's view, which may be stale. With `updatesObservedGenerationEarly`, the status
  * has the new generation and the old health, so only its old version shows that the rollout is unfinished.
  * @returns The live object with that status.
  */
@@ -33,7 +33,7 @@ export function writeStatus(
  * while the reported version is the lowest running one and differs from the new one.
  */
 function keepsOldStatus(object: SimObject, oldStatus: JsonObject, { version }: LiveSpec): boolean {
-  if (!object.reportsEarly || !hasHiddenPods(object.identity)) return false;
+  if (!object.updatesObservedGenerationEarly || !hasHiddenPods(object.identity)) return false;
   const lowest = lowestVersionOf(podsOf(object));
   return lowest !== version && textAt(oldStatus, "version") === versionText(lowest);
 }

@@ -15,7 +15,7 @@ import type { ObjectPlan } from "../../model/plan.ts";
 import { NOTHING_DECIDED } from "../../result/decision.ts";
 import { choosePhase, phaseOfRollout } from "../../result/phase.ts";
 import { needs, PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
+import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
 /**
  * In a rollback, holds a workload until the workloads that were rolled out after it have been rolled back, or
@@ -56,7 +56,8 @@ function mayWaitForDependents(subject: GateSubject): boolean {
   const { item, write, context } = subject;
   if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
   const rollout = context.snapshot.rollouts.get(item.key);
-  if (rollout === undefined || !isWorkload(item, context) || isPlainRestart(subject)) return false;
+  if (rollout === undefined || !isWorkload(item, context) || isRestartOnlyWrite(subject))
+    return false;
   return phaseOfRollout(item, rollout, context).phase !== "Stalled";
 }
 

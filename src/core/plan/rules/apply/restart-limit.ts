@@ -13,7 +13,7 @@ import type { ObjectState } from "../../desired/object-state.ts";
 import type { ObjectPlan } from "../../model/plan.ts";
 import { phaseOfRollout } from "../../result/phase.ts";
 import { PASS } from "../rule.ts";
-import { type ApplyCheck, blockWith, type GateSubject, isPlainRestart } from "./subject.ts";
+import { type ApplyCheck, blockWith, type GateSubject, isRestartOnlyWrite } from "./subject.ts";
 
 /** The `origin` (the rule that causes it) of a blocker that names another restarting workload. */
 const ORIGIN = "limit:secrets.rollAtOnce";
@@ -25,7 +25,7 @@ const ORIGIN = "limit:secrets.rollAtOnce";
  */
 export function checkRestartLimit(subject: GateSubject): ApplyCheck {
   const { item, context } = subject;
-  if (!isPlainRestart(subject) || !isLiveRolledOut(item.manifest.id, context)) return PASS;
+  if (!isRestartOnlyWrite(subject) || !isLiveRolledOut(item.manifest.id, context)) return PASS;
   const { rollAtOnce } = context.snapshot.rules.restarts;
   const restarting = context.findPlans(isRestarting).map(({ ref }) => objectKey(ref.id));
   const competingWorkloads = [...new Set([...restarting, ...findCompetingRollouts(item, context)])]

@@ -52,6 +52,6 @@ export function ownBlocker(
 }
 
 /** Whether the write only restarts pods for a changed Secret or ConfigMap. */
-export function isPlainRestart({ item: { restart }, write }: GateSubject): boolean {
+export function isRestartOnlyWrite({ item: { restart }, write }: GateSubject): boolean {
   return write.kind === "change" && restart.isDue && restart.isRestartOnly;
 }
