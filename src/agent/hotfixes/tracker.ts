@@ -81,7 +81,7 @@ export class HotfixTracker {
     const stored = this.#currentHotfixes();
     if (!isNewRequest(request, stored.requests)) {
       if (request.end === undefined || findActive(stored, request.id) !== undefined) return;
-      const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: it was used before, or the stack has ${HOTFIXES_MAX}; run lockstep hotfix`;
+      const message = `its annotation ${CONTROL_KEYS.hotfix} starts no hot-fix: this value was used before, or the stack already has ${HOTFIXES_MAX} hot-fixes; run lockstep hotfix`;
       this.#deps.setup.ports.log.warn(message, { id: request.id });
     } else if (!this.#isPending(request) && this.#addPending(request)) {
       this.#hasNewRequest = true;

@@ -241,7 +241,7 @@ function validateCommandOptionsOf(
   };
 }
 
-/** The value of `--api-versions`. A kind implies its API version, as in a cluster. */
+/** The value of `--api-versions`. `apps/v1/Deployment` also adds `apps/v1`, because a cluster reports both. */
 function apiVersionsOf(values: OptionValues): readonly string[] {
   const names = stringOption(values, "apiVersions")?.match(/[^\s,]+/g) ?? [];
   return [...new Set(names.flatMap((name) => [name.replace(/\/[A-Z]\w*$/, ""), name]))];

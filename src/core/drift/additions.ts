@@ -65,8 +65,8 @@ function additionsByEntry(analysis: DriftAnalysis): readonly FieldTransfer[] {
 
 /**
  * Whether the paths of a `managedFields` entry can be additions. Writes through `scale` are not, because Lockstep does not
- * manage replicas that Git omits. The role `legacy` is a client-side apply or an earlier name of
- * Lockstep. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
+ * manage replicas that Git omits. A manager has the role `legacy` if it is a client-side apply, or a
+ * field manager name that Lockstep used before. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
  * all of it to Lockstep.
  */
 function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
@@ -116,7 +116,7 @@ function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPat
 
 /**
  * The part of a node that is an addition. An added list item includes all its fields, even
- * protected ones and those of other owners, because the server removes an item whole once no
+ * those that are otherwise never reverted and those of other owners, because the server removes an item whole once no
  * manager owns the item itself.
  */
 function filterAddedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {

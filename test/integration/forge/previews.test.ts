@@ -114,7 +114,7 @@ test.each([
 );
 
 test("GitHub: a pull request from a deleted fork is skipped", async () => {
-  // The description does not allow `head.repo` to be null.
+  // GitHub's OpenAPI description does not allow `head.repo` to be null.
   const response = { json: [pull(1, null)], isUndocumented: true } as const;
   const { previews } = await openScriptedForge("github", () => response);
   expect(await previews.listOpen("main")).toEqual([]);

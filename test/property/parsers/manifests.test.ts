@@ -125,7 +125,7 @@ describeParser("YAML for editing", {
   soakCases: [() => lines(200_000, (index) => `k${index}: 1`)],
 });
 
-test("the limit on aliases applies to each document of a file for editing, as for reading", () => {
+test("parseEditableText limits aliases per document, not per file", () => {
   const document = `---\na: &a [${"1,".repeat(999)}]\nb: [${"*a ,".repeat(80)}]\n`;
   expect(parseEditableText(document.repeat(2))?.documents).toHaveLength(2);
 });

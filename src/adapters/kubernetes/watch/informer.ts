@@ -52,13 +52,13 @@ interface InformerOptions {
   /** The ApplySet, name or namespace whose events this informer takes from the shared watch. */
   readonly partition?: string;
   /**
-   * A slot that similar informers share, with the object that any of them cached last. The next
-   * object reuses its equal parts, to save memory.
+   * The object that this or a similar informer cached last. To save memory, the next object reuses the
+   * parts that are equal in both.
    */
   readonly lastCached?: { object?: JsonObject };
 }
 
-/** A selection kept up to date by list and watch. Every failure becomes a state, and is retried with a back-off. */
+/** A selection kept up to date by list and watch. A failure is reported by `state`, and retried with a back-off. */
 export class Informer implements ResourceWatch {
   readonly selection: ObjectSelection;
   readonly #options: InformerOptions;
@@ -126,8 +126,8 @@ export class Informer implements ResourceWatch {
   }
 
   /**
-   * Remembers the version of our own write, so that a list calls the handlers if its event was
-   * missed.
+   * Remembers the version of our own write. If the watch misses that write's event, the next list still
+   * calls the handlers.
    */
   recordWrite(object: JsonObject): void {
     const version = resourceVersionOf(object);

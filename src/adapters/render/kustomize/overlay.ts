@@ -7,7 +7,7 @@ import type { CommitFileSystem } from "../build/tree.ts";
 import { stringsAt, valuesAt, withField } from "./references.ts";
 
 /**
- * The kustomization for a folder that has none. A component in the folder is not also a resource.
+ * The kustomization for a folder that has none. Folders in `kustomize.components` are left out of `resources`.
  *
  * @param where The path of the generated kustomization.
  */

@@ -10,7 +10,7 @@ export interface RenderedFile extends SourceFile {
    * values.
    */
   readonly secondText?: string;
-  /** The strings that went into the render, if it has a salted hash. They may be secret. */
+  /** Set if the output has a salted password hash: the input strings, one of which may be the password. */
   readonly hashInputs?: readonly HashInput[] | undefined;
   /** Whether the file at `path` is itself encrypted, so that all of its objects are sensitive. */
   readonly isEncrypted?: boolean;
@@ -26,7 +26,7 @@ export interface RenderedFile extends SourceFile {
   readonly secrets?: readonly string[];
   /** Those of `secrets` that also occur unencrypted in the files. */
   readonly unencryptedSecrets?: readonly string[];
-  /** Whether the chart generated all of `secrets` itself, so that a checksum reveals nothing. */
+  /** Whether the chart generated all of `secrets` itself, so that a `checksum/…` annotation of them is not sensitive. */
   readonly areSecretsGenerated?: boolean;
 }
 

@@ -71,7 +71,7 @@ export interface StoredState {
   /** The path from which the objects without `lockstep.dev/source-path` were applied (`describeSourcePath`). */
   readonly firstPath?: string | undefined;
   /**
-   * The keys of the Secrets that are not pruned, because they may hold the passwords of data that a child has
+   * The Secrets that are not pruned, as object keys, because they may hold the passwords of data that a child has
    * left in the cluster.
    */
   readonly keptSecrets?: readonly string[] | undefined;

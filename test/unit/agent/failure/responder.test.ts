@@ -239,7 +239,7 @@ test.each([
   [{ namespace: "two" }, "its namespace has changed from one to two"],
   [{ source: { path: "shop/v2" } }, "its source.path has changed from shop/v1 to shop/v2"],
 ])(
-  "a child that fails with %j is not rolled back alone, but gets a revert pull request",
+  "a child that fails with %j is not rolled back automatically, but gets a revert pull request",
   async (change, reason) => {
     const spec = { namespace: "one", createNamespace: true, source: { path: "shop/v1" } };
     const files = {

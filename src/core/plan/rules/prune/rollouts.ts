@@ -12,8 +12,8 @@ import type { PruneCheck, PruneHold, PruneSubject } from "./subject.ts";
  * cycle are deleted together, so a use of one holds them all.
  */
 export function checkRollouts({ orphan, inputs, context }: PruneSubject): PruneCheck {
-  // A webhook or APIService that is down may stop rollouts from completing. So it waits for none, not even
-  // for a rollout that uses another member of its cycle.
+  // A webhook or APIService that is down may stop rollouts from completing. So it is pruned without waiting for any
+  // rollout, even one that uses another orphan in the same dependency cycle.
   if (causesOutage(orphan.object, context)) return PASS;
   const results = findCycleMembers(orphan.key, inputs).map((each) => findRolloutHold(each, inputs));
   const queries = results.flatMap((each) => each.queries);
