@@ -13,6 +13,7 @@ export interface RunningStack {
   readonly source: Pick<
     SourceTracker,
     | "tip"
+    | "lastSeenTip"
     | "wantedCommit"
     | "pins"
     | "active"

@@ -197,10 +197,7 @@ export class Reconciler {
       onChange: (change) => {
         // Another leader may have applied a newer commit and changed the stored state.
         if (change !== "resumed") state.invalidate();
-        if (change === "acquired") {
-          const { inSync, revision } = this.ownStatus;
-          source.reset({ isTipApplied: inSync && revision === source.tip });
-        }
+        if (change === "acquired") source.reset(this.ownStatus);
         queue.requestPass();
       },
     });

@@ -214,9 +214,9 @@ export class SourceTracker {
    * Forgets the tip and the active revision. A replica that becomes the leader may have fetched an older
    * commit than the previous leader applied.
    */
-  reset({ isTipApplied = false } = {}): void {
+  reset(lastStatus?: { readonly inSync: boolean; readonly revision: string }): void {
     this.#epoch += 1;
-    if (isTipApplied) this.#lastSeenTip = "";
+    if (lastStatus?.inSync === true && lastStatus.revision === this.#tip) this.#lastSeenTip = "";
     this.#tip = "";
     this.#historyCheck.reset();
     this.#deactivate();

@@ -25,6 +25,7 @@ export interface RegisteredStack extends Pick<RunningStack, "health" | "reports"
   readonly source: Pick<
     SourceTracker,
     | "tip"
+    | "lastSeenTip"
     | "wantedCommit"
     | "tipRevision"
     | "pins"

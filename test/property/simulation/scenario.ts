@@ -360,8 +360,8 @@ export class Scenario {
    * versions in Git.
    */
   async #rollBackManually(): Promise<void> {
-    if (this.#monitor.violations.length > 0 || !rollBackDependentAndTarget(this.#environment))
-      return;
+    if (this.#monitor.violations.length > 0) return;
+    if (!rollBackDependentAndTarget(this.#environment)) return;
     for (let step = 0; step < 6; step += 1) {
       await this.#passIfTriggered();
       runRandomOperatorSteps(this.#environment, OPERATOR_STEPS_MAX.betweenRequests);

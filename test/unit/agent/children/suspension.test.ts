@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { suspendStack } from "../../../../src/agent/operations/controls.ts";
 import { ConfiguredStacks } from "../../../../src/agent/runtime/configured-stacks.ts";
-import { textAt } from "../../../../src/core/model/object/json.ts";
+import { objectAt, textAt } from "../../../../src/core/model/object/json.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
 import { argoHook, hookJob } from "../../../support/manifests/hook-manifests.ts";
@@ -99,7 +99,8 @@ test("a child that is renamed while it is suspended does not run its hook again"
   await agent.push({ "db/job.yaml": JSON.stringify(hook) });
   const job = agent.cluster.objects.get(keyFrom("Job.batch/shop/migrate"));
   const status = { conditions: [{ type: "Complete", status: "True" }] };
-  agent.cluster.put({ ...job, metadata: { ...job.metadata, resourceVersion: "1000000" }, status });
+  const metadata = { ...objectAt(job, "metadata"), resourceVersion: "1000000" };
+  agent.cluster.put({ ...job, metadata, status });
   await agent.clock.advance(10_000);
   await agent.setSuspension("db", SUSPENSION);
   await agent.push({ "team/db.yaml": stackDocument("pg", { source: { path: "db" } }) });

@@ -56,8 +56,8 @@ function mayWaitForDependents(subject: GateSubject): boolean {
   const { item, write, context } = subject;
   if (context.snapshot.isRollback !== true || write.kind !== "change") return false;
   const rollout = context.snapshot.rollouts.get(item.key);
-  if (rollout === undefined || !isWorkload(item, context) || isRestartOnlyWrite(subject))
-    return false;
+  if (rollout === undefined || !isWorkload(item, context)) return false;
+  if (isRestartOnlyWrite(subject)) return false;
   return phaseOfRollout(item, rollout, context).phase !== "Stalled";
 }
 
