@@ -7,6 +7,7 @@ import {
   activeSuspension,
   leaseRef,
   readStoredState,
+  type StoredState,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
 import type { StackStatus } from "../../core/report/documents/status-document.ts";
@@ -27,7 +28,14 @@ export async function readStatusWithLiveness(stack: Reconciler): Promise<StackSt
   const stateConfigMap = stack.state.current?.live;
   const { manager } = rules;
   const watch = assessAgentLiveness({ lease, stateConfigMap, manager, nowMs: ports.clock.now() });
-  return { ...withSuspension(status, stack.state.suspension), watch };
+  const { content } = await stack.state.read();
+  return { ...withSuspension(withBegunRollout(status, content), stack.state.suspension), watch };
+}
+
+/** The revision is stored before a rollout's first write, but the status only after it. */
+function withBegunRollout(status: StackStatus, { revision }: StoredState): StackStatus {
+  const hasBegun = status.inSync && ![status.revision, ""].includes(revision);
+  return hasBegun ? { ...status, inSync: false, reconciling: true, tip: revision } : status;
 }
 
 /** A child, and its state ConfigMap from a list. */
@@ -72,7 +80,8 @@ export async function readChildStatuses(
       name,
       inheritedSuspension ?? (suspension && inheritSuspension(suspension, name)),
     );
-    const status = readStatus(content.status) ?? { ...emptyStatus(name), parent };
+    const storedStatus = readStatus(content.status) ?? { ...emptyStatus(name), parent };
+    const status = withBegunRollout(storedStatus, content);
     const watch = assessAgentLiveness({
       lease,
       stateConfigMap: live,
