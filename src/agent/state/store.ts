@@ -27,6 +27,7 @@ import {
   type StateConfigMap,
   type StoredState,
   type Suspension,
+  stateConfigMapId,
   withRevision,
 } from "../../core/plan/inventory/state-config-map.ts";
 import { readStatus } from "../../core/plan/inventory/stored-status.ts";
@@ -309,7 +310,23 @@ export class StateStore {
       ? []
       : [...searchResult.kinds, ...forbiddenKinds, ...searchResult.unavailableKinds];
     const scopes = [{ kinds, namespaces: [] }, ...earlierStates.map(({ scope }) => scope)];
-    return { ...(earlierStates[0] ?? EMPTY_STORED_STATE), scope: scopes.reduce(unionScopes) };
+    const content = earlierStates[0] ?? (await this.#inheritFromFormerName());
+    return { ...content, scope: scopes.reduce(unionScopes) };
+  }
+
+  /**
+   * The first state of a stack. A renamed child keeps its history and its rollback, unless it has also moved,
+   * because the earlier commits may then lack its files.
+   */
+  async #inheritFromFormerName(): Promise<StoredState> {
+    const { agentNamespace, config, ports, stacks } = this.#setup;
+    const former = stacks.current.get(config.parent?.formerName ?? "");
+    const { url, path } = config.source;
+    if (former?.source.url !== url || former.source.path !== path) return EMPTY_STORED_STATE;
+    const id = stateConfigMapId(former.name, agentNamespace);
+    const live = await readStateObject(ports.agentCluster, id);
+    const { rollouts, reportedRollouts, rollback, failure } = readStoredState(live ?? {});
+    return { ...EMPTY_STORED_STATE, rollouts, reportedRollouts, rollback, failure };
   }
 
   async #readEarlierStates(): Promise<readonly JsonObject[]> {

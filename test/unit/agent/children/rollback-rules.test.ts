@@ -10,7 +10,7 @@ import {
   child,
   live,
 } from "../../../support/agent/child-removal.ts";
-import { runParent } from "../../../support/agent/child-stacks.ts";
+import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
 
 type Agent = Awaited<ReturnType<typeof runParent>>;
@@ -19,12 +19,12 @@ function stateOf(agent: Agent, stack: string) {
   return readStoredState(live(agent, `ConfigMap/agents/lockstep-${stack}`));
 }
 
-async function rollBack(agent: Agent): Promise<void> {
-  const records = parseRollouts(stateOf(agent, "prod").rollouts);
-  const choice = chooseRollback({ stack: "prod", records, reason: "", nowMs: agent.clock.now() });
+async function rollBack(agent: Agent, stack = "prod"): Promise<void> {
+  const records = parseRollouts(stateOf(agent, stack).rollouts);
+  const choice = chooseRollback({ stack, records, reason: "", nowMs: agent.clock.now() });
   assert(choice.kind === "chosen");
   agent.cluster.requests.length = 0;
-  await agent.editState("prod", { rollback: JSON.stringify(choice.rollback) });
+  await agent.editState(stack, { rollback: JSON.stringify(choice.rollback) });
   await agent.clock.advance(30_000);
 }
 
@@ -79,4 +79,32 @@ test("a child is rolled back before the children that it depends on", async () =
     (line) => /^apply ConfigMap\/shop\/(\w+)/.exec(line)?.[1] ?? [],
   );
   expect(applied).toEqual(["web", "api", "db"]);
+});
+
+const RENAME = { "clusters/prod/db.yaml": stackDocument("pg", { source: { path: "db" } }) };
+
+function valueOfDb(agent: Agent) {
+  return textAt(live(agent, "ConfigMap/shop/db"), "data", "x");
+}
+
+test("a renamed child stays rolled back until a commit changes its files", async () => {
+  const agent = await runParent(child("db"));
+  await agent.push({ "db/a.yaml": configMapText("db", "2") });
+  await rollBack(agent, "db");
+  await agent.push(RENAME);
+  await agent.clock.advance(30_000);
+  expect(valueOfDb(agent)).toBe("1");
+  expect(agent.deletes()).toEqual(["ConfigMap/agents/lockstep-db"]);
+  await agent.push({ "db/a.yaml": configMapText("db", "3") });
+  await agent.clock.advance(30_000);
+  expect([valueOfDb(agent), agent.statusOf("prod")?.inSync]).toEqual(["3", true]);
+});
+
+test("a renamed child keeps the rollouts of its former name", async () => {
+  const agent = await runParent(child("db"));
+  await agent.push({ "db/a.yaml": configMapText("db", "2") });
+  const commits = parseRollouts(stateOf(agent, "db").rollouts).map(({ commit }) => commit);
+  await agent.push(RENAME);
+  const inherited = parseRollouts(stateOf(agent, "pg").rollouts).map(({ commit }) => commit);
+  expect([commits.length, inherited.slice(-2)]).toEqual([2, commits]);
 });
