@@ -94,7 +94,13 @@ export function renderPreview(document: RollbackDocument, view: View): string {
     // The plan of a parent does not cover its children.
     ...(plan === undefined || document.children !== undefined ? listVersions(document) : []),
   ];
-  const planText = plan === undefined ? "" : renderPlan({ stacks: [plan] }, view);
+  // "Nothing to do" would be wrong for a parent that only has children.
+  const hasOnlyChildren =
+    document.children !== undefined &&
+    plan !== undefined &&
+    plan.objects.length + plan.orphans.length + plan.refusals.length + plan.problems.length === 0;
+  const planText =
+    plan === undefined || hasOnlyChildren ? "" : renderPlan({ stacks: [plan] }, view);
   return paintLines(lines, view.palette) + planText;
 }
 

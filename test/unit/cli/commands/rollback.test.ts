@@ -1,4 +1,6 @@
 import { expect, test } from "vitest";
+import { renderPreview } from "../../../../src/cli/commands/rollback/output.ts";
+import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { objectAt } from "../../../../src/core/model/object/json.ts";
 import { parseRollouts } from "../../../../src/core/plan/inventory/rollout-history.ts";
@@ -53,6 +55,11 @@ test("a parent's plan lists the versions of its children, in the published schem
   const json = JSON.parse((await run("rollback shop --dry-run -o json", children)).stdout);
   expect(json.children).toMatchObject([{ name: "web", versions: [{ after: "1.0.0" }] }]);
   expect(rollbackDocumentSchema.parse(json)).toEqual(json);
+
+  const withoutOwnObjects = { ...json, plan: { ...json.plan, objects: [] } };
+  const text = renderPreview(withoutOwnObjects, { nowMs: 0, palette: PLAIN });
+  expect(text).toContain("stack web");
+  expect(text).not.toContain("nothing to do");
 });
 
 test("a parent's plan says that a new child stays if it holds data", async () => {
