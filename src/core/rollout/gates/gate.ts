@@ -57,13 +57,8 @@ export function evaluateGate(resolvedEdge: ResolvedEdge, paths: VersionPaths): G
  * running version. So does a post hook, which would not run again after the downgrade.
  */
 function canSkipWaiting({ edge, endpoint }: ResolvedEdge): boolean {
-  if (
-    endpoint.isFinishedJob === true ||
-    edge.gate.kind === "range" ||
-    edge.origin === "hook:post"
-  ) {
-    return endpoint.isFinishedJob === true;
-  }
+  if (endpoint.isFinishedJob === true) return true;
+  if (edge.gate.kind === "range" || edge.origin.includes("hook:post")) return false;
   return endpoint.isDowngradeHeld === true && assessPresence(endpoint).kind === "ok";
 }
 
