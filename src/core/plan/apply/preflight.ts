@@ -1,6 +1,7 @@
 import type { ObjectKey } from "../../model/object/object-id.ts";
 import { resolveEndpoint } from "../context/endpoints.ts";
 import { isAdmissionKind, type PlanContext } from "../context/plan-context.ts";
+import { findNamespaceAndCrd } from "../context/prerequisites.ts";
 import type { CandidateWrite } from "../desired/desired-object.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import { dryRunBody } from "../desired/request-body.ts";
@@ -28,12 +29,6 @@ export type PreflightDecision = {
   | { readonly kind: "needs-dry-run"; readonly queries: readonly Query[] }
   | { readonly kind: "refused"; readonly error: WriteError }
 );
-
-/** The `origin` of an object's edges to its Namespace and CRD, without which the API server rejects it. */
-const PREREQUISITE_ORIGINS: ReadonlySet<string> = new Set([
-  "structure:Namespace",
-  "structure:CustomResourceDefinition",
-]);
 
 export interface PreflightInput {
   readonly item: ObjectState;
@@ -154,11 +149,8 @@ export function isKnownImmutable(item: ObjectState, write: CandidateWrite): bool
 
 /** Whether the object's Namespace and CRD exist and have no pending change. */
 function hasAppliedPrerequisites(item: ObjectState, context: PlanContext): boolean {
-  const prerequisites = (context.edgesFrom.get(item.key) ?? []).filter(({ origin }) =>
-    PREREQUISITE_ORIGINS.has(origin),
-  );
-  return prerequisites.every(({ target }) => {
-    const endpoint = resolveEndpoint(context, target);
+  return findNamespaceAndCrd(item, context).every(({ manifest }) => {
+    const endpoint = resolveEndpoint(context, manifest.id);
     return endpoint.observation === "present" && endpoint.change === "none";
   });
 }

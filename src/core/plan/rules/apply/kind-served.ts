@@ -1,7 +1,8 @@
 import { type JsonObject, listAt, textAt, valueAt } from "../../../model/object/json.ts";
-import { objectKey } from "../../../model/object/object-id.ts";
+import { isCrd } from "../../../model/object/kind-family.ts";
 import type { Blocker } from "../../../rollout/verdict.ts";
 import type { PlanContext } from "../../context/plan-context.ts";
+import { findNamespaceAndCrd } from "../../context/prerequisites.ts";
 import type { ObjectState } from "../../desired/object-state.ts";
 import { findStackBlockers } from "../../gates/stacks.ts";
 import { holdWith, PASS } from "../rule.ts";
@@ -29,8 +30,7 @@ export function checkKindServed({ item, context }: ObjectSubject): ApplyCheck {
  */
 function notServedBlocker(item: ObjectState, context: PlanContext): Blocker {
   const want = item.ref.apiVersion;
-  const edge = (context.edgesFrom.get(item.key) ?? []).find(({ origin }) => origin === CRD_ORIGIN);
-  const crd = edge === undefined ? undefined : context.states.get(objectKey(edge.target));
+  const crd = findNamespaceAndCrd(item, context).find(({ manifest }) => isCrd(manifest.id));
   if (crd !== undefined && servesVersion(crd.manifest.body, want)) {
     const have = "the cluster does not serve this kind yet";
     const { id } = crd.manifest;

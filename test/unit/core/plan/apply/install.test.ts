@@ -26,9 +26,9 @@ const liveNamespace = withStatus(appliedAt(shop, NEW_COMMIT), { phase: "Active" 
 const WEBHOOK_ID = "ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy";
 const webhook = manifest(WEBHOOK_ID);
 const BOAT_CRD_ID = "CustomResourceDefinition.apiextensions.k8s.io/boats.sea.example";
-const boatCrd = manifest(BOAT_CRD_ID, {
-  spec: "{group: sea.example, names: {kind: Boat}, versions: [{name: v1, served: true}]}",
-});
+const BOAT_CRD_SPEC =
+  "{group: sea.example, names: {kind: Boat}, versions: [{name: v1, served: true}]}";
+const boatCrd = manifest(BOAT_CRD_ID, { spec: BOAT_CRD_SPEC });
 const boat = manifest("Boat.sea.example/shop/b");
 /** A ConfigMap that waits for an object outside the stack. */
 const heldObject = manifest("ConfigMap/shop/late", { after: "ConfigMap/shop/other@exists" });
@@ -268,4 +268,27 @@ describe("backoff after a rejected write", () => {
       lines: [line],
     });
   });
+});
+
+function wave(number: number) {
+  return { annotations: { "argocd.argoproj.io/sync-wave": String(number) } };
+}
+
+test("an object is not dry-run before its Namespace or CRD exists, even if a sync wave also orders them", () => {
+  const git = [
+    manifest("ConfigMap/other/first", wave(-2)),
+    manifest(BOAT_CRD_ID, { spec: BOAT_CRD_SPEC, ...wave(-1) }),
+    manifest("Boat.sea.example/other/b"),
+    shop,
+    manifest("ConfigMap/shop/last", wave(1)),
+  ];
+  const { queries } = planWithQueryResults(snapshotOf({ git, rules: WITH_PREFLIGHT }));
+  expect(queries.filter((line) => /preflight (Boat|ConfigMap\/shop)/.test(line))).toEqual([]);
+});
+
+test("a kind that is not served waits for its CRD in an earlier sync wave", () => {
+  const git = [manifest(BOAT_CRD_ID, { spec: BOAT_CRD_SPEC, ...wave(-1) }), boat];
+  const observations = { "Boat.sea.example/shop/b": { kind: "not-served" } } as const;
+  const { lines } = planWithQueryResults(snapshotOf({ git, observations }));
+  expect(lines[1]).toContain(`${BOAT_CRD_ID} NotServed`);
 });
