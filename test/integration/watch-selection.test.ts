@@ -23,6 +23,7 @@ const TIMINGS = {
   watchSeconds: 290,
   idleMs: 1_500,
   shortWatchMs: 50,
+  reconnectMs: 10_000,
   backOffMs: 5,
   backOffMsMax: 40,
   notServedMsMax: 20,
@@ -103,6 +104,31 @@ describe("Informer", () => {
     const informer = startInformer(api);
     await eventually("only b is left", () => namesIn(informer).join() === "b");
     expect([listCount, informer.state().kind]).toEqual([2, "synced"]);
+  });
+
+  test("a watch that opens late and has expired does not make the cache synced again", async () => {
+    const watches: ServerResponse[] = [];
+    const kindsAtList: string[] = [];
+    const api = await startScriptedApi((request, response) => {
+      if (request.url?.includes("watch=true") === true) watches.push(response);
+      else {
+        kindsAtList.push(informer.state().kind);
+        const body = { kind: "ConfigMapList", metadata: { resourceVersion: "10" }, items: [] };
+        sendJson(response, { body });
+      }
+    });
+    const informer = startInformer(api, {
+      times: { ...TIMINGS, idleMs: 60_000, reconnectMs: 300 },
+    });
+    await eventually("a watch is requested", () => watches.length === 1);
+    watches[0].end();
+    await eventually(
+      "the next watch is overdue",
+      () => watches.length === 2 && informer.state().kind === "syncing",
+    );
+    watches[1].end(eventLine("ERROR", { kind: "Status", code: 410 }));
+    await eventually("the objects are listed again", () => kindsAtList.length === 2);
+    expect(kindsAtList[1]).toBe("syncing");
   });
 
   test("the deletion of an earlier object with the same name does not remove the current one", async () => {

@@ -19,7 +19,6 @@ import { shareEqualParts, trimForCache } from "./cached-object.ts";
 import type { SharedWatch, Subscriber } from "./shared-watch.ts";
 import {
   isAfter,
-  RECONNECT_MS,
   WATCH_TIMES,
   type WatchEvent,
   WatchStream,
@@ -84,6 +83,8 @@ export class Informer implements ResourceWatch {
   /** Aborts the current list, watch or backoff. */
   #attemptController = new AbortController();
   #reconnectTimer: NodeJS.Timeout | undefined;
+  /** When the last list, or the last watch that the server accepted, ended. */
+  #upToDateAtMs = Date.now();
   readonly #lastCached: { object?: JsonObject };
   #isStopped = false;
   #backoffCount = 0;
@@ -191,6 +192,8 @@ export class Informer implements ResourceWatch {
         await sharedWatch.feed(subscriber, signal);
       }
     } finally {
+      const wasWatching = healthyAtMs !== Infinity && this.#stream?.wasRejected !== true;
+      if (wasWatching) this.#upToDateAtMs = Date.now();
       if (Date.now() >= healthyAtMs) this.#backoffCount = 0;
     }
     return Date.now() >= healthyAtMs ? 0 : this.#nextBackoffMs();
@@ -215,6 +218,7 @@ export class Informer implements ResourceWatch {
     this.#readSharedWatchVersion = undefined;
     this.#resourceVersion = resourceVersion;
     this.#ownWriteVersion = "";
+    this.#upToDateAtMs = Date.now();
     this.#markSyncingUnlessReconnected();
     // The watch of a kind that rarely changes may time out and list again repeatedly. An unchanged
     // list must not trigger a pass.
@@ -241,12 +245,15 @@ export class Informer implements ResourceWatch {
     );
   }
 
-  /** Marks the cache as syncing after `RECONNECT_MS`, unless a watch opens before then. */
+  /** Marks the cache as syncing `reconnectMs` after it was last up to date, unless a watch opens before then. */
   #markSyncingUnlessReconnected(): void {
+    const reason = "the watch is reconnecting";
+    const remainingMs = this.#upToDateAtMs + this.#times.reconnectMs - Date.now();
+    if (remainingMs <= 0) return this.#markSyncing(reason);
     this.#reconnectTimer ??= setTimeout(() => {
       this.#reconnectTimer = undefined;
-      this.#markSyncing("the watch is reconnecting");
-    }, RECONNECT_MS).unref();
+      this.#markSyncing(reason);
+    }, remainingMs).unref();
   }
 
   #markSyncing(reason: string): void {

@@ -12,7 +12,6 @@ import { isWorthListing, type Partition, partitionValueOf } from "./partitions.t
 import { SharedList } from "./shared-list.ts";
 import {
   isAfter,
-  RECONNECT_MS,
   type WatchEvent,
   type WatchListener,
   WatchStream,
@@ -186,7 +185,7 @@ export class SharedWatch {
         if (!isDisconnected || !stream.canResume || Date.now() < healthyAtMs) throw error;
       });
       if (Date.now() < healthyAtMs) return;
-      reconnectTimer = setTimeout(() => this.stop(), RECONNECT_MS).unref();
+      reconnectTimer = setTimeout(() => this.stop(), target.times.reconnectMs).unref();
     }
   }
 

@@ -22,6 +22,8 @@ export const WATCH_TIMES = {
   idleMs: 75_000,
   /** A watch that ends sooner counts as a failure, which prevents a tight loop. */
   shortWatchMs: 1_000,
+  /** A cache that has had no watch for this long no longer counts as synced. */
+  reconnectMs: 10_000,
   backOffMs: 200,
   backOffMsMax: 30_000,
   /**
@@ -30,9 +32,6 @@ export const WATCH_TIMES = {
    */
   notServedMsMax: 5_000,
 };
-
-/** A cache that has had no watch for this long no longer counts as synced. */
-export const RECONNECT_MS = 10_000;
 
 export type WatchTimes = Readonly<typeof WATCH_TIMES>;
 
@@ -66,6 +65,7 @@ export class WatchStream {
   #resourceVersion: string;
   #lastDataAtMs = Date.now();
   #needsNewList = false;
+  #wasRejected = false;
 
   constructor(target: WatchTarget, resourceVersion: string) {
     this.#target = target;
@@ -86,6 +86,14 @@ export class WatchStream {
     return !this.#needsNewList && Date.now() - this.#lastDataAtMs < this.#target.times.idleMs * 0.9;
   }
 
+  /**
+   * Whether the first event of the last watch was an error. The server reports an expired resource version
+   * that way, after the watch has opened.
+   */
+  get wasRejected(): boolean {
+    return this.#wasRejected;
+  }
+
   /** Runs one watch request to its end. @throws {ClusterError} */
   async watch({ onOpen, onEvent }: WatchListener, signal: AbortSignal): Promise<void> {
     const { client, times } = this.#target;
@@ -98,12 +106,18 @@ export class WatchStream {
     if (stream.kind === "refused") return this.#handleErrorResponse(stream.response);
     onOpen();
     const lines = new JsonLines();
+    let isFirstEvent = true;
+    this.#wasRejected = false;
     for await (const chunk of stream.chunks) {
       this.#lastDataAtMs = Date.now();
       for (const line of lines.push(chunk)) {
         signal.throwIfAborted();
         const event = this.#parse(line);
-        if (event.type === "ERROR") return this.#handleErrorResponse(responseOf(event.object));
+        if (event.type === "ERROR") {
+          this.#wasRejected = isFirstEvent;
+          return this.#handleErrorResponse(responseOf(event.object));
+        }
+        isFirstEvent = false;
         this.#resourceVersion = event.resourceVersion;
         onEvent(event);
       }
