@@ -1,6 +1,6 @@
-import { textAt } from "../../model/object/json.ts";
 import { isCrd } from "../../model/object/kind-family.ts";
-import { type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { kindKey, type ObjectId, objectKey } from "../../model/object/object-id.ts";
+import { definedKind } from "../../rollout/graph/model/object-set.ts";
 import type { ObjectState } from "../desired/object-state.ts";
 import type { PlanContext } from "./plan-context.ts";
 
@@ -18,8 +18,7 @@ export function findNamespaceAndCrd(
   });
 }
 
-function isNeededBy({ group, kind, namespace }: ObjectId, { manifest }: ObjectState): boolean {
-  const { id, body } = manifest;
-  if (!isCrd(id)) return id.group === "" && id.kind === "Namespace" && id.name === namespace;
-  return textAt(body, "spec", "group") === group && textAt(body, "spec", "names", "kind") === kind;
+function isNeededBy(dependent: ObjectId, { manifest: { id, body } }: ObjectState): boolean {
+  if (isCrd(id)) return definedKind(body) === kindKey(dependent);
+  return id.group === "" && id.kind === "Namespace" && id.name === dependent.namespace;
 }

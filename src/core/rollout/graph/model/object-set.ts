@@ -137,7 +137,8 @@ export function crdsByKind({ byKind }: ObjectSet): ReadonlyMap<string, ObjectId>
   return new Map(byKind.get(CRD)?.map(({ id, body }) => [definedKind(body), id]));
 }
 
-function definedKind(crd: JsonObject): string {
+/** The kind that a CRD defines, as `Kind.group`. */
+export function definedKind(crd: JsonObject): string {
   const group = textAt(crd, "spec", "group") ?? "";
   return kindKey({ group, kind: textAt(crd, "spec", "names", "kind") ?? "" });
 }
