@@ -289,7 +289,10 @@ export interface OrphanPlan {
   readonly step: DeleteStep | undefined;
 }
 
-export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs">;
+export interface KeepReason extends Pick<OrphanPlan, "reason" | "movingTo" | "keptAs"> {
+  /** Set if the orphan stays only for now, so that its prune is still outstanding. */
+  readonly action?: "hold";
+}
 
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";

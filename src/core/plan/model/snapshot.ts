@@ -76,6 +76,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly tools?: ToolRules;
   /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
   readonly observeOnlyReason?: string;
+  /** Set with `observeOnlyReason`: the modes that apply again afterwards. */
+  readonly configuredModes?: ModeRules;
   /** Names the setting of a Flux or Argo CD object that suspends the stack. */
   readonly suspendedInGit?: string | undefined;
   /** Names the setting of a Flux or Argo CD object that turns pruning off. */

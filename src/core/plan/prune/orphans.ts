@@ -10,7 +10,14 @@ import {
   selectOrphan,
   withoutQueries,
 } from "../context/plan-context.ts";
-import { type ChosenMode, chooseMode, modeInManifest, originText } from "../model/mode.ts";
+import {
+  type ChosenMode,
+  chooseMode,
+  type ModeRules,
+  modeInManifest,
+  originText,
+} from "../model/mode.ts";
+import type { KeepReason } from "../model/plan.ts";
 import { findKeepReason } from "../policy/keep.ts";
 import type { Orphan } from "./dependents.ts";
 import { keepPasswords } from "./removal.ts";
@@ -21,6 +28,9 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const orphanCandidates = [...context.select(selectOrphan)];
   if (orphanCandidates.length === 0) return withoutQueries([]);
   const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
+  const { observeOnlyReason } = context.snapshot.rules;
+  const observeOnlyHold: KeepReason | undefined =
+    observeOnlyReason === undefined ? undefined : { action: "hold", reason: observeOnlyReason };
   const found = orphanCandidates.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
@@ -32,7 +42,7 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
     const protection = findKeepReason(object, context.snapshot);
     const { value: reason, queries } =
       protection === undefined ? explainKeptByMode(orphan, context) : withoutQueries(undefined);
-    const keepReason = reason === undefined ? protection : { reason };
+    const keepReason = reason === undefined ? (protection ?? observeOnlyHold) : { reason };
     return [{ value: [{ ...orphan, keepReason }], queries }];
   });
   const { value: orphans, queries } = joinQueried(found);
@@ -57,7 +67,8 @@ function explainKeptByMode(
   orphan: Omit<Orphan, "keepReason">,
   context: PlanContext,
 ): Queried<string | undefined> {
-  const { history, rules } = context.snapshot;
+  const { history } = context.snapshot;
+  const rules = configuredModesOf(context);
   const { id } = orphan.ref;
   const recordedMode = history.get(orphan.key)?.ownMode;
   if (recordedMode !== undefined) {
@@ -84,8 +95,12 @@ function explainModeAtAppliedCommit(
   // `lost`: the commit is gone or lacks the object.
   if (manifest === "lost") return withoutQueries(undefined);
   return withoutQueries(
-    explainMode(chooseMode(ref.id, modeInManifest(manifest.body), context.snapshot.rules)),
+    explainMode(chooseMode(ref.id, modeInManifest(manifest.body), configuredModesOf(context))),
   );
+}
+
+function configuredModesOf({ snapshot: { rules } }: PlanContext): ModeRules {
+  return rules.configuredModes ?? rules;
 }
 
 function explainMode(chosen: ChosenMode): string | undefined {

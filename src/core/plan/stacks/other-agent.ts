@@ -142,6 +142,6 @@ export function observingRules(
     mode: weakerOf(rules.mode, "observe"),
     modes: new Map([...rules.modes].map(([kind, mode]) => [kind, weakerOf(mode, "observe")])),
     modeMax: weakerOf(rules.modeMax ?? "enforce", "observe"),
-    ...(rules.mode !== "observe" && { observeOnlyReason: message }),
+    ...(rules.mode !== "observe" && { observeOnlyReason: message, configuredModes: rules }),
   };
 }

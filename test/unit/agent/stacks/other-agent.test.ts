@@ -177,6 +177,36 @@ describe("a stack that reads Flux's objects", () => {
     expect(has("ConfigMap/shop/other")).toBe(false);
   });
 
+  test.each([
+    ["would be pruned", {}, { action: "hold", isInSync: false, isKept: false }],
+    [
+      "is kept by the mode of its kind",
+      { modes: [{ kind: "ConfigMap", mode: "create-only" }] },
+      { action: "keep", isInSync: true, isKept: true },
+    ],
+  ])(
+    "reports an orphan that %s, while it is unknown whether Flux runs",
+    async (_, settings, expected) => {
+      const other = JSON.stringify(settingsConfigMap("a", { name: "other" }));
+      const { clock, cluster, has, push, statusOf } = await runBesideTool([], settings, {
+        ...filesWith(settingsConfigMap("a")),
+        "clusters/prod/other.yaml": other,
+      });
+      cluster.unlistableKinds.add("Deployment.apps");
+      await push({ "clusters/prod/other.yaml": null });
+      expect(statusOf("prod")).toMatchObject({
+        inSync: expected.isInSync,
+        orphans: [{ action: expected.action }],
+      });
+      expect(has("ConfigMap/shop/other")).toBe(true);
+
+      cluster.unlistableKinds.delete("Deployment.apps");
+      await clock.advance(1_000);
+      expect(has("ConfigMap/shop/other")).toBe(expected.isKept);
+      expect(statusOf("prod")?.inSync).toBe(true);
+    },
+  );
+
   test("reports only a person's edit as drift", async () => {
     const applied = applyObject(
       undefined,
