@@ -220,6 +220,8 @@ export class ChildStacks {
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: RunningStack,
   ): SourceLink {
+    const isBeingReplaced = (): boolean =>
+      config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
     return {
       // An instance that is being replaced still has its old declaration, so it must not follow the
       // parent's new pin.
@@ -239,11 +241,12 @@ export class ChildStacks {
         const tip = await this.findTip(config, ports.source);
         // An instance that is being replaced keeps its tip, because the new commit may be the one that
         // changed or removed its declaration.
-        const isBeingReplaced =
-          config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
-        return isBeingReplaced ? stack.source.tip : tip;
+        return isBeingReplaced() ? stack.source.tip : tip;
       },
-      awaitsParentCommit: () => this.#delayedCommits.isWaiting(config),
+      awaitsParentCommit: () =>
+        this.#delayedCommits.isWaiting(config) ||
+        // The commit that changed the declaration goes to the next instance.
+        (isBeingReplaced() && this.#tree.byName.get(config.name) !== config),
       onTipMoved: () => {
         if (declaresChildren(config)) this.#delayedCommits.onTipMoved(config.name, ports);
       },

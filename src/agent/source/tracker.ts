@@ -185,7 +185,7 @@ export class SourceTracker {
     return this.#backgroundRender !== undefined && !this.pins.isPinned;
   }
 
-  /** Whether an ancestor is slow to pass on a commit that may change this stack. */
+  /** Whether an ancestor has a commit that may change this stack, and that does not reach it at once. */
   get awaitsParentCommit(): boolean {
     return this.#deps.awaitsParentCommit();
   }

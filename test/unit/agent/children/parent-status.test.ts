@@ -221,3 +221,21 @@ test("a pass does not end in sync if a commit has arrived since it compared the 
   await agent.clock.advance(1);
   expect(shownInSync(agent)).toEqual(["team", "db"]);
 });
+
+test("a child whose declaration has changed does not end its last pass in sync", async () => {
+  const agent = await runParent(WITH_APP);
+  const stack = agent.stackOf("db");
+  if (stack === undefined) throw new Error("stack db does not run");
+  const activation = new Trigger();
+  const activate = stack.source.activate.bind(stack.source);
+  stack.source.activate = async () => activation.wait().then(activate);
+  stack.queue.requestPass();
+  await agent.push({
+    "team/db.yaml": stackDocument("db", { source: { path: "db2" } }),
+    "db2/db.yaml": configMapText("db", "2"),
+  });
+  activation.fire();
+  await agent.clock.advance(10_000);
+  expect(stack.status.inSync).toBe(false);
+  expect(shownInSync(agent)).toContain("db");
+});
