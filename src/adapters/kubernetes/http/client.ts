@@ -27,6 +27,12 @@ export interface ApiRequest extends SendOptions {
   readonly accept?: string;
 }
 
+interface WatchRequest {
+  readonly path: string;
+  readonly idleMs: number;
+  readonly signal: AbortSignal;
+}
+
 interface ApiClientOptions {
   readonly credentials: CredentialCache;
   /** `lockstep/<version>`. */
@@ -42,6 +48,7 @@ interface SharedConnection {
   readonly counts: { reads: number; writes: number; watches: number };
   readonly closeController: AbortController;
   readonly restartGuard: RestartGuard;
+  readonly watchSlots: RequestSlots;
   transport?: ApiTransport;
 }
 
@@ -65,6 +72,11 @@ const READ_RETRIES = { triesMax: 11, waitMsMax: 60_000, totalMsMax: 60_000 };
 const WRITE_RETRIES = { triesMax: 3, waitMsMax: 1_000, totalMsMax: 2_000 };
 const DEFAULT_WAIT_MS = 1_000;
 export const RETRY_AFTER_MS_MAX = 600_000;
+/**
+ * The most watches that connect at once. After an API server restart, hundreds of simultaneous TLS
+ * handshakes would block the event loop for seconds, and with it fetches and Lease renewals.
+ */
+const OPENING_WATCHES_MAX = 8;
 
 /** Sends raw JSON to the API server as one identity, with retries. Only connection failures become errors. */
 export class ApiClient {
@@ -88,6 +100,7 @@ export class ApiClient {
       counts: { reads: 0, writes: 0, watches: 0 },
       closeController: new AbortController(),
       restartGuard: new RestartGuard(),
+      watchSlots: new RequestSlots(OPENING_WATCHES_MAX),
     };
     this.#slots = derivedOptions?.slots ?? new RequestSlots(options.concurrency);
     this.#impersonatedUser = derivedOptions?.user;
@@ -150,23 +163,8 @@ export class ApiClient {
   }
 
   /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
-  async open(request: {
-    readonly path: string;
-    readonly idleMs: number;
-    readonly signal: AbortSignal;
-  }): Promise<ApiStream> {
-    const { path, idleMs, signal } = request;
-    const credentials = await this.#options.credentials.get();
-    const transport = this.#ensureTransport(credentials);
-    this.#connection.counts.watches += 1;
-    const stream = await this.#connection.restartGuard.check(
-      transport.open(this.#toHttpRequest({ method: "GET", path }, credentials), signal, idleMs),
-      (each) => (each.kind === "refused" ? each.response.status : 200),
-    );
-    if (stream.kind === "refused" && stream.response.status === 401) {
-      this.#options.credentials.drop(credentials);
-    }
-    return stream;
+  async open(request: WatchRequest): Promise<ApiStream> {
+    return this.#connection.watchSlots.run(async () => this.#openOnce(request));
   }
 
   counts(): Readonly<SharedConnection["counts"]> {
@@ -178,6 +176,20 @@ export class ApiClient {
     this.#connection.closeController.abort();
     this.#options.credentials.close();
     await this.#connection.transport?.destroy();
+  }
+
+  async #openOnce({ path, idleMs, signal }: WatchRequest): Promise<ApiStream> {
+    const credentials = await this.#options.credentials.get();
+    const transport = this.#ensureTransport(credentials);
+    this.#connection.counts.watches += 1;
+    const stream = await this.#connection.restartGuard.check(
+      transport.open(this.#toHttpRequest({ method: "GET", path }, credentials), signal, idleMs),
+      (each) => (each.kind === "refused" ? each.response.status : 200),
+    );
+    if (stream.kind === "refused" && stream.response.status === 401) {
+      this.#options.credentials.drop(credentials);
+    }
+    return stream;
   }
 
   async #sendAuthorized(request: ApiRequest): Promise<ApiResponse> {

@@ -1,3 +1,6 @@
+import { setMaxListeners } from "node:events";
+import type { ServerResponse } from "node:http";
+import { setImmediate } from "node:timers/promises";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { ClusterError } from "../../../../../src/core/model/base/errors.ts";
 import { sendJson, startScriptedApi } from "../../../../support/network/scripted-api.ts";
@@ -146,6 +149,24 @@ describe("ApiClient", () => {
     });
     for (let slot = 0; slot < 4; slot += 1) api.client.send(WRITE).catch(() => undefined);
     expect((await api.client.send(GET)).status).toBe(200);
+  });
+
+  test("connects eight watches at a time, and an open watch takes no slot", async () => {
+    vi.useFakeTimers({ toFake: ["setTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
+    const pendingResponses: ServerResponse[] = [];
+    const api = await startScriptedApi((_, response) => void pendingResponses.push(response));
+    const { signal } = new AbortController();
+    setMaxListeners(0, signal);
+    const watches = Array.from({ length: 20 }, async () =>
+      api.client.open({ path: "/api/v1/pods?watch=true", idleMs: 60_000, signal }),
+    );
+    for (const count of [8, 16, 20]) {
+      while (api.requests.length < count) await setImmediate();
+      expect(api.client.counts().watches).toBe(count);
+      for (const response of pendingResponses.splice(0)) response.flushHeaders();
+    }
+    expect((await Promise.all(watches)).filter(({ kind }) => kind === "open")).toHaveLength(20);
   });
 
   test("rejects every request after close", async () => {
