@@ -1,3 +1,4 @@
+import { createHook } from "node:async_hooks";
 import { createHash } from "node:crypto";
 import { appendFile, chmod, readdir, rm, stat, truncate } from "node:fs/promises";
 import { join } from "node:path";
@@ -42,6 +43,24 @@ describe("a source over HTTPS", () => {
     expect(await source.findTip()).toBe(secondCommit);
     // A fetch above the limit would have caused a new clone, with two more requests.
     expect(fixture.server.requests).toHaveLength(4);
+  });
+
+  // Each request takes a turn of the event loop, and a turn is slow in a busy agent.
+  test("fetching a new commit makes few asynchronous file system requests", async () => {
+    const { folder, url } = await fixture.makeRepository();
+    await commitFiles(folder, { files: { "a.yaml": "1" } });
+    const source = fixture.openSource(url);
+    await source.findTip();
+    const commit = await commitFiles(folder, { files: { "a.yaml": "2" } });
+    let requestCount = 0;
+    const hook = createHook({
+      init(_, type) {
+        if (/^(?:FSREQ|FILEHANDLECLOSEREQ)/.test(type)) requestCount += 1;
+      },
+    }).enable();
+    const tip = await source.findTip().finally(() => hook.disable());
+    expect(tip).toBe(commit);
+    expect(requestCount).toBeLessThan(25);
   });
 
   test("merging a branch older than the clone does not download a large file that was deleted earlier", async () => {

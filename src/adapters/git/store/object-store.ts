@@ -1,4 +1,4 @@
-import { readdirSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { setImmediate } from "node:timers/promises";
 import { Errors, readObject } from "isomorphic-git";
@@ -26,14 +26,12 @@ const NO_SUCH_FILE = Object.assign(new Error("no such file"), { code: "ENOENT" }
 
 /**
  * A faster file system for object reads. For each object, isomorphic-git calls `readFile` without a
- * path, stats the Git folder, tries a loose file and lists the packs. With asynchronous calls, and
- * an `Error` created for each of the two failed reads, that costs more than reading the object.
+ * path, and tries a loose file. Creating an `Error` for each of these two failed reads costs more than
+ * reading the object.
  */
 const lookupFs = {
   promises: {
     ...atomicFs.promises,
-    stat: async (path: string) => statSync(path),
-    readdir: async (path: string) => readdirSync(path),
     async readFile(path?: string, options?: Parameters<typeof readFile>[1]) {
       if (path === undefined || !statSync(path, { throwIfNoEntry: false })) throw NO_SUCH_FILE;
       return readFile(path, options);
