@@ -69,7 +69,8 @@ function decideKeptOrTerminating(orphan: Orphan, context: PlanContext): OrphanPl
     return { ...plan, action: "prune", reason: describeTerminating(object), terminating: true };
   }
   if (keepReason === undefined) return undefined;
-  return { ...plan, action: "keep", ...keepReason, isActiveHook: isActiveHook(object) };
+  const action = keepReason.keptAs === "observed" ? "hold" : "keep";
+  return { ...plan, action, ...keepReason, isActiveHook: isActiveHook(object) };
 }
 
 function decideDelete(orphan: Orphan, inputs: PruneInputs): OrphanPlan {

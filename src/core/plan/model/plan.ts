@@ -252,8 +252,9 @@ export interface OrphanPlan {
   /**
    * - `possible-password`: a Secret that may hold the password of retained data. The agent records it.
    * - `flux-or-argo-cd-object`: the agent releases it.
+   * - `observed`: it is held, and is pruned once the stack is enforced again.
    */
-  readonly keptAs?: "possible-password" | "flux-or-argo-cd-object";
+  readonly keptAs?: "possible-password" | "flux-or-argo-cd-object" | "observed";
   /** The revision to confirm, if it waits for confirmation. */
   readonly confirm?: string;
   /** Set with `confirm`: `reason` without its hint to run `lockstep sync --confirm-prune`. */
@@ -289,10 +290,7 @@ export interface OrphanPlan {
   readonly step: DeleteStep | undefined;
 }
 
-export interface KeepReason extends Pick<OrphanPlan, "reason" | "movingTo" | "keptAs"> {
-  /** Set if the orphan stays only for now, so that its prune is still outstanding. */
-  readonly action?: "hold";
-}
+export type KeepReason = Pick<OrphanPlan, "reason" | "movingTo" | "keptAs">;
 
 /** Stored as `desiredHash` in the history of a rejected delete, which has no desired object. */
 export const DELETE_HASH = "delete";

@@ -76,8 +76,8 @@ export interface StackRules extends OwnershipRules, ModeRules, SkipRules {
   readonly tools?: ToolRules;
   /** Why a stack that would otherwise write only observes: Flux or Argo CD still runs. */
   readonly observeOnlyReason?: string;
-  /** Set with `observeOnlyReason`: the modes that apply again afterwards. */
-  readonly configuredModes?: ModeRules;
+  /** Set while Flux or Argo CD limits the stack to observing: why, and the modes that apply afterwards. */
+  readonly modeOverride?: { readonly reason: string; readonly configuredModes: ModeRules };
   /** Names the setting of a Flux or Argo CD object that suspends the stack. */
   readonly suspendedInGit?: string | undefined;
   /** Names the setting of a Flux or Argo CD object that turns pruning off. */

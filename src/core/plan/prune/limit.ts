@@ -80,8 +80,9 @@ export function exceedsLimit(
  */
 export function countPlannedPrunes({ orphans, revision }: Plan, snapshot: Snapshot): number {
   if (snapshot.confirmedPrune === revision) return 0;
-  const prunable = orphans.flatMap(({ ref, action, hook }) => {
-    const object = action === "keep" || hook ? undefined : findLive(objectKey(ref.id), snapshot);
+  const prunable = orphans.flatMap(({ ref, action, hook, keptAs }) => {
+    const isKept = action === "keep" || keptAs === "observed";
+    const object = isKept || hook ? undefined : findLive(objectKey(ref.id), snapshot);
     return object === undefined ? [] : [{ ref, object }];
   });
   return countPrunes(prunable, snapshot);

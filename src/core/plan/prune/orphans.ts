@@ -28,9 +28,11 @@ export function findOrphans(context: PlanContext): Queried<readonly Orphan[]> {
   const orphanCandidates = [...context.select(selectOrphan)];
   if (orphanCandidates.length === 0) return withoutQueries([]);
   const uidsInGit = context.snapshot.memos.call(toSet, context.select(selectUidInGit));
-  const { observeOnlyReason } = context.snapshot.rules;
-  const observeOnlyHold: KeepReason | undefined =
-    observeOnlyReason === undefined ? undefined : { action: "hold", reason: observeOnlyReason };
+  const { modeOverride } = context.snapshot.rules;
+  const observeOnlyHold: KeepReason | undefined = modeOverride && {
+    reason: modeOverride.reason,
+    keptAs: "observed",
+  };
   const found = orphanCandidates.flatMap(([key, object]) => {
     // Git has the same object under another API group.
     if (uidsInGit.has(uidOf(object))) return [];
@@ -100,7 +102,7 @@ function explainModeAtAppliedCommit(
 }
 
 function configuredModesOf({ snapshot: { rules } }: PlanContext): ModeRules {
-  return rules.configuredModes ?? rules;
+  return rules.modeOverride?.configuredModes ?? rules;
 }
 
 function explainMode(chosen: ChosenMode): string | undefined {

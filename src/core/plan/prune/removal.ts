@@ -89,7 +89,8 @@ export function keepPasswords(orphans: readonly Orphan[], snapshot: Snapshot): r
     const isRendered =
       kindKey(each.ref.id) === "Secret" && appliedDigestOf(each.object) !== undefined;
     const isKept = isRendered && (isDataLeft || recorded.has(each.key));
-    return isKept ? { ...each, keepReason: each.keepReason ?? PASSWORD_REASON } : each;
+    const wouldBePruned = each.keepReason === undefined || each.keepReason.keptAs === "observed";
+    return isKept && wouldBePruned ? { ...each, keepReason: PASSWORD_REASON } : each;
   });
 }
 

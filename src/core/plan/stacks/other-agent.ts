@@ -142,6 +142,7 @@ export function observingRules(
     mode: weakerOf(rules.mode, "observe"),
     modes: new Map([...rules.modes].map(([kind, mode]) => [kind, weakerOf(mode, "observe")])),
     modeMax: weakerOf(rules.modeMax ?? "enforce", "observe"),
-    ...(rules.mode !== "observe" && { observeOnlyReason: message, configuredModes: rules }),
+    ...(rules.mode !== "observe" && { observeOnlyReason: message }),
+    modeOverride: rules.modeOverride ?? { reason: message, configuredModes: rules },
   };
 }

@@ -102,12 +102,14 @@ function isOnlyObserved(stack: StackStatus): boolean {
   const { drift, healthChecks, manualRepairs, notEnforcing, objects, orphans } = stack;
   const unsettled = withoutReady(objects).filter((each) => !isSettled(each));
   const openDrift = drift.filter(isOpenDrift);
+  const pendingPrunes = orphans.filter(({ action }) => action !== "keep");
+  const isLeftToOtherAgent = (stack.otherAgent ?? stack.suspendedInGit) !== undefined;
   return (
     (healthChecks ?? manualRepairs ?? notEnforcing) === undefined &&
-    unsettled.length + openDrift.length > 0 &&
+    unsettled.length + openDrift.length + pendingPrunes.length > 0 &&
     unsettled.every(({ mode, phase }) => mode === "observe" && phase !== "ApplyingChanges") &&
     openDrift.every(({ action }) => action === "observed") &&
-    orphans.every(({ action }) => action === "keep")
+    (pendingPrunes.length === 0 || isLeftToOtherAgent)
   );
 }
 

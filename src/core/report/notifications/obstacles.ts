@@ -125,7 +125,7 @@ function findRolloutObstacles(
   if (unfinishedObjects.length > 0) return ownObstacles;
   return [
     ...ownObstacles,
-    ...findHeldPrunes(status),
+    ...(status.suspendedInGit === undefined ? findHeldPrunes(status) : []),
     ...healthChecks.map(({ target, message }) => ({
       text: `the health check of ${target} has not passed: ${message}`,
     })),

@@ -65,12 +65,13 @@ function runWithCreationTimes(): FakeManager {
 async function runChartChild(
   dataManifest: string,
   files: Readonly<Record<string, string>> = child("db"),
+  parentSettings: JsonObject = {},
 ) {
   const manager = runWithCreationTimes();
   manager.hooks.renderers = [CHART_RENDERER];
   return runParent(
     { ...files, "db/secret.yaml": PASSWORD_SECRET_TEXT, "db/data.yaml": dataManifest },
-    {},
+    parentSettings,
     manager,
   );
 }
@@ -113,6 +114,19 @@ describe("removing a child", () => {
 });
 
 describe("the generated password of a removed child", () => {
+  test("is not reported as a pending prune while Flux may be running", async () => {
+    const agent = await runChartChild(CLAIM, child("db"), {
+      children: { from: ["lockstep", "flux"] },
+    });
+    agent.cluster.unlistableKinds.add("Deployment.apps");
+    await agent.push(WITHOUT_DB, CONFIRM_PRUNE_COMMIT_MESSAGE);
+    const actions = agent.statusOf("db").orphans.map(({ id, action }) => [id, action]);
+    expect(Object.fromEntries(actions)).toMatchObject({
+      "ConfigMap/shop/db": "hold",
+      [SECRET_ID]: "keep",
+    });
+  });
+
   test.each([
     ["a protected claim", CLAIM],
     ["the claims of a StatefulSet", statefulSet("Retain")],

@@ -2,6 +2,7 @@ import { once } from "node:events";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { assessStack } from "../../../../src/core/report/messages/overview.ts";
+import { assessObstacles } from "../../../../src/core/report/notifications/obstacles.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
 import { configMapText } from "../../../support/agent/fake-stack.ts";
@@ -204,6 +205,8 @@ test.each([[{ prune: false }], [{ suspend: true }]])(
       "clusters/prod/sync.yaml": yaml(selfKustomization),
       "clusters/prod/own.yaml": null,
     });
+    const stack = { status: agent.statusOf("prod"), failingAncestorServices: [] };
+    expect(assessObstacles(stack).kind).not.toBe("blocked");
     await agent.push({ "clusters/prod/web.yaml": null });
     expect([agent.has("ConfigMap/shop/first"), agent.has("ConfigMap/shop/own")]).toEqual([
       true,

@@ -2,6 +2,7 @@ import { describe, expect, test } from "vitest";
 import { renderStatus } from "../../../../src/cli/status/report.ts";
 import { PLAIN } from "../../../../src/cli/terminal/palette.ts";
 import { type JsonObject, objectAt, textAt } from "../../../../src/core/model/object/json.ts";
+import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent } from "../../../support/agent/child-stacks.ts";
 import { FakeHookStack } from "../../../support/agent/fake-hook-stack.ts";
 import { runFakeManager } from "../../../support/agent/fake-manager.ts";
@@ -206,6 +207,43 @@ describe("a stack that reads Flux's objects", () => {
       expect(statusOf("prod")?.inSync).toBe(true);
     },
   );
+
+  test.each([
+    ["a stack", {}],
+    ["a kind", { mode: "observe", modes: [{ kind: "ConfigMap", mode: "enforce" }] }],
+  ])(
+    "lists an orphan of %s in mode enforce as only observed while Flux runs",
+    async (_, settings) => {
+      const { push, put, statusOf } = await runBesideTool([ROOT_KUSTOMIZATION], settings, {
+        ...filesWith(settingsConfigMap("a")),
+        "clusters/prod/other.yaml": JSON.stringify(settingsConfigMap("a", { name: "other" })),
+      });
+      await put(RUNNING_CONTROLLER);
+      await push({ "clusters/prod/other.yaml": null });
+      expect(assessStack({ status: statusOf("prod") }).group).toBe("observed");
+    },
+  );
+
+  test("the orphans of a child that Flux runs do not count towards the prune limit of its sibling", async () => {
+    function configMaps(app: string, count: number): Record<string, string> {
+      const names = Array.from({ length: count }, (_, index) => `${app}-${index}`);
+      return Object.fromEntries(
+        names.map((name) => [
+          `apps/${app}/${name}.yaml`,
+          JSON.stringify(settingsConfigMap("a", { name })),
+        ]),
+      );
+    }
+    const { has, push, put } = await runBesideTool(
+      [kustomization("a", { path: "apps/a" })],
+      { children: { from: ["flux"], folders: ["/apps/*"] } },
+      { ...configMaps("a", 21), ...configMaps("b", 2) },
+    );
+    await put(RUNNING_CONTROLLER);
+    const removedPaths = Object.keys({ ...configMaps("a", 20), ...configMaps("b", 1) });
+    await push(Object.fromEntries(removedPaths.map((path) => [path, null])));
+    expect([has("ConfigMap/shop/a-0"), has("ConfigMap/shop/b-0")]).toEqual([true, false]);
+  });
 
   test("reports only a person's edit as drift", async () => {
     const applied = applyObject(
