@@ -220,6 +220,7 @@ export class ChildStacks {
     { agentNamespace, config, ports }: Pick<StackSetup, "agentNamespace" | "config" | "ports">,
     stack: RunningStack,
   ): SourceLink {
+    const declaredConfig = this.#tree.byName.get(config.name);
     const isBeingReplaced = (): boolean =>
       config.parent !== undefined && this.#findRunningStack(config.name) !== stack;
     return {
@@ -246,7 +247,7 @@ export class ChildStacks {
       awaitsParentCommit: () =>
         this.#delayedCommits.isWaiting(config) ||
         // The commit that changed the declaration goes to the next instance.
-        (isBeingReplaced() && this.#tree.byName.get(config.name) !== config),
+        (isBeingReplaced() && this.#tree.byName.get(config.name) !== declaredConfig),
       onTipMoved: () => {
         if (declaresChildren(config)) this.#delayedCommits.onTipMoved(config.name, ports);
       },

@@ -239,3 +239,17 @@ test("a child whose declaration has changed does not end its last pass in sync",
   expect(stack.status.inSync).toBe(false);
   expect(shownInSync(agent)).toContain("db");
 });
+
+test("a child whose pass is running when the agent stops stays in sync", async () => {
+  const agent = await runParent(WITH_APP);
+  const stack = agent.stackOf("a");
+  const activation = new Trigger();
+  const activate = stack.source.activate.bind(stack.source);
+  stack.source.activate = async () => activation.wait().then(activate);
+  stack.queue.requestPass();
+  await agent.clock.advance(100);
+  const stopped = agent.stop();
+  activation.fire();
+  await stopped;
+  expect(stack.status.inSync).toBe(true);
+});
