@@ -6,6 +6,9 @@ import { dirname, join } from "node:path";
 const OBJECT_MODE = 0o444;
 const FILE_MODE = 0o666;
 
+/** A synchronous write of a larger pack could block Lease renewals on a slow disk. */
+const SYNC_WRITE_BYTES_MAX = 1024 * 1024;
+
 /**
  * The file system for isomorphic-git. Writes are atomic, so `kill -9` leaves no partial pack, index
  * or ref. Like Git by default, it does not fsync each object. Temporary names start with `tmp_`, so
@@ -30,7 +33,8 @@ async function writeAtomically(path: string, data: Uint8Array | string): Promise
   const temporary = join(dirname(path), `tmp_obj_${randomUUID()}`);
   const mode = path.includes("/objects/") ? OBJECT_MODE : FILE_MODE;
   try {
-    fs.writeFileSync(temporary, data, { flag: "wx", mode });
+    const write = data.length > SYNC_WRITE_BYTES_MAX ? fs.promises.writeFile : fs.writeFileSync;
+    await write(temporary, data, { flag: "wx", mode });
     fs.renameSync(temporary, path);
   } catch (error) {
     // On a full disk, a partial file would keep using space.

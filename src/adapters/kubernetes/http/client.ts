@@ -179,6 +179,7 @@ export class ApiClient {
   }
 
   async #openOnce({ path, idleMs, signal }: WatchRequest): Promise<ApiStream> {
+    signal.throwIfAborted();
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);
     this.#connection.counts.watches += 1;

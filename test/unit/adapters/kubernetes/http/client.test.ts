@@ -169,6 +169,13 @@ describe("ApiClient", () => {
     expect((await Promise.all(watches)).filter(({ kind }) => kind === "open")).toHaveLength(20);
   });
 
+  test("does not connect a watch that was aborted before its turn", async () => {
+    const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
+    const watch = { path: "/api/v1/pods?watch=true", idleMs: 1_000, signal: AbortSignal.abort() };
+    await expect(api.client.open(watch)).rejects.toThrow("aborted");
+    expect(api.client.counts().watches).toBe(0);
+  });
+
   test("rejects every request after close", async () => {
     const api = await startScriptedApi((_, response) => sendJson(response, { body: {} }));
     await api.client.close();
