@@ -16,7 +16,7 @@ import type { OtherStacks } from "./other-stacks.ts";
 import type { StackRegistry } from "./registry.ts";
 import { RollbackOrder } from "./rollback-order.ts";
 
-/** How long a result is reused, and so how often a held stack reads its dependencies. */
+/** How long the result of a dependency check is cached. A held stack checks again at this interval. */
 const RESULT_TTL_MS = 2_000;
 
 /**
@@ -50,7 +50,7 @@ export class StackDependencies {
   #dependencies: readonly StackConfig[] = [];
   #result: CheckResult | undefined;
   #isReading = false;
-  /** The dependencies that hold the current pass. Empty if the pass did not need to check. */
+  /** What the stack waits for in the current pass. Empty if nothing blocks it, or if no check was needed. */
   #waits: readonly StackWait[] = [];
   #lastUnblocked: { readonly revision: string; readonly atMs: number } | undefined;
   #passAtMs = 0;
@@ -74,9 +74,9 @@ export class StackDependencies {
   }
 
   get retryAtMs(): number | undefined {
-    const atMs = (this.#lastUnblocked?.atMs ?? -Infinity) + NEW_KIND_WAIT_MS;
+    const newKindDeadlineMs = (this.#lastUnblocked?.atMs ?? -Infinity) + NEW_KIND_WAIT_MS;
     const isKindMissing =
-      this.#passAtMs < atMs &&
+      this.#passAtMs < newKindDeadlineMs &&
       withoutReady(this.#deps.currentStatus().objects).some(({ blockers }) =>
         blockers.some(({ reason }) => reason === "NotServed"),
       );
@@ -91,6 +91,7 @@ export class StackDependencies {
    */
   beginPass({ revision }: DesiredState, isRollback: boolean): readonly StackWait[] | "unread" {
     const { config, stacks } = this.#deps.setup;
+    this.#passAtMs = this.#deps.setup.ports.clock.now();
     // A rollback must not wait for a dependency that has failed, or that is rolled back too.
     if (isRollback) {
       const rollback = this.#deps.registry.get(config.name)?.source.pins.rollback;
@@ -108,7 +109,6 @@ export class StackDependencies {
       this.#waits = knownWaits;
       return knownWaits;
     }
-    this.#passAtMs = this.#deps.setup.ports.clock.now();
     const result = this.#result;
     const isResultCurrent =
       result?.revision === revision &&
@@ -130,8 +130,8 @@ export class StackDependencies {
   /**
    * Reads the state of the dependencies. A slow read continues in the background, so that drift is
    * still reverted.
-   * @param isSinglePass Plans the dependencies instead of reading their status. A single pass cannot
-   * wait for their leaders, which may never see its commit.
+   * @param isSinglePass True for a one-off sync or a preview. The dependencies are then planned here,
+   * because their leaders may never report a status for this commit.
    */
   async read(desired: DesiredState, isSinglePass: boolean): Promise<readonly StackWait[]> {
     const waits = this.#isReading
@@ -183,7 +183,7 @@ export class StackDependencies {
       );
       const dependency = {
         ...dependencyState,
-        ...this.#withoutLaterChange(dependencyState.status, tip),
+        ...this.#ignoreChangeHeldByWindow(dependencyState.status, tip),
         isVisible: mayReadStack(setup.config, stack),
       };
       const wait = checkDependency(dependency, desired.graph);
@@ -203,14 +203,14 @@ export class StackDependencies {
    * Ignores a dependency's change that a window holds, if this stack or an ancestor is finishing a rollout
    * that began before the window closed. That rollout must not wait for the next window.
    */
-  #withoutLaterChange(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
+  #ignoreChangeHeldByWindow(status: StackStatus, tip: string): Pick<Dependency, "status" | "tip"> {
     const { window, ...statusWithoutWindow } = status;
     if (window === undefined) return { status, tip };
     const { registry, setup } = this.#deps;
-    const isChangeAfterRollout =
+    const isFinishingEarlierRollout =
       registry.get(setup.config.name)?.source.pins.areWindowsClosed === true ||
       descendsFrom(setup.config, window.inheritedFrom ?? status.name);
-    return isChangeAfterRollout
+    return isFinishingEarlierRollout
       ? { status: statusWithoutWindow, tip: status.revision }
       : { status, tip };
   }
@@ -236,13 +236,22 @@ function findInvalidWaits(
   dependencies: readonly StackConfig[],
   all: StackSet,
 ): readonly StackWait[] {
-  const [first] = stack.dependsOn ?? [];
-  if (first === undefined) return [];
-  if (all.isInCycle(stack)) {
-    return [waitForStack(first, "Cycle", "dependsOn forms a cycle; remove one of its entries")];
+  if (stack.dependsOn === undefined) return [];
+  const entryInCycle = all.isInCycle(stack) ? findEntryInCycle(stack, all) : undefined;
+  if (entryInCycle !== undefined) {
+    const detail = "dependsOn forms a cycle; remove one of its entries";
+    return [waitForStack(entryInCycle, "Cycle", detail)];
   }
   const names = new Set([stack, ...dependencies].flatMap(({ dependsOn = [] }) => dependsOn));
   return [...names]
     .filter((name) => all.get(name) === undefined)
     .map((name) => waitForStack(name, "TargetNotFound", "no stack has this name"));
+}
+
+/** The first entry of the stack's `dependsOn` that leads back to the stack. */
+function findEntryInCycle({ dependsOn, name }: StackConfig, all: StackSet): string | undefined {
+  return dependsOn?.find((entry) => {
+    const dependency = all.get(entry);
+    return dependency && all.withDependencies([dependency]).some((each) => each.name === name);
+  });
 }

@@ -294,6 +294,13 @@ describe("dependsOn of a child", () => {
     expect(liveValue(agent, "shop/db")).toBe("2");
   });
 
+  test("names the entry that forms a cycle", async () => {
+    const agent = await runParent(withDependencies(["prod", "web"], ["db"]));
+    expect(agent.statusOf("db")?.objects[0]?.blockers).toMatchObject([
+      { reason: "Cycle", to: expect.stringContaining("web") },
+    ]);
+  });
+
   test.each([
     ["an unknown stack", ["cache"], [], "TargetNotFound"],
     ["a stack that depends on the child", ["web"], ["db"], "Cycle"],

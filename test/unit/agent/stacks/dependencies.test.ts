@@ -5,6 +5,7 @@ import { ClusterError, SourceError } from "../../../../src/core/model/base/error
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { FakeSource } from "../../../support/agent/fake-source.ts";
 import { configMapText, openFakeStack } from "../../../support/agent/fake-stack.ts";
+import { requestRollback } from "../../../support/agent/pins.ts";
 import { runFakeStack } from "../../../support/agent/run-fake-stack.ts";
 import { editObject } from "../../../support/agent/server-side-apply.ts";
 import { keyFrom } from "../../../support/plan/snapshot-builder.ts";
@@ -204,3 +205,19 @@ test.each([
     expect(apps.reconciler.hasFinished).toBe(!isWaiting);
   },
 );
+
+test("the wait for an unserved kind also ends during a rollback", async () => {
+  const { apps, cluster, clock } = await startStacks("this process");
+  const boat = "{ apiVersion: sea.example/v1, kind: Boat, metadata: { name: a } }";
+  for (const value of ["2", "3"]) {
+    apps.source.commit({ "web.yaml": configMapText("web", value), "boat.yaml": boat });
+    await clock.advance(5_000);
+  }
+  requestRollback(cluster, "apps", clock.now());
+  await clock.advance(1_000);
+  cluster.unservedKinds.add("Boat.sea.example");
+  apps.reconciler.cache.relist();
+  await clock.advance(30_000);
+  expect(apps.reconciler.status).toMatchObject({ rollback: { reason: "INC-1" }, inSync: false });
+  expect(apps.reconciler.hasFinished).toBe(true);
+});
