@@ -48,12 +48,12 @@ export class HotfixPullRequests {
 
   observe(record: HotfixRecord): Omit<HotfixObservation, "editedPaths"> {
     const { setup } = this.#deps;
-    if (!mayOpenPullRequests(setup)) return { unavailable: explainNoPullRequest(setup) };
+    if (!mayOpenPullRequests(setup)) return { noPullRequestReason: explainNoPullRequest(setup) };
     const entry = this.#entries.get(this.#branchOf(record));
     return {
       pullRequest: entry?.publisher.current,
       proposal: entry?.proposal,
-      isClosed: entry?.goal === "close" && entry.publisher.isDone,
+      isCloseConfirmed: entry?.goal === "close" && entry.publisher.isDone,
     };
   }
 

@@ -5,9 +5,10 @@ import type { TestStack } from "./test-stack.ts";
 const READ_VERBS: ReadonlySet<string> = new Set(["get", "list", "watch"]);
 
 /**
- * The agent's writes and dry runs since the mark to Secrets and ConfigMaps that it must not touch.
+ * Lists the agent's writes and dry runs on Secrets and ConfigMaps that it must not touch.
  * It may write those in Git and its state ConfigMap, and may create the digest keys.
  *
+ * @param mark The offset in the audit log to start from.
  * @param declaredInGit Such as `secrets/db`.
  */
 export async function strayWrites(

@@ -20,7 +20,7 @@ export function groupSeeds(): readonly (readonly number[])[] {
 }
 
 function seedRange(): { readonly from: number; readonly to: number } {
-  // oxlint-disable-next-line node/no-process-env -- nothing but the environment comes from `npx vitest` to a test
+  // oxlint-disable-next-line node/no-process-env -- only environment variables can pass options from `npx vitest` to a test
   const { TRANSFER_SEED: singleSeed, TRANSFER_SEEDS: range } = process.env;
   const [from = "0", to = from] = (singleSeed ?? range ?? `0-${SEED_COUNT - 1}`).split("-");
   return { from: Number(from), to: Number(to) };

@@ -93,8 +93,9 @@ export class ChartPuller {
   }
 
   /**
-   * Lets Helm choose an entry of the repository's index. When Helm downloads the chosen chart, the
-   * proxy sends the request's own path as the content, so the saved file identifies the entry.
+   * Lets Helm choose an entry of the repository's index, without downloading the chart. `filterIndex` gives
+   * each entry a unique path. The proxy answers Helm's download with that path in place of an archive, so
+   * the file that Helm saves shows which entry it chose.
    * `via` has the URLs that led to the index.
    */
   async #chooseIndexEntry(chart: RemoteChart): Promise<{ entry: IndexEntry; via: readonly URL[] }> {

@@ -107,21 +107,20 @@ function renderIntro(content: PullRequestContent): string {
   const count = adoption.edited.length;
   const revertedCount = countReverted(content);
   const [was, it] = count === 1 ? ["was", "it"] : ["were", "they"];
-  const openCount = count - revertedCount;
+  const unrevertedCount = count - revertedCount;
   const summary = `${countText(count, "value")} of stack ${markdownCode(stack)} ${was} changed in cluster ${markdownCode(cluster)}`;
   if (revertedCount === 0) {
-    return `${summary}, and still ${openCount === 1 ? "differs" : "differ"} from Git.`;
+    return `${summary}, and still ${unrevertedCount === 1 ? "differs" : "differ"} from Git.`;
   }
-  if (openCount === 0) return `${summary}, and ${it} ${was} reverted.`;
-  return `${summary}: ${revertedCount} reverted, ${openCount} still in the cluster.`;
+  if (unrevertedCount === 0) return `${summary}, and ${it} ${was} reverted.`;
+  return `${summary}: ${revertedCount} reverted, ${unrevertedCount} still in the cluster.`;
 }
 
 function renderDeferred({ deferredCount }: PullRequestContent): readonly string[] {
   if (deferredCount === 0) return [];
-  const [is, deferralClause] =
-    deferredCount === 1 ? ["is", "it is deferred"] : ["are", "they are deferred"];
+  const is = deferredCount === 1 ? "is" : "are";
   return [
-    `${countText(deferredCount, "more difference")} ${is} older than these, or in files that were not read: ${deferralClause} until some of these are resolved.`,
+    `${countText(deferredCount, "more difference")} ${is} deferred until some of the changes above are resolved: older ones that do not fit, and those in files that were not read.`,
   ];
 }
 

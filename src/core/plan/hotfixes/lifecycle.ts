@@ -35,9 +35,9 @@ export interface HotfixObservation {
     | { readonly paths: readonly string[]; readonly note: string | undefined }
     | undefined;
   /** Lockstep has made sure that no pull request is open. */
-  readonly isClosed?: boolean;
+  readonly isCloseConfirmed?: boolean;
   /** Why the stack cannot have pull requests. */
-  readonly unavailable?: string;
+  readonly noPullRequestReason?: string;
 }
 
 export interface HotfixClock {
@@ -45,6 +45,9 @@ export interface HotfixClock {
   /** When this process became the leader. It could not read the forge before then. */
   readonly leadingSinceMs: number;
 }
+
+// In a stored record, `isProposed` means that a pull request may be open, and `isWithdrawn` that Lockstep is
+// to close it.
 
 function expiryMsOf({ mergedAtMs, untilMs }: HotfixRecord): number {
   return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
@@ -86,26 +89,26 @@ export function advanceHotfix(
   observation: HotfixObservation,
   nowMs: number,
 ): HotfixRecord | undefined {
-  const { editedPaths, proposal, unavailable } = observation;
+  const { editedPaths, proposal, noPullRequestReason } = observation;
   const updated = {
     ...previous,
     edits: editedPaths?.length ?? previous.edits,
     ...(proposal && { paths: [...proposal.paths], note: proposal.note }),
-    ...(unavailable !== undefined && { note: unavailable, isProposed: undefined }),
+    ...(noPullRequestReason !== undefined && { note: noPullRequestReason, isProposed: undefined }),
   };
   if (previous.end !== undefined) return afterEnd(updated, observation, nowMs - previous.end.atMs);
   const record = withPullRequest(updated, observation, nowMs);
   if (record.end !== undefined) return record;
   if (record.mergedAtMs !== undefined) return afterMerge(record, editedPaths, nowMs);
-  return unavailable === undefined ? withPullRequestIntent(record, nowMs) : record;
+  return noPullRequestReason === undefined ? withPullRequestIntent(record, nowMs) : record;
 }
 
 function afterEnd(
   record: HotfixRecord,
-  { isClosed }: HotfixObservation,
+  { isCloseConfirmed }: HotfixObservation,
   ageMs: number,
 ): HotfixRecord | undefined {
-  const isProposed = isClosed === true ? undefined : record.isProposed;
+  const isProposed = isCloseConfirmed === true ? undefined : record.isProposed;
   const isDone = record.edits === 0 && isProposed !== true;
   return ageMs < (isDone ? ENDED_SHOWN_MS : ENDED_KEPT_MS_MAX)
     ? { ...record, isProposed }
@@ -118,18 +121,18 @@ function withPullRequestIntent(record: HotfixRecord, nowMs: number): HotfixRecor
   if (record.isProposed !== true) {
     return needsPullRequest ? { ...record, isProposed: true } : record;
   }
-  // `isProposed`: a pull request may be open. `isWithdrawn`: Lockstep is to close it.
   const isPullRequestEmpty = record.pullRequest !== undefined && record.paths?.length === 0;
   return needsPullRequest && !isPullRequestEmpty ? record : { ...record, isWithdrawn: true };
 }
 
 function withPullRequest(
   record: HotfixRecord,
-  { pullRequest, isClosed }: HotfixObservation,
+  { pullRequest, isCloseConfirmed }: HotfixObservation,
   nowMs: number,
 ): HotfixRecord {
   if (pullRequest === undefined) return record;
-  if (pullRequest.state === "none") return isClosed === true ? withoutPullRequest(record) : record;
+  if (pullRequest.state === "none")
+    return isCloseConfirmed === true ? withoutPullRequest(record) : record;
   const withLink = { ...record, pullRequest: { number: pullRequest.number, url: pullRequest.url } };
   if (pullRequest.state === "open") return withLink;
   const withFinishedPullRequest = { ...withLink, isProposed: undefined, isWithdrawn: undefined };

@@ -11,8 +11,6 @@ import type { Dependency } from "./rollout.ts";
  * the commits of the others. To match that, an earlier stack that will not progress by itself holds only the
  * first installation of the waiting stack. It holds nothing if it is installed and has only rejected a new
  * commit.
- *
- * @param own The status of the stack that waits.
  */
 export function limitWaveWait(
   wait: StackWait,

@@ -135,8 +135,11 @@ describeReal("The diff of a plan equals what the following sync changes", () => 
         }
         await stack.commit({ "all.yaml": manifestText(...randomObjects(random)) });
         const before = await readLiveObjects();
-        const planner = await openTestStack({ reuseFrom: stack, registerCleanup: onTestFinished });
-        const plan = await previewStack(planner.reconciler, { hasDiffs: true });
+        const previewAgent = await openTestStack({
+          reuseFrom: stack,
+          registerCleanup: onTestFinished,
+        });
+        const plan = await previewStack(previewAgent.reconciler, { hasDiffs: true });
         expect(await stack.sync(60_000)).toMatchObject({
           inSync: true,
           // `refusals` lists the errors of rejected manifests and requests.

@@ -164,14 +164,12 @@ describeReal("Pruning after the state ConfigMap was lost", () => {
     expect([status.inSync, status.refusals, status.orphans]).toEqual([true, [], []]);
     // `lints` are the stack's warnings.
     expect(status.lints.map(({ what }) => what)).toEqual([
-      expect.stringMatching(
-        /, and \d+ more kinds cannot be listed \(permission denied\): |more kinds cannot be listed \(permission denied\): /,
-      ),
+      expect.stringMatching(/more kinds cannot be listed \(permission denied\): /),
     ]);
     expect(await admin().find(addressIn(stack.namespace, DROPPED))).toBeUndefined();
     expect(await admin().find(addressIn(stack.namespace, SECRET))).toBeDefined();
     expect(await inventoryKinds(restartedStack)).toContain("Secret");
-    const asAdminBecause = "only a list of every kind clears the rebuilt inventory";
+    const asAdminBecause = "a kind leaves the rebuilt inventory only if the agent may list it";
     const adminStack = await openTestStack({ reuseFrom: stack, asAdminBecause });
     expect(await adminStack.sync()).toMatchObject({ inSync: true, orphans: [], lints: [] });
     expect(await admin().find(addressIn(stack.namespace, SECRET))).toBeUndefined();

@@ -67,8 +67,9 @@ describe("more drift than fits in one pull request", () => {
     const text = fake.forge.branchTip?.files.get("a.yaml") ?? "";
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
-    const overflowNote = "6 more differences are older than these, or in files that were not read";
-    expect(fake.forge.pulls[0]?.body).toContain(`${overflowNote}: they are deferred until`);
+    const overflowNote =
+      "6 more differences are deferred until some of the changes above are resolved";
+    expect(fake.forge.pulls[0]?.body).toContain(overflowNote);
   });
 
   test("no more long values are proposed than can be stored, so all are remembered as declined after a restart", async () => {

@@ -53,9 +53,14 @@ test.each([
 });
 
 test.each([
-  ["a value", helmRelease("db", { values: { a: "hunter2" } }), ["hunter2"], []],
-  ["a path", kustomization("db", { path: "x/hunter2" }), [], ["spec.path"]],
-  ["a secret that is in no field", helmRelease("db", { releaseName: "f".repeat(40) }), [], []],
+  ["a secret in spec.values", helmRelease("db", { values: { a: "hunter2" } }), ["hunter2"], []],
+  ["a secret in spec.path", kustomization("db", { path: "x/hunter2" }), [], ["spec.path"]],
+  [
+    "an unused secret, beside a name that looks like a checksum",
+    helmRelease("db", { releaseName: "f".repeat(40) }),
+    [],
+    [],
+  ],
   [
     "a name that is also in Git unencrypted",
     kustomization("postgres", { postBuild: { substitute: { A: "postgres" } } }),
