@@ -20,11 +20,12 @@ const SYNC_WRITE_BYTES_MAX = 1024 * 1024;
 export const atomicFs = {
   promises: {
     ...fs.promises,
-    stat: async (path: string) => fs.statSync(path),
-    lstat: async (path: string) => fs.lstatSync(path),
-    mkdir: async (...args: Parameters<typeof fs.mkdirSync>) => fs.mkdirSync(...args),
-    readdir: async (path: string) => fs.readdirSync(path),
-    readFile: async (...args: Parameters<typeof fs.readFileSync>) => fs.readFileSync(...args),
+    stat: async (path: string): Promise<fs.Stats> => fs.statSync(path),
+    lstat: async (path: string): Promise<fs.Stats> => fs.lstatSync(path),
+    mkdir: async (path: string): Promise<void> => fs.mkdirSync(path),
+    readdir: async (path: string): Promise<string[]> => fs.readdirSync(path),
+    readFile: async (...args: Parameters<typeof fs.readFileSync>): Promise<string | Buffer> =>
+      fs.readFileSync(...args),
     writeFile: writeAtomically,
   },
 };

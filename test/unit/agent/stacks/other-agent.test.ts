@@ -37,6 +37,16 @@ function filesWith(object: JsonObject): Record<string, string> {
   return { "clusters/prod/settings.yaml": JSON.stringify(object) };
 }
 
+function configMaps(app: string, count: number): Record<string, string> {
+  const names = Array.from({ length: count }, (_, index) => `${app}-${index}`);
+  return Object.fromEntries(
+    names.map((name) => [
+      `apps/${app}/${name}.yaml`,
+      JSON.stringify(settingsConfigMap("a", { name })),
+    ]),
+  );
+}
+
 async function runBesideTool(
   live: readonly JsonObject[],
   stackSettings: JsonObject = {},
@@ -225,15 +235,6 @@ describe("a stack that reads Flux's objects", () => {
   );
 
   test("the orphans of a child that Flux runs do not count towards the prune limit of its sibling", async () => {
-    function configMaps(app: string, count: number): Record<string, string> {
-      const names = Array.from({ length: count }, (_, index) => `${app}-${index}`);
-      return Object.fromEntries(
-        names.map((name) => [
-          `apps/${app}/${name}.yaml`,
-          JSON.stringify(settingsConfigMap("a", { name })),
-        ]),
-      );
-    }
     const { has, push, put } = await runBesideTool(
       [kustomization("a", { path: "apps/a" })],
       { children: { from: ["flux"], folders: ["/apps/*"] } },
