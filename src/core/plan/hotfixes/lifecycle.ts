@@ -131,8 +131,9 @@ function withPullRequest(
   nowMs: number,
 ): HotfixRecord {
   if (pullRequest === undefined) return record;
-  if (pullRequest.state === "none")
+  if (pullRequest.state === "none") {
     return isCloseConfirmed === true ? withoutPullRequest(record) : record;
+  }
   const withLink = { ...record, pullRequest: { number: pullRequest.number, url: pullRequest.url } };
   if (pullRequest.state === "open") return withLink;
   const withFinishedPullRequest = { ...withLink, isProposed: undefined, isWithdrawn: undefined };
