@@ -132,7 +132,12 @@ export class ChildStacks {
     for (const stack of this.#tree.stacks) {
       const child =
         stack.parent?.lineage[0] === root ? this.#findRunningStack(stack.name) : undefined;
-      if (child?.ownStatus.inSync === false) child.queue.requestPass();
+      if (child?.ownStatus.inSync !== false) continue;
+      child.queue.requestPass();
+      // Only a fetch clears some source errors, such as a full disk. The parent wakes the children that it holds.
+      const error = child.errors.get("source");
+      const hasOwnError = error !== undefined && error.code !== "held-by-parent";
+      if (hasOwnError && this.followsParent(stack)) child.source.fetchTrigger.fire();
     }
   }
 

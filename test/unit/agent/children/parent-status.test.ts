@@ -253,3 +253,11 @@ test("a child whose pass is running when the agent stops stays in sync", async (
   await stopped;
   expect(stack.status.inSync).toBe(true);
 });
+
+test("a child's source error is checked again on its parent's schedule", async () => {
+  const agent = await runParent(FILES);
+  await breakDb(agent);
+  for (const runSchedule of agent.schedules) runSchedule();
+  await agent.clock.advance(10_000);
+  expect(shownInSync(agent)).toEqual(["prod", "team", "db"]);
+});
