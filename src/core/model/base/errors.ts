@@ -26,7 +26,8 @@ const CLUSTER_RETRY = {
   terminating: "after-wait",
   /** An admission webhook did not answer. */
   "webhook-failed": "after-wait",
-  unauthorized: "after-change",
+  /** 401. It says nothing about the object, and a token may be renewed at any time. */
+  unauthorized: "after-wait",
   /** The kubeconfig, context or server is missing. */
   "no-cluster": "after-change",
   /** Lockstep cannot work safely on this version of Kubernetes. */

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { SourceError } from "../../../../src/core/model/base/errors.ts";
+import { ClusterError, SourceError } from "../../../../src/core/model/base/errors.ts";
 import { textAt } from "../../../../src/core/model/object/json.ts";
 import { assessStack } from "../../../../src/core/report/messages/overview.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -275,6 +275,19 @@ function withDependencies(dbDependsOn: readonly string[], webDependsOn: readonly
     "web/web.yaml": configMapText("web", "1"),
   };
 }
+
+test("a write that fails with an expired token is retried within seconds, and fails no rollout", async () => {
+  const agent = await runParent(withDependencies([], []));
+  agent.cluster.onRequest = (line) => {
+    if (line === "apply ConfigMap/shop/db") throw new ClusterError("unauthorized", "expired");
+  };
+  await agent.push({ "db/db.yaml": configMapText("db", "2") });
+  expect(agent.statusOf("db")?.objects).toMatchObject([{ phase: "Pending" }]);
+  expect(agent.stackOf("db")?.rollouts.records[0]?.outcome).not.toBe("failed");
+  agent.cluster.onRequest = () => undefined;
+  await agent.clock.advance(15_000);
+  expect(liveValue(agent, "shop/db")).toBe("2");
+});
 
 describe("dependsOn of a child", () => {
   test("orders siblings; naming the parent waits for the parent's own objects, not for its children", async () => {
