@@ -125,14 +125,15 @@ export class ChildStacks {
   }
 
   /**
-   * Requeues the children that are not in sync, because they may wait for something that causes no
+   * Requeues the children that are not in sync or are being removed, because they may wait for something that causes no
    * event, such as a new permission. Children have no schedule of their own.
    */
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
       const child =
         stack.parent?.lineage[0] === root ? this.#findRunningStack(stack.name) : undefined;
-      if (child?.ownStatus.inSync !== false) continue;
+      if (child === undefined) continue;
+      if (child.ownStatus.inSync && stack.parent?.isRemoved !== true) continue;
       child.queue.requestPass();
       // Only a fetch clears some source errors, such as a full disk. The parent wakes the children that it holds.
       const error = child.errors.get("source");

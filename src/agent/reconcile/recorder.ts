@@ -234,6 +234,8 @@ export class Recorder {
 
   async #mayHaveMembers(kind: string): Promise<boolean> {
     const { cache, requests, setup } = this.#deps;
+    // A removed child has no drift to revert meanwhile, and its removal needs the result.
+    if (setup.config.parent?.isRemoved === true) return cache.mayHaveMembers(kind);
     const nowMs = setup.ports.clock.now();
     if (nowMs < (this.#slowKindsUntilMs.get(kind) ?? 0)) return true;
     const hasMembers = await requests.run({

@@ -27,6 +27,25 @@ describe("a child that is no longer declared", () => {
     expect(agent.statusOf("prod")).toMatchObject({ inSync: true, children: { total: 1 } });
   });
 
+  test.each(["slow", "refused"])(
+    "is removed although a list after its prunes is %s",
+    async (fault) => {
+      const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
+      let isFaulty = true;
+      agent.cluster.onRequest = async (line) => {
+        if (!isFaulty || line !== "list ConfigMap" || agent.has("ConfigMap/a/a")) return;
+        if (fault === "refused") throw new ClusterError("unreachable", "down");
+        await new Promise<void>((resolve) => void agent.clock.after(5_000, resolve));
+      };
+      await agent.push({ "apps/a/a.yaml": null });
+      isFaulty = false;
+      for (const runSchedule of agent.schedules) runSchedule();
+      await agent.clock.advance(10_000);
+      expect(agent.has("ConfigMap/agents/lockstep-a")).toBe(false);
+      expect(agent.statusOf("prod")?.inSync).toBe(true);
+    },
+  );
+
   test("is found and removed after a restart", async () => {
     const agent = await runParent({ ...FOLDER_CHILD_FILES, ...child("db") });
     await agent.restart(WITHOUT_DB);
