@@ -171,7 +171,8 @@ export class ReleaseRenderer {
     if (rendered.result.ok && this.#hasOutputChanged(release, rendered.result.value)) {
       return this.#recordOutput(rendered);
     }
-    this.#ineffectiveLookupsId = lookups.id;
+    const isFinal = rendered.result.ok || rendered.result.retryAtMs === undefined;
+    if (isFinal) this.#ineffectiveLookupsId = lookups.id;
     return undefined;
   }
 

@@ -60,6 +60,7 @@ interface RenderResult {
   readonly errors: readonly string[];
   readonly problems: readonly Problem[];
   readonly accessedPaths: readonly string[];
+  readonly retryAtMs: number | undefined;
 }
 
 export interface RenderStack {
@@ -120,16 +121,21 @@ export async function openRenderStack(options: Options = {}): Promise<RenderStac
     nowMs += 3_600_000;
     const commit = renderOptions.source.commit(tree);
     const { plain, builds } = await selectSource(commit, renderOptions);
-    const { files, problems, accessedPaths } = await renderFiles(commit, [...plain, ...builds], {
-      ...renderOptions,
-      capabilities: async () => capabilities,
-    });
+    const { files, problems, accessedPaths, retryAtMs } = await renderFiles(
+      commit,
+      [...plain, ...builds],
+      {
+        ...renderOptions,
+        capabilities: async () => capabilities,
+      },
+    );
     const errors = problems.map(({ where, what }) => `${where}: ${what}`);
     return {
       files,
       errors,
       problems,
       accessedPaths,
+      retryAtMs,
       objects: objectsOf(...files.map(({ text }) => text)),
     };
   }

@@ -289,6 +289,9 @@ const REMOTE_SCHEMA = /specifications of the schema.*\bGet "https?:\/\//s;
 /** A values schema refers to a URL. A build cannot download it. */
 export class RemoteSchemaError extends RenderError {}
 
+/** Go's messages for ENOSPC and EDQUOT. */
+const DISK_FULL = /no space left on device|dis[ck] quota exceeded/;
+
 function buildError(build: Build, message: string, mayShowMessage: boolean): RenderError {
   const name = basename(build.program);
   const shownMessage = mayShowMessage
@@ -303,14 +306,15 @@ function buildError(build: Build, message: string, mayShowMessage: boolean): Ren
         "helm.skipSchemaValidation: true, or install.disableSchemaValidation in a HelmRelease",
     });
   }
-  return new RenderError({
+  const problem = {
     where,
     what: `${name} failed: ${shownMessage}`,
     expected:
       mayShowMessage && TEMPLATE_FAILURE.test(message)
         ? ""
         : `files that "${name} ${build.args[0]}" accepts`,
-  });
+  };
+  return new RenderError(problem, { isTransient: DISK_FULL.test(message) });
 }
 
 /**

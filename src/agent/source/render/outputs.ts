@@ -93,6 +93,9 @@ export async function readInputKeys(
   );
 }
 
+/** The retry delay for a transient error that the failure cache lacks, such as a denied `lookup`. */
+const UNCACHED_RETRY_MS = 5_000;
+
 /** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
 export async function renderFiles(
   commit: string,
@@ -108,6 +111,7 @@ export async function renderFiles(
       : catchRenderError(path, runCached(path, job, release, options)),
   );
   const errors = results.filter((each) => each instanceof RenderError);
+  const transientErrors = errors.filter(({ isTransient }) => isTransient);
   return {
     files: results.flatMap((each) => (each instanceof RenderError ? [] : each)),
     accessedPaths: jobs.flatMap(({ job }) =>
@@ -115,7 +119,10 @@ export async function renderFiles(
     ),
     // Overlays that share a broken base report it once.
     problems: uniqueBy(errors, ({ message }) => message).map(({ problem }) => problem),
-    retryAtMs: cache.failures.retryAtMs(errors.filter(({ isTransient }) => isTransient)),
+    retryAtMs:
+      transientErrors.length === 0
+        ? undefined
+        : (cache.failures.retryAtMs(transientErrors) ?? options.now() + UNCACHED_RETRY_MS),
   };
 }
 

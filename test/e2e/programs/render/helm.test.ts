@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseFile } from "../../../../src/core/manifests/parsing/file.ts";
+import { RenderError } from "../../../../src/core/manifests/render/error.ts";
 import { pathWith } from "../../../support/real/programs.ts";
 import {
   chart,
@@ -85,6 +86,23 @@ describe.each(["helm", "helm3"] as const)("with %s", (helm) => {
   ])("the error for %s has %j as its `expected` advice", async (expression, expected) => {
     const { problems } = await renderOnce(chartPrinting(expression), { variables });
     expect(problems).toMatchObject([{ expected }]);
+  });
+
+  test.each([
+    ["set a host", false],
+    ["write values.yaml: no space left on device", true],
+  ])("a render that fails with %j is retried without a commit: %s", async (message, isRetried) => {
+    const { retryAtMs } = await renderOnce(chartPrinting(`fail "${message}"`), { variables });
+    expect(retryAtMs !== undefined).toBe(isRetried);
+  });
+
+  test("a transient error while the revision is chosen is retried", async () => {
+    const error = new RenderError({ where: "app", what: "denied" }, { isTransient: true });
+    const result = await renderOnce(BASE_CHART, {
+      variables,
+      release: async () => Promise.reject(error),
+    });
+    expect(result).toMatchObject({ errors: ["app: denied"], retryAtMs: expect.any(Number) });
   });
 
   test.each(["randAlphaNum 16", 'now | date "2006"', "now | unixEpoch"])(
