@@ -125,8 +125,8 @@ export class ChildStacks {
   }
 
   /**
-   * Requeues the children that are not in sync or are being removed, because they may wait for something that causes no
-   * event, such as a new permission. Children have no schedule of their own.
+   * Requeues the children that are not in sync or are being removed, because they may wait for
+   * something that causes no event, such as a new permission. Children have no schedule of their own.
    */
   requeueOutOfSync(root: string): void {
     for (const stack of this.#tree.stacks) {
@@ -135,7 +135,8 @@ export class ChildStacks {
       if (child === undefined) continue;
       if (child.ownStatus.inSync && stack.parent?.isRemoved !== true) continue;
       child.queue.requestPass();
-      // Only a fetch clears some source errors, such as a full disk. The parent wakes the children that it holds.
+      // Only a fetch clears some source errors, such as a full disk. A child that its parent holds is
+      // woken by that parent.
       const error = child.errors.get("source");
       const hasOwnError = error !== undefined && error.code !== "held-by-parent";
       if (hasOwnError && this.followsParent(stack)) child.source.fetchTrigger.fire();

@@ -185,7 +185,7 @@ export class SourceTracker {
     return this.#backgroundRender !== undefined && !this.pins.isPinned;
   }
 
-  /** Whether an ancestor has a commit that may change this stack, and that does not reach it at once. */
+  /** Whether an ancestor has fetched a commit that may change this stack, but has not passed it on. */
   get awaitsParentCommit(): boolean {
     return this.#deps.awaitsParentCommit();
   }
