@@ -164,7 +164,7 @@ export class ApiClient {
 
   /** Starts a watch. It fails when no data arrives for `idleMs`, or when it is aborted. */
   async open(request: WatchRequest): Promise<ApiStream> {
-    return this.#connection.watchSlots.run(async () => this.#openOnce(request));
+    return this.#connection.watchSlots.run(async () => this.#connectWatch(request));
   }
 
   counts(): Readonly<SharedConnection["counts"]> {
@@ -178,7 +178,7 @@ export class ApiClient {
     await this.#connection.transport?.destroy();
   }
 
-  async #openOnce({ path, idleMs, signal }: WatchRequest): Promise<ApiStream> {
+  async #connectWatch({ path, idleMs, signal }: WatchRequest): Promise<ApiStream> {
     signal.throwIfAborted();
     const credentials = await this.#options.credentials.get();
     const transport = this.#ensureTransport(credentials);

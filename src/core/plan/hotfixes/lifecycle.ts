@@ -46,9 +46,6 @@ export interface HotfixClock {
   readonly leadingSinceMs: number;
 }
 
-// In a stored record, `isProposed` means that a pull request may be open, and `isWithdrawn` that Lockstep is
-// to close it.
-
 function expiryMsOf({ mergedAtMs, untilMs }: HotfixRecord): number {
   return mergedAtMs === undefined ? untilMs : mergedAtMs + HOTFIX_MS_MAX;
 }

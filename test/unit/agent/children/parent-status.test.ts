@@ -1,4 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
+import type { Reconciler } from "../../../../src/agent/reconcile/reconciler.ts";
 import { Trigger } from "../../../../src/agent/runtime/trigger.ts";
 import { SourceError } from "../../../../src/core/model/base/errors.ts";
 import { runParent, stackDocument } from "../../../support/agent/child-stacks.ts";
@@ -30,6 +31,17 @@ async function hangPass(agent: Agent, name: string): Promise<() => void> {
   stack.queue.requestPass();
   await agent.clock.advance(100);
   return () => trigger.fire();
+}
+
+/** Makes the stack's next pass wait before it activates a revision, until the returned trigger fires. */
+function delayActivation(stack: Reconciler): Trigger {
+  const activation = new Trigger();
+  const activate = stack.source.activate.bind(stack.source);
+  stack.source.activate = async () => {
+    stack.source.activate = activate;
+    await activation.wait().then(activate);
+  };
+  return activation;
 }
 
 async function breakDb(agent: Agent): Promise<void> {
@@ -173,12 +185,7 @@ test("a long pass that has found the stack in sync again still notices the next 
   const agent = await runParent(WITH_APP);
   const stack = agent.stackOf("a");
   if (stack === undefined) throw new Error("stack a does not run");
-  const activation = new Trigger();
-  const activate = stack.source.activate.bind(stack.source);
-  stack.source.activate = async () => {
-    stack.source.activate = activate;
-    await activation.wait().then(activate);
-  };
+  const activation = delayActivation(stack);
   await hangPass(agent, "a");
   stack.cache.relist();
   await agent.clock.advance(1_000);
@@ -226,9 +233,7 @@ test("a child whose declaration has changed does not end its last pass in sync",
   const agent = await runParent(WITH_APP);
   const stack = agent.stackOf("db");
   if (stack === undefined) throw new Error("stack db does not run");
-  const activation = new Trigger();
-  const activate = stack.source.activate.bind(stack.source);
-  stack.source.activate = async () => activation.wait().then(activate);
+  const activation = delayActivation(stack);
   stack.queue.requestPass();
   await agent.push({
     "team/db.yaml": stackDocument("db", { source: { path: "db2" } }),
@@ -243,9 +248,7 @@ test("a child whose declaration has changed does not end its last pass in sync",
 test("a child whose pass is running when the agent stops stays in sync", async () => {
   const agent = await runParent(WITH_APP);
   const stack = agent.stackOf("a");
-  const activation = new Trigger();
-  const activate = stack.source.activate.bind(stack.source);
-  stack.source.activate = async () => activation.wait().then(activate);
+  const activation = delayActivation(stack);
   stack.queue.requestPass();
   await agent.clock.advance(100);
   const stopped = agent.stop();

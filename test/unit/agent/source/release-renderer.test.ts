@@ -4,21 +4,24 @@ import { ReleaseRenderer } from "../../../../src/agent/source/release-renderer.t
 test.each([
   ["transient", 5_000, 2],
   ["permanent", undefined, 1],
-])("renders of a live edit in two passes, after a %s error", async (_, retryAtMs, expected) => {
-  let renderCount = 0;
-  const renderer = new ReleaseRenderer(
-    {},
-    {
-      inputs: {},
-      async checkOut() {
-        renderCount += 1;
-        return { ok: false, problems: [], retryAtMs };
+])(
+  "a live edit is rendered again only after a transient error: %s",
+  async (_, retryAtMs, expected) => {
+    let renderCount = 0;
+    const renderer = new ReleaseRenderer(
+      {},
+      {
+        inputs: {},
+        async checkOut() {
+          renderCount += 1;
+          return { ok: false, problems: [], retryAtMs };
+        },
       },
-    },
-  );
-  const release = { revision: 1, lookups: { responses: [], with: () => ({ id: "edited" }) } };
-  const snapshot = { desired: { revision: "a" } };
-  await renderer.renderLiveEdits(release, {}, snapshot);
-  await renderer.renderLiveEdits(release, {}, snapshot);
-  expect(renderCount).toBe(expected);
-});
+    );
+    const release = { revision: 1, lookups: { responses: [], with: () => ({ id: "edited" }) } };
+    const snapshot = { desired: { revision: "a" } };
+    await renderer.renderLiveEdits(release, {}, snapshot);
+    await renderer.renderLiveEdits(release, {}, snapshot);
+    expect(renderCount).toBe(expected);
+  },
+);

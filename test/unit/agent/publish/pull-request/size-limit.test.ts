@@ -68,7 +68,7 @@ describe("more drift than fits in one pull request", () => {
     expect(text).toContain('  k4: "1"\n  k5: "2"\n');
     expect(text).toContain('  k104: "2"\n');
     const overflowNote =
-      "6 more differences are deferred until some of the changes above are resolved";
+      "6 more differences are deferred until some of the changes above are resolved: older ones that do not fit, and those in files that were not read.";
     expect(fake.forge.pulls[0]?.body).toContain(overflowNote);
   });
 
