@@ -34,9 +34,9 @@ export function secretUsesOf(section: string, url: string, refs: SecretRefs): re
 }
 
 /**
- * Sets the service account with which the stack's Secrets are read: the parent's for a child, and the
- * stack's own for a top-level stack. It overwrites every account, so call it before inherited
- * settings are merged in.
+ * Sets the service account with which the stack's Secrets are read: the parent's for a child, and
+ * the stack's own for a top-level stack. Call it before inherited settings are merged in, or it
+ * would also overwrite the accounts of inherited Secret references.
  */
 export function withSecretAccount(stack: StackConfig, account: SecretRef["account"]): StackConfig {
   if (listSecretUses(stack).length === 0) return stack;

@@ -38,8 +38,8 @@ import { type FieldTransfer, filterPathsValidAtVersion } from "./ownership/trans
 
 /**
  * Finds fields that only foreign managers own and that Git does not set. Each addition is reported
- * at the highest path that was added whole, such as a list item. It lists the paths to transfer to
- * Lockstep, so that the next apply removes it.
+ * at the highest path that was added whole, such as a list item. Each result lists the paths whose
+ * ownership to transfer to Lockstep, so that the next apply removes the addition.
  *
  * If neither the last applied nor the pending desired object is known, an addition looks the same
  * as an overwritten field. It is then reported as `changed`, with nothing to transfer.
@@ -64,10 +64,12 @@ function additionsByEntry(analysis: DriftAnalysis): readonly FieldTransfer[] {
 }
 
 /**
- * Whether the paths of a `managedFields` entry can be additions. Writes through `scale` are not, because Lockstep does not
- * manage replicas that Git omits. A manager has the role `legacy` if it is a client-side apply, or a
- * field manager name that Lockstep used before. An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers
- * all of it to Lockstep.
+ * Whether the paths of a `managedFields` entry can be additions. The role `legacy` means a
+ * client-side apply, or a field manager name that Lockstep used before.
+ *
+ * Writes through `scale` are excluded, because Lockstep does not manage replicas that Git omits.
+ * An Apply entry under an earlier name is excluded, because `ownership-drift.ts` transfers all of
+ * it to Lockstep.
  */
 function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean {
   const role = managerRoleOf(entry, analysis.input.rules);
@@ -81,11 +83,11 @@ function canHoldAdditions(analysis: DriftAnalysis, entry: ManagerEntry): boolean
  */
 function findAllowedPaths(analysis: DriftAnalysis): FieldSet {
   const sets = analysis.entries
-    .filter((other) => !isApplyUnderEarlierName(analysis, other))
-    .map((other) =>
-      canHoldAdditions(analysis, other)
-        ? filterSet(other.fields, (path) => isAllowedOwner(analysis, other, path))
-        : other.fields,
+    .filter((entry) => !isApplyUnderEarlierName(analysis, entry))
+    .map((entry) =>
+      canHoldAdditions(analysis, entry)
+        ? filterSet(entry.fields, (path) => isAllowedOwner(analysis, entry, path))
+        : entry.fields,
     );
   return unionAll(sets);
 }
@@ -115,9 +117,11 @@ function filterAdditions(search: AdditionSearch, set: FieldSet, prefix: FieldPat
 }
 
 /**
- * The part of a node that is an addition. An added list item includes all its fields, even
- * those that are otherwise never reverted and those of other owners, because the server removes an item whole once no
- * manager owns the item itself.
+ * The part of a node that is an addition. In a field set, `isMember` means that the path itself is
+ * in the set, and an element of kind `key` is an item of a keyed list.
+ *
+ * The server removes an item whole once no manager owns the item itself. So an added item includes
+ * all its fields, even those that have other owners or are otherwise never reverted.
  */
 function filterAddedNode(search: AdditionSearch, node: FieldNode, path: FieldPath): FieldNode {
   const isAdded = node.isMember && isAddition(search, node, path);
@@ -139,8 +143,8 @@ function isSameSet(part: FieldSet, whole: FieldSet): boolean {
   return (
     part.nodes.size === whole.nodes.size &&
     [...whole.nodes].every(([key, node]) => {
-      const other = part.nodes.get(key);
-      return other?.isMember === node.isMember && isSameSet(other.children, node.children);
+      const partNode = part.nodes.get(key);
+      return partNode?.isMember === node.isMember && isSameSet(partNode.children, node.children);
     })
   );
 }
@@ -197,7 +201,7 @@ function describeAddition(
   const contributors = otherOwnersOf(analysis, path).filter((entry) => !owners.includes(entry));
   const isGitKnown = analysis.git !== undefined;
   const transfers = isGitKnown
-    ? parts.flatMap((part) => movablePart(analysis, part, formatPath(path)))
+    ? parts.flatMap((part) => transferablePart(analysis, part, formatPath(path)))
     : [];
   return {
     drift: {
@@ -229,14 +233,15 @@ function subsetAt(paths: FieldSet, path: FieldPath): FieldSet {
 }
 
 /**
- * The part of an addition that can be transferred to Lockstep. The server merges old entries, including
- * those of allowed managers, into the manager `ancient-changes`. So only paths that the user lists in
- * `ownership.revert` are taken from that manager. From an entry with another apiVersion, only paths
- * that mean the same in both versions are taken.
+ * The part of an addition whose ownership can be transferred to Lockstep.
+ *
+ * The server merges old entries into the manager `ancient-changes`, so its fields may come from
+ * allowed managers. They are transferred only if the user lists them in `ownership.revert`. From an
+ * entry with another apiVersion, only paths that mean the same in both versions are transferred.
  *
  * @see https://kubernetes.io/docs/reference/using-api/server-side-apply/#managers
  */
-function movablePart(
+function transferablePart(
   analysis: DriftAnalysis,
   part: FieldTransfer,
   path: string,
@@ -324,9 +329,9 @@ const WHOLE_OBJECT_WRITERS: ReadonlySet<string> = new Set([
 /**
  * Whether an addition is certainly not a default, for use when no dry-run create is available.
  *
- * The writers of whole objects and `before-first-apply` also own defaults. Their fields count
- * only if the last-applied annotation has them. For kubectl and Helm, labels and annotations count
- * too, because those have no defaults.
+ * `WHOLE_OBJECT_WRITERS` and `before-first-apply` (attribution `unknown`) also own the server's
+ * defaults. So their fields count only if the last-applied annotation has them. Labels and
+ * annotations of `WHOLE_OBJECT_WRITERS` always count, because those have no defaults.
  */
 export function isCertainlyAdded({ drift, parsedPath }: FoundDrift, live: JsonObject): boolean {
   const lastApplied = readLastApplied(live);
@@ -337,8 +342,9 @@ export function isCertainlyAdded({ drift, parsedPath }: FoundDrift, live: JsonOb
 }
 
 /**
- * Whether the value is one that the server defaults on a CustomResourceDefinition itself. The dry-run
- * create that reveals defaults needs another name, and a CRD's name is fixed by its spec.
+ * Whether the value is one that the server defaults on a CustomResourceDefinition itself. These are
+ * listed here because a dry-run create cannot reveal them: it needs an unused object name, but a
+ * CRD's name is fixed by its spec.
  */
 function isCrdDefault({ id, path, live: value }: FoundDrift["drift"], live: JsonObject): boolean {
   if (!isCrd(id)) return false;

@@ -44,9 +44,9 @@ const SERIALIZATION_ALLOWANCE: Allowance = {
 };
 
 /**
- * Why the entry may keep a changed value, or `undefined` if it may not. A manager that adds one field
- * inside an atomic list becomes the owner of the whole list. So such a list is allowed if every
- * difference inside it is allowed.
+ * Why the manager of a `managedFields` entry may keep a changed value, or `undefined` if it may
+ * not. A manager that adds one field inside an atomic list becomes the owner of the whole list. So
+ * such a list is allowed if every difference inside it is allowed.
  */
 export function findChangeAllowance(
   entry: ManagerEntry,

@@ -70,7 +70,8 @@ export function findNeeds(
     ({ url, host, isGit }) =>
       isGit && (isRemoteUrl(url) ? isAllowed(host) : url === tree?.stacks[0]?.source.url),
   );
-  // Search all parents, because an ApplicationSet or an app of apps may declare the stack's own folder.
+  // An object that declares the top-level stack's own folder does not become a child, so it is in
+  // `leftOut`. Search all parents, because an ApplicationSet or an app of apps may contain it.
   const selfSpec =
     childrenOfEachParent
       .flatMap(({ leftOut = [] }) => leftOut)
@@ -149,7 +150,7 @@ function collectPathValues(value: Json): readonly string[] {
   return [textAt(value, "path") ?? [], ...Object.values(value).map(collectPathValues)].flat();
 }
 
-/** The host of a URL, with its port if it is an HTTP or OCI one. */
+/** The host of a URL. For an HTTP or OCI URL, it includes the port. */
 function hostOf(url: string): string {
   const authority = /^(?:https?|oci):\/\/([^/@]+)(?:\/|$)/.exec(url.toLowerCase())?.[1];
   return authority ?? repositoryKey(url)?.split("/")[0] ?? "";

@@ -20,7 +20,7 @@ export interface LiveRoot {
   readonly ref: JsonObject;
   /** The stack's keys that decide how the folder is rendered. */
   readonly settings: JsonObject;
-  /** What the object sets, and `settings` lacks. */
+  /** Warnings about settings of the object that are not copied to the stack. */
   readonly notes: readonly string[];
 }
 
@@ -70,7 +70,7 @@ function refOf(stack: JsonObject): JsonObject {
   return Object.fromEntries(source.filter(([key]) => REF_KEYS.some((each) => each === key)));
 }
 
-/** The stack with another ref. */
+/** Returns the stack with its branch, tag or other Git ref replaced by `ref`. */
 export function withRef(stack: JsonObject, ref: JsonObject): JsonObject {
   const [{ url = "", ...source }, oldRef] = [objectAt(stack, "source") ?? {}, refOf(stack)];
   const otherKeys = Object.entries(source).filter(([key]) => !(key in oldRef));

@@ -46,8 +46,8 @@ export function installManifests(install: Installation): readonly JsonObject[] {
     {
       apiVersion: "v1",
       kind: "ConfigMap",
-      // The agent's name as a prefix keeps tenants from writing this ConfigMap. The dot prevents a
-      // collision with any stack's state ConfigMap.
+      // Tenant stacks may not write names that start with the agent's, so they cannot change this
+      // ConfigMap. Stack names have no dots, so it cannot collide with a stack's state ConfigMap.
       metadata: { ...metadata, name: name + CONFIG_MAP_SUFFIX },
       data: { [CONFIG_KEY]: stringifyConfig(config) },
     },

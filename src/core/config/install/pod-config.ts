@@ -67,7 +67,8 @@ export function podConfigOf(text: string, { cluster, agent }: AgentConfig): PodC
 }
 
 /**
- * Points each `…File` key at the mounted Secret, and adds it and each `…Env` key to `credentials`.
+ * Points each `…File` key at the mounted Secret. Adds the files and variables that `…File` and
+ * `…Env` keys name to `credentials`.
  */
 function rewriteCredentialKeys(value: Json, credentials: Credential[]): Json {
   if (isJsonList(value)) return value.map((each) => rewriteCredentialKeys(each, credentials));

@@ -60,16 +60,16 @@ function findDuplicateNames(stacks: readonly Json[]): readonly Conflict[] {
  */
 function findReportBranchConflicts(config: Json, stacks: readonly Json[]): readonly Conflict[] {
   const branches = stacks.map((stack, index) => findStackBranches(config, stack, index));
-  return branches.flatMap((own) =>
+  return branches.flatMap((stackBranches) =>
     branches
       .filter(
         (other) =>
-          other.repository === own.repository && refsCollide(own.reportBranch, other.sourceBranch),
+          other.repository === stackBranches.repository && refsCollide(stackBranches.reportBranch, other.sourceBranch),
       )
       .slice(0, 1)
       .map((other) =>
         conflictAt(
-          ["stacks", own.index, "reports", "branch"],
+          ["stacks", stackBranches.index, "reports", "branch"],
           `conflicts with the source branch of stacks[${other.index}] in the same repository`,
           "a dedicated branch: the names must differ, and neither may be a path prefix of the other",
         ),
@@ -163,8 +163,8 @@ function findRenameConflicts(stacks: readonly Json[]): readonly Conflict[] {
   return stacks.flatMap((stack, index) =>
     listAt(stack, "renamedFrom").flatMap((name, position): readonly Conflict[] => {
       if (typeof name !== "string") return [];
-      const other = usedNames.get(name);
-      if (other === undefined) {
+      const usedBy = usedNames.get(name);
+      if (usedBy === undefined) {
         usedNames.set(name, `stacks[${index}].renamedFrom[${position}]`);
         return [];
       }
@@ -172,7 +172,7 @@ function findRenameConflicts(stacks: readonly Json[]): readonly Conflict[] {
       return [
         conflictAt(
           ["stacks", index, "renamedFrom", position],
-          `is already used by ${other}`,
+          `is already used by ${usedBy}`,
           expected,
         ),
       ];

@@ -113,7 +113,7 @@ function describeExpectedValue(issue: z.core.$ZodIssue): string {
 
 /** Keys that are valid on their own but contradict each other. */
 export interface Conflict {
-  /** The location of the error. */
+  /** The key whose line and column the error points to. */
   readonly path: readonly PathSegment[];
   /** The key whose name precedes `what` in the message. */
   readonly subject?: readonly PathSegment[];

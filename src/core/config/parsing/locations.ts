@@ -67,7 +67,8 @@ const DEPTH_MAX = 64;
 /**
  * Parses one YAML 1.2 document, in which `off` and `yes` are strings. Errors never quote the text,
  * which may contain a secret. Aliases are rejected, so that each stack's settings are all in one
- * place. Only `helm.values` is read as Helm reads it, with aliases of its own anchors.
+ * place. The exception is `helm.values`: it is read by Helm's rules, and may have aliases of
+ * anchors that are defined inside it.
  */
 export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   // YAML treats a lone CR as a line break, but the `yaml` package does not.
@@ -114,7 +115,7 @@ export function locateYaml(rawText: string, file: string): Parsed<LocatedYaml> {
   return { ok: true, value: toLocatedYaml(json, walk) };
 }
 
-/** Replaces the check of the `yaml` package, which compares each key with every other. */
+/** Finds duplicate keys. The `yaml` package's own check is off, because it takes quadratic time. */
 function findDuplicateKeys(document: Document, { locate }: WalkState): readonly Problem[] {
   const problems: Problem[] = [];
   visit(document, {

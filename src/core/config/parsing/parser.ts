@@ -152,7 +152,7 @@ function normaliseKeys(input: ConfigFileStack, cluster: string): StackConfig {
   };
 }
 
-/** Drops `references`, which `normaliseStack` turns into associations. */
+/** Drops `references`, which `normaliseKeys` turns into associations. */
 function normaliseSecrets(input: ConfigFileStack["secrets"]): StackConfig["secrets"] {
   const { window, references: _, ...otherKeys } = input;
   return { ...otherKeys, windowMs: window };

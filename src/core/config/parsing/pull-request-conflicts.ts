@@ -201,8 +201,8 @@ function findRepositoryConflicts(stack: Json, path: readonly PathSegment[]): rea
 }
 
 /**
- * Checks that the pull request's branch is not a source or report branch, because every update
- * overwrites it.
+ * Checks that the pull request's branch is not a source or report branch, because Lockstep
+ * overwrites that branch each time it updates the pull request.
  */
 function findBranchConflicts(
   stackBranches: StackBranches,

@@ -13,8 +13,8 @@ import {
 import type { ToolObject } from "./tool.ts";
 
 /**
- * A YAML document in Git from which a Flux or Argo CD object may have been built, by kustomize or
- * variables.
+ * A YAML document in Git that may be the origin of a rendered Flux or Argo CD object. The two may
+ * differ, because of kustomize or variable substitution.
  */
 interface Definition {
   readonly file: string;
@@ -49,11 +49,11 @@ function templatesOf({ value, positionOf }: YamlDocument): readonly Definition["
 }
 
 /**
- * Adds the source file and line to the object and to each of its findings (unsupported fields). If no
- * single definition matches, the location of the kustomization or template stays.
+ * Adds the source file and line to the object and to each of its findings (unsupported fields).
+ * Unless exactly one definition matches, the location remains the kustomization or template.
  */
-export function locateFindings(object: ToolObject, all: readonly Definition[]): ToolObject {
-  const definitions = definitionsOf(object, all);
+export function locateFindings(object: ToolObject, allDefinitions: readonly Definition[]): ToolObject {
+  const definitions = definitionsOf(object, allDefinitions);
   const findings = object.findings.map((finding) => {
     const { steps } = finding;
     const withField = definitions.filter(
@@ -103,8 +103,8 @@ function locateIfUnique(
   definitions: readonly Definition[],
   steps: readonly PathSegment[],
 ): string | undefined {
-  const [only, other] = definitions;
-  if (only === undefined || other !== undefined) return undefined;
+  const [only, second] = definitions;
+  if (only === undefined || second !== undefined) return undefined;
   return formatLocation({ file: only.file, ...only.document.positionOf(steps) });
 }
 
@@ -112,8 +112,8 @@ function locateIfUnique(
  * The definitions that best match the object's id. A build may change the namespace, add a prefix or
  * suffix to the name, or replace variables in it.
  */
-function definitionsOf({ id }: ToolObject, all: readonly Definition[]): readonly Definition[] {
-  const candidates = all
+function definitionsOf({ id }: ToolObject, allDefinitions: readonly Definition[]): readonly Definition[] {
+  const candidates = allDefinitions
     .filter(({ document: { value } }) => textAt(value, "kind") === id.kind)
     .filter(({ document: { value } }) => textAt(value, "apiVersion")?.startsWith(`${id.group}/`))
     .map((definition) => ({

@@ -26,8 +26,9 @@ export interface FieldRule {
   readonly isSupportedIn?: (spec: JsonObject) => boolean;
   /** For an unsupported field: whether this `spec` needs only a warning. */
   readonly onlyWarnsIn?: (spec: JsonObject) => boolean;
+  /** Set if the tool's current CRD does not have the field, but an older API version does. */
   readonly isOnlyInOlderVersions?: true;
-  /** Set if an empty mapping already switches a feature on. */
+  /** Set if even an empty mapping, such as `verify: {}`, switches the feature on in the tool. */
   readonly countsWhenEmpty?: true;
 }
 

@@ -66,15 +66,16 @@ export function checkSecrets(
       expected: "lockstep plan, which reads it, or the variable in Git",
     })),
   ];
-  // In a Kustomization, skip values that may equal a secret by coincidence. Treating such a variable as
-  // secret would hold every object that it is substituted into.
+  // In a Kustomization, skip values that may equal a secret by coincidence, such as `postgres`.
+  // If such a variable counted as secret, every object that it is substituted into would be held.
   const hasVariables = id.kind === "Kustomization";
   const secrets = secretsIn(
     fields.filter(
       ({ path, mayBeCoincidence }) => isInput(path) && !(hasVariables && mayBeCoincidence),
     ),
   );
-  // With errors, drop the findings about unsupported fields: they quote keys, which may be the secret.
+  // If there are errors, drop the findings about unsupported fields. They quote keys, and a key may
+  // contain the secret.
   return {
     ...(secrets.length > 0 && { secrets }),
     ...(problems.length > 0 && { problems, findings: [] }),

@@ -9,6 +9,7 @@ import type { FieldFinding, FieldTable } from "./fields.ts";
 
 /** A kind whose objects become child stacks. */
 export interface DeclaringKind extends Pick<ObjectId, "group" | "kind"> {
+  /** Whether its API group has no other kind, so that any other kind in the group is a typo. */
   readonly isOnlyKindOfGroup: boolean;
 }
 
@@ -17,7 +18,7 @@ export interface Tool {
   readonly name: ToolName;
   /** The name in messages. */
   readonly title: string;
-  /** The kinds that Lockstep reads, by `Kind.group`. */
+  /** The field rules for each kind that Lockstep reads, by `Kind.group`. */
   readonly tables: ReadonlyMap<string, FieldTable>;
   readonly declaringKinds: readonly DeclaringKind[];
   /** Whether an object of any other kind belongs to the tool's own installation, and is left out. */
@@ -28,8 +29,8 @@ export interface Tool {
    */
   readonly namesOf: (object: ToolObject) => readonly string[];
   /**
-   * The ids of the objects that the tool would create for this object. A reference to one resolves to
-   * this object.
+   * The ids of objects that the tool would generate from `object`, such as the ExternalArtifacts
+   * of an ArtifactGenerator. A reference to one of them resolves to `object`.
    */
   readonly generatedIdsOf?: (object: ToolObject) => readonly ObjectId[];
   /** Converts an object to the keys of the stack `name`, which is one of `namesOf(object)`. */
@@ -65,6 +66,7 @@ export interface MappingContext {
   readonly parent: StackConfig;
   /** The Flux and Argo CD objects in the parent's manifests. */
   readonly siblings: readonly ToolObject[];
+  /** Caches results that several objects need, such as the siblings' sync waves. */
   readonly memos: Memos;
   /**
    * Finds an object in any stack below the same top-level stack. Its unsupported fields are then

@@ -1,6 +1,7 @@
 import { invariant } from "../../model/base/invariant.ts";
 import { type Checked, invalid } from "./checked.ts";
 
+/** The units of the groups of `DURATION`: d, h, m, s and ms. */
 const UNITS_MS = [86_400_000, 3_600_000, 60_000, 1000, 1];
 
 const DURATION =

@@ -59,6 +59,7 @@ export function checkExternalHost(text: string): Checked<RemoteHost> {
 /** Validates an entry of `source.allowHosts`: a host, `*.domain` or `*`, with an optional port. */
 export function checkHostPattern(text: string): Checked<RemoteHost> {
   const isWildcard = /^\*(?:[.:]|$)/.test(text);
+  // Replace the `*` with a letter, so that the pattern can be validated as a host.
   const checked = checkExternalHost(isWildcard ? `a${text.slice(1)}` : text);
   if (!checked.ok) {
     return invalid(checked.what, 'host, *.domain or "*", with an optional :port');

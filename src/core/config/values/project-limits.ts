@@ -53,9 +53,11 @@ export function findProjectDenial(project: ProjectLimits, id: ObjectId): string 
 }
 
 /**
- * Why a stack in the project may not declare a child with the object `id`; `undefined` if it may. A
- * child does not inherit the project's limits, so only objects that Argo CD would both apply and act on
- * are accepted. An Application's namespace is checked later, against its own project.
+ * Why a stack in the project may not declare a child with the object `id`; `undefined` if it may.
+ *
+ * A child does not inherit the project's limits, so declaring one could bypass them. The object is
+ * therefore accepted only if the project lets Argo CD apply it, and Argo CD would then act on it.
+ * An Application's namespace is checked later, against the Application's own project.
  */
 export function findDeclarationDenial(project: ProjectLimits, id: ObjectId): string | undefined {
   if (id.group !== "argoproj.io") {

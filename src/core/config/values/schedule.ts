@@ -88,31 +88,31 @@ function doesAnyDateExist(days: readonly number[], months: readonly number[]): b
   return months.some((month) => Math.min(...days) <= (MONTH_DAYS[month - 1] ?? 0));
 }
 
-/** The values of each field, ascending. */
+/** Parses cron fields, and returns the values of each in ascending order. */
 function checkFields(
   fieldTexts: readonly string[],
-  counts: readonly number[],
+  allowedFieldCounts: readonly number[],
   expected: string,
 ): Checked<readonly (readonly number[])[]> {
   if (
-    !counts.includes(fieldTexts.length) ||
+    !allowedFieldCounts.includes(fieldTexts.length) ||
     fieldTexts.some(({ length }) => length > FIELD_LENGTH_MAX)
   ) {
     return invalid("is not a valid cron expression", expected);
   }
   const values: (readonly number[])[] = [];
   for (const [index, field] of FIELDS.slice(-fieldTexts.length).entries()) {
-    const found = valuesOf(fieldTexts[index] ?? "", field);
-    if (found === undefined) {
+    const fieldValues = valuesOf(fieldTexts[index] ?? "", field);
+    if (fieldValues === undefined) {
       const what = `has an invalid ${field.name} (${field.min} to ${field.max})`;
       return invalid(what, adviseOnWrappedRange(fieldTexts[index] ?? "", field) ?? expected);
     }
-    values.push([...new Set(found)].toSorted((a, b) => a - b));
+    values.push([...new Set(fieldValues)].toSorted((a, b) => a - b));
   }
   return { ok: true, value: values };
 }
 
-/** What to write instead of a range that wraps around, such as `fri-mon`, if the field has one. */
+/** If the field has a range that wraps around, such as `fri-mon`, says what to write instead. */
 function adviseOnWrappedRange(text: string, field: Field): string | undefined {
   for (const item of text.split(",")) {
     const [from, to] = item.split(/[-/]/, 2).map((end) => numberOf(end, field));

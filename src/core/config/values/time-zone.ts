@@ -25,6 +25,7 @@ export class TimeZones {
     lengthMax: 100,
   });
 
+  /** The key is `<weeks since the epoch> <zone>`. */
   readonly #weekOf = memoizeByString(
     (key) => {
       const [week, zone = ""] = key.split(" ");
@@ -40,7 +41,10 @@ export class TimeZones {
   }
 }
 
-/** The offsets before and after the week's change, if any. No zone changes its offset twice in a week. */
+/**
+ * Finds the week's offset change, if any, by binary search, and returns the offsets before and
+ * after it. No zone changes its offset twice in a week.
+ */
 function readWeek(
   format: Intl.DateTimeFormat | undefined,
   startMs: number,

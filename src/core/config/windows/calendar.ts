@@ -16,7 +16,10 @@ const HORIZON_MS = 367 * 86_400_000;
  */
 const STEPS_MAX = 2000;
 
-/** How long the result "no opening" is reused. Whether the windows are open now is never cached. */
+/**
+ * How long to reuse a search that found no time at which a rollout may begin. Whether one may begin
+ * now is never cached.
+ */
 const NO_OPENING_REUSE_MS = 3_600_000;
 
 export type WindowVerdict =
@@ -29,7 +32,7 @@ export type WindowVerdict =
       readonly mayOverride: boolean;
     };
 
-/** The stack settings that windows are evaluated with. */
+/** The stack settings that windows are evaluated with. `lineage` names the stack's ancestors. */
 interface WindowedStack {
   readonly name: string;
   readonly windows?: readonly DeploymentWindow[] | undefined;

@@ -2,7 +2,7 @@ import type { Manifest } from "../../manifests/manifest.ts";
 import type { Drift } from "../drift.ts";
 import type { ParseBudget } from "./parse-budget.ts";
 
-/** The parts of a drift that adoption needs. The values are never redacted. */
+/** The parts of a drift that are needed to adopt it (copy its live value to Git), unredacted. */
 export type AdoptableDrift = Pick<
   Drift,
   "id" | "class" | "path" | "desired" | "live" | "isSensitive"

@@ -19,7 +19,7 @@ import { applySplices, type Splice } from "./text/text-lines.ts";
 /**
  * Applies independent edits together and parses the result once. Verifying a hundred edits of a
  * large file one by one would block the agent for a minute. If the batch fails, each half is tried.
- * The caller handles single edits and edits near YAML anchors.
+ * Edits near YAML anchors, and any edit that ends up alone in a batch, are left to the caller.
  *
  * @param progress.appliedEdits Receives the edits that were applied.
  */

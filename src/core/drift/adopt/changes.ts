@@ -164,20 +164,20 @@ function findReordering(gitValue: Json, live: Json): readonly number[] | undefin
   return isReordered && !order.includes(-1) ? order : undefined;
 }
 
-/** Whether `collection` has every value that `part` has. */
-function isSubset(part: Json, collection: Json): boolean {
-  if (isJsonObject(part) && isJsonObject(collection)) {
+/** Whether `whole` has every value that `part` has. */
+function isSubset(part: Json, whole: Json): boolean {
+  if (isJsonObject(part) && isJsonObject(whole)) {
     return Object.entries(part).every(
-      ([key, value]) => Object.hasOwn(collection, key) && isSubset(value, collection[key] ?? null),
+      ([key, value]) => Object.hasOwn(whole, key) && isSubset(value, whole[key] ?? null),
     );
   }
-  if (isJsonList(part) && isJsonList(collection)) {
+  if (isJsonList(part) && isJsonList(whole)) {
     return (
-      part.length === collection.length &&
-      part.every((item, index) => isSubset(item, collection[index] ?? null))
+      part.length === whole.length &&
+      part.every((item, index) => isSubset(item, whole[index] ?? null))
     );
   }
-  return isJsonEqual(part, collection);
+  return isJsonEqual(part, whole);
 }
 
 /** An edit that sets a value regardless of what Git had before. */

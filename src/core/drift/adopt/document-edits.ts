@@ -14,7 +14,7 @@ import {
   type TextPart,
 } from "./text/document.ts";
 
-/** A file with its parsed manifests. The text may differ from the commit's in formatting. */
+/** A file's text with its parsed manifests. */
 export interface ParsedTextFile {
   readonly text: string;
   readonly manifests: readonly ParsedManifest[];
@@ -163,6 +163,7 @@ function locateManifest(
   return undefined;
 }
 
+/** The path to the manifest that starts at `offset`: the node itself, or an item of a `List`. */
 function stepsToOffset(node: unknown, offset: number): readonly PathSegment[] | undefined {
   if (!isNode(node)) return undefined;
   if (node.range?.[0] === offset) return [];

@@ -54,8 +54,8 @@ export function isBuilt({ location, rendering }: Manifest): boolean {
 }
 
 /**
- * Returns a reason if the field overlaps a field that is substituted from a variable (`rendered`)
- * or that a template generates.
+ * Returns `rendered` if the field overlaps one that is substituted from a variable, and `generated`
+ * if it overlaps one that a template generates anew on each render.
  */
 export function findComputedFieldReason(
   { body, rendering }: Manifest,

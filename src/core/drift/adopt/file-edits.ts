@@ -39,7 +39,7 @@ export function editFile(
     for (const [index, edit] of edits.entries()) {
       if (!isRetryable(outcomes[index])) continue;
       const otherPendingEdits = edits.filter(
-        (_, other) => other !== index && isRetryable(outcomes[other]),
+        (_, otherIndex) => otherIndex !== index && isRetryable(outcomes[otherIndex]),
       );
       const result =
         budget.remaining < 0
@@ -207,6 +207,7 @@ function verifyEdit(
   }
   const manifests = readManifests(source.path, edited.text, budget);
   if (manifests === undefined) return "no-safe-edit";
+  // The live items of a reordered list may have defaults that Git lacks, so skip the value check.
   const checksValue = change.kind !== "reorder";
   const error = findManifestError(source.manifests, manifests, checksValue ? edit : undefined);
   return error ?? { path: source.path, editable: edited, manifests };

@@ -78,8 +78,8 @@ function isLiveControlKey(name: string): boolean {
 }
 
 /**
- * Labels and annotations with Lockstep's prefixes. Many configure Lockstep only from Git: on a live
- * object they have no effect, but adopting them would activate them.
+ * Labels and annotations with Lockstep's prefixes. Many take effect only when they are set in Git,
+ * so copying them there from a live object would activate them.
  */
 const ANY_CONTROL_KEY = /^(?:(?:[^/]+\.)?lockstep\.dev|applyset\.kubernetes\.io)\//;
 

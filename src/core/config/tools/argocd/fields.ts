@@ -6,8 +6,8 @@ import { describeSyncOptions } from "./sync-policy.ts";
 const NO_EFFECT: FieldRule = { status: "no-effect" };
 
 /**
- * The same rule for each listed key below `path`. Unlike one rule for `path`, this reports other keys
- * as unknown.
+ * The same rule for each listed key below `path`. Other keys below `path` are then reported as
+ * unknown, whereas one rule for `path` would cover them too.
  */
 function sameRuleFor(path: string, keys: readonly string[], rule: FieldRule): FieldTable {
   return Object.fromEntries(keys.map((key) => [`${path}.${key}`, rule]));

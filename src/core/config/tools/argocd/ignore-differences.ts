@@ -70,6 +70,7 @@ function selectorOf(entry: Json): JsonObject {
   });
 }
 
+/** An empty glob becomes `^$`, because an empty expression in `ignore` matches everything. */
 function toRegex(glob: string): string {
   const wildcards: Readonly<Record<string, string>> = { "*": ".*", "?": "." };
   return glob.replaceAll(/[^\w-]/g, (each) => wildcards[each] ?? `\\${each}`) || "^$";

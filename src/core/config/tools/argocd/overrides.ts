@@ -162,8 +162,9 @@ function mapPatch(
   const refused = [
     ...findings.map(({ field }) => field.replace(".spec.source.", "")),
     ...fields.filter((field) => !STACK_KEY_BY_FIELD.has(field)),
-    // Argo CD prefers `valuesObject` to `values`, and it is not known here which one the Application
-    // set.
+    // If the Application has inline values, the result depends on whether they are in
+    // `valuesObject` or `values`, because Argo CD prefers the former. The stack's settings do not
+    // say which.
     ...fields.filter(
       (field) => STACK_KEY_BY_FIELD.get(field) === "values" && Object.keys(helm.values).length > 0,
     ),

@@ -113,6 +113,7 @@ function checkApplicationNamespace(
   return argoNamespace;
 }
 
+/** Whether a pattern of `sourceRepos` matches the URL, and no `!` pattern excludes it. */
 function permitsSource(patterns: readonly string[], url: string): boolean {
   function matches(pattern: string): boolean {
     const normalized = pattern.replace(/[^!].*/s, normalizeUrl);
@@ -129,7 +130,10 @@ function normalizeUrl(url: string): string {
     .replace(/^ssh:\/\/|\.git$/g, "");
 }
 
-/** The namespace patterns of the destinations that concern this cluster. */
+/**
+ * Converts the project's `destinations` to the namespace patterns that it permits and denies in
+ * this cluster. A leading `!` in a destination's name, server or namespace makes it a deny rule.
+ */
 function mapDestinations(
   spec: Json | undefined,
   clusterName: string,

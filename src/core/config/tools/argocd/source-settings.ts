@@ -160,8 +160,8 @@ function chartOf(source: JsonObject): JsonObject {
 }
 
 /**
- * The `source.artifact` settings for an OCI source. Setting `mediaType` keeps a Helm chart from being read as an empty
- * folder.
+ * The `source.artifact` settings for an OCI source. `mediaType` is set so that an artifact that is
+ * a Helm chart fails to load, instead of being read as an empty folder.
  */
 function artifactOf(source: JsonObject): JsonObject {
   const revision = nonEmptyAt(source, "targetRevision") ?? "latest";

@@ -75,6 +75,7 @@ export function splitIntoStacks({
   body,
 }: Pick<ToolObject, "id" | "body">): readonly StackSources[] {
   const sources = sourcesOf(body);
+  // A source with a `ref` but no path or chart only supplies files to other sources.
   const renderedSources = sources.filter(
     (each) =>
       nonEmptyAt(each, "ref") === undefined ||

@@ -5,7 +5,7 @@ import { withoutUnset } from "../../values/settings.ts";
 import type { FieldRule } from "../fields.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 
-/** The options that Argo CD reads from an Application. */
+/** The sync options that Argo CD reads from an Application, by how Lockstep treats them. */
 const SYNC_OPTIONS: Readonly<Record<FieldRule["status"], readonly string[]>> = {
   honoured: [
     "CreateNamespace=true",

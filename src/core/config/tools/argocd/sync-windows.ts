@@ -70,7 +70,7 @@ function selects(window: Json, { id, body }: ToolObject): boolean {
   return results.includes(true) && !(needsAll && results.includes(false));
 }
 
-/** The highest value of each cron field. */
+/** The highest minute, hour, day of month, month and day of week in a cron expression. */
 const FIELD_MAXIMUMS = [59, 23, 31, 12, 6];
 
 /** Converts to Lockstep's cron syntax. Argo CD also accepts `?` for `*`, and `5/10` for `5-<max>/10`. */

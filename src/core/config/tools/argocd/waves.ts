@@ -6,7 +6,7 @@ import { readsSameFolder } from "./own-application.ts";
 import { splitIntoStacks } from "./sources.ts";
 import { argoAnnotationOf, syncsAutomatically } from "./sync-policy.ts";
 
-/** The stacks of the nearest earlier sync wave among an Application's siblings. */
+/** The stacks of the nearest earlier sync wave, among the Applications with the same parent. */
 export function findPreviousWave(
   application: ToolObject,
   { parent, siblings, memos }: MappingContext,

@@ -54,8 +54,8 @@ export function findGitOrigin(
   if (copy === undefined) {
     // `path` is above the copied folders. Flux searches it recursively, so if it contains only one of
     // them, reading that one gives the same result.
-    const [only, other] = copies.filter(({ to }) => isWithin(to, path));
-    if (only !== undefined && other === undefined) {
+    const [only, second] = copies.filter(({ to }) => isWithin(to, path));
+    if (only !== undefined && second === undefined) {
       return { ok: true, value: { reference, path: only.from } };
     }
     const what = `copies no single folder to ${path} in the artifact ${artifact}`;

@@ -67,7 +67,7 @@ function locateInRepository(request: SourceRequest, template: ChartTemplate): Pa
     version: template.version,
   };
   const helm = { chart, ...valuesFilesOf(template, "chart:") };
-  // Flux does not reconcile a HelmRepository of this type, so it cannot be suspended.
+  // Flux does not reconcile a HelmRepository of type `oci`, so `suspend` has no effect on it.
   return { ok: true, value: { helm, isSuspended: suspend === true && type !== "oci" } };
 }
 
@@ -82,7 +82,7 @@ function locateInGit(request: SourceRequest, template: ChartTemplate): Parsed<Ch
   if (template.chart.endsWith(".tgz")) {
     return refuse(request.referrer, "names a packaged chart in Git", "the folder of a chart");
   }
-  // Check the path of `Chart.yaml`, because the folder alone could be read as manifests or a
+  // Point `source.path` at `Chart.yaml`, because the folder alone could be read as manifests or a
   // kustomization.
   const folder = locateFolder(request, `${template.chart}/Chart.yaml`);
   if (!folder.ok) return folder;

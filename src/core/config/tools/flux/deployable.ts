@@ -64,7 +64,10 @@ function accountOf({ object, spec: { serviceAccountName } }: FluxDeployable): st
   return /^flux-system\/(?:kustomize|helm)-controller$/.test(account) ? undefined : account;
 }
 
-/** The name of the stack that a Kustomization or HelmRelease becomes; `undefined` if it is left out. */
+/**
+ * The name of the stack that a Kustomization or HelmRelease becomes; `undefined` if it does not run
+ * here, for example because it is for another cluster.
+ */
 export function findStack(id: ObjectId, context: MappingContext): string | undefined {
   const object = context.peek(id);
   if (object !== undefined && findLeftOutReason(object, context) !== undefined) return undefined;
@@ -100,18 +103,24 @@ function declaresTopLevelStack(
   );
 }
 
-/** Why Flux would keep what the object deployed after its removal from Git; `undefined` if it would not. */
+/**
+ * Why Flux would keep the deployed objects if this Kustomization or HelmRelease were removed from
+ * Git; `undefined` if it would delete them.
+ */
 export function findReasonToKeepObjects({ object, spec }: FluxDeployable): string | undefined {
   if (spec.suspend === true) return "has spec.suspend";
   if (hasLabelOrAnnotation(object, "prune", "disabled")) {
     return `has ${GROUPS.kustomize}/prune: disabled`;
   }
   const policy = textAt(object.body, "metadata", "annotations", "helm.sh/resource-policy");
-  const mark = policy === "keep" ? "helm.sh/resource-policy: keep" : findSkipMarker(object);
-  return mark && `has ${mark}`;
+  const marker = policy === "keep" ? "helm.sh/resource-policy: keep" : findSkipMarker(object);
+  return marker && `has ${marker}`;
 }
 
-/** The label or annotation with which Flux skips the object, so that the live one may differ from Git. */
+/**
+ * The label or annotation, if any, that stops Flux from applying the object. The live object may
+ * then differ from Git.
+ */
 function findSkipMarker(object: ToolObject): string | undefined {
   if (hasLabelOrAnnotation(object, "reconcile", "disabled")) {
     return `${GROUPS.kustomize}/reconcile: disabled`;
@@ -156,6 +165,7 @@ export function secondsOf(duration: string): number {
   );
 }
 
+/** The largest value that `gates.progressDeadline` accepts. */
 const DEADLINE_SECONDS_MAX = 168 * 3600;
 
 export function toProgressDeadline(seconds: number): string {

@@ -24,9 +24,9 @@ const AFTER_SECONDS_MAX = 24 * 3600;
 const CRD_POLICIES = { Skip: "skip", Create: "create", CreateReplace: "replace" } as const;
 
 export function mapHelmRelease(object: ToolObject, context: MappingContext): Mapping {
-  const read = readSpec(object, HELM_RELEASE_SPEC);
-  if (!read.ok) return { type: "invalid", problems: read.problems };
-  const spec = read.value;
+  const parsedSpec = readSpec(object, HELM_RELEASE_SPEC);
+  if (!parsedSpec.ok) return { type: "invalid", problems: parsedSpec.problems };
+  const spec = parsedSpec.value;
   const release = { object, spec, context };
   const chart = locateChart(release);
   if (!chart.ok) return { type: "invalid", problems: chart.problems };
@@ -34,7 +34,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
   const timeoutSeconds = Math.max(
     ...[install, upgrade].map((each) => secondsOf(each.timeout ?? timeout)),
   );
-  const afterSeconds = Math.min(secondsOf(upgrade.timeout ?? timeout), AFTER_SECONDS_MAX);
+  const rollbackAfterSeconds = Math.min(secondsOf(upgrade.timeout ?? timeout), AFTER_SECONDS_MAX);
   const keys = withoutUnset({
     source: chart.value.source,
     namespace: targetNamespace ?? object.id.namespace,
@@ -45,7 +45,7 @@ export function mapHelmRelease(object: ToolObject, context: MappingContext): Map
     gates: { progressDeadline: toProgressDeadline(timeoutSeconds) },
     // Flux treats an upgrade as failed only after its timeout, so roll back no earlier.
     onFailure: rollsBack(upgrade)
-      ? { rollback: true, after: toProgressDeadline(afterSeconds) }
+      ? { rollback: true, after: toProgressDeadline(rollbackAfterSeconds) }
       : undefined,
     ignore: ignoreKeysOf(driftDetection.ignore).map((rule) => ({ ...rule, driftOnly: true })),
   });

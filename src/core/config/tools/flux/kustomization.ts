@@ -29,9 +29,9 @@ import { KUSTOMIZATION_SPEC, type KustomizationSpec, readSpec } from "./specs.ts
 type Kustomization = FluxDeployable<KustomizationSpec>;
 
 export function mapKustomization(object: ToolObject, context: MappingContext): Mapping {
-  const read = readSpec(object, KUSTOMIZATION_SPEC);
-  if (!read.ok) return { type: "invalid", problems: read.problems };
-  const spec = read.value;
+  const parsedSpec = readSpec(object, KUSTOMIZATION_SPEC);
+  if (!parsedSpec.ok) return { type: "invalid", problems: parsedSpec.problems };
+  const spec = parsedSpec.value;
   const folder = locateFolder({ referrer: object, reference: spec.sourceRef, context }, spec.path);
   if (!folder.ok) return { type: "invalid", problems: folder.problems };
   const kustomization = { object, spec, context };
@@ -104,8 +104,8 @@ function gatesOf(kustomization: Kustomization): JsonObject {
 }
 
 /**
- * Converts `healthChecks`. Lockstep applies no Flux objects, so a check of one becomes a check of its
- * stack.
+ * Converts `healthChecks`. Lockstep applies no Flux objects, so a check of a Flux object becomes a
+ * check of the stack that replaces it.
  */
 function healthChecksOf({ object, spec, context }: Kustomization): readonly JsonObject[] {
   return spec.healthChecks.flatMap(({ apiVersion = "apps/v1", kind, namespace, name }) => {

@@ -28,7 +28,10 @@ export function stackNameOf({ kind, namespace, name }: ObjectId): string | undef
 
 const RELEASE_NAME_LENGTH_MAX = 53;
 
-/** Source: `ShortenName` in internal/release/name.go of github.com/fluxcd/helm-controller. */
+/**
+ * Shortens a name to Helm's limit as Flux does.
+ * Source: `ShortenName` in internal/release/name.go of github.com/fluxcd/helm-controller.
+ */
 export function shortenReleaseName(name: string): string {
   if (name.length <= RELEASE_NAME_LENGTH_MAX) return name;
   return `${name.slice(0, 40)}-${sha256OfName(name).slice(0, 12)}`;

@@ -92,8 +92,8 @@ function locateInGit(request: SourceRequest, path: string): Parsed<Folder> {
     return refuse(object, `does not check out all of ${path}`, "it in spec.sparseCheckout");
   }
   const repositoryKeys = context.toSourceSettings({ url: spec.url, ...ref });
-  // The parent's and the top-level stack's repositories keep their credentials, so Flux's Secrets are not
-  // needed for them.
+  // For the parent's repository (no `url`) and the top-level stack's, the child inherits the
+  // configured credentials, so it does not need Flux's Secrets.
   const inheritsCredentials = [undefined, defaultsOf(context.parent).source.url].includes(
     textAt(repositoryKeys, "url"),
   );
@@ -138,7 +138,7 @@ export function ociRefOf({ ref }: SourceSpec): SourceSpec["ref"] {
   const { digest, semver, tag = "latest" } = ref;
   if (digest !== undefined) return { digest };
   if (semver !== undefined) return { semver };
-  // Renovate pins a tag as `tag@sha256:…`. The digest then decides.
+  // Renovate pins a tag as `tag@sha256:…`. The digest then takes precedence over the tag.
   const pinned = splitDigest(tag);
   return pinned.digest === undefined ? { tag } : { digest: pinned.digest };
 }

@@ -167,7 +167,7 @@ const DATA_FIELDS: ReadonlySet<string> = new Set([
   "values",
 ]);
 
-/** Go reads a field that is `null` or `""` as one that is not set. */
+/** Removes fields that are `null` or `""`, because Flux's Go types read them as unset. */
 function withoutEmpty(value: Json): Json {
   if (isJsonList(value)) return value.map((each) => withoutEmpty(each));
   if (!isJsonObject(value)) return value;

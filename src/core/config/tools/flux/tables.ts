@@ -122,7 +122,7 @@ const HELM_RELEASE: FieldTable = {
   "spec.install.timeout": honoured("`gates.progressDeadline`"),
   ...sameRuleFor("spec.install", "remediation strategy", NO_UNINSTALL),
   "spec.install.createNamespace": honoured("`createNamespace`"),
-  // The controller no longer reads `skipCRDs`.
+  // helm-controller ignores `skipCRDs`.
   ...sameRuleFor("spec.install", "replace skipCRDs", NO_EFFECT),
   ...sameRuleFor("spec", "maxHistory persistentClient waitStrategy", NO_EFFECT),
   "spec.postRenderStrategy": honoured("`helm.postRenderStrategy`"),

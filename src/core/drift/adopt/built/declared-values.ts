@@ -73,9 +73,11 @@ export function overlapsVariable({ object, steps }: InlineValues, change: TextCh
 }
 
 /**
- * Candidate edits that change the inline Helm values, in the order to try them. First come the
- * documents and inline patches that already set the value, then the other ones for the same object, and
- * last a new patch in the kustomization `overlay`.
+ * Candidate edits that change the inline Helm values, in the order to try them:
+ *
+ * 1. edits of the documents and inline patches that already set the value;
+ * 2. edits of the object's other documents and inline patches;
+ * 3. a new patch in the kustomization `overlay`.
  */
 export function* inlineValuesEdits(
   inline: InlineValues,
@@ -129,7 +131,7 @@ function documentChanges(
     return edits.map((edit) => ({ kind: "set", steps, value: edit.text }));
   }
   const hasSecrets = object.rendering?.isSensitive === true;
-  // A patch replaces a list as a whole, as a values file does.
+  // A patch replaces a list as a whole, as a values file does, so `overridesOf` applies to both.
   const changes = haveSameListLengths(valuesInFile, values, change.steps)
     ? [change]
     : overridesOf(change, valuesInFile ?? null, { merged: values, hasSecrets });

@@ -16,8 +16,9 @@ import { editSource, type SourceEdit, type SourceText } from "./source-edit.ts";
 
 const DEPTH_MAX = 12;
 
-/** The values that a chart's templates see: its defaults and those of its dependencies, with all overrides. */
+/** The values that a chart's templates see. */
 export interface ChartValues {
+  /** The defaults of the chart and its dependencies, with all overrides applied. */
   readonly merged: Json;
   /** Some values were decrypted, so none may be copied into a file. */
   readonly hasSecrets: boolean;
@@ -126,8 +127,8 @@ function firstDifferingLeaves(
 }
 
 /**
- * The substring that replaces `part` when `from` becomes `to`. Returns `undefined` if they differ
- * elsewhere too.
+ * The substring that replaces `part` when `from` becomes `to`: `2` if `1` is the part and `app:1`
+ * becomes `app:2`. Returns `undefined` if `from` and `to` differ elsewhere too.
  */
 function findReplacementOf(from: string, to: string, part: string): string | undefined {
   for (let start = from.indexOf(part); start >= 0; start = from.indexOf(part, start + 1)) {
@@ -163,11 +164,11 @@ function copiedBlockChanges(
   });
 }
 
-function isSameShape(one: Json, other: Json): boolean {
+function isSameShape(a: Json, b: Json): boolean {
   return (
-    one === null ||
-    other === null ||
-    (isJsonObject(one) === isJsonObject(other) && isJsonList(one) === isJsonList(other))
+    a === null ||
+    b === null ||
+    (isJsonObject(a) === isJsonObject(b) && isJsonList(a) === isJsonList(b))
   );
 }
 

@@ -23,8 +23,8 @@ import {
 } from "./source-edit.ts";
 
 /**
- * The paths of the patches and resources that a kustomization lists inside its own folder, last
- * first.
+ * The paths of the patches and resources that a kustomization lists inside its own folder. The
+ * order is reversed, so that later files, which override earlier ones, come first.
  */
 export function localFilesOf(overlay: SourceText): readonly string[] {
   const root = rootOf(overlay);
@@ -160,6 +160,7 @@ export function* patchEdits(
   for (const file of localFiles) yield* editsOf(file);
 }
 
+/** Changes to a document that already sets the field. A document that is a list is a JSON patch. */
 function existingFieldChanges(driftedField: RenderedField, document: Json): readonly TextChange[] {
   if (isJsonList(document)) {
     return document.flatMap((operation, index) =>
@@ -263,8 +264,8 @@ function mergePatchOf(driftedField: RenderedField, name: string): JsonObject | u
 }
 
 /**
- * A JSON patch that sets the live value. It addresses list items by position, so it first tests
- * their keys in case the base reorders them later.
+ * A JSON patch that sets the live value. It addresses list items by position, so it starts with
+ * `test` operations on their keys. These fail the build if the base later reorders the items.
  */
 function jsonPatchOf({ object: { body }, path, change }: RenderedField): readonly JsonObject[] {
   const { steps } = change;

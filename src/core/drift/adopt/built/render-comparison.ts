@@ -47,7 +47,8 @@ export function findRenderedField(
   const { unresolved, value } = followPath(object.body, path);
   const rendered = unresolved.length === 0 ? value : undefined;
   const { live, desired } = drift;
-  // Templates often render empty values, which the server drops.
+  // Templates often render empty values, which the server drops. So an empty value at the path of
+  // an added field does not mean that Git has changed since the drift was detected.
   const isAddition = drift.class === "added" && !isEmptyValue(rendered);
   const change = findChange(object.body, [], { path, live, desired, isAddition });
   if (change === "not-in-file") return "already";
@@ -75,7 +76,7 @@ export function compareRenders<D extends AdoptableDrift>(
     if (typeof driftedField === "string") continue;
     const key = objectKey(driftedField.object.id);
     const body = expectedBodies.get(key) ?? null;
-    // An earlier change may have moved the items of a list.
+    // Compute the change again, because an earlier one in this loop may have moved list items.
     const change = findChange(body, [], fieldEditFor(driftedField.path, driftedField.live));
     if (typeof change === "string") continue;
     const removedFieldParent = change.kind === "remove" ? change.steps.slice(0, -1) : [];
@@ -96,7 +97,8 @@ function isAdopted(
   const driftedField = findRenderedField(before, drift);
   if (typeof driftedField === "string") return false;
   const { change, object } = driftedField;
-  // A reordered list is rendered without the defaults that its live items have.
+  // For a reordered list, expect the rendered items in the new order. The live items would not
+  // match, because they have server defaults.
   const live =
     change.kind === "reorder"
       ? valueAt(withChange(object.body, change), ...change.steps)
@@ -119,8 +121,8 @@ function comparableBodies(objects: readonly ParsedManifest[]): Map<string, Json>
 }
 
 /**
- * Removes the value at `steps` and each of its parents if empty. A map that loses its last key may
- * be rendered as `{}`, as null or not at all.
+ * Removes the value at `steps` if it is empty, and likewise each of its parents. Comparisons need
+ * this, because a map that loses its last key may be rendered as `{}`, as null or not at all.
  */
 function withoutEmpty(body: Json, steps: readonly PathSegment[]): Json {
   if (steps.length === 0) return body;

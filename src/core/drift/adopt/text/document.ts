@@ -29,7 +29,7 @@ export interface EditableText {
  */
 export function parseEditableText(text: string): EditableText | undefined {
   const lines = new LineCounter();
-  // `convertYaml` limits the aliases of each document, as it did when the file was read.
+  // Aliases need no limit here, because `convertYaml` limits them in each document.
   const parsed = composeDocuments(text, {
     merge: false,
     resolveKnownTags: false,
@@ -87,7 +87,7 @@ function findTextStyle(text: string, roots: readonly unknown[]): TextStyle {
 }
 
 function isJsonText(text: string): boolean {
-  // A top-level flow map may have unquoted keys. Only strict JSON is kept as JSON.
+  // YAML in flow style also starts with a bracket. An unquoted key shows that the text is not JSON.
   return (
     /^\uFEFF?\s*[{[]/.test(text) && !/(?:^|[\s{,])[A-Za-z_][\w-]*\s*:/.test(withoutStrings(text))
   );

@@ -23,7 +23,10 @@ export function editText(
   return splices.length === 0 ? "no-safe-edit" : { text: applySplices(editable.text, splices) };
 }
 
-/** The text replacements for one change, or the reason why it is not possible. */
+/**
+ * The text replacements (splices) for one change, or the reason why it is not possible. An empty
+ * list also means that it is not possible.
+ */
 function findSplices(
   editable: EditableText,
   document: EditableDocument,

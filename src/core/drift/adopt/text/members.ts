@@ -51,6 +51,7 @@ export function addMember(
     const format = flowFormatOf(editable, map);
     const start = memberStart(map, map.items.length - 1);
     const newText = renderFlowMember(key, value, format);
+    // Render the member with a null value and cut that off, to get only the key and its colon.
     const multilineText = isMultiline(editable.text, map, start)
       ? `${renderFlowMember(key, null, format).slice(0, -"null".length)}${multilineValue(value, map, editable, start)}`
       : undefined;
@@ -153,6 +154,7 @@ function isMultiline(text: string, node: YAMLMap | YAMLSeq, start: number | unde
   );
 }
 
+/** The column of the member at `start`; `undefined` unless members are on separate lines. */
 function multilineColumn(
   { text }: EditableText,
   node: YAMLMap | YAMLSeq,

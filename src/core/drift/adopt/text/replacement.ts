@@ -111,6 +111,7 @@ function renderLines(
   return header === undefined ? undefined : { header: ` ${header}`, lines };
 }
 
+/** The column at which the lines of the new value start. A block scalar keeps its indentation. */
 function columnOfLines(
   { node, parent, span }: OldNode,
   value: Json,

@@ -56,6 +56,7 @@ export async function generateApplications(
   const generators = new Generators(templates, repository, cluster);
   const results = await Promise.all(
     spec.generators.map(async (entry) => {
+      // A generator's own template overrides the ApplicationSet's, except where it is empty.
       const template = mergeDeeply(spec.template, templateOf(entry), (generatorValue, setValue) =>
         isEmpty(generatorValue) ? (setValue ?? generatorValue) : generatorValue,
       );
@@ -118,6 +119,7 @@ async function fillTemplate(
   // `templatePatch` may not change the project.
   const project = valueAt(filled, "spec", "project") ?? null;
   const finalFields = { metadata: { finalizers }, spec: { project } };
+  // A null in the patch removes the key.
   return mergeDeeply(filled, mergeDeeply(patch, finalFields), (value) => value ?? undefined);
 }
 

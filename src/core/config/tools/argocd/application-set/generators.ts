@@ -176,23 +176,23 @@ export class Generators {
     values,
     flatList,
   }: z.output<typeof clustersSchema>): Promise<readonly Parameters[]> {
-    const found: Parameters[] = [];
+    const selectedClusters: Parameters[] = [];
     if (this.#cluster !== undefined) {
       const { annotations = {} } = this.#cluster;
       const labels = { "argocd.argoproj.io/secret-type": "cluster", ...this.#cluster.labels };
       const metadata = { labels, ...(Object.keys(annotations).length > 0 && { annotations }) };
       const parameters = { ...LOCAL_CLUSTER, metadata };
       if (isSelected(labels, selector)) {
-        found.push(this.#templates.isGo ? parameters : flatten(parameters));
+        selectedClusters.push(this.#templates.isGo ? parameters : flatten(parameters));
       }
     } else if (Object.keys(selector.matchLabels).length + selector.matchExpressions.length === 0) {
-      found.push(LOCAL_CLUSTER);
+      selectedClusters.push(LOCAL_CLUSTER);
     } else {
       this.warnings.add(
         "a cluster generator with a selector yields nothing unless cluster.labels is set",
       );
     }
-    const clusters = await this.#addValues(found, values);
+    const clusters = await this.#addValues(selectedClusters, values);
     return flatList === true ? [{ clusters }] : clusters;
   }
 
@@ -229,10 +229,10 @@ export class Generators {
   }
 
   async #addValues(
-    all: readonly Parameters[],
+    parameterSets: readonly Parameters[],
     values: JsonObject | null | undefined,
   ): Promise<readonly Parameters[]> {
-    return Promise.all(all.map(async (each) => this.#templates.addValues(each, values ?? {})));
+    return Promise.all(parameterSets.map(async (each) => this.#templates.addValues(each, values ?? {})));
   }
 
   #countAgainstLimit(results: readonly Parameters[]): readonly Parameters[] {
@@ -257,13 +257,13 @@ function combineWithoutConflict(outer: Parameters, inner: Parameters): Parameter
 }
 
 function indexByKeys(
-  all: readonly Parameters[],
+  parameterSets: readonly Parameters[],
   keys: readonly string[],
 ): ReadonlyMap<string, Parameters> {
   const index = new Map(
-    all.map((each) => [canonicalText(keys.map((key) => valueAt(each, key) ?? null)), each]),
+    parameterSets.map((each) => [canonicalText(keys.map((key) => valueAt(each, key) ?? null)), each]),
   );
-  if (index.size === all.length) return index;
+  if (index.size === parameterSets.length) return index;
   throw new GeneratorError(
     `a generator of a merge yields the same ${keys.join(", ")} twice`,
     "mergeKeys that tell its parameters apart; with goTemplate, only top-level keys count",

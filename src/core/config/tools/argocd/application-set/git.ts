@@ -96,8 +96,8 @@ export class GitGenerators {
       return { matches: compile(path), isExcluded: exclude === true };
     });
     return (path) => {
-      const found = matchers.filter(({ matches }) => matches(path));
-      return found.length > 0 && found.every(({ isExcluded }) => !isExcluded);
+      const matching = matchers.filter(({ matches }) => matches(path));
+      return matching.length > 0 && matching.every(({ isExcluded }) => !isExcluded);
     };
   }
 
@@ -142,13 +142,13 @@ function baseName(path: string): string {
   return path.slice(path.lastIndexOf("/") + 1);
 }
 
-/** Go's `path.Match`. */
+/** Matches like Go's `path.Match`: `*` does not match slashes. */
 function compileFolderPattern(pattern: string): (path: string) => boolean {
   const glob = compileGlob(pattern, "[^/]");
   return (path) => glob.test(path);
 }
 
-/** A pathspec of `git ls-files`, which is Argo CD's default: `*` also matches slashes. */
+/** Matches like a `git ls-files` pathspec, as Argo CD does by default: `*` also matches slashes. */
 function compileFilePattern(pattern: string): (path: string) => boolean {
   const normalized = normalizeFolder(pattern);
   const glob = compileGlob(normalized.replaceAll("[!", "[^"), ".");

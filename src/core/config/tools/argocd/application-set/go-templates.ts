@@ -12,8 +12,12 @@ export interface TemplateRequest {
   readonly isStrict: boolean;
 }
 
+/** A string, character literal or comment in a Go template. */
 const QUOTED = /"(?:\\.|[^"\\])*"|`[^`]*`|'(?:\\.|[^'\\])*'|\/\*(?:(?!\*\/)[^])*\*\//.source;
-/** An unclosed action takes the rest of the text, which would otherwise be searched again from each `{{`. */
+/**
+ * Matches a `{{ … }}` action. If it is unclosed, group 1 consumes the rest of the text. Otherwise
+ * that text would be searched again from each `{{`, which takes quadratic time.
+ */
 const ACTION = new RegExp(String.raw`\{\{(?:(?:${QUOTED}|[^"'\x60/]|/(?!\*))*?\}\}|([^]*))`, "g");
 const NAME = String.raw`[\p{L}_][\p{L}\w]*`;
 const FIELDS = String.raw`(?<![\p{L}\w)$.])(?<variable>\$[\p{L}\w]*)?(?<fields>(?:\.${NAME})+)`;
@@ -60,7 +64,10 @@ const HELPERS = `
   {{- $slug }}
 {{- end }}`;
 
-/** The chart's only manifest. `.Values.data` is one JSON string, because Helm drops null values. */
+/**
+ * The chart's only manifest. `.Values.data` is one JSON string, because Helm drops null values.
+ * Each of its `requests` is a pair: the index of a template, and the index of its parameters.
+ */
 const RESULTS_TEMPLATE = `{{- $data := mustFromJson .Values.data }}
 results:
 {{- range $data.requests }}
@@ -161,6 +168,7 @@ export class TemplateChart {
  */
 function rewriteFields(variable: string, fields: string, isStrict: boolean): string {
   const mayBeMethod = variable.length > 1 && /\.[A-Z]\w*$/.test(fields);
+  // A capitalised name on a variable may be a Go method, as in `$date.Year`, and not a map key.
   if (mayBeMethod) return variable + fields;
   const keys = fields.split(".").slice(1);
   if (!isStrict) return keys.reduce((chain, key) => `(${chain}.${key})`, variable);
@@ -170,6 +178,7 @@ function rewriteFields(variable: string, fields: string, isStrict: boolean): str
 
 /** Whether the parameters have every field that a template reads from them. */
 export function canResolveAllFields(text: string, parameters: Parameters): boolean {
+  // After `range` or `with`, `.` may refer to something other than the parameters.
   let isDotRebound = false;
   for (const [action, unclosed] of text.matchAll(ACTION)) {
     if (unclosed !== undefined) break;

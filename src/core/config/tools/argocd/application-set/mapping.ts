@@ -70,7 +70,7 @@ export function readsSource(stack: StackConfig, url: string, revision: string): 
   return isFirstSource || Object.keys(sourceKeysOf({ url, revision }, stack)).length === 0;
 }
 
-/** The first repository and revision of a Git generator that are not templates. */
+/** The repository and revision of the first Git generator that has no `{{…}}` in either. */
 function findSource(
   spec: JsonObject | undefined,
 ): { readonly url: string; readonly revision: string } | undefined {

@@ -49,7 +49,7 @@ export function readYaml(text: string, subject: string): Json {
   );
 }
 
-/** Argo CD's `SanitizeName`. */
+/** Converts text to a valid object name, like Argo CD's `SanitizeName`. */
 export function normalizeName(name: string): string {
   return name
     .toLowerCase()

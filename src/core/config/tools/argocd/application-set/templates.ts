@@ -30,7 +30,8 @@ export class Templates {
   async fillText(text: string, parameters: Parameters): Promise<string> {
     if (!text.includes("{{")) return this.#countAgainstLimit(text);
     if (this.#go === undefined) {
-      // An unclosed tag takes the rest of the text, which would otherwise be searched again from each `{{`.
+      // The `.*` lets an unclosed tag consume the rest of the text. Otherwise that text would be
+      // searched again from each `{{`, which takes quadratic time.
       return text.replaceAll(/\{\{(?:(.*?)\}\}|.*)/gs, (tag, name?: string) =>
         name === undefined ? tag : this.#countAgainstLimit(textAt(parameters, name.trim()) ?? tag),
       );
