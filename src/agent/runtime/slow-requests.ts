@@ -11,19 +11,20 @@ const SLOW_MS = 3_000;
 export const SLOW_REASON = "a slow request for it has not been answered yet";
 
 /**
- * The maximum number of background requests. Beyond it the whole server is slow, so the pass waits.
+ * The maximum number of background requests. With this many, the whole server is probably slow, so
+ * the pass waits for further requests instead of moving them to the background.
  */
 const BACKGROUND_MAX = 64;
 
 interface Request<Result> {
-  /** The objects to hold while the request runs in the background. */
+  /** The objects that passes skip while the request runs in the background. */
   readonly keys: readonly ObjectKey[];
   readonly send: () => Promise<Result>;
   readonly onLateResult?: (result: Result, durationMs: number) => void;
   readonly waitMs?: number | undefined;
 }
 
-/** Moves slow requests to the background, so that they hold only their own objects. */
+/** Moves slow requests to the background, so that they delay only their own objects. */
 export class SlowRequests {
   readonly #setup: StackSetup;
   readonly #queue: WorkQueue;

@@ -26,7 +26,8 @@ export function installerAllowRules(stack: StackConfig): readonly AllowRule[] {
 
 /**
  * The rules for a stack that reads the objects of Flux or Argo CD (the tools). They honour a tool's
- * suspension and prune setting, and let a user return to the tool later. Empty for any other stack.
+ * suspension and prune setting, and keep its tracking labels, so that a user can switch back to the
+ * tool later. Empty for any other stack.
  */
 export function compileToolRules(
   stack: StackConfig,

@@ -151,8 +151,8 @@ export class ChartTracker {
   }
 
   /**
-   * Starts the first check, or a retry. Only the first check is awaited: briefly in a running agent, and to
-   * its end in a single pass.
+   * Starts the first check, or a retry. Only the first check is awaited. A running agent waits for
+   * it briefly, and a one-off pass waits until it ends.
    */
   async #checkIfDue(): Promise<void> {
     const { clock } = this.#setup.ports;
@@ -187,7 +187,7 @@ export class ChartTracker {
     this.#deps.queue.requestPass();
   }
 
-  /** Puts an expected error into the stack's status, and rethrows an internal one in the pass. */
+  /** Puts an expected error into the stack's status, and rethrows any other error. */
   #reportError(error: unknown): void {
     const { errors } = this.#deps;
     this.#problems = error instanceof RenderError && this.isUnresolved ? [error.problem] : [];

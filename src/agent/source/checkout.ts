@@ -105,7 +105,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     options.isRemoved === true ? NO_CONTENT : await readContent(commit, options, variables);
   const { skippedInputs, retryAtMs } = content;
   const assemblyResult = await builder.assemble(content.objects, options);
-  const { assembly, samples, scopeOf } = assemblyResult;
+  const { assembly, samples: oneObjectPerKind, scopeOf } = assemblyResult;
   const isPartial = content.problems.length > 0;
   const graph = builder.buildGraph(assemblyResult, options, isPartial);
   const secrets = secretsOf(content, variables, options);
@@ -118,7 +118,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
           ...checkDeclarations(content.children, options),
         ]
       : [];
-  const typos = rejectMisspelledKinds(content.children, samples, options);
+  const typos = rejectMisspelledKinds(content.children, oneObjectPerKind, options);
   if (!assembly.ok || isPartial || policyViolations.length + typos.length > 0) {
     const problems = [
       ...content.problems,
@@ -137,7 +137,7 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     ...assembly.value.warnings,
     ...graph.warnings,
   ]);
-  const unknownKinds = kindsOf(samples).filter((kind) => scopeOf(kind) === undefined);
+  const unknownKinds = kindsOf(oneObjectPerKind).filter((kind) => scopeOf(kind) === undefined);
   const desired = {
     revision: commit,
     manifests,
@@ -145,15 +145,15 @@ export async function checkOut(commit: string, options: CheckOutOptions): Promis
     skipped,
     hasChildren: declaresChildrenIn(options.path, content),
   };
-  const unknownObjects = samples.filter(({ id }) => scopeOf(id) === undefined);
+  const unknownObjects = oneObjectPerKind.filter(({ id }) => scopeOf(id) === undefined);
   const unreadable = findUnreadableInputs(skippedInputs, unknownObjects, options);
   const { unparsed } = content.children;
   const declarations = {
     ...options.cache.declarations.read(content.children, options, secretValues),
     ...options.cache.declarations.readDataObjects(content.objects, options),
     isComplete: unreadable.length + content.children.problems.length === 0,
-    // `unreadable` includes the `unparsed` declaration files. List those separately only if nothing else is
-    // unreadable, because only then is it known which children may be affected.
+    // `unparsed` (the declaration files that cannot be parsed) tells which children may be
+    // affected. Any other unreadable input could affect any child, so `unparsed` is then left out.
     ...(unreadable.length === unparsed.length &&
       options.applicationSetStack === undefined && { unparsed }),
     unreadable: secretValues.maskMessages(unreadable),
@@ -182,8 +182,9 @@ export async function readManifests(
 }
 
 /**
- * Whether the stack's path declares children, and so does not count as empty. A child folder outside the
- * path does not count, because it would be found even if `source.path` were mistyped.
+ * Whether the stack's path declares children. A path with neither objects nor children counts as
+ * empty, which may mean that `source.path` is mistyped. A child folder outside the path is ignored,
+ * because it would be found even with a mistyped path.
  */
 function declaresChildrenIn(path: string, { children }: ParsedContent): boolean {
   const { documents, toolDocuments, folders } = children;

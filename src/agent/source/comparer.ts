@@ -6,13 +6,13 @@ import type { InputOptions, StackInputs } from "./inputs.ts";
 import type { ReleaseRenderer } from "./release-renderer.ts";
 import { findChildrenWithChangedDeclaration, haveSameContent } from "./revision-content.ts";
 
-/** How long a comparison that failed is not repeated. */
+/** How long to wait before a failed comparison is repeated. */
 export const RETRY_MS = 30_000;
 
-/** A rollback and a window each need up to four comparisons at a time. */
+/** How many results are cached. Checking a rollback or a window needs up to four each. */
 const RESULTS_MAX = 8;
 
-/** A commit, and the id of its inputs. */
+/** A commit, and the id of the inputs (settings and variables) that it is rendered with. */
 export interface CommitWithInputs {
   readonly commit: string;
   readonly inputs?: string | undefined;

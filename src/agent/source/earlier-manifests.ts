@@ -72,8 +72,9 @@ export async function readEarlierManifests(
 }
 
 /**
- * Unless the disk is full, a failed render is not an outage. A registry that only the earlier commit uses may be gone
- * permanently, and must not block the commit that replaces it.
+ * Whether the error is temporary: a full disk, or a Git server that cannot be reached. Other
+ * failures to render do not count. For example, a registry that only the earlier commit uses may be
+ * gone permanently, and must not block the newer commit.
  */
 function isOutage({ code, retry }: SourceError, isInGit: boolean): boolean {
   return code === "no-work-folder" || (retry === "after-wait" && !isInGit);
@@ -84,13 +85,16 @@ function isValidRevisionId({ artifact }: StackSetup["config"]["source"], id: str
   return (artifact === undefined ? /^[0-9a-f]{40}$/ : /^[0-9a-f]{64}$/).test(id);
 }
 
-/** Whether the commit is from before the stack's folder moved. That needs no warning. */
+/**
+ * Whether the commit exists but lacks the stack's folder. That is normal after the folder has
+ * moved, and needs no warning.
+ */
 async function lacksStackPath(
   { ports }: StackSetup,
   commit: string,
   { code }: SourceError,
 ): Promise<boolean> {
   if (code !== "not-found") return false;
-  const [read] = await Promise.allSettled([ports.source.readCommit(commit)]);
-  return read.status === "fulfilled";
+  const [commitRead] = await Promise.allSettled([ports.source.readCommit(commit)]);
+  return commitRead.status === "fulfilled";
 }

@@ -8,9 +8,9 @@ import type { StoredState } from "../../core/plan/inventory/state-config-map.ts"
 import type { InputOptions, StackInputs } from "./inputs.ts";
 
 /**
- * The inputs with which a stack enforces its recorded revision while its tip cannot be used. `undefined` if
- * the render might differ from what was applied, or if the same commit and inputs have just failed as the
- * tip.
+ * The inputs (settings and variables) for rendering the last applied commit, which a stack keeps
+ * enforcing while its tip cannot be used. `undefined` if the render might differ from what was
+ * applied, or if that commit is the tip and has just failed with the same inputs.
  * @throws {ClusterError}
  */
 export async function findFallbackInputs(
@@ -26,7 +26,8 @@ export async function findFallbackInputs(
   const lastGood = await inputs.readLastGood();
   if (hasVersionRange(lastGood.helm.chart)) return undefined;
   if (lastGood !== inputs.current) return lastGood;
-  // After a `partial` restore of a child's settings, the current inputs lack its values and variables.
+  // A child with an invalid declaration may have restored its settings from its state ConfigMap.
+  // After a `partial` restore, the current inputs lack the child's values and variables.
   const isUsable = invalid === undefined ? revision !== tip : invalid.restored !== "partial";
   return isUsable ? lastGood : undefined;
 }

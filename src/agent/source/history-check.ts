@@ -24,7 +24,7 @@ export class HistoryCheck {
     this.#setup = setup;
   }
 
-  /** The commit of the last failure. */
+  /** The commit that last failed this check. */
   get failedCommit(): string | undefined {
     return this.#failure?.commit;
   }
@@ -78,8 +78,9 @@ export class HistoryCheck {
       return await this.#checkRewrite(recordedRevision, commit);
     } catch (error) {
       if (!(error instanceof SourceError)) throw error;
-      // A mirror may not have the recorded commit yet. A signature error is not lag: the key may have been
-      // removed since, so waiting would not help.
+      // A mirror may not have the recorded commit yet. Waiting would not fix a signature error,
+      // though: the commit is there, but its signing key may have been removed from the trusted
+      // keys.
       const mayLag =
         this.#setup.config.source.mirror === true && error.code !== "unverified-commit";
       if (this.#hasCaughtUpWithCluster || (error.retry !== "after-wait" && !mayLag)) {

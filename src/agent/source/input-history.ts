@@ -41,7 +41,7 @@ export interface Inputs {
   readonly release?: StoredRelease | null | undefined;
 }
 
-/** How many entries are kept although no rollout refers to them. */
+/** How many of the newest entries are kept even if no rollout refers to them. */
 export const RECENT_ENTRIES_MAX = 10;
 
 /** The maximum number of entries: the recent ones, one for each stored rollout, and three for a rollback. */
@@ -80,7 +80,10 @@ const historySchema = z.array(
 
 export type InputsSetup = Pick<StackSetup, "config" | "stateId" | "earlierStateIds" | "ports">;
 
-/** The inputs that a stack was applied with, newest first, and the key of its digests. Methods throw `ClusterError`. */
+/**
+ * A Secret with the inputs that a stack was applied with, newest first. The Secret also holds
+ * the key for digests of secret values. Methods throw `ClusterError`.
+ */
 export class InputHistory {
   readonly #setup: InputsSetup;
   #entries: readonly Inputs[] = [];
@@ -150,7 +153,10 @@ export class InputHistory {
     return this.#openKeyedDigest();
   }
 
-  /** Like `keyedDigest`, but reads the Secret only until it has been seen, and needs no access to it. */
+  /**
+   * Like `keyedDigest`, but reuses the Secret from the last read if there was one, and does not
+   * throw if the Secret is inaccessible.
+   */
   async lastKeyedDigest(): Promise<Digest> {
     if (this.#secret === undefined) await this.read();
     return this.#openKeyedDigest();
@@ -181,13 +187,13 @@ export class InputHistory {
    */
   #selectEntriesToKeep(entries: readonly Inputs[], unappliedId?: string): readonly Inputs[] {
     const state = this.#currentState?.();
-    const records = parseRollouts(state?.rollouts);
+    const rollouts = parseRollouts(state?.rollouts);
     const rollback = parseRollback(state?.rollback);
     const ids = entries.map((each) => this.#idOf(each));
     function entriesOf(wanted: readonly (string | undefined)[]): readonly Inputs[] {
       return wanted.flatMap((id) => entries[ids.indexOf(id ?? "")] ?? []);
     }
-    const lastSuccessfulRollouts = records
+    const lastSuccessfulRollouts = rollouts
       .filter(({ outcome }) => outcome === "succeeded")
       .slice(0, 2);
     const byPriority = new Set([
@@ -199,7 +205,7 @@ export class InputHistory {
       ]),
       ...entriesOf([unappliedId ?? rollback?.seen?.baseline?.inputs]),
       ...entries.slice(0, RECENT_ENTRIES_MAX),
-      ...entriesOf(records.map(({ inputs }) => inputs)),
+      ...entriesOf(rollouts.map(({ inputs }) => inputs)),
     ]);
     const kept = new Set(takeFitting([...byPriority].slice(0, ENTRIES_MAX), BYTES_MAX));
     return entries.filter((each) => kept.has(each));
@@ -292,7 +298,10 @@ export class InputHistory {
   }
 }
 
-/** A damaged history counts as lost: affected objects become pending changes. */
+/**
+ * A damaged history is treated as empty. An object whose last applied state cannot be rendered
+ * without it then shows as a pending change.
+ */
 export function parseInputHistory(text: string): readonly Inputs[] {
   try {
     return historySchema.parse(JSON.parse(text)).slice(0, ENTRIES_MAX);

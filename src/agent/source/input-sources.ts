@@ -78,8 +78,8 @@ export class InputSources {
 
   /**
    * Reads the inputs for the settings of an unmerged pull request, with placeholders for secret values.
-   * @param trustedConfigMaps Those that the running stack takes values from. Any other is treated as a
-   * Secret.
+   * @param trustedConfigMaps The ConfigMaps that the running stack takes values from. Any other
+   * ConfigMap is treated as a Secret.
    */
   async readUnmerged(
     helm: HelmSettings,

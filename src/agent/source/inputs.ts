@@ -25,7 +25,7 @@ import { Revisions } from "./release/revisions.ts";
 /** The maximum number of secret values that stay masked. The oldest are forgotten first. */
 const SECRETS_MAX = 20_000;
 
-/** The inputs of one checkout. */
+/** The inputs of one checkout: everything that it depends on besides the commit. */
 export type InputOptions = Pick<
   CheckOutOptions,
   | "helm"
@@ -61,8 +61,8 @@ interface ActiveInputs {
    */
   readonly keyFingerprint: string | undefined;
   /**
-   * How much of these inputs is stored in the history. `settings` is everything except changed
-   * capabilities.
+   * How much of these inputs is stored in the history. `settings` is everything except a change of
+   * the cluster's capabilities (its version and APIs).
    */
   recordedLevel: "nothing" | "settings" | "all";
 }
@@ -159,7 +159,10 @@ export class StackInputs {
     return this.#history.identify({ ...settings, variables: valueOf(variables) });
   }
 
-  /** Identifies the inputs that Git and the configuration declare, whatever the cluster holds. */
+  /**
+   * An id for the inputs that Git and the configuration declare. It ignores the values in the
+   * cluster's ConfigMaps and Secrets.
+   */
   async identifyDeclared(): Promise<string> {
     const { config, ports } = this.#setup;
     const { kustomize, commonMetadata } = config;
@@ -288,7 +291,10 @@ export class StackInputs {
     this.#storedRelease = undefined;
   }
 
-  /** Stores the active inputs before a pass writes. A change of the cluster's APIs that changes no object is not stored. */
+  /**
+   * Stores the active inputs before a pass writes. A change of the cluster's APIs is stored only if
+   * the pass has objects to write.
+   */
   async record(hasWrites: boolean): Promise<void> {
     const active = this.#active;
     const requiredLevel = hasWrites ? "all" : "settings";
@@ -333,9 +339,10 @@ export class StackInputs {
   }
 
   /**
-   * The Helm revision to store. A new revision is stored once it counts as applied: with its first write,
-   * or at once if an earlier one is stored and the stack's mode allows writes. A revision without
-   * `lookups`, which an earlier version of Lockstep installed, is never stored.
+   * The Helm revision to store. A new revision is stored when it first writes an object. An upgrade
+   * of a stored revision is stored even without a write, if the stack's mode allows writes. A
+   * revision without `lookups` was installed by an earlier version of Lockstep, and is never
+   * stored.
    */
   #releaseToStore(
     { release, options }: ActiveInputs,
@@ -358,16 +365,17 @@ export class StackInputs {
   }
 
   /**
-   * The secret that authenticates stored receipts. It is derived from the stack's digest key, if
-   * the active revision uses that key.
+   * The secret that authenticates receipts: the stored digests that show after a restart that an
+   * object is unchanged. It is derived from the stack's digest key, and is `undefined` unless the
+   * active revision uses that key.
    */
   get receiptSecret(): string | undefined {
     return this.#active?.keyFingerprint;
   }
 
   /**
-   * Whether the active revision was rendered with a key of this process, and another process has since
-   * stored its own. A standby never calls `record`, which would notice that.
+   * Whether another process has stored a different digest key than the one that the active revision
+   * was rendered with. `record` detects this for the leader, but a standby replica never calls it.
    */
   async isDigestKeyOutdated(): Promise<boolean> {
     const fingerprint = this.#active?.keyFingerprint;

@@ -2,7 +2,10 @@ import { SourceError } from "../../core/model/base/errors.ts";
 import type { ExternalPort } from "../../ports/external-port.ts";
 import type { SourcePort } from "../../ports/source-port.ts";
 
-/** The error for any use of Git, a forge or a renderer with a configuration from the cluster. */
+/**
+ * The error for any use of Git, a forge or a renderer by a command that read its configuration from
+ * the installed agent, and so has no credentials.
+ */
 export function noCredentialsError(): SourceError {
   return new SourceError(
     "unsupported",

@@ -22,7 +22,7 @@ import { digestContent } from "./revision-content.ts";
 import { type DeclarationsOrigin, originOf, RollbackReview } from "./rollback-review.ts";
 import { decideWindow, type WindowDecision } from "./window-hold.ts";
 
-/** How long a pinned revision that cannot be rendered is not tried again. */
+/** How long to wait before retrying a pinned revision that failed to render. */
 const LOAD_RETRY_MS = 10_000;
 
 /** A valid checkout that can be activated. */
@@ -37,7 +37,7 @@ export interface LoadedRevision extends RenderedInputs {
  * earlier revision.
  */
 export interface PinForChildren {
-  /** When the rollback was requested, in RFC 3339. Set if the parent's revision is that of a rollback. */
+  /** When the rollback was requested, in RFC 3339. Set if the parent is at a rollback's target. */
   readonly rolledBackAt?: string | undefined;
   /** Absent once that rollback has ended, even if the parent is still at its revision. */
   readonly rollback?: RollbackStatus | undefined;
@@ -136,7 +136,7 @@ export class Pins {
     return this.#choice.pin?.commitWithInputs?.commit;
   }
 
-  /** Whether the active revision is that of a rollback, of this stack or of an ancestor. */
+  /** Whether a rollback of this stack or of an ancestor chose the active revision. */
   get isRollback(): boolean {
     return this.#pinForChildren.rolledBackAt !== undefined;
   }
@@ -171,7 +171,7 @@ export class Pins {
     return rollbackKey(this.#requestedRollback) !== rollbackKey(this.#choice.rollback);
   }
 
-  /** Whether it is not known yet if a window holds a change, because a child is starting. */
+  /** Whether the window decision must wait for a child that is starting. */
   get isWindowDecisionPending(): boolean {
     const { window } = this.#choice;
     return window?.kind === "held" && window.difference === "pending";
@@ -192,13 +192,13 @@ export class Pins {
   /** When the choice may change without an event. */
   get retryAtMs(): number | undefined {
     const { window, rollback } = this.#choice;
-    const laterMs = this.#setup.ports.clock.now() + RETRY_MS;
+    const comparisonRetryAtMs = this.#setup.ports.clock.now() + RETRY_MS;
     if (window?.kind !== "held") {
-      return rollback && this.#rollbackReview.hasComparisonFailed ? laterMs : undefined;
+      return rollback && this.#rollbackReview.hasComparisonFailed ? comparisonRetryAtMs : undefined;
     }
     const opensAtMs = Date.parse(window.status.opensAt) || undefined;
     return typeof window.difference === "string"
-      ? Math.min(laterMs, opensAtMs ?? laterMs)
+      ? Math.min(comparisonRetryAtMs, opensAtMs ?? comparisonRetryAtMs)
       : opensAtMs;
   }
 
@@ -283,20 +283,20 @@ export class Pins {
   ): Promise<boolean> {
     const rollback = this.#requestedRollback;
     if (rollback === undefined || this.hasRollbackChanged) return false;
-    const next = await this.#rollbackReview.assess(
+    const updatedRollback = await this.#rollbackReview.assess(
       rollback,
       tip,
       rendered,
       async () => (await this.#decideWindow(rendered))?.kind === "held",
     );
-    if (next === rollback) return false;
-    const isWritten = await this.#deps.state.write((newest) =>
-      isLeader() && rollbackKey(parseRollback(newest.rollback)) === rollbackKey(rollback)
-        ? { rollback: next === undefined ? "" : JSON.stringify(next) }
+    if (updatedRollback === rollback) return false;
+    const isWritten = await this.#deps.state.write((latestState) =>
+      isLeader() && rollbackKey(parseRollback(latestState.rollback)) === rollbackKey(rollback)
+        ? { rollback: updatedRollback === undefined ? "" : JSON.stringify(updatedRollback) }
         : {},
     );
     if (!isWritten) return false;
-    if (next !== undefined) return next.seen?.isHeld === true || rollback.seen?.isHeld === true;
+    if (updatedRollback !== undefined) return updatedRollback.seen?.isHeld === true || rollback.seen?.isHeld === true;
     this.#setup.ports.log.info(`commit ${shortCommit(tip)} ends the rollback`, {
       stack: this.#name,
       commit: tip,

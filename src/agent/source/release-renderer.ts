@@ -48,7 +48,8 @@ export class ReleaseRenderer {
   #untrackedInstall: { readonly baseline: ReleaseBaseline | undefined } | undefined;
   #newestRevision: ReleaseRevision | undefined;
   /**
-   * The id of the last lookups with live edits that left the output unchanged. They are not rendered again.
+   * The id of the lookups that `renderLiveEdits` last tried without effect, so that it does not try
+   * them again.
    */
   #ineffectiveLookupsId = "";
 
@@ -80,7 +81,8 @@ export class ReleaseRenderer {
     if (release === undefined) return rendered;
     const baseline = this.#baseline;
     const next = this.#revisions.next(baseline);
-    // A chart may refuse to render as an install over an existing release.
+    // Render the next revision if the output of the applied one has changed. Also do so if revision
+    // 1 of an existing release failed, because a chart may refuse to render as an install over it.
     const mustAdvance = result.ok
       ? isBaseline(baseline, release) && this.#hasOutputChanged(release, result.value)
       : baseline.kind === "inherited" && baseline.revision === 1 && result.retryAtMs === undefined;
@@ -120,7 +122,7 @@ export class ReleaseRenderer {
   /**
    * Checks the number of the active Helm revision against the live objects, which the checkout could not
    * see.
-   * @returns `wrong-revision` if another number is due, so that this revision must not be applied.
+   * @returns `wrong-revision` if the revision needs another number, and so must not be applied.
    * `release-missing` if the release has just been found missing; a commit that was rejected as an upgrade
    * may then render as an install.
    */
@@ -133,7 +135,8 @@ export class ReleaseRenderer {
       this.#baseline = { kind: "applied", ...stored, lookups: stored.lookups?.responses };
     }
     if (isUntracked(this.#baseline) && snapshot.members.size === 0) {
-      // The stack has no members, so it only observed a release that another tool installed.
+      // Lockstep seemed to have installed the release, but no live object has the stack's labels.
+      // The stack has therefore only observed a release that another tool installed.
       this.#untrackedInstall = { baseline: undefined };
       this.#revisions.reset();
       return "wrong-revision";
@@ -209,7 +212,10 @@ export class ReleaseRenderer {
     return outputDigest !== undefined && digest !== undefined && digest !== outputDigest;
   }
 
-  /** Records the output of a valid checkout, and adds the warnings about its lookups. */
+  /**
+   * Records the digest of a valid checkout's output. Adds warnings about denied lookups, and about
+   * objects that Helm installed but the chart does not render.
+   */
   #recordOutput({ result, release }: Rendered, probedRelease?: ReleaseRevision): Rendered {
     if (!result.ok || release === undefined) return { result, release };
     const { desired, warnings } = result.value;
@@ -278,8 +284,9 @@ export class ReleaseRenderer {
   }
 
   /**
-   * The install that an earlier version of Lockstep rendered for a commit, or `undefined` if the
-   * commit has no chart.
+   * Reconstructs the baseline of a commit that an earlier version of Lockstep applied. That version
+   * stored no revisions, and rendered every commit as an install. `undefined` if the commit has no
+   * chart.
    */
   async #readUntrackedInstall(
     commit: string,

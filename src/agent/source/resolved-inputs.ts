@@ -21,7 +21,7 @@ export type InputSettings = Pick<
   "helm" | "namespace" | "parent" | "serviceAccount" | "substitute"
 >;
 
-/** What is known of a ConfigMap or Secret. It is `unknown` without a cluster. */
+/** What is known of a ConfigMap or Secret. It is `unknown` when running without a cluster. */
 export type SourceState =
   | ({ readonly state: "present" } & Pick<DataObject, "data" | "secrets">)
   | { readonly state: "absent" | "unknown" }
@@ -52,7 +52,9 @@ interface Source {
   readonly isInGit: boolean;
 }
 
-/** @param stateOf Looks up an object that no ancestor has in Git. */
+/**
+ * @param stateOf Looks up a ConfigMap or Secret. Not called for one that an ancestor has in Git.
+ */
 export function resolveInputs(
   config: InputSettings,
   stateOf: (id: DataObjectId) => SourceState,
@@ -138,7 +140,7 @@ function readText(
 ): ReferencedText | undefined {
   const { where, sourceState, targetPath, literal, valuesKey = DEFAULT_KEY } = source;
   const reference = { where, targetPath, literal };
-  // Without a cluster, a value that the chart requires must still be set.
+  // Without a cluster the value is unknown. Set a placeholder, because the chart may require one.
   if (sourceState.state === "unknown" && targetPath !== undefined) {
     return { ...reference, text: "placeholder" };
   }
@@ -160,8 +162,8 @@ function readText(
 }
 
 /**
- * Whether a source's values are treated as secrets. In a preview that includes untrusted ConfigMaps,
- * because the author of a pull request could otherwise print any of them.
+ * Whether a source's values are treated as secrets. A preview also treats untrusted ConfigMaps that
+ * way, because the author of a pull request could otherwise print any ConfigMap.
  */
 function isSecretSource({ id, isInGit }: Source, preview: PreviewLimits | undefined): boolean {
   if (id.kind === "Secret") return true;

@@ -18,8 +18,9 @@ export function digestContent(manifests: readonly Manifest[], digest: Digest): s
 }
 
 /**
- * A digest of the declarations, which a rollout's record stores as `declarations`. It has no secret key, so
- * it leaves out the body of a Flux or Argo CD object that may contain a secret.
+ * A digest of the child declarations, which a rollout's record stores as `declarations`. The digest
+ * is not keyed, so it could be used to test guesses of a secret. It therefore leaves out the body
+ * of any Flux or Argo CD object that may contain one.
  */
 export function digestDeclarations(
   { children, toolObjects = [] }: Declarations,
@@ -80,7 +81,7 @@ function toolBodiesOf({ declarations }: Checkout): ReadonlyMap<string, ToolObjec
 
 /**
  * Compares manifests by digest, which ignores the generated values that differ in each render. The digest
- * also ignores the mode, so that is compared separately.
+ * also ignores the mode annotation, which is therefore compared separately.
  */
 function isSameManifest(a: Manifest, b: Manifest | undefined): boolean {
   if (a === b || b === undefined) return a === b;

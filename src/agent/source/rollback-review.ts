@@ -48,7 +48,7 @@ export function originOf(
   config: StackConfig,
 ): DeclarationsOrigin {
   const { helm, kustomize, commonMetadata, substitute, children, parent } = config;
-  // A child's settings follow from the origins of its ancestors.
+  // A child's settings are left out, because the origins of its ancestors determine them.
   const settings =
     parent === undefined ? [helm, kustomize, commonMetadata, substitute, children] : [];
   return { declared: [commit, inputs.helm.chart, ...settings], inputs: inputsId };
@@ -115,14 +115,14 @@ export class RollbackReview {
         isHeldByWindow,
       ));
     if (verdict === "ends") return undefined;
-    const next = updateTipRecord(recordedTip, verdict, currentBaseline);
+    const updatedTip = updateTipRecord(recordedTip, verdict, currentBaseline);
     this.#hasNewInputs =
       rendered?.inputsId !== undefined && currentBaseline.inputs !== recordedTip.inputs;
-    if (dequal(rollback.seen, next)) return rollback;
-    if (rendered !== undefined && next.baseline.inputs === currentBaseline.inputs) {
+    if (dequal(rollback.seen, updatedTip)) return rollback;
+    if (rendered !== undefined && updatedTip.baseline.inputs === currentBaseline.inputs) {
       await inputs.storeUnapplied(current);
     }
-    return { ...rollback, seen: next };
+    return { ...rollback, seen: updatedTip };
   }
 
   /**
@@ -149,9 +149,9 @@ export class RollbackReview {
   }
 
   /**
-   * Decides whether the tip ends the rollback. A commit that was pushed before the rollback ends it only if
-   * a window held that commit. If it waited for anything else, such as a suspension, it would end the
-   * rollback before the rollback had begun.
+   * Decides whether the tip ends the rollback. A commit that was pushed before the rollback ends it
+   * only if a window held that commit. Without this rule, a commit that was waiting for another
+   * reason, such as a suspension, would end the rollback before it had begun.
    */
   async #decide(
     rollback: StoredRollback,
@@ -162,12 +162,12 @@ export class RollbackReview {
     const verdict = await this.#findLaterChange(rollback, recordedTip, tip);
     if (verdict === "ends") return (await isHeldByWindow()) ? "held" : "ends";
     if (verdict === "undecided" || recordedTip.isHeld === false) return verdict;
-    const changeSinceRolledBack = await this.#compare(
+    const changeSinceBadCommit = await this.#compare(
       { commit: rollback.from, inputs: tip.inputs },
       tip,
     );
-    if (!isChange(changeSinceRolledBack)) {
-      return isSame(changeSinceRolledBack) ? "continues" : "undecided";
+    if (!isChange(changeSinceBadCommit)) {
+      return isSame(changeSinceBadCommit) ? "continues" : "undecided";
     }
     if (await isHeldByWindow()) return "held";
     return recordedTip.isHeld === true ? "ends" : "continues";
@@ -187,11 +187,11 @@ export class RollbackReview {
       commit: rollback.from,
       inputs: isDeclaredChange || hasRecordedInputs ? rollback.fromInputs : tip.inputs,
     };
-    const changeSinceRolledBack = await this.#compare(from, tip);
-    this.#hasComparisonFailed = changeSinceRolledBack === "unknown";
-    if (isSame(changeSinceRolledBack)) return "continues";
+    const changeSinceBadCommit = await this.#compare(from, tip);
+    this.#hasComparisonFailed = changeSinceBadCommit === "unknown";
+    if (isSame(changeSinceBadCommit)) return "continues";
     if (
-      changeSinceRolledBack === "pending" ||
+      changeSinceBadCommit === "pending" ||
       (await this.#mayMirrorLag(tip.commit, from.commit))
     ) {
       return "undecided";
@@ -200,7 +200,7 @@ export class RollbackReview {
       commit: recordedTip.commit,
       inputs: isDeclaredChange ? recordedTip.baseline.inputs : tip.inputs,
     };
-    const changeSinceRecordedTip = isChange(changeSinceRolledBack)
+    const changeSinceRecordedTip = isChange(changeSinceBadCommit)
       ? await this.#compare(before, tip)
       : "pending";
     // The comparison is `unknown` if the recorded tip was invalid, because its inputs were then not stored.
@@ -220,7 +220,7 @@ export class RollbackReview {
     return isSame(changeSinceRecordedTip) ? "continues" : "undecided";
   }
 
-  /** Whether the tip has the content that the stack has returned to. */
+  /** Whether the tip has the same content as the commit that the stack was rolled back to. */
   async #tipMatchesRollbackTarget(
     { to, toInputs }: StoredRollback,
     tip: CommitWithInputs,
@@ -278,7 +278,7 @@ function updateTipRecord(
   };
 }
 
-/** The baseline for the next review, which must see only what changes from now on. */
+/** The inputs that the next review compares with, so that it sees only later changes. */
 function nextBaseline(before: InputsBaseline, currentBaseline: InputsBaseline): InputsBaseline {
   const keepsChart =
     before.declared === currentBaseline.declared && isOlderChart(before, currentBaseline);

@@ -27,8 +27,8 @@ import { ReleaseRenderer, type Rendered } from "./release-renderer.ts";
 import { openSourceCache } from "./render/source-cache.ts";
 
 /**
- * How long the first render may take before the last good revision is rendered in parallel. It is longer
- * than for later renders, so that a large stack is not rendered twice at each start.
+ * How long the first render of the tip may take before the last good revision is rendered in
+ * parallel. The wait is long, so that a large stack is not rendered twice at each start.
  */
 const FIRST_RENDER_MS = 10_000;
 
@@ -90,7 +90,7 @@ export class SourceTracker {
   );
   readonly #renderer: ReleaseRenderer;
   readonly #historyCheck: HistoryCheck;
-  /** The checkout that passes no longer wait for, because it is slow. */
+  /** A slow checkout of the tip, which continues while passes run without it. */
   #backgroundRender: TipRender | undefined;
   /** Whether the tip must be checked out again, because a looked-up object may have changed. */
   #areLookupsDue = false;
@@ -139,7 +139,7 @@ export class SourceTracker {
     return this.#tip;
   }
 
-  /** Like `tip`, but `reset` keeps it unless it was applied. */
+  /** Like `tip`, but `reset` clears it only if the stack was in sync at that commit. */
   get lastSeenTip(): string {
     return this.#lastSeenTip;
   }
@@ -190,7 +190,7 @@ export class SourceTracker {
     return this.#deps.awaitsParentCommit();
   }
 
-  /** Whether a new leader has yet to fetch, and may have to apply another commit than this revision. */
+  /** Whether a new leader's first fetch is still to come, and may replace `revision`. */
   mayBeOutdatedUntilFetch(revision: string): boolean {
     if (this.#tip !== "") return false;
     // A closed window may be holding a newer commit.
@@ -258,7 +258,7 @@ export class SourceTracker {
     return this.#renderer.readsForeignObjects;
   }
 
-  /** Requests a render if the charts look up objects that others may have changed. */
+  /** Requests a render if a chart's `lookup` reads objects outside the release. */
   recheckLookups(): void {
     if (!this.looksUpForeignObjects) return;
     this.#areLookupsDue = true;
@@ -307,8 +307,8 @@ export class SourceTracker {
    */
   async reviewRollback(isLeader: () => boolean): Promise<boolean> {
     const { errors } = this.#deps;
-    // Ignore the tip's checkout until the chart check succeeds: until then, a version range resolves to the
-    // version that was rolled back to.
+    // Ignore the tip's checkout until the chart repository has been checked for newer versions.
+    // Until then, a version range resolves to the version that was rolled back to.
     const isTipReliable =
       !this.chart.isProvisional && !errors.has("chart") && !errors.has("source");
     const rendered = isTipReliable && this.#isTipRendered() ? this.#newestValid : undefined;
@@ -430,7 +430,7 @@ export class SourceTracker {
   async #loadNewest(isForced = false): Promise<void> {
     const { problems, isWaiting } = this.#setup.config.parent?.invalid ?? {};
     if (problems === undefined && !isForced && this.#isTipRendered()) {
-      // The branch may have been reset from a rejected commit.
+      // The branch may have been reset from a rejected commit back to this valid one.
       this.#rejectedTip = undefined;
       this.#backgroundRender = undefined;
       return;
@@ -512,7 +512,7 @@ export class SourceTracker {
     try {
       if (epoch === this.#epoch) await this.#tryLoad(commit, inputs, rendered, true);
     } catch (error) {
-      // A failed read of the cluster leaves the lookups unchecked.
+      // A read of the cluster failed, so the charts' lookups must still be checked.
       this.#areLookupsDue = true;
       throw error;
     } finally {

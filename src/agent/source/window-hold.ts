@@ -24,7 +24,7 @@ interface Deps {
   readonly calendar: WindowCalendar;
 }
 
-/** The newest valid revision. */
+/** The newest valid revision, which the windows may hold back. */
 interface Candidate extends CommitWithInputs {
   readonly message: string;
   readonly contentDigest: () => string;
@@ -51,18 +51,19 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
     return { kind: "open" };
   }
   const records = parseRollouts((await deps.state.read()).content.rollouts);
-  const [newest] = records;
+  const [newestRollout] = records;
   // An override trailer counts only for the commit's first rollout, not for a later change of inputs or a
   // return to the commit after a rollback.
   const message = records.some(({ commit }) => commit === candidate.commit)
     ? ""
     : candidate.message;
   const isInAncestorRollout = deps.state.ancestorRollouts.some((each) =>
-    isStillPendingFor(each, newest, config),
+    isStillPendingFor(each, newestRollout, config),
   );
   const wasSkipped = await wasSkippedByAncestorRollout(isInAncestorRollout, deps.state);
   const hasBegunInAncestor =
     candidate.areAncestorWindowsOverridden || (isInAncestorRollout && !wasSkipped);
+  // An ancestor's rollout that has begun may finish, so the inherited windows do not apply to it.
   const windows = config.windows?.filter((each) => !hasBegunInAncestor || !each.inheritedFrom);
   const verdict = deps.calendar.assess({ ...config, windows }, nowMs, message);
   if (verdict.kind !== "closed") {
@@ -70,10 +71,10 @@ export async function decideWindow(candidate: Candidate, deps: Deps): Promise<Wi
   }
   // For a stack without children, compare with the digest in the rollout's record, which saves rendering
   // that commit.
-  if (!declaresChildren(config) && newest?.content === candidate.contentDigest()) {
+  if (!declaresChildren(config) && newestRollout?.content === candidate.contentDigest()) {
     return { kind: "unchanged" };
   }
-  const begunRollout = await findBegunRollout(newest, deps);
+  const begunRollout = await findBegunRollout(newestRollout, deps);
   const difference = begunRollout
     ? await deps.comparer.compare(begunRollout, candidate)
     : new Set([config.name]);
@@ -172,8 +173,8 @@ async function findBegunRollout(
 ): Promise<CommitWithInputs | undefined> {
   const { revision } = (await state.read()).content;
   if (newest === undefined) {
-    // A revision is recorded even while all its objects are held, for example by another stack. It has not
-    // begun in that case.
+    // A revision is recorded even while all its objects are held, for example by another stack. Its
+    // rollout has not begun in that case.
     const { objects = [] } = (await state.readStatus()) ?? {};
     const hasAppliedNothing =
       objects.length > 0 && objects.every((each) => each.appliedRevision === "");
@@ -184,7 +185,8 @@ async function findBegunRollout(
   if (revision === "" || newest.trigger === "rollback") return newest;
   const recorded = { commit: revision, inputs: newest.inputs };
   const difference = await comparer.compare(newest, recorded);
-  // The comparison fails if a force-push removed the commit of an old rollout.
+  // The comparison fails if a force-push removed the commit of an old rollout. The recorded commit
+  // is then used, if it has rolled out completely.
   const succeededButIsIncomparable = difference === "unknown" && newest.outcome === "succeeded";
   return isSame(difference) ||
     (succeededButIsIncomparable && (await state.readStatus())?.rollout === "complete")

@@ -37,7 +37,7 @@ export class AgentActivity {
   readonly #timer: Timer;
   /** The open watches. */
   #watches = new Map<string, ResourceWatch>();
-  /** The watches that the current or last `#update` has used. It stops all others. */
+  /** The watches that the current or last `#update` has used. `#update` stops all others. */
   #usedWatches = new Map<string, ResourceWatch>();
   /** By `Kind.group`: the outcome of discovery. */
   readonly #discoveryByKind = new Map<string, DiscoveryResult>();
@@ -74,7 +74,7 @@ export class AgentActivity {
     };
   }
 
-  /** Waits for the lists that are under way. */
+  /** Waits until the watches have their first lists, for at most `FIRST_LIST_WAIT_MS`. */
   async waitUntilLoaded(): Promise<void> {
     if (!this.#isLoading) return;
     await new Promise<void>((resolve) => {
@@ -117,11 +117,11 @@ export class AgentActivity {
         ? []
         : [this.#watch({ apiVersion: "coordination.k8s.io/v1", kind: "Lease", name })];
     const runningController = findWorkload(workloads, controller) ?? this.#findLeaseHolder(leases);
-    const unknown = this.#unknownUnlessSynced([...workloads, ...leases]);
+    const unknownActivity = this.#unknownUnlessSynced([...workloads, ...leases]);
     return controller.kinds.map((kind) => [
       kind,
       runningController === undefined
-        ? (unknown ?? STOPPED)
+        ? (unknownActivity ?? STOPPED)
         : this.#readObjects(kind, runningController),
     ]);
   }
@@ -196,10 +196,10 @@ export class AgentActivity {
   }
 
   #watch(
-    part: Pick<ObjectSelection, "apiVersion" | "kind"> & Partial<ObjectSelection>,
+    partialSelection: Pick<ObjectSelection, "apiVersion" | "kind"> & Partial<ObjectSelection>,
   ): WatchState {
-    const key = JSON.stringify(part);
-    const selection = { namespace: "", name: "", labelSelector: "", ...part };
+    const key = JSON.stringify(partialSelection);
+    const selection = { namespace: "", name: "", labelSelector: "", ...partialSelection };
     const watch =
       this.#usedWatches.get(key) ??
       this.#watches.get(key) ??

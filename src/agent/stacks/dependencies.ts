@@ -25,7 +25,7 @@ const RESULT_TTL_MS = 2_000;
  */
 const NEW_KIND_WAIT_MS = 15_000;
 
-/** How long after its own start a stack waits for a parent that may declare its AppProject. */
+/** How long after its start a stack waits for a parent that may declare its Argo CD AppProject. */
 const PROJECT_WAIT_MS = 120_000;
 
 interface Deps {
@@ -98,8 +98,8 @@ export class StackDependencies {
       this.#waits = this.#rollbackOrder.check(rollback, this.#deps.currentStatus());
       return this.#waits;
     }
-    // Include indirect dependencies: a direct one that a commit does not change counts as rolled
-    // out at once.
+    // Include indirect dependencies. A direct one that the commit does not change counts as rolled
+    // out at once, even while its own dependencies are still rolling out.
     this.#dependencies = stacks.current.withDependencies([config]).slice(1);
     const knownWaits = [
       ...findInvalidWaits(config, this.#dependencies, stacks.current),
@@ -217,8 +217,8 @@ export class StackDependencies {
 }
 
 /**
- * Whether a dependency comes from a sync wave, as every dependency between Argo CD Applications of one
- * family does.
+ * Whether a dependency comes from a sync wave. That is true of every dependency between Argo CD
+ * Applications under the same top-level stack.
  */
 function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
   return (
@@ -234,24 +234,24 @@ function isEarlierWave(dependency: StackConfig, stack: StackConfig): boolean {
 function findInvalidWaits(
   stack: StackConfig,
   dependencies: readonly StackConfig[],
-  all: StackSet,
+  allStacks: StackSet,
 ): readonly StackWait[] {
   if (stack.dependsOn === undefined) return [];
-  const entryInCycle = all.isInCycle(stack) ? findEntryInCycle(stack, all) : undefined;
+  const entryInCycle = allStacks.isInCycle(stack) ? findEntryInCycle(stack, allStacks) : undefined;
   if (entryInCycle !== undefined) {
     const detail = "dependsOn forms a cycle; remove one of its entries";
     return [waitForStack(entryInCycle, "Cycle", detail)];
   }
   const names = new Set([stack, ...dependencies].flatMap(({ dependsOn = [] }) => dependsOn));
   return [...names]
-    .filter((name) => all.get(name) === undefined)
+    .filter((name) => allStacks.get(name) === undefined)
     .map((name) => waitForStack(name, "TargetNotFound", "no stack has this name"));
 }
 
 /** The first entry of the stack's `dependsOn` that leads back to the stack. */
-function findEntryInCycle({ dependsOn, name }: StackConfig, all: StackSet): string | undefined {
+function findEntryInCycle({ dependsOn, name }: StackConfig, allStacks: StackSet): string | undefined {
   return dependsOn?.find((entry) => {
-    const dependency = all.get(entry);
-    return dependency && all.withDependencies([dependency]).some((each) => each.name === name);
+    const dependency = allStacks.get(entry);
+    return dependency && allStacks.withDependencies([dependency]).some((each) => each.name === name);
   });
 }

@@ -33,8 +33,8 @@ export function findLoadFailure(stack: StackConfig, reader: StackReader): LoadFa
   if (reason === undefined) {
     return view.isAtTip ? findUnreadParts(stack, view, reader) : undefined;
   }
-  // Any Flux or Argo CD child may declare children, and among many of them one is often broken. Such a
-  // child therefore does not count as a parent, which would block all pruning.
+  // A broken parent blocks all pruning. Every Flux or Argo CD child may declare children, and in a
+  // large setup one of them is often broken, so such a child does not count as a parent here.
   const isParent = declaresChildren(stack) && stack.parent?.tool === undefined;
   return isParent ? { reason } : { reason, search: describeSearch(stack, reader) };
 }
@@ -98,7 +98,10 @@ function unparsedFilesOf(checkout: SourceView["checkout"]): readonly string[] {
   );
 }
 
-/** A file may declare many stacks, so it is searched only if the declaration has no usable `spec`. */
+/**
+ * Where to search for the objects of these declarations. The declaring file may have many stacks,
+ * so it is searched only if the declaration has no usable `spec`.
+ */
 function searchInputOf(
   declarations: readonly Declaration[],
 ): Pick<SearchInput, "declarations" | "paths"> {
@@ -123,7 +126,8 @@ function findPathsAndNamespaces(value: Json | undefined): readonly string[] {
     if (/^(?:values|valuesObject|sourceRef|patches)$/.test(key)) return [];
     const isPathOrNamespace =
       typeof field === "string" && /^(?:path|namespace|targetNamespace)$/.test(key);
-    // The fixed part of a generator's pattern is the folder to search.
+    // Cut a generator's pattern such as `apps/*` at its first wildcard or template, to get a
+    // folder.
     return isPathOrNamespace
       ? field.replace(/(?<![^/])[^/]*[*{].*/s, "")
       : findPathsAndNamespaces(field);

@@ -60,8 +60,8 @@ export class OtherAgent {
       this.#status = status;
       this.#rules = status === undefined ? rules : observingRules(rules, status);
     }
-    // `leftOut` lists the Flux or Argo CD objects that did not become children. One may declare this stack
-    // itself.
+    // `leftOut` lists the Flux or Argo CD objects that did not become children. One of them may
+    // declare this stack itself, in which case its suspension and prune setting apply.
     const { leftOut = [] } = this.#shared.children.tree.children.get(config.name) ?? {};
     const { pruneBan, suspension } =
       leftOut.find(({ selfDeclaration }) => selfDeclaration)?.selfDeclaration ?? {};

@@ -29,7 +29,7 @@ const NOT_OBSERVED: LiveState = {
   pruneBlockersByOrphan: EMPTY_MAP,
 };
 
-/** How long another stack's tip is reused while neither stack moves to another commit. */
+/** How long another stack's tip is cached, unless either stack moves to another commit. */
 const TIP_TTL_MS = 60_000;
 
 interface CachedTip {
@@ -41,8 +41,9 @@ interface CachedTip {
 type PlanReadOnly = (setup: StackSetup) => Promise<StackStatus>;
 
 /**
- * One stack's view of the other stacks in the configuration: their manifests, live objects, secrets, status and tip. A stack
- * that runs in this process is read from the registry, and any other from Git and its state ConfigMap.
+ * One stack's view of the other stacks in the configuration: their manifests, live objects,
+ * secrets, status and tip. A stack that runs in this process is read from the registry, and any
+ * other from Git and its state ConfigMap.
  */
 export class OtherStacks {
   readonly #setup: StackSetup;
@@ -77,8 +78,8 @@ export class OtherStacks {
   }
 
   /**
-   * Fetches and checks out the other stacks. One commit may move an object to a stack that has not
-   * seen that commit yet.
+   * Fetches and checks out the other stacks, because a commit may move an object to a stack that
+   * has not fetched that commit yet.
    */
   async refresh(): Promise<void> {
     await this.#reader.refresh();
@@ -210,8 +211,8 @@ export class OtherStacks {
   }
 
   /**
-   * Why this stack's own children are not fully known. Its orphans may be moving to a child that is not
-   * running yet.
+   * Why this stack's own children are not fully known. That matters for pruning, because its
+   * orphans may be moving to a child that is not running yet.
    */
   #findOwnLoadProblem(): LoadProblem | undefined {
     const { config } = this.#setup;
@@ -286,10 +287,10 @@ function describeKeys(
   upcoming: Checkout | undefined,
 ): Pick<OtherStack, "keys" | "implicitKey"> {
   const manifests = [...active, ...(upcoming?.desired.manifests ?? [])];
-  const implicit = manifests.find(({ isImplicit }) => isImplicit === true);
+  const implicitNamespace = manifests.find(({ isImplicit }) => isImplicit === true);
   return {
     keys: keysOf(manifests.filter((each) => each.isImplicit !== true)),
-    implicitKey: implicit && objectKey(implicit.id),
+    implicitKey: implicitNamespace && objectKey(implicitNamespace.id),
   };
 }
 

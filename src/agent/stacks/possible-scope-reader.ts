@@ -30,7 +30,10 @@ export interface SearchInput {
   /** The text of declarations. Any word may be a namespace or a path, because its key may be misspelled. */
   readonly declarations: readonly { readonly file: string; readonly text: string }[];
   readonly namespaces: readonly string[];
-  /** Whether the files come from another repository than the parent's. No commit moves an object there. */
+  /**
+   * Whether the files are outside the parent's repository. No single commit can move an object
+   * there, so a failure to read them is ignored.
+   */
   readonly isOtherRepository: boolean;
 }
 
@@ -41,13 +44,14 @@ interface Search {
 }
 
 /**
- * Finds the namespaces and names that broken stacks mention (`PossibleScope`), once for all stacks of the
- * process.
+ * Finds the namespaces and names that a broken stack's files mention (its `PossibleScope`), so that
+ * other stacks do not prune an object that may be moving to it. The stacks of a process share the
+ * results.
  */
 export class PossibleScopeReader {
   readonly #searches = new WeakMap<StackConfig, Search>();
 
-  /** `undefined` unless `read` has found it for the same search input. */
+  /** The stack's possible scope. `undefined` unless `read` has finished with the same input. */
   get(stack: StackConfig, input: SearchInput): PossibleScope | undefined {
     return this.#searchOf(stack, input)?.possibleScope;
   }
@@ -91,7 +95,10 @@ async function findPossibleScope(
   return { namespaces, words };
 }
 
-/** The files that the input names, and those that they refer to. @returns `undefined` over a limit. */
+/**
+ * Reads the files that the input names, and the files that those refer to.
+ * @returns `undefined` if they exceed `FILES_MAX` or `BYTES_MAX`.
+ */
 async function readTexts(
   { commit, paths, declarations }: SearchInput,
   openSource: () => SourcePort,

@@ -147,9 +147,9 @@ export class StackRegistry {
   }
 
   /**
-   * The callbacks that connect a stack's source to its parent and children. Every pass begins by activating
-   * a revision. That marks the stack as possibly having new secrets and references, so that idle stacks
-   * need not be scanned for them.
+   * The callbacks that connect a stack's source to its parent and children. `onActivated` runs at
+   * the start of every pass, and marks the stack as possibly having new secrets and references.
+   * Only marked stacks are scanned for them, so idle stacks cost nothing.
    */
   linkOf(setup: StackSetup, stack: RegisteredStack): ReturnType<ChildStacks["linkOf"]> {
     const link = this.children.linkOf(setup, stack);
@@ -234,8 +234,8 @@ export class StackRegistry {
   /** Whether a stack waits for another that is still making progress. */
   isWaitingForProgress(name: string): boolean {
     return [...(this.#waits.get(name)?.stacks ?? [])].some((awaitedName) => {
-      const other = this.#stacks.get(awaitedName);
-      return other !== undefined && other.elector.isLeader && !other.hasFinished;
+      const awaited = this.#stacks.get(awaitedName);
+      return awaited !== undefined && awaited.elector.isLeader && !awaited.hasFinished;
     });
   }
 

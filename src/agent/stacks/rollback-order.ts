@@ -11,12 +11,12 @@ import { reasonInfo } from "../../core/rollout/reasons.ts";
 import type { StackSetup } from "../runtime/setup.ts";
 
 /**
- * How long a dependent may take to show the rollback in its status. One with its own source may never roll
- * back.
+ * How long a dependent may take to show the rollback in its status. The wait is limited, because a
+ * dependent with its own source may never roll back.
  */
 const REPORT_WAIT_MS = 15_000;
 
-/** Reverses `dependsOn` among the stacks that follow one ancestor's rollback. */
+/** Makes the stacks that follow an ancestor's rollback go in reverse order: dependents first. */
 export class RollbackOrder {
   readonly #setup: StackSetup;
   readonly #statusOf: (name: string) => StackStatus | undefined;
@@ -79,7 +79,8 @@ export class RollbackOrder {
 }
 
 /**
- * Whether a version gate holds the stack. Its dependency may then have to roll back first to open the gate.
+ * Whether a version gate holds the stack. Such a stack is not waited for, because its dependency
+ * may have to roll back first to open the gate.
  */
 function needsTargetChange({ objects }: StackStatus): boolean {
   return withoutReady(objects).some(({ blockers }) =>

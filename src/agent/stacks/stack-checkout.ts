@@ -107,17 +107,17 @@ export class StackCheckout {
       { source, cache: this.#cache, cluster, clock },
     );
     const options = { ...baseOptions, ...inputs };
-    let values: readonly string[] = [];
+    let foundSecrets: readonly string[] = [];
     const result = await this.#checkOut(tip, cluster, {
       ...(this.#setup.isUnmerged === true
         ? withPlaceholders(options, this.#setup.ports.digest)
         : options),
       onSecrets: (secretValues) => {
-        values = secretValues;
+        foundSecrets = secretValues;
       },
     });
     const manifests = result.ok ? result.value.desired.manifests : undefined;
-    this.#secrets.collect(this.#stack.name, { values: new Set(values), manifests, watches: [] });
+    this.#secrets.collect(this.#stack.name, { values: new Set(foundSecrets), manifests, watches: [] });
     if (!result.ok) {
       this.#warn("problem", describeProblems(tip, result.problems));
       return undefined;

@@ -19,8 +19,8 @@ export interface SourceView {
   /** The last valid checkout. */
   readonly checkout: Checkout | undefined;
   /**
-   * The tip's checkout, while `checkout` is a pinned one. The objects of both must not be pruned by other
-   * stacks.
+   * The tip's checkout, while a rollback or window pins `checkout` at an earlier commit. Other
+   * stacks must not prune the objects of either.
    */
   readonly upcoming?: Checkout | undefined;
   /** Whether `checkout` is that of the commit that the stack should be at: its tip, or its pinned commit. */
@@ -135,9 +135,9 @@ export class StackReader {
       (each) => (each?.declarations?.children.length ?? 0) > 0,
     );
     if (isParent) return { tip, checkout, isAtTip: false, fault: NO_CHECKOUT_REASONS.pinned };
-    const isKnown = tipRevision !== undefined && !errors.has("source");
-    const fault = isKnown ? undefined : faultOf(localStack, false);
-    return { tip, checkout, upcoming: tipRevision, isAtTip: isKnown, fault };
+    const isTipKnown = tipRevision !== undefined && !errors.has("source");
+    const fault = isTipKnown ? undefined : faultOf(localStack, false);
+    return { tip, checkout, upcoming: tipRevision, isAtTip: isTipKnown, fault };
   }
 
   /** Fetches and checks out the stacks for which `isWanted` holds, and their parents. */
@@ -291,8 +291,8 @@ export class StackReader {
   }
 
   /**
-   * A child that already has its commit is not fetched, because it would then report its parent's
-   * errors as its own.
+   * Fetches and activates the tip of a stack in this process. A child that already has its parent's
+   * commit is not fetched, because it would then report the parent's errors as its own.
    */
   async #fetch(stack: StackConfig, localStack: RegisteredStack): Promise<void> {
     const { children } = this.#registry;

@@ -5,7 +5,8 @@ export type LocalStacks = Pick<StackRegistry, "get" | "isInTransition" | "childr
 
 /**
  * Whether a stack's active revision is its tip. A stack that is `behind` will catch up. One that is
- * `broken`, which includes a pinned one, may never catch up, so nothing should wait for it.
+ * `broken` may never catch up, so nothing should wait for it. That includes a stack that a rollback
+ * or window keeps at an earlier commit.
  */
 export function findTipState(
   name: string,

@@ -49,8 +49,8 @@ export async function findNameConflict(
   const recordedParent = existing && labelOf(existing, CHILD_LABELS.parent);
   if (existing === undefined || recordedParent === childInfo.name) return undefined;
   const owner = recordedParent === undefined ? "foreign" : { parent: recordedParent };
-  // A child has its parent's `children.allow`, so its settings are used if the parent is not
-  // loaded.
+  // The check needs the parent's `children.allow`. A child inherits that setting, so the child's
+  // own configuration is used if the parent is not loaded.
   const conflict = findStateConflict(name, owner, findStack(childInfo.name) ?? config, findStack);
   return conflict && { where: childInfo.file, ...conflict };
 }

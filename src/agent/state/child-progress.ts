@@ -37,9 +37,9 @@ function parentConfirmsChildStatus(
   const { total, inSync, rolledOut, progressing, notInSync } = children;
   const childEntry = notInSync.find(({ name }) => name === child.name);
   if (childEntry === undefined && notInSync.length === total - inSync) return child.inSync;
-  // The child is in `notInSync`, or may have been cut from that truncated list. A stored status that says
-  // "in sync" is then outdated, and so is "rolled out" unless the parent counts a child that is rolled out
-  // but not in sync.
+  // The child is in `notInSync`, or may be missing only because that list is truncated. If the
+  // child's stored status says "in sync", it is therefore outdated. If it says "rolled out", it is
+  // trusted only if the parent counts more rolled-out children than children in sync.
   const hasStoppedProgressing =
     childEntry === undefined ? progressing === 0 : !childEntry.isProgressing;
   if (!hasStoppedProgressing || child.inSync) return false;

@@ -16,7 +16,7 @@ import type { StackSetup } from "../runtime/setup.ts";
 import type { WorkQueue } from "../runtime/work-queue.ts";
 import { readStateObject, StateStore } from "./store.ts";
 
-/** How long the state of an ancestor that does not run in this process is reused. */
+/** How long to cache the state of an ancestor that does not run in this process. */
 const REUSE_MS = 2_000;
 
 interface RunningStacks {
@@ -55,8 +55,8 @@ export class InheritingStateStore extends StateStore {
   }
 
   override get suspension(): Suspension | undefined {
-    const own = super.suspension;
-    if (own !== undefined) return own;
+    const ownSuspension = super.suspension;
+    if (ownSuspension !== undefined) return ownSuspension;
     const { config, ports } = this.#setup;
     for (const name of suspensionSourcesOf(config)) {
       const suspension = activeSuspension(this.#contentOf(name), ports.clock.now());

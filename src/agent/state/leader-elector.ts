@@ -22,7 +22,7 @@ const POLL_MS = 1_000;
 /** The delay after a failed renewal, while the Lease is still valid. */
 const RETRY_MS = 1_000;
 
-/** Shown as the holder while the Lease is free and this replica leaves it to another. */
+/** Shown as the holder while the Lease is free and this replica waits for another to acquire it. */
 const NEXT_HOLDER = "being elected";
 
 type LeaseAcquirer = Pick<LeasePort, "hold">;
@@ -52,7 +52,7 @@ interface ElectorOptions {
  * leader.
  */
 export class LeaderElector {
-  /** `stack` is the name of the family's top-level stack, for log lines. */
+  /** `stack` is the name of the top-level stack, for log lines. */
   readonly #options: Omit<ElectorOptions, "stack"> & {
     readonly stack: string;
     readonly leaseName: string;
@@ -135,7 +135,7 @@ export class LeaderElector {
     if (!this.isLeader) this.stepDown();
   }
 
-  /** Like `tryAcquire`, and reports a change of the holder. */
+  /** Like `tryAcquire`, but also reports a change of the holder. */
   async renew(lease: LeaseAcquirer): Promise<void> {
     const previousHolder = this.#otherHolder;
     await this.tryAcquire(lease);
@@ -207,7 +207,7 @@ export class LeaderElector {
   }
 
   /**
-   * Stops leading at once, waits with `drain` for the running writes, then releases the Lease.
+   * Stops leading at once, calls `drain` to wait for the running writes, then releases the Lease.
    * @throws {ClusterError}
    */
   async handOver(lease: LeasePort, drain: () => Promise<void>): Promise<void> {

@@ -7,8 +7,9 @@ import type { LeasePort, LeaseState } from "../../ports/lease-port.ts";
 const REUSE_MS = 500;
 
 /**
- * Lets the stacks of a one-off command hold and release their Leases independently, although
- * children share theirs. Requests for a group's Lease are merged, and its last user releases it.
+ * Lets the stacks of a one-off command hold and release their Leases independently, although a
+ * group of child stacks shares one Lease. Requests for that Lease are merged, and its last user
+ * releases it.
  *
  * @returns a function that opens the port of one stack.
  */

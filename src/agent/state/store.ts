@@ -160,7 +160,7 @@ export class StateStore {
   /**
    * Before a plan's steps, stores what must survive a crash:
    * - the inventory, so that no object escapes pruning;
-   * - hook outcomes, because their objects may be deleted;
+   * - hook outcomes, because the hook objects may be deleted;
    * - the revision, so that no later leader starts from an older one;
    * - the revision of the Helm release, for the same reason;
    * - the rollout that the steps belong to, so that it is known to have begun.
@@ -283,7 +283,8 @@ export class StateStore {
       );
     }
     const content = readStoredState(live);
-    // The stack may have run under its new name before `renamedFrom` was set.
+    // Merge the inventories of earlier names even though this ConfigMap exists: the stack may have
+    // run under its new name before `renamedFrom` was set.
     const earlierStates = this.#hasEarlierNames ? await this.#readEarlierStates() : [];
     const scope = earlierStates
       .map((each) => readStoredState(each).scope)
@@ -302,7 +303,8 @@ export class StateStore {
     const unavailableKinds = searchResult.unavailableKinds.filter(
       (kind) => parseKind(kind).kind !== ANY_KIND,
     );
-    // A stack that never wrote anything has no members among the kinds that cannot be listed.
+    // If the search finds no trace of the stack, it is new, and has no members of forbidden kinds
+    // either.
     const isNew = searchResult.kinds.length + unavailableKinds.length + earlierStates.length === 0;
     // After a rename, the earlier inventory already records which forbidden kinds have members.
     const forbiddenKinds = earlierStates.length === 0 ? searchResult.forbiddenKinds : [];
@@ -315,8 +317,8 @@ export class StateStore {
   }
 
   /**
-   * The first state of a stack. A renamed child keeps its history and its rollback, unless it has also moved,
-   * because the earlier commits may then lack its files.
+   * The initial state of a stack. A renamed child keeps its history and its rollback, unless its
+   * repository or path has also changed, because the earlier commits may then lack its files.
    */
   async #inheritFromFormerName(): Promise<StoredState> {
     const { agentNamespace, config, ports, stacks } = this.#setup;

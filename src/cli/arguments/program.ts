@@ -244,7 +244,7 @@ function addCommands(program: Program): void {
     .option("--fast", "skip the pauses for reading");
 }
 
-/** Adds `validate`, and the commands that suspend, resume or release. */
+/** Adds `validate`, `suspend`, `resume`, `rollback`, `hotfix`, `release` and `disown`. */
 function addControlCommands(program: Program): void {
   program
     .command("validate")

@@ -138,7 +138,7 @@ function otherCommandOf(command: Program, values: OptionValues): Command {
         ...options,
         name,
         ...pathArgumentOf(command, options),
-        ...validateCommandOptionsOf(command, values),
+        ...optionsOfValidateCommand(command, values),
       };
     case "wait":
       return {
@@ -228,7 +228,7 @@ function toolOptionsOf(values: OptionValues): Pick<CommandOf<"plan">, "from" | "
   return from === undefined ? {} : { from, allowedHosts: repeatedOption(values, "allowHost") };
 }
 
-function validateCommandOptionsOf(
+function optionsOfValidateCommand(
   command: Program,
   values: OptionValues,
 ): Pick<CommandOf<"validate">, "apiVersions" | "repository" | "isOffline"> {
@@ -267,7 +267,7 @@ function optionsOf(values: OptionValues): CommandOptions {
  */
 export function timeoutOf(values: OptionValues): number {
   const timeoutMs = parseDuration(stringOption(values, "timeout") ?? "") ?? 0;
-  // Node fires a longer timer immediately.
+  // Node.js fires a timer of 2^31 ms or more immediately, so such a value counts as invalid.
   return timeoutMs < 2 ** 31 ? timeoutMs : 0;
 }
 

@@ -172,7 +172,7 @@ function rowsOf(field: FieldBlame, nowMs: number): readonly Row[] {
 }
 
 /**
- * The colour for each `standing`, an owner's role in the JSON output.
+ * The colour for each `standing`, which classifies a field's owner.
  * - `own`: Lockstep itself.
  * - `left`: the owner of a field that is ignored unless Git sets it.
  * - `released`: the owner of a field that Lockstep no longer manages.

@@ -76,7 +76,7 @@ function isStale({ stored }: StackDifferences): boolean {
   return stored.watch?.state !== "watched" || stored.notEnforcing !== undefined;
 }
 
-/** The most past differences in the text output. The JSON output has all. */
+/** The maximum number of past differences in the text output. The JSON output has all. */
 const PAST_DIFFERENCES_MAX = 10;
 
 /**

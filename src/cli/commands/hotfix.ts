@@ -18,7 +18,7 @@ import { showApiError, showValidationErrors } from "../output/errors.ts";
 import { EXIT_CODES } from "../output/exit-code.ts";
 import { printable } from "../terminal/line.ts";
 
-/** The most namespaces to search for an object whose id has no namespace. */
+/** The maximum number of namespaces to search for an object whose id has no namespace. */
 const NAMESPACES_MAX = 10;
 
 /**
@@ -32,9 +32,9 @@ export async function runHotfix(
   context: CommandContext,
 ): Promise<number> {
   await printKubeContext(loaded.config, context);
-  const found = await findOwningStack(command.id, loaded, context);
-  if (!found.ok) return showValidationErrors(command, found.problems, context);
-  const { id, stack: owner } = found.value;
+  const ownerResult = await findOwningStack(command.id, loaded, context);
+  if (!ownerResult.ok) return showValidationErrors(command, ownerResult.problems, context);
+  const { id, stack: owner } = ownerResult.value;
   if (!owner.allowSkip && command.durationMs !== undefined) {
     const what = `the stack ${owner.name} allows no hot-fixes (allowSkip: false)`;
     const expected = "a commit with the fix, or lockstep rollback";

@@ -58,8 +58,8 @@ export async function showPlan(
  * Rewords a plan for a user who has no configuration file. Errors suggest flags instead of
  * configuration keys. A folder's revision is shown as "working-tree", because its digest would be
  * mistaken for a commit.
- * @param hasFromOption With `--from`, a host is denied only if it would be sent a Secret, so the error
- * suggests `--allow-host`.
+ * @param hasFromOption Whether `--from` was given. A host is then denied only if it would be sent a
+ * Secret, so the error suggests `--allow-host`.
  */
 export function rewordAdHocPlan(
   plan: StackStatus,

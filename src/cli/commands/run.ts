@@ -72,9 +72,9 @@ async function runAgent(
     triggerFetch: (repositories) => manager.webhooks.trigger(repositories),
   });
   function applyConfig(): void {
-    const { config: next, stacks } = watcher.current;
-    if (!isDeepStrictEqual({ ...next, stacks: [] }, { ...config, stacks: [] })) restart.abort();
-    manager.setStacks(next.stacks, stacks);
+    const { config: newConfig, stacks } = watcher.current;
+    if (!isDeepStrictEqual({ ...newConfig, stacks: [] }, { ...config, stacks: [] })) restart.abort();
+    manager.setStacks(newConfig.stacks, stacks);
     manager.setConfigRejected(watcher.isRejected);
   }
   try {
@@ -110,8 +110,8 @@ async function openManager(
   function onStatus(stack: Reconciler, next: StackStatus, outcome?: PassOutcome): void {
     const { otherHolder } = stack.elector;
     progress.show(next, otherHolder, outcome?.steps);
-    // Also log a rejected commit: progress lines in a pipe have no level that a log collector could
-    // alert on.
+    // Also log a rejected commit, because plain progress lines have no log level that a collector
+    // could alert on.
     if (!context.stderr.isTerminal && context.stderr.log === undefined) {
       logRejection(context.log, { previous: lastStatuses.get(stack), next });
     }

@@ -9,7 +9,7 @@ import { kindKey, type ObjectId } from "../../../core/model/object/object-id.ts"
 import type { ClusterPort } from "../../../ports/cluster-port.ts";
 
 const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
-const NAMES_MAX = 10;
+const LISTED_NAMES_MAX = 10;
 
 /** The newest revision that Helm itself has recorded for a release. */
 export interface HelmRecord {
@@ -21,7 +21,7 @@ export interface HelmRecord {
 }
 
 /**
- * Returns `undefined` if Helm has no record, or if the stack may not list them.
+ * Returns `undefined` if Helm has no record, or if the stack may not list Helm's Secrets.
  *
  * @throws {ClusterError}
  * @see https://github.com/helm/helm/blob/v4.2.0/pkg/storage/driver/secrets.go
@@ -54,7 +54,7 @@ export async function readHelmRecord(
   };
 }
 
-/** Helm stores a release as gzipped JSON in base64. A damaged record is empty. */
+/** Helm stores a release as gzipped JSON in base64. `undefined` for a damaged record. */
 function decodeRelease(secret: JsonObject): Json | undefined {
   const encoded = Buffer.from(textAt(secret, "data", "release") ?? "", "base64").toString();
   try {
@@ -80,7 +80,7 @@ export function warnOfDroppedObjects(
   const renderedNames = new Set(manifests.map(({ id }) => kindAndNameOf(id)));
   const names = recordedIds.map(kindAndNameOf).filter((name) => !renderedNames.has(name));
   if (names.length === 0) return [];
-  const list = names.slice(0, NAMES_MAX).join(", ") + (names.length > NAMES_MAX ? ", …" : "");
+  const list = names.slice(0, LISTED_NAMES_MAX).join(", ") + (names.length > LISTED_NAMES_MAX ? ", …" : "");
   const what = `Helm's last revision has objects that the chart no longer renders; delete them if they are not needed: ${list}`;
   return [{ where: "take-over", what }];
 }

@@ -52,7 +52,7 @@ export class Lookups implements LookupPort {
     return [...this.#responses.values()];
   }
 
-  /** Whether a response may change through an object that the release does not own. */
+  /** Whether any request may return an object that the release does not own. */
   get readsForeignObjects(): boolean {
     return this.responses.some((each) => !this.#isOwnRequest(each));
   }
@@ -127,16 +127,16 @@ export class Lookups implements LookupPort {
    * one.
    */
   #merge(before: Lookup, live: Lookup): Lookup {
-    const ownKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
+    const releaseKeys = new Set(live.objects.filter((each) => this.isOwn(each)).map(keyOf));
     if (before.name !== "") {
-      if (ownKeys.size > 0) this.#ownRequests.add(describeLookup(before));
+      if (releaseKeys.size > 0) this.#ownRequests.add(describeLookup(before));
       const hasDisappeared = live.objects.length < before.objects.length;
-      return ownKeys.size > 0 || hasDisappeared ? before : live;
+      return releaseKeys.size > 0 || hasDisappeared ? before : live;
     }
     if (live.denial !== undefined && before.denial === undefined) return before;
     const objects = [
-      ...before.objects.filter((each) => this.isOwn(each) || ownKeys.has(keyOf(each))),
-      ...live.objects.filter((each) => !ownKeys.has(keyOf(each))),
+      ...before.objects.filter((each) => this.isOwn(each) || releaseKeys.has(keyOf(each))),
+      ...live.objects.filter((each) => !releaseKeys.has(keyOf(each))),
     ];
     return { ...live, objects: objects.toSorted((a, b) => compareText(keyOf(a), keyOf(b))) };
   }

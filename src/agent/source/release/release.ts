@@ -15,7 +15,10 @@ const STORED_LOOKUPS_BYTES_MAX = 400_000;
 /** What is needed to render one revision of a Helm release again. */
 export interface StoredRelease {
   readonly revision: number;
-  /** For `helm.versionCounter`: the number that ended the chart's version (`1.2.3+4`) at the take-over. */
+  /**
+   * For `helm.versionCounter`: the last number of the chart's version (4 in `1.2.3+4`) when
+   * Lockstep took over the release.
+   */
   readonly counter?: number | undefined;
   /** See `releaseIdOf`. */
   readonly id?: string | undefined;

@@ -19,7 +19,10 @@ const CACHED_REVISIONS_MAX = 4;
 export type ReleaseBaseline =
   /** Lockstep has applied this revision. Without `lookups`, it predates the tracking of revisions. */
   | ({ readonly kind: "applied" } & StoredRelease)
-  /** Only the number is known, from Helm or from a stack that lost its inputs. It is 0 if there is none. */
+  /**
+   * Only the number is known: from Helm's own record, or from the state ConfigMap if the inputs
+   * Secret was lost. It is 0 if neither has one.
+   */
   | ({ readonly kind: "inherited"; readonly revision: number } & Partial<HelmRecord>);
 
 /** Numbers the revisions of a stack's Helm release, and keeps their lookups. */
@@ -102,7 +105,7 @@ export class Revisions {
   }
 
   /**
-   * Uses the live objects to decide which revision number is due.
+   * Uses the live objects to decide which number the revision must have.
    * @returns whether `release` has that number.
    */
   checkAgainstCluster(

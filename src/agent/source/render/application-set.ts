@@ -183,8 +183,8 @@ class TemplateBatcher {
   }
 
   /**
-   * Waits for the last run of Helm. After an error other generators may still be running, and no process
-   * may outlive the checkout.
+   * Waits for the last run of Helm and prevents further runs. After one generator fails, others may
+   * still be running, and no Helm process may outlive the checkout.
    */
   async close(): Promise<void> {
     this.#isClosed = true;

@@ -59,8 +59,8 @@ export interface ContentOptions extends RenderOptions, Pick<ChildOptions, "child
 }
 
 /**
- * A file of declarations that cannot be parsed. It blocks only the children that it may declare, not the
- * commit.
+ * A file that declares child stacks but cannot be parsed. It blocks only the children that it may
+ * declare, not the commit.
  */
 interface BrokenDeclarations {
   readonly path: string;
@@ -111,7 +111,7 @@ export async function readContent(
   );
   const validFiles = parsed.filter((each) => each.ok);
   const skippedInputs = validFiles.flatMap(({ value }) => value.skippedInputs);
-  // A broken symlink in a chart is found by both the selection and the renderer.
+  // Both the selection and the renderer find a broken symlink in a chart. Report it only once.
   const reportedPaths = new Set(rendered.problems.map(({ where }) => where));
   const { from } = options.children ?? {};
   const files = parsed
@@ -181,6 +181,7 @@ async function readApplicationSetContent(
   };
 }
 
+/** The repository paths that the content depends on. */
 function footprintOf(
   { path, isChartOnly }: ContentOptions,
   { accessedPaths }: RenderOutputs,
@@ -217,8 +218,8 @@ async function selectOwnFiles(
   const selection = isTopFolderOnly ? await selectWithout(childFolders, settings) : fullSelection;
   const { from } = options.children ?? {};
   if (from?.includes("lockstep") !== true) return selection;
-  // Parse only plain files to find declared paths. A chart or kustomization may belong to a child, and need
-  // that child's values.
+  // Find the paths that Stack documents assign to children. Parse only plain files for this,
+  // because a chart or kustomization may belong to a child, and need that child's values.
   const { parsed } = await parseSelection(commit, { ...selection, builds: [] }, options, variables);
   const documents = parsed.flatMap(
     (each) => options.cache.declarations.split(objectsOf(each), from).documents,

@@ -49,7 +49,7 @@ export interface ChildOptions extends Partial<Pick<StackConfig, "children" | "al
   readonly defaultNamespace: string;
 }
 
-/** What a commit says about child stacks, before it is read as declarations. */
+/** The folders and documents of a commit that declare child stacks, before they are interpreted. */
 export interface ChildContent {
   readonly folders: readonly string[];
   readonly documents: readonly ParsedManifest[];
@@ -68,7 +68,9 @@ export async function findChildFolders(
   return matchFolders(children.folders, path, await source.readRepositoryTree(commit));
 }
 
-/** The paths that declarations name below the stack's own. Their files belong to those children. */
+/**
+ * The children's declared paths that lie inside the stack's path. Their files are not the stack's.
+ */
 export function findDeclaredPaths(
   documents: readonly ParsedManifest[],
   stackPath: string,
@@ -115,7 +117,8 @@ export function containsOnlyDeclarations(text: string, { children, path }: Child
 }
 
 /**
- * The inputs in which a declaration may be hidden. While there is one, no child counts as removed.
+ * The unreadable files and unknown kinds that may be a child's declaration. While there are any, no
+ * child counts as removed.
  * @param unknownObjects An object of each kind that the cluster does not serve.
  */
 export function findUnreadableInputs(
@@ -132,15 +135,15 @@ export function findUnreadableInputs(
     ),
     ...unknownObjects.flatMap((each) => {
       const { apiVersion, id, location } = each;
-      const similar = findSimilarKind(id.kind, toolsIn(children?.from));
-      if (similar === undefined && !resemblesDeclaration(each)) return [];
+      const similarKind = findSimilarKind(id.kind, toolsIn(children?.from));
+      if (similarKind === undefined && !resemblesDeclaration(each)) return [];
       return {
         where: formatLocation(location),
         what: `${consequence}: ${apiVersion} has no kind ${id.kind}`,
         expected:
-          similar === undefined
+          similarKind === undefined
             ? "apiVersion: lockstep.dev/v1 and kind: Stack"
-            : describeDeclaringKind(similar),
+            : describeDeclaringKind(similarKind),
       };
     }),
   ];

@@ -125,21 +125,21 @@ async function assembleIncrementally(
   files: ReadonlySet<FileObjects>,
   options: BuildOptions,
 ): Promise<AssemblyResult | undefined> {
-  const before = [...base.files].filter((each) => !files.has(each)).flat();
-  const after = [...files].filter((each) => !base.files.has(each)).flat();
+  const removedObjects = [...base.files].filter((each) => !files.has(each)).flat();
+  const addedObjects = [...files].filter((each) => !base.files.has(each)).flat();
   // The incremental path assembles the changed objects twice, so skip it if most have changed, as
   // with a chart.
   if (
-    before.length !== after.length ||
-    after.length > base.assembledManifests.manifests.length / 2
+    removedObjects.length !== addedObjects.length ||
+    addedObjects.length > base.assembledManifests.manifests.length / 2
   ) {
     return undefined;
   }
-  const targetKinds = findTargetKinds(after, options.associations);
+  const targetKinds = findTargetKinds(addedObjects, options.associations);
   if (targetKinds.some((kind) => !base.targetKinds.includes(kind))) return undefined;
   const value = reassemble(
     base.assembledManifests,
-    { before, after },
+    { before: removedObjects, after: addedObjects },
     { ...options, scopeOf: base.scopeOf },
   );
   if (value === undefined) return undefined;

@@ -6,8 +6,8 @@ import { SourceError } from "../../../core/model/base/errors.ts";
 import type { SourcePort } from "../../../ports/source-port.ts";
 
 /**
- * The maximum number of files to search. An object in any further file is reported at the location of its
- * build.
+ * The maximum number of files to search. An object in any further file is reported at the chart or
+ * kustomization that rendered it.
  */
 const FILES_MAX = 2_000;
 
@@ -19,7 +19,7 @@ export class FieldLocations {
   readonly #objectsWithLocations = new WeakMap<ToolObject, ToolObject>();
 
   /**
-   * Reads files only if an object is new, and has findings or comes from a build.
+   * Reads files only for new objects that have findings or come from a chart or kustomization.
    *
    * @param buildPaths The paths that the commit's builds have read.
    */

@@ -65,7 +65,10 @@ interface SourceOptions {
 }
 
 export interface SourceSelection extends FileSelection {
-  /** The files that Flux would exclude. In a stack that follows Flux, they are not selected. */
+  /**
+   * The files that Flux would exclude, each with the rule that excludes it. With
+   * `conventions: flux`, they are not selected.
+   */
   readonly fluxRules: ReadonlyMap<string, FluxRule>;
   readonly warnings: readonly Warning[];
   readonly hasLinks: boolean;
@@ -159,6 +162,7 @@ async function listStackEntries(
     isWithin(path, stackPath),
   );
   if (!isBuildFile(stackPath, options)) return stackEntries;
+  // The path names a file such as `Chart.yaml`, so Argo CD's override files are beside it.
   const siblingFiles = (await source.readRepositoryTree(commit)).filter(
     ({ path }) =>
       folderOf(path) === folderOf(stackPath) && (OVERRIDE_FILE.test(path) || isIgnoreFile(path)),
@@ -225,8 +229,8 @@ async function warnOfDefaultRules(
 }
 
 /**
- * Whether Argo CD's skip marker hides a chart or kustomization in a subfolder, which Argo CD treats
- * as plain files.
+ * Whether a chart or kustomization in a subfolder has Argo CD's skip marker. Argo CD reads
+ * subfolders as plain files, so it honours the marker there.
  */
 async function isSkippedBuild(
   { path, entry, published }: SelectedFile,
@@ -269,7 +273,7 @@ async function inspectUnrenderedFile(
     if (!(error instanceof SourceError) || error.code !== "too-large") throw error;
     reason = error.message;
   }
-  // `fault` is why the file cannot be read. Such a file holds pruning.
+  // `fault` is why the file cannot be read. Such a file blocks pruning.
   const skippedInputs = reason === undefined ? [] : [{ where: file.path, fault: reason }];
   cache.inspectedFiles.set(key, skippedInputs);
   return skippedInputs;

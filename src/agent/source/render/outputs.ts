@@ -93,7 +93,10 @@ export async function readInputKeys(
   );
 }
 
-/** The retry delay for a transient error that the failure cache lacks, such as a denied `lookup`. */
+/**
+ * The retry delay for a transient error that is not in the failure cache, such as a denied
+ * `lookup`.
+ */
 const UNCACHED_RETRY_MS = 5_000;
 
 /** Renders the selected files of a commit. Unchanged inputs return the same `RenderedFile` objects as before. */
@@ -175,13 +178,13 @@ async function runCached(
 }
 
 /**
- * Marks the output of a build as containing the secret values of the settings, whichever programs they
- * passed through.
+ * Marks the output of a build as containing the secret values in the stack's settings, whichever
+ * renderer produced it.
  */
 function withSecrets(file: RenderedFile, secrets: readonly string[]): RenderedFile {
   if (file.isBuilt !== true) return file;
-  const all = new Set([...(file.secrets ?? []), ...secrets]);
-  return { ...file, secrets: [...all], areSecretsGenerated: false };
+  const allSecrets = new Set([...(file.secrets ?? []), ...secrets]);
+  return { ...file, secrets: [...allSecrets], areSecretsGenerated: false };
 }
 
 async function catchRenderError<Result>(

@@ -46,7 +46,8 @@ export async function withOverlay(
   }
   const stackPath = normalizeFolder(options.path);
   const folder = selection.folder ?? folderOf(stackPath);
-  // `selection.unread` lists a component that only the settings refer to, although the build will read it.
+  // A component that only the settings refer to is listed in `selection.unread`. Remove it from
+  // there, because the build will read it.
   const components = settings.components.map((each) => normalizeFolder(posix.join(folder, each)));
   const unread = selection.unread.filter(
     ({ where }) => !components.some((each) => isWithin(where, each)),

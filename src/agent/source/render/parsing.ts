@@ -36,7 +36,7 @@ export async function parseRendered(
 
 /**
  * Parses a large output only if it differs from the last one at its path. One upgrade renders a
- * chart several times, and its CRDs can take seconds to parse.
+ * chart several times, and the chart's CRDs can take seconds to parse.
  */
 async function parseOutput(
   file: RenderedFile,

@@ -27,8 +27,8 @@ import { findReleaseTarget, type ReleaseTarget } from "./targets.ts";
 type ReleaseCommand = CommandOf<"release">;
 
 /**
- * Releases an object or a whole stack. It refuses if the agent would manage the object again, so
- * Git or the configuration must first turn it off or remove it.
+ * `release`: stops managing an object or a whole stack, without deleting it. The target must first
+ * be set to mode `off` or removed in Git or the configuration, or the agent would manage it again.
  *
  * @throws {ClusterError} for an API error, or if a running agent does not stop managing it in time.
  */

@@ -140,8 +140,8 @@ function clusterClientOf(
 }
 
 /**
- * Reads an object as the agent, or else as each stack's service account. Its stack is not known
- * yet, and only that stack may have access.
+ * Reads an object as the agent, or else as each stack's service account. The object's stack is not
+ * known yet, and may be the only one with access.
  */
 async function readAsAnyStack(ref: ObjectRef, lookup: LookupContext): Promise<Observation> {
   const agentObservation = await clusterClientOf(undefined, lookup).read(ref);
@@ -365,13 +365,13 @@ async function findUnknownStackError(
  */
 function unknownObjectError(id: ObjectId, knownIds: readonly ObjectId[]): Parsed<never> {
   const key = objectKey(id);
-  const sameScope = knownIds.filter(
+  const sameKindAndNamespace = knownIds.filter(
     ({ group, kind, namespace }) =>
       group === id.group && kind === id.kind && namespace === id.namespace,
   );
   const name = suggestKey(
     id.name,
-    sameScope.map((each) => each.name),
+    sameKindAndNamespace.map((each) => each.name),
   );
   const suggestion =
     name === undefined ? suggestKey(key, knownIds.map(objectKey)) : objectKey({ ...id, name });

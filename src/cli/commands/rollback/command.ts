@@ -91,7 +91,7 @@ async function rollBack(
   const moveProblem = choice.kind === "chosen" ? findMoveProblem(stack, choice) : undefined;
   if (moveProblem !== undefined) return showValidationErrors(command, [moveProblem], context);
   const { rollback } = choice;
-  // A configuration that came from the installed agent is not used to read Git, so there is no plan.
+  // Planning needs Git, which is not read if the configuration came from the installed agent.
   const needsPlan = choice.kind === "chosen" && config.installed === undefined;
   const baseDocument = describeChoice(name, choice);
   async function readChildren(): Promise<Pick<RollbackDocument, "children">> {
@@ -165,6 +165,7 @@ function findRollbackProblem(
   return { where: "", what, expected: "a stack in mode enforce" };
 }
 
+/** Rejects a rollback to a commit that was rolled out with another namespace or `source.path`. */
 function findMoveProblem({ setup }: Reconciler, choice: ChosenRollback): Problem | undefined {
   const { name, parent } = setup.config;
   const move = explainMove(choice);
