@@ -22,19 +22,23 @@ export interface DriftInput {
   /** The last applied desired object, or `unknown` if its commit is unavailable. */
   readonly desired: JsonObject | "unknown";
   /**
-   * The desired object of the active revision, which stands in for an unknown `desired` to decide which
-   * live fields someone added. This is a guess: a field that it omits was probably omitted before too. Without
-   * either object, no field is reported as added.
+   * The desired object of the active revision. If `desired` is unknown, this object decides which
+   * live fields were added, assuming that a field it omits was omitted before too. Without either
+   * object, no field is reported as added.
    */
   readonly pending?: JsonObject | undefined;
   readonly rules: OwnershipRules;
   /** Adjusts the built-in list of paths that are never reverted if Git does not set them. */
   readonly preservedPaths: PreservedPathOptions;
-  /** Unmanaged paths, which are neither reported as drift nor transferred. */
+  /**
+   * Paths that Lockstep leaves to a controller, or that an `ignore` rule covers. They are not
+   * reported as drift, and their ownership is not transferred to Lockstep.
+   */
   readonly unmanaged: readonly UnmanagedPath[];
   /**
-   * The current desired object including its unmanaged paths. For those that an `ignore` rule covers, the
-   * live value is compared with this object, so that a difference is shown without being reverted.
+   * The current desired object including its unmanaged paths. At paths that an `ignore` rule
+   * covers, the live value is compared with this object, so that a difference is shown without
+   * being reverted.
    */
   readonly fullDesired?: JsonObject;
   /**
@@ -56,7 +60,7 @@ export interface DriftInput {
 /** A drift with the ownership changes needed to revert it. */
 export interface FoundDrift {
   readonly drift: Drift;
-  /** `drift.path` in parsed form. It is empty for ownership drift. */
+  /** `drift.path` in parsed form. It is empty for ownership drift and for unowned additions. */
   readonly parsedPath: FieldPath;
   /**
    * What differs:
@@ -68,8 +72,8 @@ export interface FoundDrift {
    */
   readonly category: "value" | "ownership" | "lost";
   /**
-   * False for an addition that cannot be transferred from its owner. Reverting it would change
-   * nothing, and be planned again in every pass.
+   * False for an addition that cannot be transferred from its owner. A revert would change nothing,
+   * so every pass would plan it again.
    */
   readonly isRevertible: boolean;
   /**
@@ -77,7 +81,10 @@ export interface FoundDrift {
    * enough, or no revert is possible.
    */
   readonly transfers: readonly FieldTransfer[];
-  /** Unowned paths that `planTransfer` adds to Lockstep's `managedFields` entry, after that was lost. */
+  /**
+   * Paths without an owner, left by the loss of Lockstep's `managedFields` entry. `planTransfer`
+   * makes Lockstep their owner, so that the next apply removes them.
+   */
   readonly unownedPaths: FieldSet;
 }
 

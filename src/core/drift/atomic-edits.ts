@@ -9,8 +9,8 @@ import { resolvePath } from "./ownership/fields/resolution.ts";
 
 /**
  * The fields and items (`members`) that one manager wrote inside an atomic list or map. `managedFields`
- * has one owner for the whole value, so it loses this information as soon as another manager changes
- * the value.
+ * has one owner for the whole value, so it stops showing who wrote them as soon as another manager
+ * changes the value.
  */
 export interface AtomicEdit {
   /** The path of the atomic value, from `formatPath`. */
@@ -42,7 +42,7 @@ export function recordAtomicEdits(
     .reduce((edits, difference) => recordDifference(edits, difference, write), earlierEdits)
     .map((edit) => ({
       ...edit,
-      members: edit.members.filter((each) => resolvePath(write.after, each).kind === "found"),
+      members: edit.members.filter((member) => resolvePath(write.after, member).kind === "found"),
     }))
     .filter(({ members }) => members.length > 0)
     .slice(-EDITS_MAX);
@@ -57,6 +57,7 @@ function recordDifference(
   const path = formatPath(fieldPath);
   // The manager that changes an atomic value becomes its only owner.
   const owner = entries.find(({ fields }) => hasPath(fields, fieldPath));
+  // `entries` omits Lockstep, so without an owner the write counts as Lockstep's.
   if (owner === undefined) return edits.filter((each) => each.path !== path);
   const { manager, operation, time } = owner;
   const earlierEdit = edits.find((each) => each.path === path && each.writer.manager === manager);

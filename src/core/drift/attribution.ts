@@ -11,7 +11,8 @@ type Attribution = Pick<Drift, "manager" | "operation" | "at" | "attribution" | 
 /**
  * Attributes a drifted path to its most likely writer, and lists the other owners. The attribution
  * is `recorded` for a single owner and `shared` for several. It is `unknown` if there is no owner,
- * or if one is an entry that the server merged from several managers.
+ * or if an owner is an entry that the server merged from several managers, such as
+ * `before-first-apply`.
  *
  * @param contributors Managers that wrote part of the value but did not cause the drift.
  */
@@ -57,8 +58,8 @@ export const UNATTRIBUTED: Attribution = {
 };
 
 /**
- * Orders owners by how likely they wrote the value: entries that the server merged from several
- * managers, then Update before Apply, then the newest.
+ * Sorts the most likely writer first. Entries that the server merged from several managers come
+ * first, then Update before Apply, then newer before older.
  */
 function compareOwners(a: ManagerEntry, b: ManagerEntry): number {
   const byMerged = Number(isAttributable(a)) - Number(isAttributable(b));

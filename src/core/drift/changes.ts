@@ -69,9 +69,9 @@ export function findChangedValues(analysis: DriftAnalysis): ChangedValues {
 }
 
 /**
- * Whether, before Lockstep's first apply, a value differs from Git only by what the server does to
- * it: defaults inside an atomic value, or `1000m` stored as `1`. In that case, a dry-run create
- * returns the live value.
+ * Whether a value differs from Git only because the server normalized it, for example by adding
+ * defaults inside an atomic value or storing `1000m` as `1`. A dry-run create then returns the live
+ * value. This check is needed only before Lockstep's first apply.
  */
 function isOnlyNormalized({ input, ownEntry }: DriftAnalysis, { path, live }: Change): boolean {
   const { dryRunCreated, dryRunApplied } = input;
@@ -231,8 +231,8 @@ function findAllowance(analysis: DriftAnalysis, change: Change): Allowance | und
   const allowances = writersOf(analysis, change).map((entry) =>
     findChangeAllowance(entry, change, context),
   );
-  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest, so it is
-  // not allowed as a controller's addition.
+  // Before Lockstep's first apply, a field that Git lacks may come from an older manifest, so it
+  // cannot be assumed to be a controller's addition.
   if (analysis.ownEntry === undefined && allowances.some((each) => each?.by === "controller")) {
     return undefined;
   }
@@ -249,8 +249,8 @@ function writersOf(analysis: DriftAnalysis, change: Change): readonly ManagerEnt
   const owners = possibleWritersOf(analysis, change.path);
   if (owners.length === 0 || atomicEdits.length === 0) return owners;
   const context = { id, rules, object: { live, git: analysis.git ?? {} } };
-  // An explicit rule allows the whole value, so earlier writers count only if the allowance was
-  // inferred.
+  // An explicit rule allows the whole value, whoever wrote it. So earlier writers count only if the
+  // owners are allowed without a rule.
   const isAllowanceInferred = owners.every((entry) => {
     const by = findChangeAllowance(entry, change, context)?.by;
     return by === "controller" || by === "serialization";
@@ -273,8 +273,8 @@ function describeChange(analysis: DriftAnalysis, change: Change): Drift {
 }
 
 /**
- * The other managers that may have changed a value. Empty while Lockstep owns the path, because
- * then an admission webhook changed it.
+ * The other managers that may have changed a value. Empty while Lockstep owns the path, because a
+ * client's change would have taken the ownership. The change then came from an admission webhook.
  */
 function possibleWritersOf(analysis: DriftAnalysis, path: FieldPath): readonly ManagerEntry[] {
   return isOwnedByLockstep(analysis, path) ? [] : otherOwnersOf(analysis, path);

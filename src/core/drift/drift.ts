@@ -23,7 +23,7 @@ export type DriftAction =
   | "open"
   | "hotfix";
 
-/** The `rule` of a drift that a hot-fix allowed until it ended. */
+/** The `rule` of a drift that was allowed by a hot-fix that has ended. */
 export const HOTFIX_RULE = "hot-fix";
 
 /**

@@ -4,9 +4,9 @@ import type { Drift } from "./drift.ts";
 import { type FieldPath, formatPath, parsePath } from "./ownership/fields/path.ts";
 import { valueIn } from "./ownership/fields/resolution.ts";
 
-// The sort order of drifts. Adoption appends added list items in the order of their drifts. If that
-// differed from the live order, merging the pull request would restart pods, and break an environment
-// variable that refers to an earlier one.
+// The sort order of drifts. When drift is adopted into Git, added list items are appended in the
+// order of their drifts. If that differed from the live order, merging the pull request would
+// restart pods, and could break an environment variable that refers to an earlier one.
 
 /**
  * The path by which a drift is sorted. All items that were added to one list get the same path, which ends in
@@ -28,7 +28,7 @@ export function compareDrifts(a: Drift, b: Drift, live: JsonObject): number {
   );
 }
 
-/** -1 unless the drift is an added list item. */
+/** The index of an added list item in the live list, or -1 for any other drift. */
 function findLiveIndex(drift: Drift, live: JsonObject): number {
   const itemPath = parseAddedItem(drift);
   const list = itemPath && valueIn(live, itemPath.slice(0, -1));

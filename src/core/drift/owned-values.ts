@@ -21,7 +21,7 @@ import { resolvePath, valueIn } from "./ownership/fields/resolution.ts";
  */
 export function serializeOwnedValues(live: JsonObject, ownEntry: ManagerEntry): string {
   const rows: string[] = [];
-  // `value` is the one at `prefix`, passed down so that it is resolved only once.
+  // `value` is the live value at `prefix`. It is passed down so that it is resolved only once.
   function addRows(value: Json | undefined, set: FieldSet, prefix: string): void {
     for (const node of nodesInLiveOrder(value, set)) {
       const path = prefix + formatPath([node.element]);

@@ -33,9 +33,9 @@ import type { FieldTransfer } from "./ownership/transfer.ts";
 import { findUnmanagedInside } from "./unmanaged/unmanaged-path.ts";
 
 /**
- * Finds entries that also own Lockstep's fields, and would keep them after Git removes them. The
- * drift class is `legacy` for a client-side apply or an earlier name of Lockstep, and otherwise
- * `coowned`.
+ * Finds `managedFields` entries that co-own Lockstep's fields, and so would keep those fields in
+ * the cluster after Git removes them. The drift class is `legacy` for a client-side apply or an
+ * earlier name of Lockstep, and otherwise `coowned`.
  */
 export function findOwnershipDrift(analysis: DriftAnalysis): readonly FoundDrift[] {
   return [
@@ -126,9 +126,9 @@ function ownershipDriftOf(analysis: DriftAnalysis, entry: ManagerEntry): readonl
 }
 
 /**
- * The paths to take over from a legacy entry. From an Apply under an earlier name of Lockstep, that
- * is all of them. From other entries it is only what Git sets, because they also own defaults and
- * allocated values that an apply must not remove.
+ * The paths to take over from a legacy entry. An Apply entry under an earlier name of Lockstep
+ * gives up all its paths. Other entries give up only what Git sets, because they also own defaults
+ * and allocated values that an apply must not remove.
  */
 function pathsToMigrate(analysis: DriftAnalysis, entry: ManagerEntry): FieldSet {
   const isEarlierName = analysis.input.rules.renamedFrom.includes(entry.manager);
@@ -220,7 +220,9 @@ export function describeRetainedPaths(
   );
 }
 
-/** The paths of a set that have no ancestor in it, such as a list item without its fields. */
+/**
+ * The paths of a set that have no ancestor in it. For a list item and its fields, that is the item.
+ */
 function outermostPaths(set: FieldSet): readonly FieldPath[] {
   return pathsOf(set).filter(
     (path) => !path.slice(1).some((_, index) => hasPath(set, path.slice(0, index + 1))),

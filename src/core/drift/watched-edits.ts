@@ -54,8 +54,8 @@ const VALUE_CHARACTERS_MAX = 4096;
 
 /**
  * Records what one write removed, and what another manager's apply set. Afterwards, `managedFields`
- * does not show who made either change. Earlier edits of the same paths are dropped. The two
- * versions must be consecutive, so they must come from a watch and not from a list.
+ * does not show who made either change. Earlier edits of the same paths are dropped. `before` and
+ * `after` must be consecutive versions, so they must come from a watch and not from a list.
  * @returns `earlierEdits` itself if no compared field changed.
  */
 export function recordEdits(
@@ -91,7 +91,7 @@ export function recordEdits(
       writer: writerOf(writer),
     }));
   const entriesOfOthers = managedFieldsAfter.entries.filter(
-    (each) => each.operation === "Update" || isForeignApply(each),
+    (entry) => entry.operation === "Update" || isForeignApply(entry),
   );
   const atomicEdits = isBuiltInKind(after)
     ? []

@@ -4,7 +4,7 @@ import { kindKey, type ObjectKey } from "../model/object/object-id.ts";
 
 export type HookOperation = "install" | "upgrade";
 
-/** An object's hook settings for one phase. */
+/** An object's Helm or Argo CD hook settings for one phase. */
 export interface Hook {
   readonly tool: "helm" | "argo";
   readonly phase: "pre" | "sync" | "post";

@@ -97,8 +97,8 @@ export interface Manifest {
   readonly isImplicit?: true;
   readonly hook?: Hook;
   /**
-   * The hooks in Git that have the same id as this object, and were merged into it. Set whenever such
-   * hooks exist, and empty if they were all renamed instead.
+   * The hooks that had the same id as this object and were merged into it. The list is empty if all
+   * such hooks were renamed instead, and absent if Git has none.
    */
   readonly twins?: readonly Hook[];
   /** Absent when the commit alone determines the manifest. */

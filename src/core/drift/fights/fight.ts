@@ -76,8 +76,8 @@ export function objectRules(rules: FightRules): FightRules {
 }
 
 /**
- * The map key for a path. The path of a set item contains its value and may be long, so the key is
- * truncated.
+ * The key of a path in `ObjectFights.paths`. The path of a set item contains its value and may be
+ * long, so the key is truncated.
  */
 export function fightKeyOf(path: string): string {
   return path.length > PATH_LENGTH_MAX ? path.slice(0, PATH_LENGTH_MAX) : path;
@@ -86,8 +86,8 @@ export function fightKeyOf(path: string): string {
 const PATH_LENGTH_MAX = 300;
 
 /**
- * The delays between reverts after the budget runs out, as fractions of the window. For 10 minutes
- * they are 1, 2 and then always 5 minutes.
+ * The delays between reverts after the budget runs out, as fractions of the window. For a 10-minute
+ * window they are 1, 2 and then always 5 minutes.
  */
 const SLOWDOWN_FRACTIONS = [1 / 10, 1 / 5, 1 / 2] as const;
 

@@ -140,7 +140,7 @@ function spendBudget(
     return { recentMs: [], delayedCount: before.delayedCount + 1 };
   }
   const revertsInWindow = (isBudgetReset ? [] : before.recentMs).filter(
-    (each) => each <= nowMs && nowMs - each < rules.windowMs,
+    (revertMs) => revertMs <= nowMs && nowMs - revertMs < rules.windowMs,
   );
   const recentMs = [...revertsInWindow, nowMs];
   return recentMs.length < rules.budget

@@ -23,8 +23,9 @@ const DEPTH_MAX = 32;
 
 /**
  * Whether reverts of this drift continue after a fight has reached its revert limit, even with
- * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and `image` and
- * `securityContext`. A value that contains one of those fields, such as a container, counts too.
+ * `onBudget: stop`. That applies to RBAC, admission, network policies of any vendor, and the fields
+ * `image` and `securityContext`. A value that contains one of those fields, such as a container,
+ * counts too.
  */
 export function isNeverStopped({
   id,

@@ -9,7 +9,10 @@ import {
 
 /** The status of a path that was changed again after a revert. */
 export interface ListedFight extends Pick<Fight, "managers" | "count" | "firstMs" | "lastMs"> {
-  /** Empty if the object was deleted, or if the budget of the whole object ran out. */
+  /**
+   * Empty if the object was deleted, or if this is the row for the whole object, whose own budget
+   * ran out.
+   */
   readonly path: string;
   readonly isContested: boolean;
   readonly state: FightState;

@@ -24,8 +24,8 @@ import type { FieldTransfer } from "./transfer.ts";
 /** The other owners of the fields that an apply is about to remove. */
 export interface CoOwners {
   /**
-   * The paths of foreign managers, including writes through `scale`. They must be transferred to
-   * Lockstep first, or the apply would not remove them.
+   * The paths that their managers are not allowed to keep, including writes through `scale`. They
+   * must be transferred to Lockstep first, or the apply would not remove them.
    */
   readonly transfers: readonly FieldTransfer[];
   /** The paths of allowed managers. They remain, and are reported. */
@@ -53,9 +53,9 @@ interface Removal {
  * Finds the co-owners of the paths that Git removes (`findRemovedPaths`), including what they own
  * below those paths.
  *
- * Maps and lists that would become empty (`findEmptiedCollections`) are transferred even from an allowed
- * manager, if it owns nothing inside them. A list item is removed with all its fields unless an allowed
- * manager owns the item itself.
+ * Maps and lists that would become empty (`findEmptiedCollections`) are transferred to Lockstep
+ * even from an allowed manager, if that manager owns nothing inside them. A list item is removed
+ * with all its fields unless an allowed manager owns the item itself.
  */
 export function findCoOwners(input: Removal): CoOwners {
   const { removed, emptiedCollections, rules } = input;
@@ -117,8 +117,8 @@ const NO_CO_OWNERS: CoOwners = {
   collectionsToStopOwning: EMPTY_SET,
 };
 
-function hasPaths(move: FieldTransfer): boolean {
-  return !isEmptySet(move.paths);
+function hasPaths(transfer: FieldTransfer): boolean {
+  return !isEmptySet(transfer.paths);
 }
 
 function mayKeepPath(

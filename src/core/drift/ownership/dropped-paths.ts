@@ -20,8 +20,9 @@ export function findRemovedPaths(owned: FieldSet, desired: JsonObject): FieldSet
 }
 
 /**
- * The maps and lists whose contents Lockstep owns and that the desired object no longer sets. A
- * co-owner of such a map would keep it as an empty map, or as a null that a CRD schema rejects.
+ * The maps and lists that hold Lockstep's fields but are no longer in the desired object. If
+ * another manager owns such a map, the apply would leave it as an empty map, or as a null that a
+ * CRD schema rejects.
  */
 export function findEmptiedCollections(owned: FieldSet, desired: JsonObject): FieldSet {
   return fieldSetOf(collectionPathsOf(owned, []).filter((path) => !setsPath(desired, path)));
@@ -54,9 +55,9 @@ export function isInDroppedSection(
 }
 
 /**
- * The paths of the last applied object that other managers own. Lockstep may not own them at all, if
- * another manager changed a value and changed it back. Writes through `scale` are excluded, because
- * Lockstep does not manage replicas that Git omits.
+ * The paths of the last applied object that other managers own. Lockstep's own entry may lack them,
+ * because a manager that changes a value and changes it back becomes its only owner. Writes through
+ * `scale` are excluded, because Lockstep does not manage replicas that Git omits.
  *
  * @param isExempt Whether a path must never be transferred from its owner.
  */

@@ -47,7 +47,8 @@ interface TransferInput {
   readonly apiVersion: string;
   readonly transfers: readonly FieldTransfer[];
   /**
-   * Unowned paths to add to Lockstep's entry after that was lost, so that the next apply removes them.
+   * Paths without an owner, left by the loss of Lockstep's entry. They are added to its new entry,
+   * so that the next apply removes them.
    */
   readonly unownedPaths?: FieldSet;
   /** Paths to remove from Lockstep's entry, so that an apply that omits them keeps their values. */
@@ -77,8 +78,9 @@ export interface TransferPlan {
  * sent back unchanged. The next apply then removes the transferred paths that the desired object
  * does not set.
  *
- * The new list always has Lockstep's entry, so it is never a reset (`[]` or `[{}]`). An object
- * without entries is not patched: its first apply makes the server record `before-first-apply`.
+ * The new list always has Lockstep's entry, so the server never takes it for a reset of
+ * `managedFields` (`[]` or `[{}]`). An object without entries is not patched, because its first
+ * apply makes the server record `before-first-apply`.
  */
 export function planTransfer(input: TransferInput): TransferPlan {
   const { entries, unparsableCount } = readManagerEntries(input.live);

@@ -2,9 +2,10 @@ import { driftIdentity, type ProposalList, type ProposedChange } from "./proposa
 import { isSameProposal } from "./tracking.ts";
 
 /**
- * Copies the children's proposals (changes that a pull request offers to adopt) into the list of their
- * top-level stack, which opens the pull request. Each field of a proposal has a single writer: the child sets
- * the drift, and the top-level stack sets the pull request number and whether it was declined.
+ * Copies child stacks' proposals (changes that a pull request offers to adopt) into the list of
+ * their top-level stack, which opens the pull request. Each field of a proposal has a single
+ * writer: the child sets the drift, and the top-level stack sets the pull request number and
+ * whether it was declined.
  * @param proposalsByChild The proposals of each child whose state is known.
  * @param mayExist Whether a child that is not in `proposalsByChild` may still exist. If so, its copies
  * are kept.

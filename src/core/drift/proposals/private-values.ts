@@ -48,6 +48,7 @@ export class PrivateValues {
     if (computedFieldReason !== undefined || containedVariables.length === 0) {
       return computedFieldReason;
     }
+    // A variable's value is not private here if the manifest already has it at this path.
     const { unresolved, value } = followPath(manifest?.body ?? null, parsePath(path) ?? []);
     const stringsInGit = unresolved.length === 0 ? scalarStringsOf(value) : [];
     return containedVariables.every((each) => stringsInGit.some((text) => text.includes(each)))
@@ -63,8 +64,8 @@ export class PrivateValues {
   }
 
   /**
-   * Hides variable values in a status's blockers, which quote versions that may come from
-   * variables.
+   * Hides variable values in a status's blockers (the reasons why objects are held). Blockers quote
+   * versions, which may come from variables.
    */
   hideInBlockers(status: StackStatus): StackStatus {
     if (this.#variableValues.length === 0) return status;

@@ -67,8 +67,8 @@ interface PullRequestRecord {
   /** The last commit that Lockstep pushed to its branch; empty if unknown. */
   readonly pushed: string;
   /**
-   * The newest pull request number before Lockstep tried to open one. If the forge's response is lost,
-   * a higher number identifies the pull request that Lockstep opened.
+   * The highest pull request number that existed before Lockstep tried to open one. If the forge's
+   * response is lost, a higher number identifies the pull request that Lockstep opened.
    */
   readonly newest: number;
   /**

@@ -176,8 +176,9 @@ function childStackSuffix(proposal: ProposedChange | undefined): string {
 }
 
 /**
- * Renders a Markdown file that lists the children's changes that cannot be adopted. A pull request
- * needs a changed file, so this lets one be opened only to report them. `undefined` if there are none.
+ * Renders a Markdown file that lists the changes in child stacks that cannot be adopted. A pull
+ * request needs a changed file, and this file provides one when there is nothing else to commit.
+ * `undefined` if there are none.
  */
 export function renderChildChanges({
   adoption,

@@ -36,8 +36,8 @@ const STATES = ["open", "reverted"] as const;
 const jsonText = z.string().max(6_200).exactOptional();
 
 /**
- * A time in epoch milliseconds. The maximum is below that of `Date`, so that adding the time for
- * which a change stays proposed still gives a valid date.
+ * A time in epoch milliseconds. The maximum is below that of `Date`, so that a proposal's expiry
+ * time is still a valid date.
  */
 const timeMs = z.number().min(0).max(8.6e15);
 
@@ -168,8 +168,9 @@ function toStoredProposal({
   const { id, class: driftClass, path, desired, live, manager, withheld } = drift;
   return {
     id: objectKey(id),
-    // A change whose values are withheld is stored with the class `missing`, which earlier releases skip.
-    // They would otherwise read an entry without values as a removal.
+    // A change whose values are withheld is stored with the class `missing`, which older Lockstep
+    // releases skip. After a downgrade, they would otherwise read an entry without values as a
+    // removal.
     ...(withheld === undefined ? { class: driftClass } : { class: "missing", withheld }),
     path,
     ...(desired === undefined ? {} : { desired: canonicalText(desired) }),

@@ -189,7 +189,7 @@ export function setOpenedNumber(proposals: ProposalList, number: number): Propos
 }
 
 /**
- * Records which changes a pull request contains, and unassigns those that it no longer does.
+ * Records which changes a pull request contains, and unassigns those that were removed from it.
  *
  * @param number `OPENING` before the pull request is created.
  * @param proposedIdentities The `driftIdentity` of each change.
@@ -202,10 +202,10 @@ export function assignPullRequest(
   return mapOrReuse(proposals, (proposal) => {
     const isInThisPullRequest = proposal.pullRequest === number || proposal.pullRequest === OPENING;
     const numberIfNotProposed = isInThisPullRequest ? 0 : proposal.pullRequest;
-    const next = proposedIdentities.has(driftIdentity(proposal.drift))
+    const newNumber = proposedIdentities.has(driftIdentity(proposal.drift))
       ? number
       : numberIfNotProposed;
-    return next === proposal.pullRequest ? proposal : { ...proposal, pullRequest: next };
+    return newNumber === proposal.pullRequest ? proposal : { ...proposal, pullRequest: newNumber };
   });
 }
 

@@ -40,8 +40,8 @@ export const AUTOSCALERS = {
 } as const;
 
 /**
- * An autoscaler. One that uses the scale subresource is just its key. One that edits other fields of
- * the scaled object also has the policies that say which fields.
+ * An autoscaler. If it uses the scale subresource, only its object key is needed. If it edits the
+ * scaled object directly, its policies are included, because they say which fields it sets.
  */
 export type Scaler = ObjectKey | (ScalingPolicies & { readonly key: ObjectKey });
 
@@ -131,7 +131,10 @@ function findScaleTarget(body: JsonObject): ObjectKey | undefined {
 
 const CATALOGUE_AUTOSCALERS = CATALOGUE.flatMap(({ ownership }) => ownership?.autoscalers ?? []);
 
-/** The catalogue's autoscalers and the configured ones, which replace those of the same kind. */
+/**
+ * The built-in and the configured autoscalers. A configured one replaces a built-in one of the same
+ * kind.
+ */
 export function autoscalerEntries(
   configured?: readonly AutoscalerEntry[],
 ): readonly AutoscalerEntry[] {
@@ -193,9 +196,9 @@ function scaledItemsOf(
 }
 
 /**
- * Whether a policy applies to a list item of the scaled object. An item without the matched field
- * matches every policy: wrongly treating it as autoscaled only keeps its live values, whereas a revert
- * could remove replicas.
+ * Whether a policy applies to a list item of the scaled object. An item without any `match.item`
+ * field matches every policy. That is the safer mistake, because treating it as autoscaled only
+ * keeps its live values, whereas a revert could remove replicas.
  */
 function appliesTo(policy: Json, item: Json, { match }: AutoscalerEntry): boolean {
   if (match === undefined) return true;

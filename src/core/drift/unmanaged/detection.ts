@@ -46,8 +46,8 @@ interface AtomicAncestor {
   /** The atomic field's path, as `formatPath` writes it. */
   readonly ancestorPath: string;
   /**
-   * The field is a list whose items can be matched by name, so the live value can be copied
-   * instead.
+   * The field is a list whose items can be matched by name, so the apply can repeat the live value
+   * at the ignored path instead of omitting it.
    */
   readonly hasNamedItems: boolean;
 }
@@ -179,8 +179,8 @@ function findAutoscaled(
     leavesOf(fields).map(formatPath),
   );
   // If the CRD is unreadable, the replicas path is known only from a `scale` entry in
-  // managedFields. The server records no such entry for a field without an owner. So Lockstep
-  // applies the live value (`copied`) instead of omitting it, which keeps the field owned.
+  // managedFields. The server records that entry only if the field already has an owner. So
+  // Lockstep stays an owner, by applying the live value (`copied`) instead of omitting it.
   const kind = replicasPath === undefined && scaledPath !== REPLICAS_PATH ? "copied" : "path";
   const replicas = { kind, path: replicasPath ?? scaledPath, by: "controller" } as const;
   // If autoscalers cannot be listed, a write to `scale` by the HPA controller shows that one exists.
@@ -226,10 +226,10 @@ function pathsIgnoredBy(
     .filter(isOfMainResource)
     .filter((entry) => matchesManager(manager, entry.manager))
     .flatMap(({ fields }) =>
-      pathsOf(fields).flatMap((each): readonly UnmanagedPath[] => {
-        const pointer = formatPath(each);
+      pathsOf(fields).flatMap((ownedPath): readonly UnmanagedPath[] => {
+        const pointer = formatPath(ownedPath);
         if (!matchesPattern(path, pointer)) return [];
-        const node = nodeAt(fields, each);
+        const node = nodeAt(fields, ownedPath);
         const kind = node !== undefined && isLeaf(node) ? "path" : "node-only";
         return [{ kind, path: pointer, ...ignoreCause }];
       }),

@@ -10,9 +10,9 @@ import type { UnmanagedPath } from "./unmanaged-path.ts";
 const PORTS = fieldPath(["spec", "ports"]);
 
 /**
- * Treats a Service's ports as unmanaged if Flagger, the canary controller, has replaced one of them
- * with another number. An allow rule cannot cover that: a removal has no field manager, and an apply
- * would add Git's port again under a duplicate name.
+ * Treats a Service's ports as unmanaged if Flagger, the canary controller, has changed one of the
+ * port numbers. An allow rule cannot cover that, because the removal of the old port has no field
+ * manager. An apply would add Git's port again under a duplicate name.
  * @see https://github.com/fluxcd/flagger/blob/HEAD/pkg/router/kubernetes_default.go
  */
 export function findReplacedPorts(

@@ -86,8 +86,8 @@ function matchesTarget(
  * Converts an ignore rule's JSON pointer into paths as `formatPath` writes them, with list items
  * addressed by key instead of index. The object's identity and status are never ignored, so pointers to
  * them give no path.
- * @param objects The versions of the object in which to look up a list index. The first that has an
- * item there is used.
+ * @param objects The versions of the object in which to look up a list index. The first version
+ * with an item at that index is used.
  */
 export function resolvePointer(
   pointer: string,

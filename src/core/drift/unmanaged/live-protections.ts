@@ -32,8 +32,8 @@ export function findLiveProtections(
 }
 
 /**
- * Treats live protections as unmanaged, so that no revert, commit or takeover removes them, even if
- * Git sets another value.
+ * Treats live protections as unmanaged, so that no revert, commit or first sync removes them, even
+ * if Git sets another value.
  */
 export function findProtectedPaths(
   { body, live }: { readonly body: JsonObject; readonly live: JsonObject | undefined },

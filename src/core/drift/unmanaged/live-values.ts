@@ -102,7 +102,7 @@ function copyItems(git: readonly Json[], live: readonly Json[], walk: Walk): rea
       : (copyValue(item, liveItems.get(name), stepInto(walk, namedItem(name))) ?? item);
   });
   if (!walk.isInItem) return copiedItems;
-  // An item that Git lacks is kept only if a path names it exactly.
+  // An item that Git lacks is kept only if a pattern names it without a wildcard.
   const walkWithoutWildcards = {
     ...walk,
     patterns: walk.patterns.filter(([first = ""]) => !first.includes("*")),

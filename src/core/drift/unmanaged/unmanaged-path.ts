@@ -72,7 +72,8 @@ function covers({ kind, path }: UnmanagedPath, pointer: string): boolean {
 
 /**
  * Explains why a path is unmanaged, such as `released by a rule (ignore /data/*)`. In this text,
- * "released" means that Lockstep leaves the one field to others.
+ * "released" means that Lockstep leaves this field to others. It is unrelated to the command
+ * `lockstep release`.
  */
 export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): string {
   return by === "ignore"
@@ -80,7 +81,10 @@ export function explainUnmanaged({ by, controllerOrRule }: UnmanagedPath): strin
     : `released: ${controllerOrRule} sets it`;
 }
 
-/** The unmanaged paths of a set. A list item that stays managed keeps its merge keys. */
+/**
+ * The unmanaged paths of a set that an apply omits. The merge keys of a list item that stays
+ * managed are never omitted.
+ */
 export function filterUnmanaged(set: FieldSet, unmanaged: readonly UnmanagedPath[]): FieldSet {
   const omittedFromApply = unmanaged.filter(
     ({ kind }) => kind !== "node-only" && kind !== "copied",

@@ -31,13 +31,14 @@ export function filterDirectory(settings: DirectorySettings): FolderFilter {
   return (entries, folder) => {
     const directEntries = entries.filter(({ path }) => folderOf(path) === folder);
     const tool = (["kustomize", "helm"] as const).find(
-      (each) =>
+      (candidate) =>
         !forcesPlainManifests &&
-        (build ?? each) === each &&
-        directEntries.some(({ path }) => BUILD_FILE_BY_TOOL[each].test(path)),
+        (build ?? candidate) === candidate &&
+        directEntries.some(({ path }) => BUILD_FILE_BY_TOOL[candidate].test(path)),
     );
     if (tool !== undefined) {
-      // Drop nested kustomizations, so that they are built only if the folder's own one refers to them.
+      // Drop nested kustomizations, so that they are built only if the folder's own kustomization
+      // refers to them.
       const buildEntries = entries.filter(
         ({ path }) =>
           !KUSTOMIZATION_FILE.test(path) || (tool === "kustomize" && folderOf(path) === folder),

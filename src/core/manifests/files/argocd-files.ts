@@ -22,6 +22,7 @@ export const IGNORED_OVERRIDE_KEYS: ReadonlySet<string> = new Set([
   "targetRevision",
 ]);
 
+/** Where users should move the settings under each top-level key of an override file. */
 const NEW_LOCATION_BY_KEY: ReadonlyMap<string, string> = new Map([
   ["kustomize", "kustomization.yaml"],
   ["helm", "a values file or the stack's helm settings"],

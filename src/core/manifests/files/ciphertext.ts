@@ -42,8 +42,9 @@ function findCiphertextPath(value: Json): readonly PathSegment[] | undefined {
 }
 
 /**
- * Whether a file is encrypted and may be a manifest; SOPS leaves field names readable. Other files,
- * such as the values of another tool, are not decrypted.
+ * Whether a file is encrypted and may be a manifest. SOPS leaves field names such as `kind`
+ * readable, unless it encrypts the whole file into one `data` field. Other files, such as the
+ * values of another tool, are not decrypted.
  */
 export function mayBeEncryptedManifest(text: string): boolean {
   return text.includes("ENC[") && /^kind:|"kind":|^[ \t]*"data": ?"ENC\[/m.test(text);

@@ -67,7 +67,8 @@ function parseRules(path: string, text: string): readonly FluxRule[] {
 
 function findMatches({ pattern, folder }: FluxRule, paths: readonly string[]): readonly string[] {
   const glob = pattern.replace(/^!/, "");
-  // This runs for every commit, and a substring search is much faster than the matcher.
+  // First narrow the paths to those that contain a literal part of the pattern. This runs for every
+  // commit, and a substring search is much faster than the matcher.
   const literal = /[\w.-]+/.exec(glob.replace(/\[.*/, ""))?.[0] ?? "";
   const candidates = paths.filter((path) => path.includes(literal) && isWithin(path, folder));
   if (candidates.length === 0 || isRuleTooLong(pattern)) return [];

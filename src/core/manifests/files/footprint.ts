@@ -40,7 +40,7 @@ export class TreeChanges {
   }
 }
 
-/** The entries of a commit whose change would touch a footprint. */
+/** The entries of a commit that a render with this footprint depends on. */
 export function entriesOf(footprint: Footprint, tree: readonly TreeEntry[]): readonly TreeEntry[] {
   if (footprint.length === 0) return [];
   return tree.filter(

@@ -11,7 +11,10 @@ export function withoutLongRules(text: string): string {
   return text.replaceAll(/[^\n]+/g, (line) => (isRuleTooLong(line.replace(/\r$/, "")) ? "" : line));
 }
 
-/** The matchers skip such a rule. Without an error, the files that it excludes would be applied. */
+/**
+ * Reports each rule that is too long. The matchers skip such a rule, so without an error the files
+ * that it excludes would be applied.
+ */
 export function findLongRules(file: string, text: string): readonly Problem[] {
   return text.split(/\r?\n/).flatMap((line, index) => {
     if (!isRuleTooLong(line)) return [];

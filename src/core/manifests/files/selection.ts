@@ -58,7 +58,10 @@ export interface FileSelection {
   readonly folder?: string;
   /** Files to read as manifests. */
   readonly plain: readonly SelectedFile[];
-  /** For each folder that is built on its own, its `Chart.yaml`, kustomization or other file in `markers`. */
+  /**
+   * For each folder that is built on its own, its build file: `Chart.yaml`, the kustomization, or
+   * another file in `SelectOptions.markers`.
+   */
   readonly builds: readonly SelectedFile[];
   /**
    * Files that no renderer reads. They block pruning if their content looks as if it defines
@@ -198,7 +201,7 @@ function findBuilds(
   );
   const otherToolFolders = new Set(
     [...builtFolderPaths].filter(
-      (each) => !kustomizationTexts.has(each) && !isInsideAny(each, builtFolderPaths),
+      (folder) => !kustomizationTexts.has(folder) && !isInsideAny(folder, builtFolderPaths),
     ),
   );
   return {
@@ -212,7 +215,7 @@ function findBuilds(
 }
 
 /**
- * The entries that are not ignored, each once, including those of linked folders.
+ * Lists the entries that are not ignored, without duplicates. It follows symlinks to folders.
  * Ignore rules match the path that a checkout shows (`checkoutPath`), not the link's target.
  */
 function walk(
@@ -240,24 +243,24 @@ function walk(
         target:
           entry.kind === "file" ? ({ kind: "file", entry } as const) : tree.resolve(entry.path),
       }));
-    for (const each of listedEntries.filter(
+    for (const ignoreFile of listedEntries.filter(
       ({ path, kind }) => kind === "file" && isIgnoreFile(path),
     )) {
-      ignoreFiles.set(folderOf(each.checkoutPath), options.textOf(each.path) ?? "");
+      ignoreFiles.set(folderOf(ignoreFile.checkoutPath), options.textOf(ignoreFile.path) ?? "");
     }
     const isIgnored = buildIgnoreMatcher(ignoreFiles);
     const includedEntries = listedEntries.filter(
       ({ checkoutPath, target }) => !isIgnored(checkoutPath, target.kind !== "file"),
     );
     const builtFolderPaths = builtFolders(includedEntries, options);
-    for (const each of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
-      const { path, checkoutPath, target } = each;
+    for (const entry of includedEntries.filter(({ path }) => !visitedPaths.has(path))) {
+      const { path, checkoutPath, target } = entry;
       visitedPaths.add(path);
-      if (target.kind !== "folder") found.push(each);
+      if (target.kind !== "folder") found.push(entry);
       else if (isInsideAny(path, builtFolderPaths) || target.path === start) continue;
       // A link to a parent of the stack would also deploy its sibling environments.
       else if (isWithin(start, target.path) || folders.length > LINKED_FOLDERS_MAX) {
-        found.push(each);
+        found.push(entry);
       } else folders.push({ folder: target.path, checkoutFolder: checkoutPath });
     }
   }

@@ -64,7 +64,10 @@ function expand(manifest: Manifest, usedKeys: Set<ObjectKey>): readonly Manifest
   );
 }
 
-/** Renames a hook to an unused name with its phase, such as `migrate-pre`, and adds it to `usedKeys`. */
+/**
+ * Renames a hook to an unused name that includes its phase, such as `migrate-pre`, and adds the new
+ * key to `usedKeys`.
+ */
 function withUniqueName(manifest: Manifest, hook: Hook, usedKeys: Set<ObjectKey>): Manifest {
   let { id } = manifest;
   for (let count = 1; usedKeys.has(objectKey(id)) && count <= HOOKS_MAX; count += 1) {

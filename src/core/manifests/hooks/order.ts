@@ -22,7 +22,7 @@ export function orderHooks(manifests: readonly Manifest[], graphEdges: readonly 
     positions.filter(({ hook }) => hook !== undefined).map(({ key }) => key),
   );
   // A PodDisruptionBudget that happens to select a hook's pods must not move the hook to an earlier
-  // stage.
+  // stage. Pod setup edges, to LimitRanges and role bindings, are also dropped for hooks.
   const relevantEdges = graphEdges.filter(
     (edge) =>
       !(isFoundByLabels(edge) && hookKeys.has(objectKey(edge.target))) &&
@@ -78,9 +78,9 @@ function rankPositions(manifests: readonly Manifest[]): readonly RolloutPosition
 }
 
 /**
- * The rank of an ordinary object that is applied in place of a pre hook of the same name, its "twin" (see
- * `twins.ts`): just before the hooks with the twin's weight. A workload keeps its normal rank, so that it
- * is never updated before a migration hook has run.
+ * An ordinary object is applied in place of a pre hook with the same id, its "twin" (see
+ * `twins.ts`). This ranks such an object just before the hooks with the twin's weight. A workload
+ * keeps its normal rank, so that it is never updated before a migration hook has run.
  */
 function findTwinRank({
   body,
@@ -119,8 +119,9 @@ function takeWithDependencies(
 }
 
 /**
- * Adds edges from each hook to the bindings of its ServiceAccount, which it needs but never names.
- * Bindings with an explicit order are left alone.
+ * Adds edges from each hook to the role bindings of its ServiceAccount. The hook needs their
+ * permissions, but its manifest does not refer to them. Bindings with an explicit order are left
+ * alone.
  */
 function findBindingEdges(
   edges: readonly Edge[],
@@ -161,9 +162,10 @@ function isBinding({ kind }: ObjectId): boolean {
 
 /**
  * The edges that enforce the hook order: at most four for each object. Hooks form a chain, and each
- * other object is ordered between the hooks before and after its stage. A gate checks only its direct
- * target, so finished hooks are left out. Hook Jobs and Pods form a second chain, so that a hook that
- * is ready at once, such as a ServiceAccount, cannot let a change overtake an unfinished Job.
+ * other object is ordered between the hooks before and after its stage. Finished hooks are left
+ * out, because a gate checks only its direct target and would pass at once. Hook Jobs and Pods form
+ * a second chain, so that a hook that is ready at once, such as a ServiceAccount, cannot let a
+ * change overtake an unfinished Job.
  */
 export function findHookEdges(
   { stages }: HookOrder,

@@ -21,9 +21,10 @@ export function isDisposableKind(id: ObjectId): boolean {
 }
 
 /**
- * What happens to a hook that is no longer rendered. `kept`: it is not deleted, as in Helm, because it
- * may hold the only copy of a password. `disposable`: it served one rollout, so it is pruned without
- * counting towards the prune limit. `ordinary`: it is pruned like an object that is not a hook.
+ * What happens to a hook that is no longer rendered. `kept`: it stays, as it would with Helm,
+ * because it may hold the only copy of a password. `disposable`: it served one rollout, so it is
+ * pruned without counting towards the prune limit. `ordinary`: it is pruned like an object that is
+ * not a hook.
  */
 export function retentionOf(object: JsonObject): "kept" | "disposable" | "ordinary" {
   const hooks = readHooks(object);

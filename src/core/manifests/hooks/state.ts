@@ -21,7 +21,10 @@ export interface Run {
   readonly isSuperseded?: boolean;
   /** The run is part of an upgrade, but the hook never completed during the install. */
   readonly continuesInstall?: boolean;
-  /** The run counts as complete although nothing ran, as after a take-over or in a rollback. */
+  /**
+   * The run counts as complete although nothing ran, as in a rollback, or when Lockstep takes over
+   * an existing installation.
+   */
   readonly isSkipped?: boolean;
 }
 
@@ -36,7 +39,9 @@ export interface HookState {
   readonly runs: ReadonlyMap<string, Run>;
   /** The times at which the stack was reinstalled from scratch, oldest first. */
   readonly reinstallTimesMs: readonly number[];
-  /** A reinstall has begun, but the histories of the missing objects may still record an apply. */
+  /**
+   * A reinstall has begun, but the stored history may still list the missing objects as applied.
+   */
   readonly isResetting: boolean;
 }
 

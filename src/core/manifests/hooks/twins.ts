@@ -75,8 +75,8 @@ export function resolveTwins(
 }
 
 /**
- * Groups the twins. Two ordinary objects, or two Argo CD hooks in one phase, are skipped here, so that
- * they are reported as duplicates.
+ * Groups the twins. Two ordinary objects, or two Argo CD hooks in one phase, are skipped here, so
+ * that a later check reports them as duplicates.
  */
 function findTwins(manifests: readonly Manifest[]): readonly Twins[] {
   const hookKeys = new Set(manifests.filter(isHook).map(({ id }) => objectKey(id)));
@@ -109,8 +109,8 @@ function hasSameContent(a: Manifest, b: Manifest): boolean {
 }
 
 /**
- * Merges twin hooks into `primary`. If that is a hook too, it gets the earliest phase and all their
- * operations.
+ * Merges twin hooks into `primary`. If `primary` is a hook too, it gets the earliest phase and the
+ * operations of all the twins.
  */
 function merge(primary: Manifest, twins: readonly Hook[]): Manifest {
   if (primary.hook === undefined) return { ...primary, twins };
@@ -137,8 +137,9 @@ function usesTwin(manifest: Manifest, { id, hook }: HookManifest): manifest is H
 }
 
 /**
- * Renames the twin, and points the hook Jobs and Pods that use it at the new name. A Job or Pod that
- * also runs for an operation (install or upgrade) without the twin is split in two.
+ * Renames the twin, and points the hook Jobs and Pods that use it at the new name. If a Job or Pod
+ * runs on both install and upgrade but the twin exists for only one of them, the Job or Pod is
+ * split in two.
  */
 function renameTwinAndReferences(
   twin: HookManifest,
@@ -146,17 +147,17 @@ function renameTwinAndReferences(
   rename: Rename,
 ): readonly Manifest[] {
   const renamed = rename(twin, twin.hook);
-  const redirected = manifests.flatMap((each): readonly Manifest[] => {
-    if (!usesTwin(each, twin)) return [each];
-    const spec = replaceReferences(objectAt(each.body, "spec") ?? {}, twin.id, renamed.id.name);
-    const redirectedTask = { ...each, body: { ...each.body, spec } };
-    const operationsWithoutTwin = each.hook.operations.filter(
+  const redirected = manifests.flatMap((manifest): readonly Manifest[] => {
+    if (!usesTwin(manifest, twin)) return [manifest];
+    const spec = replaceReferences(objectAt(manifest.body, "spec") ?? {}, twin.id, renamed.id.name);
+    const redirectedTask = { ...manifest, body: { ...manifest.body, spec } };
+    const operationsWithoutTwin = manifest.hook.operations.filter(
       (operation) => !twin.hook.operations.includes(operation),
     );
     if (operationsWithoutTwin.length === 0) return [redirectedTask];
     return [
-      { ...each, hook: { ...each.hook, operations: operationsWithoutTwin } },
-      rename(redirectedTask, { ...each.hook, operations: twin.hook.operations }),
+      { ...manifest, hook: { ...manifest.hook, operations: operationsWithoutTwin } },
+      rename(redirectedTask, { ...manifest.hook, operations: twin.hook.operations }),
     ];
   });
   return [...redirected, renamed];
@@ -178,9 +179,9 @@ function replaceReferences(value: Json, from: ObjectId, name: string, parent = "
 }
 
 function warnOfIgnoredContent(twin: HookManifest, primary: Manifest): Warning {
-  const other = primary.hook === undefined ? "the main object" : "the first hook";
+  const primaryDescription = primary.hook === undefined ? "the main object" : "the first hook";
   return {
     where: formatLocation(twin.location),
-    what: `${objectKey(twin.id)}: this ${twin.hook.phase} hook differs from ${other} of the same name, which is applied in its place`,
+    what: `${objectKey(twin.id)}: this ${twin.hook.phase} hook differs from ${primaryDescription} of the same name, which is applied in its place`,
   };
 }

@@ -45,8 +45,8 @@ export class CommonMetadataCache {
 }
 
 /**
- * Whether a chart's object gets no `commonMetadata`. Flux adds it in a post-renderer, which never sees
- * `crds/`, nor hooks with `postRenderStrategy: nohooks`.
+ * Whether a chart's object gets no `commonMetadata`. Flux adds it in a post-renderer, which never
+ * sees `crds/`. With `postRenderStrategy: nohooks`, it does not see hooks either.
  */
 function isExempt({ body, rendering }: ParsedManifest, skipsHooks: boolean): boolean {
   if (rendering?.isInRelease !== true) return false;

@@ -18,7 +18,10 @@ export interface DataObject extends DataObjectId {
   readonly secrets?: readonly string[];
 }
 
-/** With any value but `override`, Flux lets other clients change the content, so Git's may be outdated. */
+/**
+ * If this annotation has any value but `override`, Flux lets other clients change the content, so
+ * the content in Git may be outdated.
+ */
 const FLUX_APPLY_POLICY = "kustomize.toolkit.fluxcd.io/ssa";
 
 export function isSameDataObject(a: DataObjectId, b: DataObjectId): boolean {
@@ -36,9 +39,9 @@ export function dataOf(object: JsonObject, kind: string): DataObject["data"] {
 }
 
 /**
- * Reads a ConfigMap or Secret whose content Git determines; otherwise returns `undefined`. That
- * excludes an empty one, which a controller fills in, and one with generated values, which keep their
- * live value.
+ * Reads a ConfigMap or Secret whose content Git determines; otherwise returns `undefined`. Git does
+ * not determine an empty object, because a controller fills it in. Nor does it determine values
+ * that a chart generates, because they keep their live value.
  */
 export function readDataObject(
   manifest: ParsedManifest,

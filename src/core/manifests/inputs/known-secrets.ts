@@ -5,7 +5,7 @@ import { type JsonObject, objectAt, textAt } from "../../model/object/json.ts";
 
 /**
  * The shortest value that is masked for the stack that owns it. Shorter ones occur in ordinary
- * words. Also the prefix length of the index.
+ * words. It is also the length of the keys in `#lengthsByPrefix`.
  */
 const OWN_LENGTH_MIN = 4;
 
@@ -28,8 +28,8 @@ const DELIMITERS = /[\s"'=:@,;&<>]+/;
 
 /**
  * The values of all Secrets and SOPS files that a process has seen, even after a rotation. Unlike
- * `SecretValues`, it matches whole values only: certificates and configuration files share long
- * runs of text with harmless values.
+ * `SecretValues`, it matches whole values only, because certificates and configuration files share
+ * long runs of text with harmless values.
  */
 export class KnownSecrets {
   /** The stacks that each value or encoding belongs to, oldest entry first. */
@@ -46,7 +46,8 @@ export class KnownSecrets {
   /** Adds a Secret from Git or the cluster. Adding the same object again costs one lookup. */
   addSecret(stack: string, secret: JsonObject): void {
     if (!this.#markAsAdded(stack, secret)) return;
-    // The controller adds the namespace and the cluster's CA, which are public.
+    // A service account token Secret also holds the namespace and the cluster's CA, which are
+    // public.
     const isToken = textAt(secret, "type") === "kubernetes.io/service-account-token";
     for (const [key, value] of Object.entries(objectAt(secret, "data") ?? {})) {
       if (typeof value !== "string" || (isToken && key !== "token")) continue;

@@ -37,8 +37,8 @@ const TEXT_PLACEHOLDER = placeholderOf("5ec2e75ec2e75ec2e75ec2e7");
 const NUMBER_PLACEHOLDER = 29_876;
 
 /**
- * The placeholder for a secret. A value that is already a placeholder stays, so that a change to it
- * still shows.
+ * The placeholder for a secret. A value that is already a placeholder is kept, so that a diff still
+ * shows when it changes.
  */
 export function hideValue(secret: string | number): string | number {
   if (typeof secret === "number") return NUMBER_PLACEHOLDER;

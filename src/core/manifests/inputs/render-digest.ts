@@ -20,8 +20,8 @@ export interface Digests {
 }
 
 /**
- * Sets `digest` on a manifest that depends on more than its commit. Generated values and the mode
- * annotation are not digested.
+ * Sets `digest` on a manifest that depends on more than its commit, such as on a chart or
+ * variables. Generated values and the mode annotation are not digested.
  */
 export function withDigest(manifest: Manifest, digests: Digests): Manifest {
   const { body, rendering } = manifest;

@@ -16,8 +16,8 @@ import {
 import { SecretValues } from "./secret-values.ts";
 
 /**
- * Records on each manifest of a file which fields are generated, and whether it holds secret
- * values.
+ * Records on each manifest of a file whether it holds secret values, and which fields are
+ * generated. A field is generated if it differs between the two renders.
  */
 export function withRenderingInfo(
   file: RenderedFile,
@@ -123,14 +123,14 @@ function unstableNamesError(where: string): Problem {
  * Removes the random suffix that a chart gives a Job to rerun it. The Job then reruns only when it
  * changes.
  */
-function withStableName(manifest: ParsedManifest, other: ParsedManifest): ParsedManifest {
-  if (manifest.id.name === other.id.name) return manifest;
+function withStableName(manifest: ParsedManifest, counterpart: ParsedManifest): ParsedManifest {
+  if (manifest.id.name === counterpart.id.name) return manifest;
   const parts = manifest.id.name.split("-");
-  const otherParts = other.id.name.split("-");
+  const counterpartParts = counterpart.id.name.split("-");
   const commonPrefix = parts
     .slice(
       0,
-      parts.findIndex((part, index) => part !== otherParts[index]),
+      parts.findIndex((part, index) => part !== counterpartParts[index]),
     )
     .join("-");
   const name = commonPrefix.replace(/(?:-\d+)+$/, "") || manifest.id.kind.toLowerCase();

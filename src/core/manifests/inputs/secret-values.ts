@@ -73,8 +73,8 @@ export class SecretValues {
   }
 
   /**
-   * Whether a live value contains a secret that the desired value does not. Masking text that Git
-   * shows openly would reveal that it is also a secret.
+   * Whether a live value contains a secret that the desired value does not. A secret that Git shows
+   * openly does not count, because masking it would reveal that the text is also a secret.
    */
   isPasted(live: Json | undefined, desired: Json | undefined): boolean {
     const inGit = scalarStringsOf(desired);

@@ -34,7 +34,9 @@ export interface AssembleOptions {
   /** The namespace for namespaced objects that name none. */
   readonly defaultNamespace: string;
   /**
-   * The scopes from the cluster's discovery, consulted last. An unknown kind counts as namespaced.
+   * The scopes from the cluster's discovery, used for kinds that are neither built-in
+   * cluster-scoped kinds nor defined by a CRD in the revision. An unknown kind counts as
+   * namespaced.
    */
   readonly scopeOf: ScopeOf;
   /** Lockstep's state ConfigMap, Lease and key Secrets, which no manifest may define. */
@@ -45,7 +47,7 @@ type Scopes = ReadonlyMap<string, ReturnType<ScopeOf>>;
 
 /** The manifests of a revision, sorted by object key, keys unique. */
 export interface AssembledManifests {
-  /** By kind key: the scopes that the revision's CRDs define. */
+  /** The scopes that the revision's CRDs define, by `Kind.group`. */
   readonly definedScopes: Scopes;
   /** Objects with Argo CD's `Skip` hook, which are neither applied nor pruned. */
   readonly skipped: ReadonlySet<ObjectKey>;

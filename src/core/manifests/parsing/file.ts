@@ -114,9 +114,7 @@ function rejectOrSkip(
 
 interface DocumentResult extends ParsedObjects {
   readonly isNonObject: boolean;
-  /**
-   * The document and why it was not understood, if that blocks pruning instead of being an error.
-   */
+  /** Set if the document was not understood but is not an error. It then blocks pruning. */
   readonly unreadInput?: SkippedInput;
 }
 
@@ -152,6 +150,8 @@ function readDocument(
     positionOf: document.positionOf,
     variables,
   });
+  // If the object is invalid, invisible characters from pasted text are the likely cause. They are
+  // then reported in place of the object's own errors.
   const pasteIssues = document.problems.filter(({ isPasted }) => isPasted === true);
   const pasteErrors =
     objects.problems.length > 0 ? pasteIssues.map((each) => problemOf(each, file, value)) : [];
@@ -223,8 +223,8 @@ function positionAt(text: string, offset: number): TextPosition {
 }
 
 /**
- * Formats the location of a YAML error. A syntax error names no field, so for renderer output the location
- * includes the line in the rendered text.
+ * Formats the location of a YAML error. A syntax error names no field, so for renderer output the
+ * location includes the line in the rendered text.
  */
 function whereOf(
   { path, isBuilt }: SourceFile,

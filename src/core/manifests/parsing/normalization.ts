@@ -90,8 +90,8 @@ const STRIPPED_PREFIXES: readonly {
 
 /**
  * Removes what is never sent: server-set fields, build tools' annotations and Lockstep's reserved
- * keys. A Secret's `stringData` is merged into `data`, because the server would keep keys that are
- * later removed from it. Messages never quote a value.
+ * keys. A Secret's `stringData` is merged into `data`, because the server would keep keys that a
+ * later commit removes from `stringData`. Messages never quote a value.
  */
 export function stripManifest(body: JsonObject): StrippedManifest {
   const serverPaths = SERVER_FIELDS.filter((path) => valueAt(body, ...path) !== undefined);
@@ -143,8 +143,8 @@ interface StrippedKey {
 }
 
 /**
- * Finds the annotations of embedded templates at any depth, because `secrets.templates` can name
- * any path.
+ * Finds the annotations of embedded templates at any depth, because the setting `secrets.templates`
+ * can put Lockstep's restart annotations at any path.
  */
 function findTemplateAnnotationPaths(
   value: JsonObject,
@@ -287,7 +287,7 @@ const TEMPLATE_LOCATIONS: readonly KeyLocation[] = [
 
 const LOCATIONS = [...OBJECT_LOCATIONS, ...TEMPLATE_LOCATIONS];
 
-/** These keys are reported as errors during assembly, so they need no warning. */
+/** `assembleManifests` reports these keys as errors, so they need no warning. */
 const RESERVED_KEYS: readonly string[] = [CONTROL_KEYS.stack, CONTROL_KEYS.revision];
 
 /**

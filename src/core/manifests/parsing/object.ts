@@ -55,7 +55,7 @@ export function isObjectLike(value: Json): value is JsonObject {
 }
 
 /**
- * Whether a document has `apiVersion`, `kind` or `metadata`. Near misses also occur in other
+ * Whether a document has `apiVersion`, `kind` or `metadata`. Similar keys also occur in other file
  * formats, so misspelt keys count only if there are two, or if one is a variant of `apiVersion`.
  */
 function hasIdentityKeys(value: JsonObject): boolean {
@@ -179,7 +179,8 @@ function substituteAndParse(written: JsonObject, context: ParseContext): ParsedO
 function toManifest(value: JsonObject, context: ParseContext): ParsedObjects {
   const exclusion = explainExcludedHook(value);
   if (exclusion !== undefined) {
-    // A test Pod's random name would change the stored status on every render.
+    // The location of rendered output omits the object's name here, because a test Pod's random
+    // name would change the stored status on every render.
     const where = context.isBuilt === true ? context.file : whereOf(context, []);
     return { ...NO_OBJECTS, warnings: [{ where, what: exclusion }] };
   }

@@ -69,7 +69,8 @@ function structureKeyOf({ manifests, warnings, skipped }: AssembledManifests): s
 }
 
 /**
- * Returns `next`, reusing the manifests of `base` that are equal so that they keep their identity.
+ * Returns `next`, with each unchanged manifest replaced by the same object from `base`, so that
+ * comparisons by reference see no change.
  */
 export function reuseUnchanged(
   base: AssembledManifests,
@@ -92,7 +93,7 @@ function reuseManifest(old: Manifest | undefined, next: Manifest): Manifest {
   return isSame ? old : { ...next, id: old.id, body: old.body };
 }
 
-/** A binary search in manifests that are sorted by key; -1 if there is none. */
+/** The index of the manifest with this key, or -1. `manifests` must be sorted by key. */
 export function indexOfKey(manifests: readonly Manifest[], key: string): number {
   let [low, high] = [0, manifests.length];
   while (low < high) {

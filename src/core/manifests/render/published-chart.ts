@@ -6,8 +6,8 @@ import { parseYaml } from "../yaml/parser.ts";
 import type { PublishedChart } from "./settings.ts";
 
 /**
- * The pseudo-folder that messages name for a published chart (one from a Helm repository, a registry or
- * another Git repository) and its templates. It has no version, so an upgrade changes no object's
+ * The folder name that messages use for a published chart, which comes from a Helm repository, a
+ * registry or another Git repository. The name has no version, so an upgrade changes no object's
  * location.
  */
 export const PUBLISHED_CHART_FOLDER = "helm.chart";

@@ -19,8 +19,8 @@ export interface PublishedChart extends SecretRefs {
   readonly repository: string;
   readonly name: string;
   /**
-   * An exact version, a range, a registry's tag, or `tag@digest`. The inputs that a stack is applied
-   * with have an exact version or a digest.
+   * An exact version, a range, a registry's tag, or `tag@digest`. It is resolved to an exact
+   * version or a digest before the stack is applied.
    */
   readonly version: string;
   /** The registry speaks plain HTTP. */
@@ -41,8 +41,8 @@ export interface HelmSettings extends HelmOptions {
    */
   readonly needsReleaseName?: boolean;
   /**
-   * Relative to the chart's folder (with `chart`, the stack's), or to the repository's root with a
-   * leading `/`. Later files win.
+   * Relative to the chart's folder, or to the stack's folder if `chart` is set. A path with a
+   * leading `/` is relative to the repository's root. Later files win.
    */
   readonly valuesFiles: readonly string[];
   /** Inline values, which override the files. */

@@ -7,8 +7,8 @@ import { parseYaml } from "./parser.ts";
 import { keyText, parseScalar } from "./scalars.ts";
 
 /**
- * Larger or deeper documents go to the full parser. Its limits are higher, so only it reports
- * exceeded limits.
+ * Larger or deeper documents go to the full parser. That parser has higher limits, so this reader
+ * never has to report an exceeded limit.
  */
 const DOCUMENT_LENGTH_MAX = 256 * 1024;
 const DEPTH_MAX = 64;
@@ -127,6 +127,7 @@ class BlockReader {
       const column = indent + dash.length;
       const rest = this.#line.slice(column);
       if (KEY.test(rest)) {
+        // Replace the dash with spaces, so that the item reads as an ordinary indented map.
         this.#lines[this.#lineIndex] = " ".repeat(column) + rest;
         items.push(this.readMap(column, depth + 1));
       } else {

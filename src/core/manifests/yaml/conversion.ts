@@ -103,7 +103,7 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   walk.valueCount += 1;
   if (isAlias(node)) return aliasValue(node, path, walk);
   if (!isMap(node) && !isSeq(node) && !isScalar(node)) return null;
-  const { valueCount, length } = walk;
+  const { valueCount: valueCountBefore, length: lengthBefore } = walk;
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, { value: undefined, valueCount: 0, length: 0 });
   }
@@ -112,8 +112,8 @@ function valueOf(node: unknown, path: Path | undefined, walk: WalkState): Json {
   if (node.anchor !== undefined) {
     walk.anchors.set(node.anchor, {
       value,
-      valueCount: walk.valueCount - valueCount + 1,
-      length: walk.length - length,
+      valueCount: walk.valueCount - valueCountBefore + 1,
+      length: walk.length - lengthBefore,
     });
   }
   return value;

@@ -53,7 +53,10 @@ function parseEntries(
 
 const EMPTY_RESULT: ParsedFieldSet = { ok: true, value: EMPTY_SET };
 
-/** The result for the key `.`, which says that its parent's own path is in the set. It is not a child. */
+/**
+ * The key `.` says that its parent's own path is in the set. It is not a child, so it is skipped
+ * like an unknown element.
+ */
 const DOT_ELEMENT: ParsedElement = { kind: "unknown" };
 
 /**

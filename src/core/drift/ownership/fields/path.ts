@@ -23,7 +23,7 @@ export type PathElement =
 /** A path from the object's root. */
 export type FieldPath = readonly PathElement[];
 
-/** A path through fields only, such as `metadata`, `labels` and a key. */
+/** Builds a path from field names, such as `["metadata", "labels", "app"]`. */
 export function fieldPath(names: readonly string[]): FieldPath {
   return names.map((name) => ({ kind: "field", name }));
 }
@@ -167,11 +167,11 @@ function compareLists(a: readonly Json[], b: readonly Json[]): number {
 }
 
 function compareMaps(a: ReadonlyMap<string, Json>, b: ReadonlyMap<string, Json>): number {
-  const others = sortedKeys(b);
+  const entriesOfB = sortedKeys(b);
   for (const [index, [name, value]] of sortedKeys(a).entries()) {
-    const other = others[index];
-    if (other === undefined) return 1;
-    const order = compareText(name, other[0]) || compareValues(value, other[1]);
+    const entryOfB = entriesOfB[index];
+    if (entryOfB === undefined) return 1;
+    const order = compareText(name, entryOfB[0]) || compareValues(value, entryOfB[1]);
     if (order !== 0) return order;
   }
   return a.size - b.size;

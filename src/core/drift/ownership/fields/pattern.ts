@@ -4,7 +4,7 @@
  * `/metadata/annotations/x.io~1*` every annotation with that prefix.
  */
 export function matchesPattern(pattern: string, pointer: string): boolean {
-  // Most patterns have no wildcard, or fail on their prefix.
+  // Two fast paths: most patterns have no wildcard, or already differ before it.
   const starIndex = pattern.indexOf("*");
   if (starIndex < 0) return isAtOrBelow(pattern, pointer);
   if (!pointer.startsWith(pattern.slice(0, starIndex))) return false;

@@ -11,8 +11,9 @@ import type { FieldPath, PathElement } from "./path.ts";
 type Resolved = { readonly kind: "found"; readonly value: Json } | { readonly kind: "missing" };
 
 /**
- * Resolves a path in an object, through keyed lists by key and sets by value. An omitted `protocol`
- * counts as TCP. Any other omitted key matches any value, provided that only one item matches.
+ * Resolves a path in an object, through keyed lists by key and sets by value. If a list item omits
+ * the merge key `protocol`, it counts as TCP. Any other omitted key matches any value, provided
+ * that only one item matches.
  */
 export function resolvePath(body: Json, path: FieldPath): Resolved {
   let current: Json = body;
@@ -25,8 +26,8 @@ export function resolvePath(body: Json, path: FieldPath): Resolved {
 }
 
 /**
- * Whether a desired object sets the path. It also does if it sets an ancestor to something that
- * cannot contain the path: null, a scalar, or a list instead of a map.
+ * Whether a desired object sets the path. That includes setting an ancestor to a value that cannot
+ * contain the path: null, a scalar, or a list instead of a map.
  */
 export function setsPath(desired: JsonObject, path: FieldPath): boolean {
   let current: Json = desired;

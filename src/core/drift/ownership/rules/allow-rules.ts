@@ -19,8 +19,8 @@ import {
 /** Allows another manager to own fields, so that they are not drift. */
 export interface AllowRule {
   /**
-   * Allows only fields that Git does not set. Any client can use any manager name, so most built-in
-   * rules set this.
+   * Allows only fields that Git does not set. Most built-in rules set this, because any client
+   * could override Git by using a controller's manager name.
    */
   readonly addsOnly?: boolean | undefined;
   readonly manager: ManagerPattern;
@@ -34,7 +34,7 @@ export interface AllowRule {
   /** The rule applies only while the manager owns this annotation on the live object. */
   readonly marker?: string | undefined;
   readonly reason?: string | undefined;
-  /** The catalogue entry that the rule comes from. */
+  /** The rule's source: an entry in the catalogue of known operators and tools. */
   readonly integration?: string;
 }
 
@@ -228,8 +228,8 @@ const BUILT_IN_RULES: readonly AllowRule[] = [
 ];
 
 /**
- * The catalogue's rules. There, the manager `*` matches any automated manager, but not interactive tools such
- * as kubectl.
+ * The catalogue's rules. In them, the manager `*` matches any automated manager, but not
+ * interactive tools such as kubectl.
  */
 const CATALOGUE_RULES: readonly AllowRule[] = CATALOGUE.flatMap(({ name, ownership }) =>
   (ownership?.allow ?? []).map(({ manager, operation, kinds = [], paths = [], ...rest }) => ({

@@ -98,8 +98,8 @@ export function isPlaceholder(value: Json): boolean {
 }
 
 /**
- * Whether the path is data, or an annotation of a program that owns data. Such programs track their
- * writes in annotations, and write again if those are removed.
+ * Whether the path is in `data` or `binaryData`, or is an annotation of a program that owns data.
+ * Such programs track their writes in annotations, and write again if those are removed.
  */
 function isProgramWrittenData(entry: ManagerEntry, pointer: string): boolean {
   const isProgramAnnotation =

@@ -74,8 +74,8 @@ export interface KnownManagers {
   /** Lockstep's field manager. */
   readonly manager: string;
   /**
-   * Lockstep's earlier manager names. If this includes the current name, its Update entries are
-   * migrated too.
+   * Lockstep's earlier manager names. If this includes the current name, Update entries under that
+   * name are migrated to Lockstep's Apply entry too.
    */
   readonly renamedFrom: readonly string[];
   /** `reports.people`: further manager names that count as people. */

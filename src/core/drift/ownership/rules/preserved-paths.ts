@@ -85,13 +85,14 @@ const POD_TEMPLATE_PATHS = ["/spec/template", "/spec/jobTemplate/spec/template"]
  * The paths that are preserved when Git does not set them.
  *
  * The tracking keys of Argo CD and Flux, such as `argocd.argoproj.io/tracking-id` and
- * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their keys
- * and are not in their Git. So the first sync removes the keys, and the status names the other tool.
- * The exception is a stack that syncs a Flux or Argo CD repository as it is. Its objects are still in
- * the tool's Git, so the keys are preserved through `PreservedPathOptions.toolTrackingPaths`.
+ * `app.kubernetes.io/instance`, are omitted on purpose. Those tools delete objects that have their
+ * keys but are not in their repository. So the first sync removes the keys, and the status names
+ * the other tool. The exception is a stack that syncs a Flux or Argo CD repository as it is. Its
+ * objects are still in the tool's repository, so the keys are preserved through
+ * `PreservedPathOptions.toolTrackingPaths`.
  *
- * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are set on pods, or
- * by a webhook and so without an owner.
+ * Service mesh sidecars and VerticalPodAutoscaler resources need no entry. They are either set on
+ * pods, or set by a webhook, whose changes have no field manager.
  *
  * @see https://istio.io/latest/docs/setup/additional-setup/sidecar-injection/
  * @see https://kubernetes.io/docs/concepts/workloads/autoscaling/vertical-pod-autoscale/

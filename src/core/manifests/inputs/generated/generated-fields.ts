@@ -29,8 +29,8 @@ export interface GeneratedField {
   /** The field's decoded value in the second render. Charts are rendered twice to find generated fields. */
   readonly other?: string;
   /**
-   * The strings that went into the render, if its output has a salted hash. One of them may be the
-   * password that was hashed.
+   * The strings that went into the render. Set only if its output has a salted hash, because one of
+   * them may be the password that was hashed.
    */
   readonly hashInputs?: readonly HashInput[] | undefined;
 }
@@ -44,20 +44,20 @@ export function findGeneratedFields(
   second: JsonObject,
 ): readonly GeneratedField[] {
   function compare(path: readonly PathSegment[]): readonly GeneratedField[] {
-    const [firstValue = null, other = null] = [first, second].map((body) => valueAt(body, ...path));
-    if (isJsonEqual(firstValue, other) || isReordered(firstValue, other)) return [];
-    if (typeof firstValue === "string" && typeof other === "string") {
-      const [bytes, otherBytes] = isBase64Field(first, path)
-        ? [firstValue, other].map(decodeBytes)
+    const [firstValue = null, secondValue = null] = [first, second].map((body) => valueAt(body, ...path));
+    if (isJsonEqual(firstValue, secondValue) || isReordered(firstValue, secondValue)) return [];
+    if (typeof firstValue === "string" && typeof secondValue === "string") {
+      const [bytes, secondBytes] = isBase64Field(first, path)
+        ? [firstValue, secondValue].map(decodeBytes)
         : [];
-      return bytes === undefined || otherBytes === undefined
-        ? [{ path, pattern: findTextPattern(firstValue, other), other }]
+      return bytes === undefined || secondBytes === undefined
+        ? [{ path, pattern: findTextPattern(firstValue, secondValue), other: secondValue }]
         : [
             {
               path,
-              pattern: findTextPattern(bytes, otherBytes),
+              pattern: findTextPattern(bytes, secondBytes),
               isBase64: true,
-              other: otherBytes,
+              other: secondBytes,
             },
           ];
     }
@@ -74,16 +74,17 @@ export function isBase64Field(body: JsonObject, path: readonly PathSegment[]): b
 }
 
 /**
- * Whether two values differ only in the order of their words, as with Helm's `keys` and `values`.
- * Treating such a field as generated would hide later changes to it.
+ * Whether two values differ only in the order of their words, as with Helm's template functions
+ * `keys` and `values`, whose order is random. Treating such a field as generated would hide later
+ * changes to it.
  */
-function isReordered(firstValue: Json, other: Json): boolean {
-  const [words, otherWords] = [firstValue, other].map((value) =>
+function isReordered(firstValue: Json, secondValue: Json): boolean {
+  const [words, secondWords] = [firstValue, secondValue].map((value) =>
     canonicalText(value)
       .split(/(\\n|\W)/)
       .toSorted(),
   );
-  return isJsonEqual(words, otherWords);
+  return isJsonEqual(words, secondWords);
 }
 
 /** The body with its generated values emptied, which is the same for every render. */
@@ -176,7 +177,7 @@ function findLiveItemIndex(
 ): number {
   const identity = identityOf(rendered, index);
   if (identity === undefined || identity === identityOf(live, index)) return index;
-  return live.findIndex((_, other) => identityOf(live, other) === identity);
+  return live.findIndex((_, liveIndex) => identityOf(live, liveIndex) === identity);
 }
 
 /** What identifies a list item: its `name`, or for an argument its own `--flag=` or the flag before it. */

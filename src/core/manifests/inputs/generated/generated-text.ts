@@ -41,7 +41,8 @@ export function findTextPattern(first: string, second: string): TextPattern {
   const hasFixedText = pattern.some(
     (line) => (typeof line === "string" ? line : line.before + line.after).trim() !== "",
   );
-  // Random bytes have line breaks at different positions in each render.
+  // If the line counts differ or no text is fixed, the whole string is one generated value. That
+  // covers random bytes, whose line breaks differ in each render.
   return lines.length === otherLines.length && hasFixedText
     ? pattern
     : [{ before: "", value: first, after: "" }];
@@ -98,7 +99,7 @@ export function findLiveValues(pattern: TextPattern, live: string): readonly str
       before.startsWith(generatedLine.before),
     );
     const matches = liveGeneratedLines.filter((line) => line.startsWith(generatedLine.before));
-    // Every live line belongs to another line of the pattern. So this line is new, and keeps its
+    // If every live line belongs to another line of the pattern, this line is new, and keeps its
     // rendered value.
     if (matches.length === 0 && areAllLiveLinesMatched) return generatedLine.value;
     const afterPrefix = matches[samePrefixLines.indexOf(generatedLine)]?.slice(

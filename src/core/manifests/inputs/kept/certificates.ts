@@ -16,7 +16,7 @@ interface Context {
 /** A generated field that contains PEM blocks. */
 interface PemField {
   readonly field: GeneratedText;
-  /** The blocks in the first render. `other` has those in the second. */
+  /** The blocks in the chart's first render. `other` has those in its second render. */
   readonly rendered: readonly string[];
   readonly other: readonly string[];
   /** For each rendered block, the corresponding block of the live field. */
@@ -182,8 +182,8 @@ function fieldsOfChain(
 }
 
 /**
- * Chooses the pairs for a certificate and all that it signs. It takes the first usable pair with which each
- * signed certificate also gets a usable pair.
+ * Chooses a key pair for a certificate and for every certificate that it signs. It takes the first
+ * usable pair that also leaves a usable pair for each of the signed certificates.
  */
 function choosePairs(
   generated: GeneratedCertificate,
@@ -242,8 +242,8 @@ function* listUsablePairs(
 }
 
 /**
- * Whether a live certificate has the names, key and issuer on which both renders agree. Those that differ
- * between the renders are random, and are not compared.
+ * Whether a live certificate has the names, key and issuer on which both renders agree. Properties
+ * that differ between the renders are random, and are not compared.
  */
 function matchesFixedProperties(live: Certificate, generated: GeneratedCertificate): boolean {
   const { certificate, other } = generated;
@@ -261,8 +261,8 @@ function matchesFixedProperties(live: Certificate, generated: GeneratedCertifica
 
 /**
  * Signs the certificate again, if the issuer's key is known. A cached render may be older than its
- * certificates' lifetime, so the dates advance by whole lifetimes, which gives each pass the same
- * result.
+ * certificates' lifetime, so the dates must move forward. They move by whole lifetimes, so that
+ * each pass gets the same result.
  */
 function issue(
   { certificate, isSelfSigned }: GeneratedCertificate,
@@ -304,8 +304,8 @@ function fillChosenBlocks(
 }
 
 /**
- * Why none of the fields of a CA and the certificates that it signs may change; `undefined` if they
- * may. They work only together, so either all are updated or none is.
+ * Why the fields of a certificate chain must not change; `undefined` if they may. A CA and the
+ * certificates that it signs work only together, so either all are updated or none is.
  */
 function findChainHoldReason(chainFields: readonly GeneratedText[]): HoldReason | undefined {
   if (chainFields.some(({ object }) => object.access === "unknown")) return "unknown-source";

@@ -129,8 +129,8 @@ export function propagatePasswordEdits(
 }
 
 /**
- * Puts the edited password into one copy, or marks the copy as `copies-differ`. A field that holds only
- * the password may be the original, so an edit elsewhere never replaces it.
+ * Puts the edited password into one copy, or holds the copy with the reason `copies-differ`. A
+ * field that holds only the password may be the original, so an edit elsewhere never replaces it.
  */
 function withEditedPassword(
   field: GeneratedText,

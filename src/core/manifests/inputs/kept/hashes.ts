@@ -31,13 +31,13 @@ interface PasswordCandidate {
   readonly isUnknown?: boolean;
 }
 
-/** bcrypt reads no more than this. */
+/** bcrypt reads only the first 72 bytes of a password. */
 const PASSWORD_LENGTH_MAX = 72;
 
 /** A comparison takes about 0.1 seconds, so the search ends after this many for one hash. */
 const TRIES_PER_HASH_MAX = 48;
 
-/** The most failed comparisons for all hashes of one render. */
+/** The limit on failed comparisons across all hashes of one render. */
 const FAILED_COMPARISONS_MAX = 240;
 
 const PASSWORD_KEY = /pass|pwd|secret|token/i;
@@ -219,10 +219,11 @@ class PasswordSearch {
           object,
         })),
     );
-    // Users rarely share a password, so one that was already found is tried later.
+    // Users rarely share a password, so a password that matched another hash is tried later.
     const foundPasswords = new Set(
       [...this.#passwordByHash.values()].map((each) => each?.rendered),
     );
+    // Lower ranks are tried first. The weights put the three conditions in order of importance.
     function rankOf({ rendered, isLikely, object }: PasswordCandidate): number {
       return (
         (isLikely ? 0 : 4) +

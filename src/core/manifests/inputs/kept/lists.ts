@@ -11,7 +11,9 @@ import {
 const WORD = /[\w+/.@-]{2,}|\w/g;
 const ONLY_SEPARATORS = /^[\s,;:=|"'[\]{}-]*$/;
 
-/** Shorter random items are too often equal, or mistaken for parts of a date. */
+/**
+ * Shorter random items are too often equal in both renders, or confused with the parts of a date.
+ */
 const ITEM_LENGTH_MIN = 4;
 
 /** One text in the first render, the second render (`other`) and the cluster. */
@@ -35,36 +37,36 @@ type Match =
  * The result has the rendered length, and each name keeps its live item. The list may be the whole
  * field, or the value of one line.
  */
-export function keepListItems(kept: GeneratedText, fixedTexts: FixedTextsOf): GeneratedText {
-  const { live, field } = kept;
-  if (live === undefined || field.pattern === undefined) return kept;
+export function keepListItems(generatedText: GeneratedText, fixedTexts: FixedTextsOf): GeneratedText {
+  const { live, field } = generatedText;
+  if (live === undefined || field.pattern === undefined) return generatedText;
   function resolve(versions: Versions): Partial<GeneratedText> | undefined {
-    const match = matchNamedItems(versions) ?? matchBareItems(versions, kept, fixedTexts);
+    const match = matchNamedItems(versions) ?? matchBareItems(versions, generatedText, fixedTexts);
     if (match === undefined || !("items" in match)) return match;
     const words = [...match.items];
     const text = versions.rendered.replace(WORD, (word) => words.shift() ?? word);
     return { text, holdReason: undefined };
   }
-  const whole = resolve({ ...kept, live });
-  if (whole !== undefined) return { ...kept, ...whole };
-  const [liveValues, otherValues] = [live, kept.other].map((text) =>
+  const wholeFieldResult = resolve({ ...generatedText, live });
+  if (wholeFieldResult !== undefined) return { ...generatedText, ...wholeFieldResult };
+  const [liveValues, otherValues] = [live, generatedText.other].map((text) =>
     findLiveValues(field.pattern ?? [], text),
   );
-  if (liveValues === undefined || otherValues === undefined) return kept;
+  if (liveValues === undefined || otherValues === undefined) return generatedText;
   const lines = generatedValues(field.pattern).map((rendered, index) => {
     const liveValue = liveValues[index] ?? "";
     const versions = { rendered, other: otherValues[index] ?? "", live: liveValue };
     return { text: liveValue, ...resolve(versions) };
   });
   const heldLine = lines.find(({ holdReason }) => holdReason !== undefined);
-  if (heldLine !== undefined) return { ...kept, ...heldLine, text: kept.text };
+  if (heldLine !== undefined) return { ...generatedText, ...heldLine, text: generatedText.text };
   const values = lines.map(({ text }) => text);
-  return { ...kept, text: fillPattern(field.pattern, values) };
+  return { ...generatedText, text: fillPattern(field.pattern, values) };
 }
 
 /**
- * Pairs each generated item of a rendered list with the item to apply, from `text`. Empty if it is not
- * a list.
+ * Pairs each generated item of a rendered list with the item to apply, from `text`. Empty if the
+ * rendered text is not a list.
  */
 export function pairItems(
   renders: Omit<Versions, "live">,
@@ -130,7 +132,7 @@ function matchNamedItems(versions: Versions): Match | undefined {
   return { items: names.flatMap((name) => [name, liveItems[liveNames.indexOf(name)]]) };
 }
 
-/** Whether both lists have distinct names, and share one. */
+/** Whether neither list repeats a name, and they have a name in common. */
 function areRelated(names: readonly string[], liveNames: readonly string[]): boolean {
   return (
     [names, liveNames].every((each) => new Set(each).size === each.length) &&
@@ -141,7 +143,7 @@ function areRelated(names: readonly string[], liveNames: readonly string[]): boo
 /** Matches a list without names. Another field may hold the names, as `users` does for `passwords`. */
 function matchBareItems(
   versions: Versions,
-  kept: GeneratedText,
+  generatedText: GeneratedText,
   fixedTexts: FixedTextsOf,
 ): Match | undefined {
   const length = findItemLength(versions, 1);
@@ -153,7 +155,7 @@ function matchBareItems(
   if (count === 1 && (!areAllGenerated || liveItems.length === 1)) return undefined;
   if (!areAllGenerated && liveItems.length !== count) return matchEditedItems(versions);
   const nameLists = findNameLists(fixedTexts, count, liveItems.length);
-  const listsInSameObject = nameLists.filter(({ object }) => object === kept.object);
+  const listsInSameObject = nameLists.filter(({ object }) => object === generatedText.object);
   if (count !== liveItems.length && listsInSameObject.length > 0) {
     return matchByNames(listsInSameObject, liveItems);
   }
@@ -195,8 +197,8 @@ interface NameList extends ObjectText {
 }
 
 /**
- * The non-generated fields that may hold the list's names: `count` words in the render, `liveCount`
- * live.
+ * The non-generated fields that may hold the list's names. Such a field has `count` distinct words
+ * in the render, and `liveCount` words in the cluster.
  */
 function findNameLists(
   fixedTexts: FixedTextsOf,

@@ -19,7 +19,7 @@ export interface RenderedObject {
    * Whether a change to the object's generated values would be applied.
    *
    * - `writable`: it is applied.
-   * - `frozen`: it exists and is not updated, because of its mode or a skip.
+   * - `frozen`: it exists and is not updated, because of its mode or because it is skipped.
    * - `install-only`: it exists, and is a hook that no upgrade applies.
    * - `optional`: it is absent and may stay so, like a finished hook.
    * - `unknown`: its live values cannot be read.
@@ -107,20 +107,20 @@ export function decodeField(body: JsonObject, path: readonly PathSegment[], valu
  * text, so that the number of matches and the text around them follow Git.
  */
 export function chooseFrame(
-  kept: GeneratedText,
+  generatedText: GeneratedText,
   pattern: RegExp,
 ): Pick<GeneratedText, "text" | "holdReason"> {
-  const matchCount = findEmbedded(kept.rendered, pattern).length;
-  const [frame, otherFrame] = [kept.rendered, kept.other].map((text) =>
+  const matchCount = findEmbedded(generatedText.rendered, pattern).length;
+  const [frame, otherFrame] = [generatedText.rendered, generatedText.other].map((text) =>
     fillEmbedded(
       text,
       pattern,
       Array.from({ length: matchCount }, () => ""),
     ),
   );
-  const hasSameCount = findEmbedded(kept.text, pattern).length === matchCount;
+  const hasSameCount = findEmbedded(generatedText.text, pattern).length === matchCount;
   // Prefer the live text for certificates, so that a difference in white space causes no write.
-  const isKeptUsable = hasSameCount && kept.holdReason === undefined && pattern === PEM;
-  if (frame === otherFrame && !isKeptUsable) return { text: kept.rendered, holdReason: undefined };
-  return { text: kept.text, holdReason: hasSameCount ? kept.holdReason : "mixed-text" };
+  const isLiveTextUsable = hasSameCount && generatedText.holdReason === undefined && pattern === PEM;
+  if (frame === otherFrame && !isLiveTextUsable) return { text: generatedText.rendered, holdReason: undefined };
+  return { text: generatedText.text, holdReason: hasSameCount ? generatedText.holdReason : "mixed-text" };
 }

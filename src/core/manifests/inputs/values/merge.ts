@@ -22,13 +22,16 @@ export interface ReferencedText extends Pick<ValuesReference, "targetPath" | "li
 }
 
 /**
- * Mutable, like Go's maps in Flux. Merges share nested mappings, and setting a `targetPath` changes
- * them in place, which affects the result.
+ * A Helm value. It is mutable to give the same result as Flux. In Flux, merged maps share their
+ * nested maps, and setting a `targetPath` changes those in place.
  */
 type Node = string | number | bigint | boolean | null | Node[] | Mapping;
 type Mapping = Map<string, Node>;
 
-/** The settings with the texts merged into `values`. Errors quote nothing, because a text may be secret. */
+/**
+ * The settings with the texts merged into `values`. Errors never quote a text, because it may be
+ * secret.
+ */
 export function mergeReferencedValues(
   settings: HelmSettings,
   texts: readonly ReferencedText[],

@@ -1,5 +1,6 @@
-// The syntax of Helm's `--set`. Helm cannot parse it for us, because Flux sets values between merges.
-// See https://github.com/helm/helm/blob/v4.2.0/pkg/strvals/parser.go
+// The syntax of Helm's `--set`. We cannot leave the parsing to Helm, because Flux applies each
+// `targetPath` between the merges of `valuesFrom`, whereas Helm applies `--set` last. See
+// https://github.com/helm/helm/blob/v4.2.0/pkg/strvals/parser.go
 
 import type { PathSegment } from "../../../model/object/json.ts";
 

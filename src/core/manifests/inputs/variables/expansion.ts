@@ -17,7 +17,7 @@ export const VARIABLE_NAME = /^[A-Za-z_]\w*$/;
 /** How deeply expressions may be nested in the defaults of other expressions. */
 const DEPTH_MAX = 16;
 
-/** The limit of a document. Nested replacements could otherwise grow exponentially. */
+/** The limit on the expanded text. Nested replacements could otherwise grow exponentially. */
 const LENGTH_MAX = 4 * 1024 * 1024;
 const TOO_LONG: Expansion = {
   text: "",
@@ -129,7 +129,10 @@ function replaceAffix(value: string, operation: string): string | undefined {
   return value.endsWith(affix) ? value.slice(0, -affix.length) + replacement : value;
 }
 
-/** Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have one `*`. */
+/**
+ * Removes a prefix (`#`) or suffix (`%`), the longest if the sign is doubled. The pattern may have
+ * one `*`, which splits it into `head` and `tail`.
+ */
 function trim(value: string, operation: string): string | undefined {
   const [, operator = "", pattern = ""] = /^(##?|%%?)([^?[\\]*)$/.exec(operation) ?? [];
   const [head = "", tail, ...others] = pattern.split("*");

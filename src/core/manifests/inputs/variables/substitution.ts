@@ -30,7 +30,10 @@ export interface Variables {
   readonly secretNames: readonly string[];
   /** Variables whose value had several lines before they were joined. */
   readonly multilineNames?: readonly string[];
-  /** `substitute.from` was not read because there is no cluster: an unknown variable gets a placeholder. */
+  /**
+   * `substitute.from` was not read because there is no cluster, so an unknown variable gets a
+   * placeholder.
+   */
   readonly isIncomplete?: boolean;
 }
 
@@ -139,14 +142,14 @@ function expandWithSecrets(
   lookup: VariableLookup,
 ): Expansion & { readonly secrets: readonly string[] } {
   const secrets: string[] = [];
-  let isSecret = false;
+  let expressionUsesSecret = false;
   function trackedLookup(name: string, hasDefault: boolean): string | undefined {
-    isSecret ||= secretNames.includes(name);
+    expressionUsesSecret ||= secretNames.includes(name);
     return lookup(name, hasDefault);
   }
   function onExpression(text: string): void {
-    if (isSecret) secrets.push(text);
-    isSecret = false;
+    if (expressionUsesSecret) secrets.push(text);
+    expressionUsesSecret = false;
   }
   return { ...expand(template, trackedLookup, { onExpression }), secrets };
 }

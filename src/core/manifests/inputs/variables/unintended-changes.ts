@@ -47,8 +47,8 @@ export function describeUnintendedChanges(
  * Whether substitution would turn `$$` into `$` by accident. `$${NAME}` is a deliberate escape,
  * except in a one-line Secret value, which is more likely a password.
  */
-export function losesDollar(template: string, isSecret: boolean): boolean {
-  if (isSecret && !template.includes("\n")) return template.includes("$$");
+export function losesDollar(template: string, isInSecret: boolean): boolean {
+  if (isInSecret && !template.includes("\n")) return template.includes("$$");
   return template.replaceAll(/(?<!\$)\$\$(?=\{[^{}\n]+[{}])/g, "").includes("$$");
 }
 
